@@ -7,7 +7,7 @@
 #include "jobs/rule_clock.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/bucket_rules.h"
-#include "server/cluster/server_background.h"
+#include "server/cluster/server_jobs.h"
 #include "server/json_set.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
@@ -21,9 +21,9 @@
 
 uint64_t lifecycle_day_waits_s(struct server *server)
 {
-    struct background_progress progress;
-    background_progress(atomic_load(&server->background), &progress);
-    return progress.lifecycle_day_waits_ms / 1000;
+    struct lifecycle_view view;
+    server_jobs_view(atomic_load(&server->jobs), &view);
+    return view.day_waits_ms / 1000;
 }
 
 /* ---- list ---- */
@@ -116,7 +116,7 @@ unsigned admin_lifecycle_start(const struct admin_query *query, json_t **ret_jso
     }
     LOG_INFO(log_event("lifecycle_started"), log_text("bucket", name));
     server->admin.asleep_ns = 0;
-    background_lifecycle_look(atomic_load(&server->background));
+    server_jobs_look(atomic_load(&server->jobs));
     *ret_json = json_pack("{s:s}", "bucket", name);
     return 200;
 }
@@ -141,7 +141,7 @@ unsigned admin_lifecycle_confirm_day(const struct admin_query *query, json_t **r
         return server_fail(e, 409, "the day was not taken");
     }
     LOG_INFO(log_event("lifecycle_day_confirmed"), log_u64("ms", now_ms));
-    background_lifecycle_look(atomic_load(&server->background));
+    server_jobs_look(atomic_load(&server->jobs));
     *ret_json = json_pack("{s:o}", "time", identity_time_json(now_ms));
     return 200;
 }

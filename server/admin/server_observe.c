@@ -4,6 +4,7 @@
 #include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/server_background.h"
+#include "server/cluster/server_jobs.h"
 #include "server/cluster/server_node.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
@@ -160,11 +161,13 @@ static void data_write(struct server *server, struct enc *text)
            progress.packed_objects);
     single(text, "cairn_objects_unpacked_total", "counter", "Small objects taken out of extents that have lost half of theirs.",
            progress.unpacked_objects);
+    struct lifecycle_view lifecycle;
+    server_jobs_view(atomic_load(&server->jobs), &lifecycle);
     single(text, "cairn_lifecycle_removed_total", "counter", "Versions and unfinished uploads that went by a lifecycle rule.",
-           progress.lifecycle_removed);
+           lifecycle.removed);
     single(text, "cairn_lifecycle_day_waits_seconds", "gauge",
            "How far the wall clock has jumped ahead of the day that lifecycle rules go by; 0: it has not.",
-           progress.lifecycle_day_waits_ms / 1000);
+           lifecycle.day_waits_ms / 1000);
 }
 
 /* Of the last complete run of this process: the voter that led then. */

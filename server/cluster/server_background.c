@@ -4,8 +4,6 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "gateway/s3/s3_lifecycle_rules.h"
-#include "jobs/lifecycle_worker.h"
 #include "server/server.h"
 #include "upkeep/gc_worker.h"
 #include "upkeep/orphan_sweep.h"
@@ -18,7 +16,6 @@
 #define FAILED_LINES 5
 #define LEADS_AFTER_NS UINT64_C(5000000000)
 #define PACK_LEVEL 2
-#define LIFECYCLE_REST_MS 60000 /* between looks for buckets whose rules are due */
 
 struct server_background {
     struct server *server;
@@ -27,7 +24,6 @@ struct server_background {
     struct repair_worker *repair;
     struct orphan_sweep *sweep;
     struct packer *packer;
-    struct lifecycle_worker *lifecycle;
     struct suspect_queue *suspects;
     struct server_poll *poll;
     void (*on_disks_told)(struct server *server);
@@ -142,27 +138,6 @@ static bool packs(void *data)
     return voter_level(server->voter) >= PACK_LEVEL && leads(server);
 }
 
-static bool applies_rules(void *data)
-{
-    struct server *server = data;
-    return voter_level(server->voter) >= META_JOB_LEVEL && leads(server);
-}
-
-/* Where a test has made days short, rules are looked at some times a day as well. */
-static struct lifecycle_worker *lifecycle_start(struct server *server, struct executor *executor)
-{
-    uint64_t day_ms = server->options.lifecycle_day_s * UINT64_C(1000);
-    const struct lifecycle_config config = {
-        .meta = &server->meta, .env = server->env, .executor = executor, .may = applies_rules, .data = server, .day_ms = day_ms,
-        .rest_ms = day_ms / 4 < LIFECYCLE_REST_MS ? day_ms / 4 : LIFECYCLE_REST_MS,
-    };
-    if (day_ms != LIFECYCLE_DAY_MS) {
-        LOG_WARN(log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),
-                 log_text("note", "--lifecycle-day is for tests: lifecycle rules delete objects after so many seconds for each day"));
-    }
-    return lifecycle_worker_start(&config);
-}
-
 /* The workers belong to the executor from their first moment. */
 static void workers_start(struct task *task)
 {
@@ -183,7 +158,6 @@ static void workers_start(struct task *task)
         background->gc = gc_worker_start(&gc);
         background->repair = repair_worker_start(&repair);
         background->packer = packer_start(&packer);
-        background->lifecycle = lifecycle_start(server, background->executor);
         background->upkeep.repair_paused = true; /* until the metadata say otherwise */
         repair_worker_pause(background->repair, true);
         background->poll = server_poll_start(server, background->on_disks_told, upkeep_take, background);
@@ -223,25 +197,6 @@ void background_look(struct server_background *background)
     notice->task.run = notice_run;
     notice->background = background;
     executor_post(background->executor, &notice->task);
-}
-
-static void lifecycle_run(struct task *task)
-{
-    struct notice *notice = container_of(task, struct notice, task);
-    if (!notice->background->stopping) {
-        lifecycle_worker_kick(notice->background->lifecycle);
-    }
-    mem_free(notice);
-}
-
-void background_lifecycle_look(struct server_background *background)
-{
-    if (background != NULL && background->lifecycle != NULL) {
-        struct notice *notice = mem_zalloc(sizeof(*notice));
-        notice->task.run = lifecycle_run;
-        notice->background = background;
-        executor_post(background->executor, &notice->task);
-    }
 }
 
 static void sweep_run(struct task *task)
@@ -287,8 +242,6 @@ void background_progress(struct server_background *background, struct background
         *ret_progress = (struct background_progress){ .swept_shards = orphan_sweep_freed(background->sweep) };
         return;
     }
-    struct lifecycle_view lifecycle;
-    lifecycle_worker_view(background->lifecycle, &lifecycle);
     struct repair_progress repair = repair_worker_progress(background->repair);
     uint64_t now = env_now_ns(background->server->env);
     (void)pthread_mutex_lock(&background->rate_lock);
@@ -310,7 +263,6 @@ void background_progress(struct server_background *background, struct background
         .extents_per_second = rate, .freed_extents = gc_worker_freed(background->gc),
         .swept_shards = orphan_sweep_freed(background->sweep), .packed_objects = packer_packed(background->packer),
         .unpacked_objects = packer_unpacked(background->packer), .repair_paused = repair.paused, .walk = repair.walk,
-        .lifecycle_removed = lifecycle.removed, .lifecycle_day_waits_ms = lifecycle.day_waits_ms,
         .moved_bytes_per_second = moved_rate, .moved_bytes_per_second_seen = moved_rate_seen,
     };
 }
@@ -356,7 +308,6 @@ static void workers_stop(struct task *task)
         gc_worker_stop(background->gc, on_stopped, awaited(stop));
         repair_worker_stop(background->repair, on_stopped, awaited(stop));
         packer_stop(background->packer, on_stopped, awaited(stop));
-        lifecycle_worker_stop(background->lifecycle, on_stopped, awaited(stop));
         server_poll_stop(background->poll, on_stopped, awaited(stop));
     }
     orphan_sweep_stop(background->sweep, on_stopped, awaited(stop));

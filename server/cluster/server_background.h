@@ -23,8 +23,6 @@ struct background_progress {
     uint64_t freed_extents;
     uint64_t swept_shards;     /* orphans */
     uint64_t packed_objects, unpacked_objects;
-    uint64_t lifecycle_removed;      /* versions and uploads */
-    uint64_t lifecycle_day_waits_ms; /* rules go by an earlier day than the wall clock's, until somebody confirms that; 0: they do not */
     bool repair_paused;
     double moved_bytes_per_second;  /* of the moves under way; 0: none */
     double moved_bytes_per_second_seen; /* of the last moves since the start; 0: there were none */
@@ -40,8 +38,6 @@ void background_look(struct server_background *background);
 /* A disk is back that did not hear what was freed meanwhile: leftovers are looked for anew, of all sessions. From any thread; NULL
  * is fine. */
 void background_sweep_again(struct server_background *background);
-/* Lifecycle rules were woken, or their day was confirmed. From any thread; NULL is fine. */
-void background_lifecycle_look(struct server_background *background);
 /* What operators have said of it. From any thread. */
 void background_upkeep(struct server_background *background, struct upkeep_setting upkeep);
 /* A shard is absent, or does not match its checksums: it is marked missing and rebuilt. False: too many wait, say it again. From

@@ -14,6 +14,7 @@
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
+#include "server/cluster/server_jobs.h"
 #include "server/cluster/server_node.h"
 #include "server/files/first_start.h"
 #include "server/proof/disk_logs.h"
@@ -290,6 +291,7 @@ enum errc server_step_session(struct server *server, struct error *e)
         return error_set(e, rc, "opening the session: %s", errc_text(rc));
     }
     atomic_store(&server->background, background_start(server, disk_logs_kick));
+    atomic_store(&server->jobs, server_jobs_start(server));
     return ERRC_OK;
 }
 
@@ -458,6 +460,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
 {
     struct waiter waiter;
     struct server_background *background = atomic_exchange(&server->background, NULL);
+    stop_watch_step(watch, "jobs");
+    server_jobs_stop(atomic_exchange(&server->jobs, NULL));
     stop_watch_step(watch, "repair, collection and scrubs");
     background_stop(background);
     server_identities_stop(server);
