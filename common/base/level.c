@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 4u
+#define LEVEL_OURS 5u
 
 unsigned level_ours(void)
 {
