@@ -165,6 +165,7 @@ struct words {
     int argc, at;
     char **argv;
     const char *value; /* behind the '=' of this word; NULL: there is none */
+    const struct admin_own_option *own;
 };
 
 static bool word_is(const struct words *words, const char *name)
@@ -198,6 +199,15 @@ static const struct option_row *row_find(const struct words *words)
 
 static enum errc row_set(struct words *words, struct admin_options *options, struct error *e)
 {
+    for (const struct admin_own_option *own = words->own; own != NULL && own->name != NULL; own++) {
+        if (word_is(words, own->name) && own->value != NULL) {
+            return value_take(words, own->value, e);
+        }
+        if (word_is(words, own->name) && words->value == NULL) {
+            *own->flag = true;
+            return ERRC_OK;
+        }
+    }
     const struct option_row *row = row_find(words);
     if (row == NULL || (row->is_flag && words->value != NULL)) {
         return error_set(e, ERRC_INVALID, "unknown option '%s': see 'cairn %s --help'", words->argv[words->at], words->argv[0]);
@@ -233,8 +243,14 @@ static enum errc option_set(struct words *words, struct admin_options *options, 
 
 enum errc admin_options_parse(int argc, char **argv, struct admin_options *ret_options, struct error *e)
 {
+    return admin_options_parse_own(argc, argv, NULL, ret_options, e);
+}
+
+enum errc admin_options_parse_own(int argc, char **argv, const struct admin_own_option *own, struct admin_options *ret_options,
+                                  struct error *e)
+{
     struct admin_options options = { .json = false };
-    struct words words = { .argc = argc, .argv = argv };
+    struct words words = { .argc = argc, .argv = argv, .own = own };
     const char *profile = NULL;
     enum errc rc = ERRC_OK;
     for (words.at = 1; words.at < argc && rc == ERRC_OK; words.at++) {

@@ -44,4 +44,13 @@ struct admin_options {
 
 MUST_CHECK enum errc admin_options_parse(int argc, char **argv, struct admin_options *ret_options, struct error *e);
 
+/* An option that one verb alone has, and where it goes: its value, or that it was given. */
+struct admin_own_option {
+    const char *name; /* with its dashes; NULL: the end of the list */
+    const char **value;
+    bool *flag;
+};
+MUST_CHECK enum errc admin_options_parse_own(int argc, char **argv, const struct admin_own_option *own, struct admin_options *ret_options,
+                                             struct error *e);
+
 #endif
