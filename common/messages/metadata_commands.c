@@ -104,6 +104,14 @@ static FIELDS(document_put,
     PART(meta_document_put, document, meta_document),
     BOOL(meta_document_put, remove));
 
+static FIELDS(quota_put,
+    PART(meta_quota_put, quota, meta_quota),
+    BOOL(meta_quota_put, remove));
+static FIELDS(bucket_user,
+    UINT(meta_bucket_user, bucket_id),
+    BYTES(meta_bucket_user, user, META_QUOTA_NAME_BYTES_MAX));
+static FIELDS(usage_put, ARRAY(meta_usage_put, count, points, META_USAGE_POINTS_MAX, meta_usage_point));
+
 /* ---- objects ---- */
 
 static FIELDS(object_put,
@@ -150,6 +158,46 @@ static FIELDS(version_expire,
     UINT(meta_version_expire, newer),
     U64(meta_version_expire, nonce),
     UINT(meta_version_expire, mtime_ms));
+
+static FIELDS(meta_job_change,
+    U8(meta_job_change, action, 0, META_ROW_CLEAR),
+    PART(meta_job_change, job, meta_job),
+    UINT(meta_job_change, until));
+static FIELDS(job_step,
+    ARRAY(meta_job_step, count, changes, META_JOB_CHANGES_MAX, meta_job_change),
+    UINT(meta_job_step, bucket_id),
+    BYTES(meta_job_step, command, BYTES_ANY));
+static FIELDS(version_copy,
+    UINT(meta_version_copy, source_bucket),
+    BYTES(meta_version_copy, source_key, KEY_BYTES_MAX),
+    UINT(meta_version_copy, source_seq),
+    U64(meta_version_copy, source_nonce),
+    UINT(meta_version_copy, bucket_id),
+    BYTES(meta_version_copy, key, KEY_BYTES_MAX),
+    PART(meta_version_copy, conditions, meta_conditions),
+    FLAGS,
+    FLAG(meta_version_copy, has_below),
+    FLAG(meta_version_copy, moves),
+    FLAG(meta_version_copy, keeps_time),
+    UINT(meta_version_copy, below_seq),
+    U64(meta_version_copy, nonce),
+    UINT(meta_version_copy, mtime_ms),
+    BYTES(meta_version_copy, bytes, INLINE_BYTES_MAX),
+    BYTES(meta_version_copy, token, META_TOKEN_BYTES));
+static FIELDS(version_move,
+    UINT(meta_version_move, bucket_id),
+    BYTES(meta_version_move, key, KEY_BYTES_MAX),
+    UINT(meta_version_move, seq),
+    U64(meta_version_move, nonce),
+    BYTES(meta_version_move, tags, BYTES_ANY),
+    UINT(meta_version_move, offset),
+    UINT(meta_version_move, session),
+    UINT(meta_version_move, map_revision),
+    FLAGS,
+    FLAG(meta_version_move, adopted),
+    FLAG(meta_version_move, sets_class),
+    BYTES(meta_version_move, storage_class, 64),
+    ARRAY(meta_version_move, extent_count, extents, 1, extent));
 
 static FIELDS(packed,
     BYTES(meta_packed, key, KEY_BYTES_MAX),

@@ -146,6 +146,22 @@ FIELDS(meta_job,
     UINT(meta_job, generation),
     BYTES(meta_job, value, META_JOB_BYTES_MAX));
 
+static FIELDS(meta_amount,
+    UINT(meta_amount, bytes),
+    UINT(meta_amount, objects));
+
+FIELDS(meta_quota,
+    U8(meta_quota, scope, META_QUOTA_BUCKET, META_QUOTA_USER),
+    BYTES_IN(meta_quota, name, 1, META_QUOTA_NAME_BYTES_MAX),
+    PART(meta_quota, most, meta_amount),
+    PART(meta_quota, soft, meta_amount),
+    PART(meta_quota, used, meta_amount));
+
+FIELDS(meta_usage_point,
+    BYTES_IN(meta_usage_point, series, 1, META_USAGE_SERIES_BYTES_MAX),
+    UINT(meta_usage_point, hour),
+    PART(meta_usage_point, amount, meta_amount));
+
 static FIELDS(attributes_texts,
     BYTES(meta_attributes, tags, BYTES_ANY),
     BYTES(meta_attributes, acl, BYTES_ANY));

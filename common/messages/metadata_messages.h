@@ -16,6 +16,8 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/messages/metadata_jobs.h"
+#include "common/messages/metadata_quotas.h"
 
 #define KEY_BYTES_MAX 1024
 #define BUCKET_NAME_BYTES_MAX 63
@@ -47,6 +49,9 @@ enum meta_outcome {
     META_NODE_REMOVED,      /* it was removed from the cluster and does not come back under this id */
     META_LOCKED,            /* object lock: a retention or a legal hold stands against it */
     META_BUCKET_STATE,      /* the bucket's versioning or lock does not allow it */
+    META_FENCED,            /* JOB_STEP: a row has another generation. This and the next ones from level 5 on */
+    META_QUOTA,             /* the write would pass one; `detail` says which */
+    META_TOO_LARGE,         /* VERSION_COPY: more than META_COPY_REFS_MAX references */
     META_OUTCOME_COUNT,
 };
 
@@ -242,7 +247,13 @@ struct meta_body {
     X(EXTENT_MOVES,      33,    2,     meta_extent_moves,      extent_moves)      \
     X(VERSION_ADOPT,     34,    3,     meta_object_put,        version_adopt)     \
     X(JOB_PUT,           35,    4,     meta_job_put,           job_put)           \
-    X(VERSION_EXPIRE,    36,    4,     meta_version_expire,    version_expire)
+    X(VERSION_EXPIRE,    36,    4,     meta_version_expire,    version_expire)    \
+    X(JOB_STEP,          37,    5,     meta_job_step,          job_step)          \
+    X(VERSION_COPY,      38,    5,     meta_version_copy,      version_copy)      \
+    X(VERSION_MOVE,      39,    5,     meta_version_move,      version_move)      \
+    X(QUOTA_PUT,         40,    5,     meta_quota_put,         quota_put)         \
+    X(BUCKET_USER,       41,    5,     meta_bucket_user,       bucket_user)       \
+    X(USAGE_PUT,         42,    5,     meta_usage_put,         usage_put)
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -287,26 +298,6 @@ struct meta_version_set {
     struct meta_attributes attributes;
 };
 
-/*
- * Work that takes long and goes on after a kill: how far it is, as the worker writes it. A LIFECYCLE job belongs to a bucket (id) with
- * such a configuration; it begins anew with each DOCUMENT_PUT of one, from level 4 on, and ends with it. A bucket whose rules were put
- * before has none, and they do not act, until somebody begins it.
- */
-enum meta_job_kind { META_JOB_LIFECYCLE = 1, META_JOB_KIND_COUNT };
-enum meta_job_step {
-    META_JOB_SAVE,                 /* STALE unless it has this generation */
-    META_JOB_BEGIN,                /* where there is none; one that is there stays as it is. NO_BUCKET, NO_KEY: no rules */
-};
-struct meta_job {
-    uint8_t kind;                  /* enum meta_job_kind */
-    uint64_t id;
-    uint64_t generation;
-    struct slice value;            /* META_JOB_BYTES_MAX at most */
-};
-#define META_JOB_BYTES_MAX (64u << 10)
-#define META_JOB_LEVEL 4 /* of the cluster: from it on there are jobs, and rules that are put act; those of before sleep */
-struct meta_job_put { uint8_t step; struct meta_job job; }; /* result `value`: the generation */
-
 /* A version or an upload goes by a rule of its bucket, if it still is as it was read: else PRECONDITION (NO_UPLOAD); LOCKED. STALE: the
  * rules have changed. */
 enum meta_expire {
@@ -318,7 +309,7 @@ enum meta_expire {
 struct meta_version_expire {
     uint64_t bucket_id;
     struct slice key;
-    uint64_t generation;           /* of the bucket's LIFECYCLE job */
+    uint64_t generation;           /* of the bucket's LIFECYCLE row; 0 within a JOB_STEP: by no rule */
     uint8_t what;                  /* enum meta_expire */
     uint64_t seq, version_nonce;   /* the version that is meant */
     struct slice tags;             /* that it must have, as meta_attributes has them; empty: the rule asks for none */
@@ -327,6 +318,45 @@ struct meta_version_expire {
     uint32_t newer;                /* so many newer noncurrent ones, at least */
     uint64_t nonce;                /* for a delete marker, if one comes to be */
     uint64_t mtime_ms;             /* the time that rules go by: decides about locks, and is the marker's */
+};
+
+/*
+ * A version becomes the current one of `key`: with its headers, tags and class, its ACL and owner within a bucket, and no lock but the
+ * bucket's default. NO_VERSION: the source is gone, or `moves` and is not current. STALE: it lies in a packed extent, and `bytes` are not
+ * given. EXISTS: the key's current version has this nonce, or the token has been here; INVALID with another request.
+ */
+#define META_COPY_REFS_MAX 16384 /* 10,000 parts, or 1 TiB */
+#define META_TOKEN_BYTES 32
+struct meta_version_copy {
+    uint64_t source_bucket;
+    struct slice source_key;
+    uint64_t source_seq, source_nonce;
+    uint64_t bucket_id;
+    struct slice key;
+    struct meta_conditions conditions;
+    bool has_below;                /* PRECONDITION where the key's current version has below_seq, or a later one */
+    bool moves;                    /* within a bucket: the source is deleted, as by a delete without a version */
+    bool keeps_time;               /* the source's, where the bucket has no versions */
+    uint64_t below_seq;
+    uint64_t nonce, mtime_ms;
+    struct slice bytes;            /* all of a small source; empty: it is referred to */
+    struct slice token;            /* empty, or META_TOKEN_BYTES: a hash of a client's token, then one of what he asked for */
+};
+
+/* The bytes of one reference of a version, from `offset` of the object on, stand in a new extent from now on; or its row names another
+ * class; or both. NO_VERSION; PRECONDITION: other tags; STALE: no such reference, or as meta_object_put says of new extents. */
+struct meta_version_move {
+    uint64_t bucket_id;
+    struct slice key;
+    uint64_t seq, nonce;
+    struct slice tags;             /* as in meta_version_expire */
+    uint64_t offset;
+    uint64_t session, map_revision;
+    bool adopted;                  /* the session is a forgotten one: salvage has found the extent */
+    bool sets_class;
+    struct slice storage_class;
+    uint32_t extent_count;         /* 0 or 1 */
+    const struct extent *extents;
 };
 
 struct meta_object_put {
@@ -616,6 +646,10 @@ enum meta_query_type {
                                that it will make; row.size: the part's; body.checksum: its MD5; part_checksum. `extent` not zero: only while
                                that is its MD5. NO_UPLOAD, NO_PART; answer: meta_object_reply. Voters of level 3: FORMAT */
     META_QRY_JOBS,          /* of the kind `from`, after the id `bucket_id`; answer: meta_jobs_reply */
+    META_QRY_QUOTAS,        /* that count for a bucket; if none is named, all after the one of scope `from` and `name` (marker_inclusive:
+                               from it on); answer: meta_quotas_reply. This and the next one: voters of level 4 answer FORMAT */
+    META_QRY_USAGE,         /* of each series that begins with `prefix`: its points, the newest first, back to the one that holds at the
+                               hour `from`. Pages: behind the point of series `marker` and hour `marker_seq`; answer: meta_usage_reply */
 };
 
 struct meta_query {
@@ -686,7 +720,8 @@ struct meta_upload {
     struct slice key;
     uint8_t upload_id[16];
     uint64_t initiated_ms;
-    struct meta_row row;           /* storage class, owner, checksum algorithm and type; etag: canonical id of who began it, or empty */
+    struct meta_row row;           /* storage class, owner, checksum algorithm and type; etag: canonical id of who began it, or empty;
+                                      size: of its parts, once one has come at level 5 */
     struct slice headers, user_metadata;
     struct meta_attributes attributes; /* where row.has_attributes */
 };
@@ -721,7 +756,6 @@ struct meta_documents_reply {
     struct meta_document *documents;
     bool truncated;
 };
-struct meta_jobs_reply { uint32_t count; struct meta_job *jobs; bool truncated; };
 struct meta_extent_reply {         /* EXTENT */
     uint8_t outcome;
     struct extent extent;
@@ -793,7 +827,8 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_parts_reply) X(meta_buckets_reply) X(meta_extent_reply) X(meta_exist_reply)         \
     X(meta_gc_reply) X(meta_repair_reply) X(meta_sessions_reply) X(meta_cluster_reply)         \
     X(meta_identities_reply) X(meta_setting_reply) X(meta_status) X(meta_leader)               \
-    X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)
+    X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
+    X(meta_quotas_reply) X(meta_usage_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);

@@ -168,6 +168,15 @@ static FIELDS(meta_jobs_reply,
     ARRAY(meta_jobs_reply, count, jobs, REPLY_ROWS_MAX, meta_job),
     BOOL(meta_jobs_reply, truncated));
 
+static FIELDS(meta_quotas_reply,
+    U8(meta_quotas_reply, outcome, 0, META_INVALID),
+    BYTES(meta_quotas_reply, user, META_QUOTA_NAME_BYTES_MAX),
+    ARRAY(meta_quotas_reply, count, quotas, REPLY_ROWS_MAX, meta_quota),
+    BOOL(meta_quotas_reply, truncated));
+static FIELDS(meta_usage_reply,
+    ARRAY(meta_usage_reply, count, points, REPLY_ROWS_MAX, meta_usage_point),
+    BOOL(meta_usage_reply, truncated));
+
 /* ---- about extents ---- */
 
 static FIELDS(meta_extent_reply,

@@ -65,6 +65,8 @@ struct meta_op {
         struct meta_status service_status;   /* STATUS */
         struct meta_tokens_reply tokens;     /* TOKENS */
         struct meta_jobs_reply jobs;         /* JOBS */
+        struct meta_quotas_reply quotas;     /* QUOTAS */
+        struct meta_usage_reply usage;       /* USAGE */
         uint64_t session_horizon;            /* meta_session_renew */
     };
 

@@ -34,6 +34,9 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_NODE_REMOVED: return S3_ERROR_INTERNAL_ERROR;
     case META_LOCKED: return S3_ERROR_ACCESS_DENIED;
     case META_BUCKET_STATE: return S3_ERROR_INVALID_BUCKET_STATE;
+    case META_QUOTA: return S3_ERROR_QUOTA_EXCEEDED;
+    case META_TOO_LARGE: return S3_ERROR_ENTITY_TOO_LARGE;
+    case META_FENCED: /* of jobs */
     case META_OUTCOME_COUNT: break;
     }
     return S3_ERROR_INTERNAL_ERROR;

@@ -218,7 +218,11 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
     apply_delete(a, &key);
     if (documents) {
         apply_documents_delete(a, id);
-        apply_lifecycle_end(a, id);
+        apply_job_delete(a, META_JOB_LIFECYCLE, id);
+    }
+    if (machine_level(a->m) >= META_QUOTA_LEVEL) {
+        apply_job_delete(a, META_JOB_SCHEDULE, id);
+        rc = apply_quotas_bucket_end(a);
     }
     if (uploads > 0) { /* they do not block the delete; their parts go step by step */
         struct gc_record item = { .kind = GC_BUCKET, .bucket = id };
@@ -230,7 +234,7 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
     a->result.value = id;
     a->bucket->bucket.id = 0;
     a->bucket = NULL;
-    return ERRC_OK;
+    return rc;
 }
 
 /* Gateways remember what buckets are configured with by id and revision: neither may come again with another content. */

@@ -243,8 +243,7 @@ static void upload_end(struct apply *a, const struct complete *c)
     struct key key;
     key_upload(&key, c->cmd->bucket_id, c->cmd->key, c->cmd->upload_id);
     apply_delete(a, &key);
-    a->bucket->counts.uploads--;
-    a->m->counters.status.uploads--;
+    apply_upload_uncount(a, &c->upload);
     if (c->unlisted) {
         struct gc_record item = { .kind = GC_UPLOAD, .bucket = c->cmd->bucket_id };
         memcpy(item.id, c->cmd->upload_id, sizeof(item.id));
@@ -304,5 +303,6 @@ enum errc apply_upload_complete(struct apply *a, const struct meta_upload_comple
         return record_error(a->e, rc, "an upload");
     }
     c.checksum_algorithm = cmd->checksum.algorithm;
+    a->guard = QUOTA_GUARD_GROWTH;
     return complete_decide(a, &c);
 }

@@ -70,7 +70,7 @@ static void changed(struct apply *a, uint8_t kind, bool has)
         if (has) {
             apply_lifecycle_begin(a, bucket.id, bucket.revision);
         } else {
-            apply_lifecycle_end(a, bucket.id);
+            apply_job_delete(a, META_JOB_LIFECYCLE, bucket.id);
         }
     }
 }

@@ -62,7 +62,7 @@ enum errc apply_version_expire(struct apply *a, const struct meta_version_expire
     struct stack stack;
     a->lock_ms = cmd->mtime_ms < a->lock_ms ? cmd->mtime_ms : a->lock_ms;
     enum errc rc = apply_bucket_load(a, cmd->bucket_id);
-    if (rc == ERRC_OK && apply_ok(a)) {
+    if (rc == ERRC_OK && apply_ok(a) && (cmd->generation != 0 || !a->by_job)) {
         rc = apply_lifecycle_check(a, cmd->bucket_id, cmd->generation);
     }
     if (rc == ERRC_OK && apply_ok(a) && cmd->what == META_EXPIRE_UPLOAD) {

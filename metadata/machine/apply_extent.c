@@ -403,6 +403,17 @@ enum errc extent_use(struct apply *a, const struct extent_use *use)
     return new_ones_used(a, use);
 }
 
+enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count)
+{
+    enum errc rc = ERRC_OK;
+    for (uint32_t i = 0; i < count && rc == ERRC_OK && apply_ok(a); i++) {
+        struct extent_ref ref;
+        extent_ref_decode(refs, &ref);
+        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : ref_take(a, &ref);
+    }
+    return rc;
+}
+
 enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {

@@ -61,18 +61,11 @@ static enum errc manifest_drop(struct apply *a, const uint8_t part_id[16], struc
 {
     struct key key;
     struct manifest_record manifest;
-    key_table_raw(&key, TABLE_MANIFEST, part_id, 16);
-    enum errc rc = apply_get(a, &key, value);
-    if (rc == ERRC_NOT_FOUND) {
-        return record_error(a->e, ERRC_CORRUPT, "a part: no manifest");
-    }
+    enum errc rc = apply_manifest_get(a, part_id, value, &manifest);
     if (rc != ERRC_OK) {
         return rc;
     }
-    rc = record_manifest_decode(enc_slice(value), &manifest);
-    if (rc != ERRC_OK) {
-        return record_error(a->e, rc, "a manifest");
-    }
+    key_table_raw(&key, TABLE_MANIFEST, part_id, 16);
     apply_delete(a, &key);
     *refs_dropped += manifest.ref_count;
     struct dec refs = dec_of(manifest.refs);
@@ -199,15 +192,7 @@ static enum errc expand_chunk(struct apply *a, struct step *step, struct enc *va
     struct dec dec;
     struct gc_record *item = &step->item;
     uint32_t chunk = item->done / RECORD_PART_CHUNK;
-    key_of_upload(&key, TABLE_PART_LIST, item->bucket, item->id);
-    key_u32(&key, chunk);
-    enum errc rc = apply_get(a, &key, value);
-    if (rc == ERRC_NOT_FOUND) {
-        return record_error(a->e, ERRC_CORRUPT, "a part list");
-    }
-    if (rc == ERRC_OK && record_walk(enc_slice(value), &dec) != ERRC_OK) {
-        return record_error(a->e, ERRC_CORRUPT, "a part list");
-    }
+    enum errc rc = apply_chunk_get(a, item->bucket, item->id, chunk, value, &dec);
     for (uint32_t at = chunk * RECORD_PART_CHUNK; rc == ERRC_OK && dec_left(&dec) > 0 && !step_full(step); at++) {
         struct meta_part_ref part;
         meta_part_ref_decode(&dec, &part);
@@ -220,6 +205,8 @@ static enum errc expand_chunk(struct apply *a, struct step *step, struct enc *va
         }
     }
     if (rc == ERRC_OK && dec_left(&dec) == 0) {
+        key_of_upload(&key, TABLE_PART_LIST, item->bucket, item->id);
+        key_u32(&key, chunk);
         apply_delete(a, &key);
     }
     return rc;

@@ -1,6 +1,6 @@
 /*
- * Jobs: how far long work is (struct meta_job). What its bytes mean is the worker's; the generation tells work for rules that have changed
- * from that for those of now.
+ * The rows of jobs (common/messages/metadata_jobs.h). What their bytes mean is the workers'; the generation tells work for rules that have
+ * changed from that for those of now, and a worker that has lost its range from the one that has it.
  */
 #include "metadata/machine/machine_state.h"
 
@@ -11,19 +11,17 @@ static void job_key(struct key *key, uint8_t kind, uint64_t id)
     key_u64(key, id);
 }
 
-/* 0: there is no such job. */
-static enum errc generation_get(struct apply *a, uint8_t kind, uint64_t id, uint64_t *ret_generation)
+/* Generation 0: there is no such row. Its value borrows `record`. */
+static enum errc job_get(struct apply *a, uint8_t kind, uint64_t id, struct enc *record, struct meta_job *ret_job)
 {
     struct key key;
-    struct slice value;
-    struct enc *record = machine_scratch(a->m);
     job_key(&key, kind, id);
-    *ret_generation = 0;
+    *ret_job = (struct meta_job){ .kind = kind, .id = id };
     enum errc rc = apply_get(a, &key, record);
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
     }
-    rc = record_job_decode(enc_slice(record), ret_generation, &value);
+    rc = record_job_decode(enc_slice(record), &ret_job->generation, &ret_job->value);
     return rc == ERRC_OK ? ERRC_OK : record_error(a->e, rc, "a job");
 }
 
@@ -34,35 +32,23 @@ static void job_write(struct apply *a, uint8_t kind, uint64_t id, uint64_t gener
     job_key(&key, kind, id);
     record_job_encode(record, generation, value);
     apply_put(a, &key, record);
-    a->result.value = generation;
 }
 
-/* The generation is the bucket's revision, which is never given twice: also not where a job ends and begins again. */
-void apply_lifecycle_begin(struct apply *a, uint64_t bucket, uint64_t revision)
-{
-    job_write(a, META_JOB_LIFECYCLE, bucket, revision, SLICE_EMPTY);
-}
-
-void apply_lifecycle_end(struct apply *a, uint64_t bucket)
+void apply_job_delete(struct apply *a, enum meta_job_kind kind, uint64_t id)
 {
     struct key key;
-    job_key(&key, META_JOB_LIFECYCLE, bucket);
+    job_key(&key, (uint8_t)kind, id);
     apply_delete(a, &key);
 }
 
 static enum errc generation_check(struct apply *a, uint8_t kind, uint64_t id, uint64_t generation)
 {
-    uint64_t now;
-    enum errc rc = generation_get(a, kind, id, &now);
-    if (rc == ERRC_OK && (now == 0 || now != generation)) {
+    struct meta_job job;
+    enum errc rc = job_get(a, kind, id, machine_scratch(a->m), &job);
+    if (rc == ERRC_OK && (job.generation == 0 || job.generation != generation)) {
         apply_outcome(a, META_STALE);
     }
     return rc;
-}
-
-enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation)
-{
-    return generation_check(a, META_JOB_LIFECYCLE, bucket, generation);
 }
 
 /* A backup brings back rules that somebody may have changed or removed since: they sleep until he has looked at them. */
@@ -75,7 +61,28 @@ void apply_jobs_rebuilt(struct apply *a)
     a->m->kv->vt->batch_delete_range(a->m->batch, key_slice(&first), key_slice(&end));
 }
 
-/* Wakes rules that were put when nothing acted on them. */
+/* ---- lifecycle rules ---- */
+
+/* The generation is the bucket's revision, which is never given twice: also not where rules end and begin again. */
+void apply_lifecycle_begin(struct apply *a, uint64_t bucket, uint64_t revision)
+{
+    static const uint8_t moves = META_RULES_MOVE;
+    job_write(a, META_JOB_LIFECYCLE, bucket, revision, machine_level(a->m) >= META_JOB_STEP_LEVEL ? slice_of(&moves, 1) : SLICE_EMPTY);
+    a->result.value = revision;
+}
+
+enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation)
+{
+    return generation_check(a, META_JOB_LIFECYCLE, bucket, generation);
+}
+
+static bool rules_act_wholly(const struct apply *a, const struct meta_job *job)
+{
+    bool moves = job->value.len > 0 && job->value.data[0] >= META_RULES_MOVE;
+    return job->generation != 0 && (moves || machine_level(a->m) < META_JOB_STEP_LEVEL);
+}
+
+/* Wakes rules that were put when nothing acted on them, or on their transitions. */
 static enum errc lifecycle_wake(struct apply *a, uint64_t id)
 {
     enum errc rc = apply_bucket_load(a, id);
@@ -87,10 +94,10 @@ static enum errc lifecycle_wake(struct apply *a, uint64_t id)
         apply_outcome(a, META_NO_KEY);
         return ERRC_OK;
     }
-    uint64_t generation;
-    rc = generation_get(a, META_JOB_LIFECYCLE, id, &generation);
-    if (rc != ERRC_OK || generation != 0) { /* they act already, and what they have done stays counted */
-        a->result.value = generation;
+    struct meta_job job;
+    rc = job_get(a, META_JOB_LIFECYCLE, id, machine_scratch(a->m), &job);
+    if (rc != ERRC_OK || rules_act_wholly(a, &job)) { /* what they have done stays counted */
+        a->result.value = job.generation;
         return rc;
     }
     bucket.revision++;
@@ -108,6 +115,116 @@ enum errc apply_job_put(struct apply *a, const struct meta_job_put *cmd)
     enum errc rc = generation_check(a, job->kind, job->id, job->generation);
     if (rc == ERRC_OK && apply_ok(a)) {
         job_write(a, job->kind, job->id, job->generation, job->value);
+        a->result.value = job->generation;
     }
     return rc;
+}
+
+/* ---- steps ---- */
+
+/* Rows of rules come and go with the rules alone. */
+static bool change_valid(const struct meta_job_change *change)
+{
+    const struct meta_job *job = &change->job;
+    bool keeps = change->action == META_ROW_CHECK || change->action == META_ROW_SAVE;
+    bool needs_row = change->action == META_ROW_SAVE || change->action == META_ROW_FENCE;
+    return job->id != 0 && (keeps || job->kind != META_JOB_LIFECYCLE) && (!needs_row || job->generation != 0) &&
+           (change->action != META_ROW_CLEAR || change->until > job->id);
+}
+
+static void rows_clear(struct apply *a, const struct meta_job_change *change)
+{
+    struct key first, end;
+    job_key(&first, change->job.kind, change->job.id);
+    job_key(&end, change->job.kind, change->until);
+    a->m->kv->vt->batch_delete_range(a->m->batch, key_slice(&first), key_slice(&end));
+}
+
+/* Not below the log's index: a row that is removed and made again does not come back to a number that somebody still holds. */
+static uint64_t generation_next(struct apply *a, uint64_t generation)
+{
+    a->result.value = generation < a->index ? a->index : generation + 1;
+    return a->result.value;
+}
+
+static enum errc row_change(struct apply *a, const struct meta_job_change *change, struct enc *record)
+{
+    const struct meta_job *job = &change->job;
+    struct meta_job there;
+    if (change->action == META_ROW_CLEAR) {
+        rows_clear(a, change);
+        return ERRC_OK;
+    }
+    enum errc rc = job_get(a, job->kind, job->id, record, &there);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (there.generation != job->generation) {
+        apply_outcome(a, META_FENCED);
+    } else if (change->action == META_ROW_SAVE) {
+        job_write(a, job->kind, job->id, job->generation, job->value);
+    } else if (change->action == META_ROW_PUT || change->action == META_ROW_FENCE) {
+        job_write(a, job->kind, job->id, generation_next(a, job->generation), change->action == META_ROW_PUT ? job->value : there.value);
+    } else if (change->action == META_ROW_REMOVE) {
+        apply_job_delete(a, job->kind, job->id);
+    }
+    return ERRC_OK;
+}
+
+static bool is_for_jobs(const struct meta_command *cmd)
+{
+    switch (cmd->type) {
+    case META_CMD_OBJECT_PUT:
+    case META_CMD_OBJECT_DELETE:
+    case META_CMD_VERSION_SET:
+    case META_CMD_VERSION_EXPIRE:
+    case META_CMD_VERSION_COPY:
+    case META_CMD_VERSION_MOVE:
+    case META_CMD_USAGE_PUT: return cmd->request.number == 0;
+    default: return false;
+    }
+}
+
+/* Nobody has looked at it on its way into the log: what does not decode is refused, and stops no voter. */
+static enum errc command_run(struct apply *a, struct slice encoded)
+{
+    struct meta_command cmd;
+    if (meta_command_decode(encoded, &a->m->arena, &cmd) != ERRC_OK || !is_for_jobs(&cmd)) {
+        apply_outcome(a, META_INVALID);
+        return ERRC_OK;
+    }
+    a->result.value = 0;
+    a->by_job = true;
+    return machine_run(a, &cmd);
+}
+
+static enum errc bucket_tell(struct apply *a, uint64_t id)
+{
+    enum errc rc = apply_bucket_load(a, id);
+    if (rc == ERRC_OK && apply_ok(a)) {
+        a->result.seq = a->bucket->counts.next_seq;
+        a->result.detail = a->bucket->counts.versions < UINT32_MAX ? (uint32_t)a->bucket->counts.versions : UINT32_MAX;
+    }
+    return rc;
+}
+
+enum errc apply_job_step(struct apply *a, const struct meta_job_step *cmd)
+{
+    struct enc *record = machine_scratch(a->m);
+    enum errc rc = ERRC_OK;
+    if (cmd->bucket_id != 0 && cmd->command.len > 0) {
+        apply_outcome(a, META_INVALID);
+    }
+    for (uint32_t i = 0; i < cmd->count && rc == ERRC_OK && apply_ok(a); i++) {
+        if (change_valid(&cmd->changes[i])) {
+            rc = row_change(a, &cmd->changes[i], record);
+        } else {
+            apply_outcome(a, META_INVALID);
+        }
+        a->result.detail = apply_ok(a) ? 0 : i;
+    }
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
+    return cmd->command.len > 0 ? command_run(a, cmd->command) : cmd->bucket_id != 0 ? bucket_tell(a, cmd->bucket_id) : ERRC_OK;
 }

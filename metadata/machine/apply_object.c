@@ -31,14 +31,25 @@ static bool data_valid(const struct meta_object_put *cmd)
     }
 }
 
-static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_t seq)
+void apply_body_put(struct apply *a, struct slice object_key, uint64_t seq, const struct body_record *body, struct slice inline_bytes)
 {
     struct key key;
-    struct enc *value = machine_scratch(a->m);
+    struct enc *value = machine_record(a->m);
+    key_version(&key, TABLE_BODY, a->bucket->bucket.id, object_key, seq);
+    record_body_encode(value, body);
+    apply_put(a, &key, value);
+    if (body->data_kind == META_DATA_INLINE) {
+        key_version(&key, TABLE_INLINE, a->bucket->bucket.id, object_key, seq);
+        record_bytes_encode(value, inline_bytes);
+        apply_put(a, &key, value);
+    }
+}
+
+static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_t seq)
+{
     struct enc *refs = machine_scratch(a->m);
-    uint64_t bucket = a->bucket->bucket.id;
     record_refs_encode(refs, cmd->body.ref_count, cmd->body.refs);
-    struct body_record body = {
+    const struct body_record body = {
         .headers = cmd->body.headers,
         .user_metadata = cmd->body.user_metadata,
         .checksum = cmd->body.checksum,
@@ -46,14 +57,7 @@ static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_
         .ref_count = cmd->body.ref_count,
         .refs = enc_slice(refs),
     };
-    key_version(&key, TABLE_BODY, bucket, cmd->key, seq);
-    record_body_encode(value, &body);
-    apply_put(a, &key, value);
-    if (cmd->body.data_kind == META_DATA_INLINE) {
-        key_version(&key, TABLE_INLINE, bucket, cmd->key, seq);
-        record_bytes_encode(value, cmd->body.inline_bytes);
-        apply_put(a, &key, value);
-    }
+    apply_body_put(a, cmd->key, seq, &body, cmd->body.inline_bytes);
 }
 
 static enum errc data_use(struct apply *a, const struct meta_object_put *cmd, bool adopted)
@@ -153,6 +157,7 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
 
 enum errc apply_object_put(struct apply *a, const struct meta_object_put *cmd)
 {
+    a->guard = QUOTA_GUARD_WRITE;
     return object_put(a, cmd, ORIGIN_CLIENT);
 }
 

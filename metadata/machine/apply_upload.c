@@ -33,6 +33,8 @@ enum errc apply_upload_create(struct apply *a, const struct meta_upload_create *
         .attributes = cmd->attributes,
     };
     upload.row.has_attributes = meta_attributes_any(&cmd->attributes);
+    upload.row.size = 0; /* of its parts; no gateway ever said another */
+    a->guard = QUOTA_GUARD_WRITE;
     store_be64(upload.upload_id, seq);
     memcpy(upload.upload_id + 8, cmd->nonce, sizeof(cmd->nonce));
     key_upload(&key, cmd->bucket_id, cmd->key, upload.upload_id);
@@ -46,32 +48,82 @@ enum errc apply_upload_create(struct apply *a, const struct meta_upload_create *
     return ERRC_OK;
 }
 
-/* Sets NO_UPLOAD unless the record is there. */
-static enum errc upload_check(struct apply *a, uint64_t bucket, struct slice object_key, const uint8_t upload_id[16])
+/* Sets NO_UPLOAD unless the record is there. Borrows scratch. */
+static enum errc upload_get(struct apply *a, uint64_t bucket, struct slice object_key, const uint8_t upload_id[16],
+                            struct meta_upload *ret_upload)
 {
     struct key key;
+    struct enc *value = machine_scratch(a->m);
     key_upload(&key, bucket, object_key, upload_id);
-    enum errc rc = apply_get(a, &key, machine_scratch(a->m));
+    enum errc rc = apply_get(a, &key, value);
     if (rc == ERRC_NOT_FOUND) {
         apply_outcome(a, META_NO_UPLOAD);
-    }
-    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
-}
-
-/* Drops the part that has the number now, if one does. */
-static enum errc part_replace(struct apply *a, const struct key *key)
-{
-    struct part_record old;
-    struct enc *value = machine_scratch(a->m);
-    enum errc rc = apply_get(a, key, value);
-    if (rc == ERRC_NOT_FOUND) {
         return ERRC_OK;
     }
     if (rc != ERRC_OK) {
         return rc;
     }
+    rc = record_upload_decode(enc_slice(value), ret_upload);
+    return rc == ERRC_OK ? ERRC_OK : record_error(a->e, rc, "an upload");
+}
+
+/* Drops the part that has the number now, if one does. */
+static enum errc part_replace(struct apply *a, const struct key *key, uint64_t *ret_dropped_bytes)
+{
+    struct part_record old;
+    struct enc *value = machine_scratch(a->m);
+    *ret_dropped_bytes = 0;
+    enum errc rc = apply_get(a, key, value);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    }
     rc = record_part_decode(enc_slice(value), &old);
-    return rc == ERRC_OK ? gc_drop_part(a, &old) : record_error(a->e, rc, "a part");
+    if (rc != ERRC_OK) {
+        return record_error(a->e, rc, "a part");
+    }
+    *ret_dropped_bytes = old.part.size;
+    return gc_drop_part(a, &old);
+}
+
+static enum errc parts_sum(struct apply *a, const struct meta_upload *upload, uint64_t *ret_bytes)
+{
+    struct kv *kv = a->m->kv;
+    struct key first, end;
+    key_of_upload(&first, TABLE_PART, a->bucket->bucket.id, upload->upload_id);
+    end = first;
+    key_successor(&end);
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    enum errc rc = ERRC_OK;
+    for (kv->vt->iterator_seek(it, key_slice(&first)); rc == ERRC_OK && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
+        struct part_record part = { .ref_count = 0 };
+        rc = record_part_decode(kv->vt->iterator_value(it), &part);
+        *ret_bytes += part.part.size;
+    }
+    rc = rc == ERRC_OK ? kv->vt->iterator_error(it, a->e) : record_error(a->e, rc, "a part");
+    kv->vt->iterator_destroy(it);
+    return rc;
+}
+
+/* Parts count for quotas. An upload that has none counted may have some from before level 5: they come in with this one. */
+static enum errc parts_count(struct apply *a, struct meta_upload *upload, uint64_t added_bytes, uint64_t dropped_bytes)
+{
+    struct key key;
+    uint64_t before = upload->row.size;
+    enum errc rc = before == 0 ? parts_sum(a, upload, &upload->row.size) : ERRC_OK;
+    upload->row.size += added_bytes - dropped_bytes;
+    a->bucket->counts.part_bytes += upload->row.size - before;
+    struct enc *record = machine_record(a->m);
+    key_upload(&key, a->bucket->bucket.id, upload->key, upload->upload_id);
+    record_upload_encode(record, upload);
+    apply_put(a, &key, record);
+    return rc;
+}
+
+void apply_upload_uncount(struct apply *a, const struct meta_upload *upload)
+{
+    a->bucket->counts.uploads--;
+    a->m->counters.status.uploads--;
+    a->bucket->counts.part_bytes -= upload->row.size;
 }
 
 static enum errc part_data_use(struct apply *a, const struct meta_upload_part *cmd)
@@ -131,13 +183,16 @@ static void part_put(struct apply *a, const struct meta_upload_part *cmd, const 
 enum errc apply_upload_part(struct apply *a, const struct meta_upload_part *cmd)
 {
     struct key key, manifest_key;
+    struct meta_upload upload;
+    uint64_t dropped_bytes;
+    a->guard = QUOTA_GUARD_WRITE;
     if (cmd->number < 1 || cmd->number > PARTS_MAX || (cmd->ref_count > 0 && cmd->inline_bytes.len > 0)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
     enum errc rc = apply_bucket_load(a, cmd->bucket_id);
     if (rc == ERRC_OK && apply_ok(a)) {
-        rc = upload_check(a, cmd->bucket_id, cmd->key, cmd->upload_id);
+        rc = upload_get(a, cmd->bucket_id, cmd->key, cmd->upload_id, &upload);
     }
     key_table_raw(&manifest_key, TABLE_MANIFEST, cmd->part_id, sizeof(cmd->part_id));
     if (rc == ERRC_OK && apply_ok(a)) {
@@ -151,7 +206,10 @@ enum errc apply_upload_part(struct apply *a, const struct meta_upload_part *cmd)
     }
     key_of_upload(&key, TABLE_PART, cmd->bucket_id, cmd->upload_id);
     key_u16(&key, cmd->number);
-    rc = part_replace(a, &key);
+    rc = part_replace(a, &key, &dropped_bytes);
+    if (rc == ERRC_OK && machine_level(a->m) >= META_QUOTA_LEVEL) {
+        rc = parts_count(a, &upload, cmd->size, dropped_bytes);
+    }
     if (rc == ERRC_OK) {
         part_put(a, cmd, &key, &manifest_key);
         a->result.mtime_ms = cmd->mtime_ms;
@@ -163,9 +221,10 @@ enum errc apply_upload_part(struct apply *a, const struct meta_upload_part *cmd)
 enum errc apply_upload_abort(struct apply *a, const struct meta_upload_abort *cmd)
 {
     struct key key;
+    struct meta_upload upload;
     enum errc rc = apply_bucket_load(a, cmd->bucket_id);
     if (rc == ERRC_OK && apply_ok(a)) {
-        rc = upload_check(a, cmd->bucket_id, cmd->key, cmd->upload_id);
+        rc = upload_get(a, cmd->bucket_id, cmd->key, cmd->upload_id, &upload);
     }
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
@@ -175,7 +234,6 @@ enum errc apply_upload_abort(struct apply *a, const struct meta_upload_abort *cm
     gc_add(a, &item);
     key_upload(&key, cmd->bucket_id, cmd->key, cmd->upload_id);
     apply_delete(a, &key);
-    a->bucket->counts.uploads--;
-    a->m->counters.status.uploads--;
+    apply_upload_uncount(a, &upload);
     return ERRC_OK;
 }

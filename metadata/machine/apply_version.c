@@ -15,10 +15,15 @@
 
 enum errc stack_load(struct apply *a, struct slice key, struct stack *ret_stack)
 {
+    return stack_load_in(a, a->bucket->bucket.id, key, ret_stack);
+}
+
+enum errc stack_load_in(struct apply *a, uint64_t bucket, struct slice key, struct stack *ret_stack)
+{
     struct key at;
     struct enc *value = machine_scratch(a->m);
-    *ret_stack = (struct stack){ .key = key };
-    key_object(&at, TABLE_CURRENT, a->bucket->bucket.id, key);
+    *ret_stack = (struct stack){ .bucket = bucket, .key = key };
+    key_object(&at, TABLE_CURRENT, bucket, key);
     enum errc rc = apply_get(a, &at, value);
     if (rc == ERRC_NOT_FOUND) {
         return ERRC_OK;
@@ -105,11 +110,11 @@ static enum errc version_drop(struct apply *a, struct slice object_key, const st
     return extent_drop(a, &refs, body.ref_count);
 }
 
-static enum errc noncurrent_get(struct apply *a, struct slice object_key, uint64_t seq, struct meta_row *ret_row)
+static enum errc noncurrent_get(struct apply *a, const struct stack *stack, uint64_t seq, struct meta_row *ret_row)
 {
     struct key key;
     struct enc *value = machine_scratch(a->m);
-    key_version(&key, TABLE_NONCURRENT, a->bucket->bucket.id, object_key, seq);
+    key_version(&key, TABLE_NONCURRENT, stack->bucket, stack->key, seq);
     enum errc rc = apply_get(a, &key, value);
     if (rc != ERRC_OK) {
         return rc;
@@ -161,7 +166,7 @@ static enum errc current_displace(struct apply *a, struct stack *stack, bool nul
 static enum errc null_drop(struct apply *a, struct stack *stack, uint64_t null_seq)
 {
     struct meta_row old;
-    enum errc rc = noncurrent_get(a, stack->key, null_seq, &old);
+    enum errc rc = noncurrent_get(a, stack, null_seq, &old);
     if (rc == ERRC_NOT_FOUND) {
         return record_error(a->e, ERRC_CORRUPT, "a null version");
     }
@@ -345,7 +350,7 @@ enum errc stack_find(struct apply *a, const struct stack *stack, const struct me
         return ERRC_OK;
     }
     uint64_t seq = ref->null_version ? stack->current.null_seq : ref->seq;
-    enum errc rc = seq == 0 ? ERRC_NOT_FOUND : noncurrent_get(a, stack->key, seq, ret_row);
+    enum errc rc = seq == 0 ? ERRC_NOT_FOUND : noncurrent_get(a, stack, seq, ret_row);
     *ret_found = rc == ERRC_OK && row_is(ret_row, ref);
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
@@ -386,7 +391,7 @@ enum errc stack_holds(struct apply *a, const struct stack *stack, const struct m
 enum errc stack_find_seq(struct apply *a, const struct stack *stack, uint64_t seq, bool *ret_found)
 {
     struct meta_row row;
-    enum errc rc = noncurrent_get(a, stack->key, seq, &row);
+    enum errc rc = noncurrent_get(a, stack, seq, &row);
     *ret_found = rc == ERRC_OK;
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }

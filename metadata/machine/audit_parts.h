@@ -1,4 +1,4 @@
-/* audit_parts - the inside of machine_audit(), shared by machine_audit.c, audit_refs.c and machine_users.c only. */
+/* audit_parts - the inside of machine_audit(), shared by machine_audit.c, audit_*.c and machine_users.c only. */
 #ifndef METADATA_MACHINE_AUDIT_PARTS_H
 #define METADATA_MACHINE_AUDIT_PARTS_H
 
@@ -50,9 +50,12 @@ MUST_CHECK enum errc audit_walk_from(struct audit *a, const struct key *first, a
 void audit_found(struct audit *a, const char *kind, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* An array that grows; the element is zeroed. */
 void *audit_grow(void *array, size_t *capacity, size_t count, size_t element_bytes);
+struct audit_bucket *audit_bucket_find(struct audit *a, uint64_t id); /* NULL: there is none */
 
 /* audit_refs.c: extents and manifests against who names them */
 MUST_CHECK enum errc audit_extents(struct audit *a);
 MUST_CHECK enum errc audit_manifests(struct audit *a);
+/* audit_quota.c */
+MUST_CHECK enum errc audit_quotas(struct audit *a);
 
 #endif

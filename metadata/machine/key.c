@@ -118,6 +118,28 @@ void key_of_upload(struct key *key, enum key_table table, uint64_t bucket, const
     key_raw(key, upload_id, 16);
 }
 
+void key_quota(struct key *key, uint8_t scope, struct slice name)
+{
+    key_begin(key, TABLE_QUOTA);
+    key_u8(key, scope);
+    key_raw(key, name.data, name.len);
+}
+
+void key_usage(struct key *key, struct slice series, uint32_t hour)
+{
+    key_begin(key, TABLE_USAGE);
+    key_escaped(key, series);
+    key_end_mark(key);
+    key_u32(key, ~hour);
+}
+
+void key_usage_after(struct key *key, struct slice series)
+{
+    key_begin(key, TABLE_USAGE);
+    key_escaped(key, series);
+    key_raw(key, "\x00\x02", 2);
+}
+
 size_t key_unescape(struct slice key, size_t at, uint8_t *ret_text, size_t *ret_len)
 {
     size_t len = 0;

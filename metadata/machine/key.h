@@ -40,6 +40,10 @@
  *   23 ATTRIBUTES       u64 bucket, esc(key), ~seq       tags, ACL and lock of a version whose row says that it has some
  *   24 SPARSE           extent id                        packed extents that have lost half of their objects
  *   25 JOB              u8 kind, u64 id                  generation, and how far it is
+ *   26 QUOTA            u8 scope, name                   limits, and what is used
+ *   27 BUCKET_USER      u64 bucket                       whose quota it counts for, beside its owner's
+ *   28 USAGE            esc(series), ~u32 hour           bytes and objects from that hour on
+ *   29 RENAMED          u32 slot                         hashes of a client's token and of his request
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -84,6 +88,10 @@ enum key_table {
     TABLE_ATTRIBUTES,
     TABLE_SPARSE,
     TABLE_JOB,
+    TABLE_QUOTA,
+    TABLE_BUCKET_USER,
+    TABLE_USAGE,
+    TABLE_RENAMED,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)
@@ -120,6 +128,9 @@ void key_version(struct key *key, enum key_table table, uint64_t bucket, struct 
 void key_object_after(struct key *key, enum key_table table, uint64_t bucket, struct slice object_key);
 void key_upload(struct key *key, uint64_t bucket, struct slice object_key, const uint8_t upload_id[16]);
 void key_of_upload(struct key *key, enum key_table table, uint64_t bucket, const uint8_t upload_id[16]);
+void key_quota(struct key *key, uint8_t scope, struct slice name);
+void key_usage(struct key *key, struct slice series, uint32_t hour);
+void key_usage_after(struct key *key, struct slice series); /* behind all its points */
 
 /*
  * Reads esc() back from `at` on.

@@ -67,6 +67,31 @@ enum errc apply_body_get(struct apply *a, const struct key *key, struct enc *val
     return rc == ERRC_OK ? ERRC_OK : record_error(a->e, rc, "a version's body");
 }
 
+enum errc apply_manifest_get(struct apply *a, const uint8_t part_id[16], struct enc *value, struct manifest_record *ret_manifest)
+{
+    struct key key;
+    key_table_raw(&key, TABLE_MANIFEST, part_id, 16);
+    enum errc rc = apply_get(a, &key, value);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a part: no manifest") : rc;
+    }
+    rc = record_manifest_decode(enc_slice(value), ret_manifest);
+    return rc == ERRC_OK ? ERRC_OK : record_error(a->e, rc, "a manifest");
+}
+
+enum errc apply_chunk_get(struct apply *a, uint64_t bucket, const uint8_t upload_id[16], uint32_t chunk, struct enc *value,
+                          struct dec *ret_parts)
+{
+    struct key key;
+    key_of_upload(&key, TABLE_PART_LIST, bucket, upload_id);
+    key_u32(&key, chunk);
+    enum errc rc = apply_get(a, &key, value);
+    if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
+        return rc;
+    }
+    return rc == ERRC_OK && record_walk(enc_slice(value), ret_parts) == ERRC_OK ? ERRC_OK : record_error(a->e, ERRC_CORRUPT, "a part list");
+}
+
 static enum errc state_load(struct machine *m, struct error *e)
 {
     struct key key;
@@ -110,6 +135,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
     }
     if (rc == ERRC_OK) {
         rc = machine_rule_clock_load(m, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = machine_quotas_load(m, e);
     }
     if (rc == ERRC_OK) {
         rc = machine_groups_load(m, e);
@@ -200,6 +228,11 @@ static enum errc (*const runs[])(struct apply *a, const struct meta_command *cmd
 #undef X
 };
 
+enum errc machine_run(struct apply *a, const struct meta_command *cmd)
+{
+    return runs[cmd->type](a, cmd); /* decoded: there is one */
+}
+
 /* Nothing of a command that was refused may stay, in the batch or in memory. */
 static void roll_back(struct apply *a)
 {
@@ -275,7 +308,8 @@ static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, 
     struct slice done = { NULL, 0 };
     rc = cmd.request.number > 0 ? request_find(&a, &cmd.request, &done) : ERRC_OK;
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {
-        rc = runs[cmd.type](&a, &cmd); /* decoded: there is one */
+        rc = machine_run(&a, &cmd);
+        rc = rc == ERRC_OK && apply_ok(&a) ? apply_quotas_charge(&a) : rc;
     }
     a.result.index = index;
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {

@@ -64,7 +64,7 @@ enum errc audit_walk(struct audit *a, enum key_table table, audit_row row, void 
 
 /* ---- buckets ---- */
 
-static struct audit_bucket *bucket_find(struct audit *a, uint64_t id)
+struct audit_bucket *audit_bucket_find(struct audit *a, uint64_t id)
 {
     size_t low = 0;
     for (size_t high = a->bucket_count; low < high;) {
@@ -111,7 +111,7 @@ static enum errc on_bucket(struct audit *a, struct slice key, struct slice value
     if (rc != ERRC_OK) {
         return record_error(a->e, rc, "a bucket");
     }
-    struct audit_bucket *known = bucket_find(a, bucket.id);
+    struct audit_bucket *known = audit_bucket_find(a, bucket.id);
     a->counted.buckets++;
     if (known == NULL) {
         audit_found(a, "index_wrong", "bucket %.*s (%llu) is not in the index by id", (int)bucket.name.len,
@@ -125,7 +125,7 @@ static enum errc on_bucket(struct audit *a, struct slice key, struct slice value
 
 static enum errc on_bucket_counts(struct audit *a, struct slice key, struct slice value, void *data)
 {
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)data;
     if (bucket == NULL) {
         audit_found(a, "row_orphan", "counters of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
@@ -138,7 +138,7 @@ static enum errc on_bucket_counts(struct audit *a, struct slice key, struct slic
 
 static enum errc on_document(struct audit *a, struct slice key, struct slice value, void *data)
 {
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)value;
     (void)data;
     if (bucket == NULL) {
@@ -157,7 +157,7 @@ static enum errc on_job(struct audit *a, struct slice key, struct slice value, v
     struct slice progress;
     (void)data;
     uint64_t id = load_be64(key.data + 2); /* behind table and kind */
-    const struct audit_bucket *bucket = bucket_find(a, id);
+    const struct audit_bucket *bucket = audit_bucket_find(a, id);
     if (key.data[1] == META_JOB_LIFECYCLE && (bucket == NULL || (bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) == 0)) {
         audit_found(a, "row_orphan", "a lifecycle job of bucket %llu, which has no rules", (unsigned long long)id);
     }
@@ -169,7 +169,7 @@ static enum errc on_job(struct audit *a, struct slice key, struct slice value, v
 
 static void row_count(struct audit *a, struct slice key, const struct meta_row *row, bool current)
 {
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     bool object = current && !row->delete_marker;
     a->counted.versions++;
     a->counted.bytes += row->size;
@@ -211,7 +211,7 @@ static enum errc on_noncurrent(struct audit *a, struct slice key, struct slice v
 
 static enum errc on_body(struct audit *a, struct slice key, struct slice value, void *data)
 {
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)value;
     (void)data;
     if (bucket != NULL) {
@@ -225,7 +225,7 @@ static enum errc on_body(struct audit *a, struct slice key, struct slice value, 
 static enum errc on_attributes(struct audit *a, struct slice key, struct slice value, void *data)
 {
     struct meta_attributes attributes;
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)data;
     if (bucket == NULL) {
         audit_found(a, "row_orphan", "attributes of a version of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
@@ -238,11 +238,16 @@ static enum errc on_attributes(struct audit *a, struct slice key, struct slice v
 
 static enum errc on_upload(struct audit *a, struct slice key, struct slice value, void *data)
 {
-    struct audit_bucket *bucket = bucket_find(a, key_bucket(key));
-    (void)value;
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
+    struct meta_upload upload;
     (void)data;
+    enum errc rc = record_upload_decode(value, &upload);
+    if (rc != ERRC_OK) {
+        return record_error(a->e, rc, "an upload");
+    }
     if (bucket != NULL) {
         bucket->counted.uploads++;
+        bucket->counted.part_bytes += upload.row.size;
         a->counted.uploads++;
     } else if (!bucket_is_gone(a, key_bucket(key))) {
         audit_found(a, "row_orphan", "an upload of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
@@ -264,7 +269,7 @@ static enum errc on_gc(struct audit *a, struct slice key, struct slice value, vo
     a->counted.gc_items++;
     a->gc_extents += item.kind == GC_EXTENT ? 1 : 0;
     if (item.kind == GC_BODY) {
-        struct audit_bucket *bucket = bucket_find(a, item.bucket);
+        struct audit_bucket *bucket = audit_bucket_find(a, item.bucket);
         *(bucket != NULL ? &bucket->leaving : &a->gone_leaving) += 1;
     } else if (item.kind == GC_BUCKET) {
         a->gone_buckets = audit_grow(a->gone_buckets, &a->gone_capacity, a->gone_count, sizeof(*a->gone_buckets));
@@ -344,7 +349,7 @@ static void bucket_check(struct audit *a, const struct audit_bucket *bucket)
         return;
     }
 #define X(field) number_check(a, whose, #field, bucket->recorded.field, bucket->counted.field);
-    X(objects) X(bytes) X(versions) X(uploads)
+    X(objects) X(bytes) X(versions) X(uploads) X(part_bytes)
 #undef X
     if (bucket->documents != bucket->kinds) {
         audit_found(a, "index_wrong", "%s: its record names documents %x, it has %x", whose, bucket->documents, bucket->kinds);
@@ -388,6 +393,7 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     enum errc rc = rows_read(&a);
     rc = rc == ERRC_OK ? audit_extents(&a) : rc;
     rc = rc == ERRC_OK ? audit_manifests(&a) : rc;
+    rc = rc == ERRC_OK ? audit_quotas(&a) : rc;
     kv->vt->iterator_destroy(a.it);
     if (rc == ERRC_OK) {
         state_check(&a);

@@ -132,6 +132,8 @@ static read_fn read_of(uint8_t type)
         [META_QRY_SPARSE] = read_sparse_query,
         [META_QRY_PART] = read_part_query,
         [META_QRY_JOBS] = read_jobs_query,
+        [META_QRY_QUOTAS] = read_quotas_query,
+        [META_QRY_USAGE] = read_usage_query,
     };
     return type < sizeof(reads) / sizeof(reads[0]) ? reads[type] : NULL;
 }

@@ -22,7 +22,7 @@
 
 #define BUCKET_SLOTS 256
 #define SESSION_SLOTS 64
-#define SCRATCH_MAX 24
+#define SCRATCH_MAX 40
 #define EXTENT_HASH_SLOTS 4096
 #define REQUESTS_KEPT META_REQUESTS_KEPT
 #define CLIENTS_KEPT 128
@@ -87,12 +87,20 @@ struct machine {
 
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
+    bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
 
     struct read_cache cache;
     _Atomic uint64_t applied_index;
     _Atomic uint64_t writes; /* odd while a batch is being written */
     struct spin_lock view;       /* held around a write, and by a query that needs the map to stand still */
+};
+
+/* When a command is refused for a quota that it leaves exceeded. */
+enum quota_guard {
+    QUOTA_GUARD_NONE,   /* never: deletes, and what comes back by salvage */
+    QUOTA_GUARD_GROWTH, /* if it adds to what is exceeded: it brings nothing that was not there */
+    QUOTA_GUARD_WRITE,  /* unless it takes from that */
 };
 
 struct apply {
@@ -106,6 +114,8 @@ struct apply {
     uint64_t leader_ms;                 /* of the command; 0: it has none */
     uint64_t lock_ms;                   /* decides which retention has ended; 0: none has */
     bool bypass;                        /* the command may remove what governance retains */
+    bool by_job;                        /* it stands in a JOB_STEP */
+    enum quota_guard guard;
 };
 
 /* ---- machine.c ---- */
@@ -113,6 +123,7 @@ void machine_view_lock(struct machine *m);
 void machine_view_unlock(struct machine *m);
 struct enc *machine_scratch(struct machine *m); /* empty; the command's until its end */
 struct enc *machine_record(struct machine *m);  /* empty; until the next machine_record() or gc_add() */
+MUST_CHECK enum errc machine_run(struct apply *a, const struct meta_command *cmd); /* apply_NAME() of its type */
 void apply_put(struct apply *a, const struct key *key, const struct enc *value);
 void apply_delete(struct apply *a, const struct key *key);
 /* OK or NOT_FOUND (no story), or an error with one. The value is in the encoder, which starts over. */
@@ -121,6 +132,10 @@ MUST_CHECK enum errc apply_get(struct apply *a, const struct key *key, struct en
 enum errc record_error(struct error *e, enum errc rc, const char *what);
 /* apply_get of a version's body, decoded: the body borrows value. */
 MUST_CHECK enum errc apply_body_get(struct apply *a, const struct key *key, struct enc *value, struct body_record *ret_body);
+/* Records that something names: CORRUPT where they are not there. What comes back borrows value. */
+MUST_CHECK enum errc apply_manifest_get(struct apply *a, const uint8_t part_id[16], struct enc *value, struct manifest_record *ret_manifest);
+MUST_CHECK enum errc apply_chunk_get(struct apply *a, uint64_t bucket, const uint8_t upload_id[16], uint32_t chunk, struct enc *value,
+                                     struct dec *ret_parts);
 static inline void apply_outcome(struct apply *a, enum meta_outcome outcome)
 {
     a->result.outcome = (uint8_t)outcome;
@@ -153,23 +168,40 @@ MUST_CHECK enum errc apply_document_put(struct apply *a, const struct meta_docum
 
 /* ---- apply_job.c ---- */
 MUST_CHECK enum errc apply_job_put(struct apply *a, const struct meta_job_put *cmd);
+MUST_CHECK enum errc apply_job_step(struct apply *a, const struct meta_job_step *cmd);
 /* Rules that somebody has just put, at this revision of the bucket: what was done for the ones before is over. */
 void apply_lifecycle_begin(struct apply *a, uint64_t bucket, uint64_t revision);
-void apply_lifecycle_end(struct apply *a, uint64_t bucket); /* also where there is no such job */
+void apply_job_delete(struct apply *a, enum meta_job_kind kind, uint64_t id); /* also where there is no such row */
 void apply_jobs_rebuilt(struct apply *a); /* all end */
 /* STALE unless the bucket's LIFECYCLE job has this generation. */
 MUST_CHECK enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation);
+
+/* ---- apply_quota.c ---- */
+MUST_CHECK enum errc machine_quotas_load(struct machine *m, struct error *e);
+/* What the command has changed of its bucket's counters goes into the quotas; sets the outcome QUOTA by a->guard. */
+MUST_CHECK enum errc apply_quotas_charge(struct apply *a);
+MUST_CHECK enum errc apply_quotas_bucket_end(struct apply *a); /* a->bucket is being deleted */
+MUST_CHECK enum errc apply_quota_put(struct apply *a, const struct meta_quota_put *cmd);
+MUST_CHECK enum errc apply_bucket_user(struct apply *a, const struct meta_bucket_user *cmd);
+
+/* ---- apply_usage.c, apply_copy.c, apply_move.c ---- */
+MUST_CHECK enum errc apply_usage_put(struct apply *a, const struct meta_usage_put *cmd);
+MUST_CHECK enum errc apply_version_copy(struct apply *a, const struct meta_version_copy *cmd);
+MUST_CHECK enum errc apply_version_move(struct apply *a, const struct meta_version_move *cmd);
 
 /* ---- apply_expire.c ---- */
 MUST_CHECK enum errc apply_version_expire(struct apply *a, const struct meta_version_expire *cmd);
 
 /* ---- apply_version.c: the versions of one key ---- */
 struct stack {
+    uint64_t bucket;
     struct slice key;
     bool exists;
     struct current_record current; /* borrows scratch */
 };
 MUST_CHECK enum errc stack_load(struct apply *a, struct slice key, struct stack *ret_stack);
+/* Of any bucket: for stack_find() alone, unless it is the command's. */
+MUST_CHECK enum errc stack_load_in(struct apply *a, uint64_t bucket, struct slice key, struct stack *ret_stack);
 /* Makes `row` the current version by the bucket's versioning: sets its seq, mtime_ms and null_version. */
 MUST_CHECK enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row);
 /* Puts `row` below the versions that are newer than it, the current one among them: sets its seq. PRECONDITION: there is no seq left. */
@@ -199,6 +231,8 @@ MUST_CHECK enum errc apply_object_put(struct apply *a, const struct meta_object_
 MUST_CHECK enum errc apply_object_adopt(struct apply *a, const struct meta_object_put *cmd);
 MUST_CHECK enum errc apply_version_adopt(struct apply *a, const struct meta_object_put *cmd);
 MUST_CHECK enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *cmd);
+/* The version's row in BODY, and in INLINE if that is where its data are. */
+void apply_body_put(struct apply *a, struct slice object_key, uint64_t seq, const struct body_record *body, struct slice inline_bytes);
 void apply_version_result(struct apply *a, const struct meta_row *row);
 MUST_CHECK enum errc apply_marker_push(struct apply *a, struct stack *stack, uint64_t nonce, uint64_t mtime_ms);
 
@@ -248,6 +282,7 @@ struct extent_use {
     uint64_t size; /* what the references must add up to */
 };
 MUST_CHECK enum errc extent_use(struct apply *a, const struct extent_use *use);
+MUST_CHECK enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count); /* references + 1 each; sets STALE */
 MUST_CHECK enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count); /* references - 1 each */
 MUST_CHECK enum errc extent_set_flush(struct apply *a);
 void extent_set_check(struct apply *a); /* slow: do the rows say what was flushed? */
@@ -276,6 +311,7 @@ MUST_CHECK enum errc apply_gc_expand(struct apply *a, const struct meta_gc_expan
 MUST_CHECK enum errc apply_upload_create(struct apply *a, const struct meta_upload_create *cmd);
 MUST_CHECK enum errc apply_upload_part(struct apply *a, const struct meta_upload_part *cmd);
 MUST_CHECK enum errc apply_upload_abort(struct apply *a, const struct meta_upload_abort *cmd);
+void apply_upload_uncount(struct apply *a, const struct meta_upload *upload); /* it ends */
 /* ---- apply_complete.c ---- */
 MUST_CHECK enum errc apply_upload_complete(struct apply *a, const struct meta_upload_complete *cmd);
 

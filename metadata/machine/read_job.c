@@ -2,12 +2,13 @@
 #include "common/base/bytes.h"
 #include "metadata/machine/read.h"
 
-#define ID_AT 2 /* in the key: behind table and kind */
+#define ID_AT 2               /* in the key: behind table and kind */
+#define PAGE_BYTES (2u << 20) /* and one row more: half a frame */
 
 static enum errc jobs_take(struct reader *r, struct kv_iterator *it, uint32_t limit, struct meta_jobs_reply *reply)
 {
     while (r->kv->vt->iterator_valid(it)) {
-        if (reply->count == limit) {
+        if (reply->count == limit || r->arena->used_bytes > PAGE_BYTES) {
             reply->truncated = true;
             return ERRC_OK;
         }
@@ -20,10 +21,8 @@ static enum errc jobs_take(struct reader *r, struct kv_iterator *it, uint32_t li
         job->kind = (uint8_t)r->query->from;
         job->id = load_be64(r->kv->vt->iterator_key(it).data + ID_AT);
         job->value = arena_copy(r->arena, value);
-        if (value.len > 0 && job->value.data == NULL) { /* the page ends before it */
-            reply->count--;
-            reply->truncated = true;
-            return reply->count > 0 ? ERRC_OK : error_set(r->e, ERRC_LIMIT, "metadata query: too large");
+        if (value.len > 0 && job->value.data == NULL) {
+            return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
         }
         r->kv->vt->iterator_next(it);
     }

@@ -205,29 +205,11 @@ enum errc read_object_chunk(struct object_read *o, uint32_t chunk, struct enc *v
     return rc == ERRC_OK ? ERRC_OK : record_error(o->r->e, rc, "a part list");
 }
 
-/* The last chunk that begins at or before an offset, and where it begins; `chunk_max` at most. */
-static uint32_t chunk_find(const struct object_read *o, uint64_t offset, uint32_t chunk_max, uint64_t *ret_base)
-{
-    struct dec dec = dec_of(o->body.chunks);
-    uint32_t found = 0;
-    *ret_base = 0;
-    for (uint32_t i = 0; dec_left(&dec) > 0 && i <= chunk_max; i++) {
-        (void)dec_uint(&dec); /* the number of its first part */
-        uint64_t base = dec_uint(&dec);
-        if (dec.failed || base > offset) {
-            break;
-        }
-        found = i;
-        *ret_base = base;
-    }
-    return found;
-}
-
 static enum errc parts_read(struct object_read *o)
 {
     uint64_t base;
     uint32_t chunks = (o->body.part_count + RECORD_PART_CHUNK - 1) / RECORD_PART_CHUNK;
-    uint32_t chunk = chunk_find(o, o->first, UINT32_MAX, &base);
+    uint32_t chunk = record_chunk_find(&o->body, o->first, UINT32_MAX, &base);
     bool more = true;
     struct enc list = ENC_INIT;
     enum errc rc = ERRC_OK;
@@ -273,7 +255,7 @@ static enum errc part_find(struct object_read *o, uint16_t number)
     if (number > o->body.part_count) {
         return ERRC_OK;
     }
-    uint32_t chunk = chunk_find(o, UINT64_MAX, (number - 1u) / RECORD_PART_CHUNK, &base);
+    uint32_t chunk = record_chunk_find(&o->body, UINT64_MAX, (number - 1u) / RECORD_PART_CHUNK, &base);
     enum errc rc = read_object_chunk(o, chunk, &o->r->value, &dec);
     for (uint32_t at = chunk * RECORD_PART_CHUNK + 1; rc == ERRC_OK && dec_left(&dec) > 0; at++) {
         struct meta_part_ref part;

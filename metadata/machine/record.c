@@ -105,27 +105,32 @@ enum errc record_bucket_decode(struct slice value, struct meta_bucket *ret)
 
 void record_counts_encode(struct enc *enc, const struct bucket_counts *in)
 {
-    begin(enc);
+    enc_reset(enc);
+    enc_u8(enc, in->part_bytes > 0 ? RECORD_COUNTS_PARTS : RECORD_VERSION);
     enc_uint(enc, in->next_seq);
     enc_uint(enc, in->objects);
     enc_uint(enc, in->bytes);
     enc_uint(enc, in->versions);
     enc_uint(enc, in->uploads);
+    if (in->part_bytes > 0) {
+        enc_uint(enc, in->part_bytes);
+    }
 }
 
 enum errc record_counts_decode(struct slice value, struct bucket_counts *ret)
 {
-    struct dec dec;
-    enum errc rc = record_walk(value, &dec);
-    if (rc != ERRC_OK) {
-        return rc;
+    struct dec dec = dec_of(value);
+    uint8_t version = dec_u8(&dec);
+    if (version == 0 || version > RECORD_COUNTS_PARTS) {
+        return version == 0 ? ERRC_CORRUPT : ERRC_FORMAT;
     }
     ret->next_seq = dec_uint(&dec);
     ret->objects = dec_uint(&dec);
     ret->bytes = dec_uint(&dec);
     ret->versions = dec_uint(&dec);
     ret->uploads = dec_uint(&dec);
-    return end(&dec);
+    ret->part_bytes = version == RECORD_COUNTS_PARTS ? dec_uint(&dec) : 0;
+    return version == RECORD_COUNTS_PARTS && ret->part_bytes == 0 ? ERRC_CORRUPT : end(&dec);
 }
 
 void record_current_encode(struct enc *enc, const struct current_record *in)
@@ -198,6 +203,68 @@ enum errc record_job_decode(struct slice record, uint64_t *ret_generation, struc
     *ret_generation = dec_uint(&dec);
     *ret_value = dec_bytes(&dec);
     return end(&dec);
+}
+
+static void amount_append(struct enc *enc, const struct meta_amount *in)
+{
+    enc_uint(enc, in->bytes);
+    enc_uint(enc, in->objects);
+}
+
+static void amount_take(struct dec *dec, struct meta_amount *ret)
+{
+    ret->bytes = dec_uint(dec);
+    ret->objects = dec_uint(dec);
+}
+
+void record_quota_encode(struct enc *enc, const struct meta_quota *in)
+{
+    begin(enc);
+    amount_append(enc, &in->most);
+    amount_append(enc, &in->soft);
+    amount_append(enc, &in->used);
+}
+
+enum errc record_quota_decode(struct slice value, struct meta_quota *ret)
+{
+    struct dec dec;
+    enum errc rc = record_walk(value, &dec);
+    *ret = (struct meta_quota){ .scope = 0 };
+    amount_take(&dec, &ret->most);
+    amount_take(&dec, &ret->soft);
+    amount_take(&dec, &ret->used);
+    return rc == ERRC_OK ? end(&dec) : rc;
+}
+
+void record_amount_encode(struct enc *enc, const struct meta_amount *in)
+{
+    begin(enc);
+    amount_append(enc, in);
+}
+
+enum errc record_amount_decode(struct slice value, struct meta_amount *ret)
+{
+    struct dec dec;
+    enum errc rc = record_walk(value, &dec);
+    amount_take(&dec, ret);
+    return rc == ERRC_OK ? end(&dec) : rc;
+}
+
+uint32_t record_chunk_find(const struct body_record *body, uint64_t offset, uint32_t chunk_max, uint64_t *ret_base)
+{
+    struct dec dec = dec_of(body->chunks);
+    uint32_t found = 0;
+    *ret_base = 0;
+    for (uint32_t i = 0; dec_left(&dec) > 0 && i <= chunk_max; i++) {
+        (void)dec_uint(&dec); /* the number of its first part */
+        uint64_t base = dec_uint(&dec);
+        if (dec.failed || base > offset) {
+            break;
+        }
+        found = i;
+        *ret_base = base;
+    }
+    return found;
 }
 
 void record_refs_encode(struct enc *enc, uint32_t count, const struct extent_ref *refs)

@@ -16,6 +16,7 @@
 #define RECORD_GROUP_CLASS 2   /* version of a group's record that has a class */
 #define RECORD_GROUP_CHANGES 3 /* of one whose positions changed at different times; with a class or without */
 #define RECORD_STATE_LEVELS 2  /* of STATE from level 2 on */
+#define RECORD_COUNTS_PARTS 2  /* of the counters of a bucket that has bytes in parts */
 #define RECORD_GC_KEY 2      /* version of a gc item of kind GC_BODY, and of GC_BUCKET once it has a place */
 #define RECORD_PART_CHUNK 128 /* part references in one PART_LIST record */
 #define RECORD_CHUNKS_MAX ((PARTS_MAX + RECORD_PART_CHUNK - 1) / RECORD_PART_CHUNK)
@@ -38,7 +39,12 @@ struct bucket_counts {
     uint64_t bytes;    /* of all versions */
     uint64_t versions; /* rows of CURRENT and NONCURRENT, delete markers too */
     uint64_t uploads;
+    uint64_t part_bytes; /* the sum of the uploads' row.size; from level 5 on */
 };
+static inline struct meta_amount bucket_counts_amount(const struct bucket_counts *counts)
+{
+    return (struct meta_amount){ counts->bytes + counts->part_bytes, counts->objects };
+}
 
 struct current_record {
     struct meta_row row;
@@ -175,9 +181,15 @@ MUST_CHECK enum errc record_group_decode(struct slice value, struct group_record
 
 void record_job_encode(struct enc *enc, uint64_t generation, struct slice value);
 MUST_CHECK enum errc record_job_decode(struct slice record, uint64_t *ret_generation, struct slice *ret_value);
+void record_quota_encode(struct enc *enc, const struct meta_quota *in); /* without scope and name */
+MUST_CHECK enum errc record_quota_decode(struct slice value, struct meta_quota *ret);
+void record_amount_encode(struct enc *enc, const struct meta_amount *in);
+MUST_CHECK enum errc record_amount_decode(struct slice value, struct meta_amount *ret);
 
 /* A PART_LIST record: begin, then meta_part_ref_encode for each; record_walk reads the version. */
 void record_chunk_begin(struct enc *enc);
+/* The last chunk of a version's parts that begins at or before an offset, and where it begins; `chunk_max` at most. */
+uint32_t record_chunk_find(const struct body_record *body, uint64_t offset, uint32_t chunk_max, uint64_t *ret_base);
 /* Opens a value for a walk: dec stands behind the version. */
 MUST_CHECK enum errc record_walk(struct slice value, struct dec *ret_dec);
 void record_refs_encode(struct enc *enc, uint32_t count, const struct extent_ref *refs); /* appends, no count */

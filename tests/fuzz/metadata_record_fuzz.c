@@ -46,6 +46,21 @@ static void attributes_check(struct slice value)
     }
 }
 
+static void amounts_check(struct slice value)
+{
+    struct meta_quota quota;
+    struct enc enc = ENC_INIT;
+    if (record_quota_decode(value, &quota) == ERRC_OK) {
+        record_quota_encode(&enc, &quota);
+        ASSERT(slice_equal(enc_slice(&enc), value));
+    }
+    if (record_amount_decode(value, &quota.used) == ERRC_OK) {
+        record_amount_encode(&enc, &quota.used);
+        ASSERT(slice_equal(enc_slice(&enc), value));
+    }
+    enc_free(&enc);
+}
+
 /* Every object key has one escaped form, and that is read in full. */
 static void key_check(struct slice value)
 {
@@ -98,8 +113,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         state_check(value);
     } else if (which == n++) {
         key_check(value);
-    } else if (which == n) {
+    } else if (which == n++) {
         attributes_check(value);
+    } else if (which == n) {
+        amounts_check(value);
     }
     return 0;
 }

@@ -227,3 +227,75 @@ uint64_t fixture_random(uint64_t *state)
     *state ^= *state >> 27;
     return *state * 0x2545f4914f6cdd1du;
 }
+
+void fixture_level(struct fixture *f, uint8_t level)
+{
+    const struct meta_command cmd = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(META_SETTING_LEVEL), slice_of(&level, 1) } };
+    uint8_t outcome = fixture_apply(f, &cmd).outcome;
+    ASSERT(outcome == META_OK);
+}
+
+void fixture_collect(struct fixture *f)
+{
+    for (struct meta_gc_reply page = fixture_gc(f); page.count > 0; page = fixture_gc(f)) {
+        for (uint32_t i = 0; i < page.count; i++) {
+            const struct meta_command done = { .type = META_CMD_GC_DONE, .gc_done = { 1, &page.items[i].seq } };
+            const struct meta_command expand = { .type = META_CMD_GC_EXPAND, .gc_expand = { page.items[i].seq } };
+            uint8_t outcome = fixture_apply(f, page.items[i].kind == 1 ? &done : &expand).outcome;
+            ASSERT(outcome == META_OK);
+        }
+    }
+}
+
+#define PART_MD5 "0123456789abcdef"
+
+struct meta_result fixture_upload_begin(struct fixture *f, struct fixture_upload *upload)
+{
+    struct meta_command cmd = { .type = META_CMD_UPLOAD_CREATE };
+    cmd.upload_create = (struct meta_upload_create){ .bucket_id = upload->bucket, .key = slice_str(upload->key) };
+    struct meta_result result = fixture_apply(f, &cmd);
+    memcpy(upload->id, result.upload_id, sizeof(upload->id));
+    return result;
+}
+
+struct meta_result fixture_upload_part(struct fixture *f, const struct fixture_upload *upload, uint16_t number, uint32_t extents)
+{
+    struct meta_command cmd = { .type = META_CMD_UPLOAD_PART };
+    struct extent *list = arena_zalloc(&f->arena, extents * sizeof(*list));
+    struct extent_ref *refs = arena_zalloc(&f->arena, extents * sizeof(*refs));
+    for (uint32_t i = 0; i < extents; i++) {
+        list[i] = fixture_extent(f, FIXTURE_EXTENT_BYTES);
+        refs[i] = (struct extent_ref){ list[i].id, 0, FIXTURE_EXTENT_BYTES };
+    }
+    cmd.upload_part = (struct meta_upload_part){
+        .bucket_id = upload->bucket, .key = slice_str(upload->key), .session = f->session, .number = number,
+        .size = extents * (uint64_t)FIXTURE_EXTENT_BYTES, .etag_md5 = slice_str(PART_MD5), .ref_count = extents, .refs = refs,
+        .extent_count = extents, .extents = list,
+    };
+    memcpy(cmd.upload_part.upload_id, upload->id, sizeof(upload->id));
+    memcpy(cmd.upload_part.part_id, list[0].id.bytes, ID_BYTES);
+    return fixture_apply(f, &cmd);
+}
+
+struct meta_result fixture_upload_complete(struct fixture *f, const struct fixture_upload *upload, uint16_t count, uint32_t extents)
+{
+    struct meta_command cmd = { .type = META_CMD_UPLOAD_COMPLETE };
+    struct meta_complete_part *parts = arena_zalloc(&f->arena, count * sizeof(*parts));
+    for (uint16_t i = 0; i < count; i++) {
+        parts[i] = (struct meta_complete_part){ .number = (uint16_t)(i + 1), .etag_md5 = slice_str(PART_MD5) };
+    }
+    f->clock_ms += 10;
+    cmd.upload_complete = (struct meta_upload_complete){
+        .bucket_id = upload->bucket, .key = slice_str(upload->key), .nonce = f->clock_ms * 7919, .mtime_ms = f->clock_ms,
+        .etag = slice_str("of-parts"), .size = extents * (uint64_t)FIXTURE_EXTENT_BYTES, .part_count = count, .parts = parts,
+    };
+    memcpy(cmd.upload_complete.upload_id, upload->id, sizeof(upload->id));
+    return fixture_apply(f, &cmd);
+}
+
+struct meta_result fixture_upload_abort(struct fixture *f, const struct fixture_upload *upload)
+{
+    struct meta_command cmd = { .type = META_CMD_UPLOAD_ABORT, .upload_abort = { upload->bucket, slice_str(upload->key), { 0 } } };
+    memcpy(cmd.upload_abort.upload_id, upload->id, sizeof(upload->id));
+    return fixture_apply(f, &cmd);
+}

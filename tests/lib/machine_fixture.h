@@ -47,6 +47,22 @@ struct meta_status fixture_status(struct fixture *f);
 struct meta_bucket fixture_bucket_get(struct fixture *f, uint64_t bucket);
 struct meta_gc_reply fixture_gc(struct fixture *f);
 
+void fixture_level(struct fixture *f, uint8_t level); /* raises it */
+void fixture_collect(struct fixture *f);              /* works the gc queue off, as if all shards were freed */
+
+/* An upload whose parts are made of new extents of FIXTURE_EXTENT_BYTES. */
+#define FIXTURE_EXTENT_BYTES 1000u
+struct fixture_upload {
+    uint64_t bucket;
+    const char *key;
+    uint8_t id[16];
+};
+struct meta_result fixture_upload_begin(struct fixture *f, struct fixture_upload *upload);
+struct meta_result fixture_upload_part(struct fixture *f, const struct fixture_upload *upload, uint16_t number, uint32_t extents);
+/* With the parts 1 to `count`, of so many extents together. */
+struct meta_result fixture_upload_complete(struct fixture *f, const struct fixture_upload *upload, uint16_t count, uint32_t extents);
+struct meta_result fixture_upload_abort(struct fixture *f, const struct fixture_upload *upload);
+
 /* A small generator with a seed (xorshift64*). */
 uint64_t fixture_random(uint64_t *state);
 

@@ -590,6 +590,105 @@ static void job_put_draw(struct meta_job_put *to)
     job_draw(&to->job);
 }
 
+static void job_step_draw(struct meta_job_step *to)
+{
+    struct meta_job_change *changes = array(&to->count, sizeof(*changes));
+    for (uint32_t i = 0; i < to->count; i++) {
+        changes[i].action = small(META_ROW_CHECK, META_ROW_CLEAR);
+        job_draw(&changes[i].job);
+        changes[i].job.kind = small(META_JOB_LIFECYCLE, META_JOB_LIST);
+        changes[i].until = number();
+    }
+    to->changes = changes;
+    to->bucket_id = number();
+    to->command = text(100);
+}
+
+static void version_copy_draw(struct meta_version_copy *to)
+{
+    to->source_bucket = number();
+    to->source_key = text(KEY_BYTES_MAX);
+    to->source_seq = number();
+    to->source_nonce = draw();
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    conditions_draw(&to->conditions);
+    to->has_below = flag();
+    to->moves = flag();
+    to->keeps_time = flag();
+    to->below_seq = number();
+    to->nonce = draw();
+    to->mtime_ms = number();
+    to->bytes = text(INLINE_BYTES_MAX);
+    to->token = text(META_TOKEN_BYTES);
+}
+
+static void version_move_draw(struct meta_version_move *to)
+{
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    to->seq = number();
+    to->nonce = draw();
+    to->tags = text(100);
+    to->offset = number();
+    to->session = number();
+    to->map_revision = number();
+    to->adopted = flag();
+    to->sets_class = flag();
+    to->storage_class = text(64);
+    to->extents = extents_draw(&to->extent_count);
+    to->extent_count = to->extent_count > 0 ? 1 : 0;
+}
+
+static struct slice some_text(unsigned most)
+{
+    struct slice name = text(most);
+    return slice_of(name.data, name.len > 0 ? name.len : 1);
+}
+
+static void amount_draw(struct meta_amount *to)
+{
+    to->bytes = number();
+    to->objects = number();
+}
+
+static void quota_draw(struct meta_quota *to)
+{
+    to->scope = small(META_QUOTA_BUCKET, META_QUOTA_USER);
+    to->name = some_text(META_QUOTA_NAME_BYTES_MAX);
+    amount_draw(&to->most);
+    amount_draw(&to->soft);
+    amount_draw(&to->used);
+}
+
+static void quota_put_draw(struct meta_quota_put *to)
+{
+    quota_draw(&to->quota);
+    to->remove = flag();
+}
+
+static void bucket_user_draw(struct meta_bucket_user *to)
+{
+    to->bucket_id = number();
+    to->user = text(META_QUOTA_NAME_BYTES_MAX);
+}
+
+static struct meta_usage_point *points_draw(uint32_t *ret_count)
+{
+    struct meta_usage_point *points = array(ret_count, sizeof(*points));
+    for (uint32_t i = 0; i < *ret_count; i++) {
+        points[i].series = some_text(META_USAGE_SERIES_BYTES_MAX);
+        points[i].hour = (uint32_t)number();
+        amount_draw(&points[i].amount);
+    }
+    return points;
+}
+
+static void usage_put_draw(struct meta_usage_put *to)
+{
+    to->points = points_draw(&to->count);
+}
+
 static void version_expire_draw(struct meta_version_expire *to)
 {
     to->bucket_id = number();
@@ -628,7 +727,7 @@ void random_command(struct meta_command *to, uint16_t type)
 
 void random_meta_result(struct meta_result *to)
 {
-    to->outcome = small(0, META_OUTCOME_COUNT - 1);
+    to->outcome = small(0, META_BUCKET_STATE);
     to->index = number();
     to->seq = number();
     to->nonce = draw();
@@ -697,6 +796,23 @@ void random_meta_object_reply(struct meta_object_reply *to)
     if (to->row.has_attributes) {
         attributes_draw(&to->attributes);
     }
+}
+
+void random_meta_quotas_reply(struct meta_quotas_reply *to)
+{
+    to->outcome = small(0, META_INVALID);
+    to->user = text(META_QUOTA_NAME_BYTES_MAX);
+    to->quotas = array(&to->count, sizeof(*to->quotas));
+    for (uint32_t i = 0; i < to->count; i++) {
+        quota_draw(&to->quotas[i]);
+    }
+    to->truncated = flag();
+}
+
+void random_meta_usage_reply(struct meta_usage_reply *to)
+{
+    to->points = points_draw(&to->count);
+    to->truncated = flag();
 }
 
 void random_meta_jobs_reply(struct meta_jobs_reply *to)

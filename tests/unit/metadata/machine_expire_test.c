@@ -12,13 +12,6 @@
 
 #define NOW 50000000ull
 
-/* Commands of level 4 act from that level on. */
-static void level_raise(struct fixture *f, uint8_t level)
-{
-    const struct meta_command cmd = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str("level"), slice_of(&level, 1) } };
-    assert_int_equal(fixture_apply(f, &cmd).outcome, META_OK);
-}
-
 static struct meta_result rules_put(struct fixture *f, uint64_t bucket, bool remove)
 {
     struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT };
@@ -26,7 +19,7 @@ static struct meta_result rules_put(struct fixture *f, uint64_t bucket, bool rem
     return fixture_apply(f, &cmd);
 }
 
-static struct meta_result job_put(struct fixture *f, enum meta_job_step step, struct meta_job job)
+static struct meta_result job_put(struct fixture *f, enum meta_job_put_step step, struct meta_job job)
 {
     const struct meta_command cmd = { .type = META_CMD_JOB_PUT, .job_put = { (uint8_t)step, job } };
     return fixture_apply(f, &cmd);
@@ -43,7 +36,7 @@ static struct meta_jobs_reply jobs(struct fixture *f)
 /* A bucket with rules, and the generation of its job. */
 static uint64_t bucket_with_rules(struct fixture *f, enum meta_versioning versioning, uint64_t *ret_generation)
 {
-    level_raise(f, 4);
+    fixture_level(f, 4);
     uint64_t b = fixture_bucket(f, "bucket", versioning);
     assert_int_equal(rules_put(f, b, false).outcome, META_OK);
     struct meta_jobs_reply all = jobs(f);
@@ -72,7 +65,7 @@ static void only_rules_put_since_then_have_a_job(void **state)
     fixture_open(&f);
     uint64_t old = fixture_bucket(&f, "old", META_VERSIONING_UNSET);
     assert_int_equal(rules_put(&f, old, false).outcome, META_OK); /* of level 1: they sleep */
-    level_raise(&f, 4);
+    fixture_level(&f, 4);
     uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET), none = fixture_bucket(&f, "none", META_VERSIONING_UNSET);
     assert_int_equal(jobs(&f).count, 0);
     assert_int_equal(rules_put(&f, b, false).outcome, META_OK);

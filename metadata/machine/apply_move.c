@@ -1,0 +1,124 @@
+/*
+ * A version goes to another storage class: its bytes reference by reference, each to a new extent in that class's code, then its row.
+ *
+ * A version's bytes never change, and its sequence is never used again: so an offset says which bytes are meant, wherever they stand by
+ * now. Nothing else of the version changes, and a read that is under way goes on with the same offsets.
+ */
+#include "metadata/machine/machine_state.h"
+
+/*
+ * Writes `refs`, which begin at byte `base` of the object, to `moved` with the new extent in the place of the command's offset.
+ * STALE: no reference begins there and has the extent's length.
+ */
+static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd, struct slice refs, uint64_t base, struct enc *moved)
+{
+    const struct extent_ref new_ref = { cmd->extents[0].id, 0, cmd->extents[0].logical_bytes };
+    struct dec dec = dec_of(refs);
+    struct extent_ref ref = { .length = 0 };
+    size_t at = 0;
+    for (; dec_left(&dec) > 0 && base <= cmd->offset; base += ref.length) {
+        at = dec.at;
+        extent_ref_decode(&dec, &ref);
+    }
+    if (dec.failed) {
+        return record_error(a->e, ERRC_CORRUPT, "references");
+    }
+    if (base - ref.length != cmd->offset || ref.length != new_ref.length || ref.length == 0) {
+        apply_outcome(a, META_STALE);
+        return ERRC_OK;
+    }
+    enc_raw(moved, refs.data, at);
+    record_refs_encode(moved, 1, &new_ref);
+    enc_raw(moved, refs.data + dec.at, refs.len - dec.at);
+    const struct extent_use use = { .session = cmd->session, .map_revision = cmd->map_revision, .adopted = cmd->adopted,
+                                    .extent_count = 1, .extents = cmd->extents, .ref_count = 1, .refs = &new_ref, .size = ref.length };
+    struct dec old = dec_of(slice_skip(refs, at));
+    enum errc rc = extent_use(a, &use);
+    return rc == ERRC_OK && apply_ok(a) ? extent_drop(a, &old, 1) : rc;
+}
+
+/* The part that has the command's offset, and where it begins. STALE: the object ends before. */
+static enum errc part_find(struct apply *a, const struct meta_version_move *cmd, const struct body_record *body,
+                           struct meta_part_ref *ret_part, uint64_t *ret_base)
+{
+    struct dec parts;
+    uint32_t chunk = record_chunk_find(body, cmd->offset, UINT32_MAX, ret_base);
+    enum errc rc = apply_chunk_get(a, cmd->bucket_id, body->upload_id, chunk, machine_scratch(a->m), &parts);
+    while (rc == ERRC_OK && dec_left(&parts) > 0) {
+        meta_part_ref_decode(&parts, ret_part);
+        if (parts.failed) {
+            return record_error(a->e, ERRC_CORRUPT, "a part list");
+        }
+        if (*ret_base + ret_part->size > cmd->offset) {
+            return ERRC_OK;
+        }
+        *ret_base += ret_part->size;
+    }
+    apply_outcome(a, META_STALE);
+    return rc;
+}
+
+static enum errc part_move(struct apply *a, const struct meta_version_move *cmd, const struct body_record *body, struct enc *moved)
+{
+    struct key key;
+    struct meta_part_ref part = { .size = 0 };
+    struct manifest_record manifest = { .size = 0 };
+    uint64_t base;
+    enum errc rc = part_find(a, cmd, body, &part, &base);
+    rc = rc == ERRC_OK && apply_ok(a) ? apply_manifest_get(a, part.part_id, machine_scratch(a->m), &manifest) : rc;
+    rc = rc == ERRC_OK && apply_ok(a) ? refs_move(a, cmd, manifest.refs, base, moved) : rc;
+    if (rc == ERRC_OK && apply_ok(a)) {
+        struct enc *record = machine_record(a->m);
+        manifest.refs = enc_slice(moved);
+        key_table_raw(&key, TABLE_MANIFEST, part.part_id, sizeof(part.part_id));
+        record_manifest_encode(record, &manifest);
+        apply_put(a, &key, record);
+    }
+    return rc;
+}
+
+static enum errc data_move(struct apply *a, const struct meta_version_move *cmd)
+{
+    struct key key;
+    struct body_record body;
+    struct enc *moved = machine_scratch(a->m);
+    key_version(&key, TABLE_BODY, cmd->bucket_id, cmd->key, cmd->seq);
+    enum errc rc = apply_body_get(a, &key, machine_scratch(a->m), &body);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: no body") : rc;
+    }
+    if (body.data_kind == META_DATA_PARTS) {
+        return part_move(a, cmd, &body, moved);
+    }
+    rc = refs_move(a, cmd, body.refs, 0, moved);
+    if (rc == ERRC_OK && apply_ok(a)) {
+        body.refs = enc_slice(moved);
+        apply_body_put(a, cmd->key, cmd->seq, &body, SLICE_EMPTY);
+    }
+    return rc;
+}
+
+enum errc apply_version_move(struct apply *a, const struct meta_version_move *cmd)
+{
+    const struct meta_version_ref ref = { .seq = cmd->seq, .nonce = cmd->nonce };
+    struct stack stack;
+    struct meta_row row;
+    bool found = false;
+    enum errc rc = apply_bucket_load(a, cmd->bucket_id);
+    rc = rc == ERRC_OK && apply_ok(a) ? stack_load(a, cmd->key, &stack) : rc;
+    rc = rc == ERRC_OK && apply_ok(a) ? stack_find(a, &stack, &ref, &found, &row) : rc;
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
+    if (!found || row.delete_marker) {
+        apply_outcome(a, META_NO_VERSION);
+        return ERRC_OK;
+    }
+    rc = cmd->tags.len > 0 ? apply_tags_check(a, cmd->key, cmd->seq, cmd->tags) : ERRC_OK;
+    rc = rc == ERRC_OK && apply_ok(a) && cmd->extent_count > 0 ? data_move(a, cmd) : rc;
+    if (rc == ERRC_OK && apply_ok(a) && cmd->sets_class) {
+        row.storage_class = cmd->storage_class;
+        stack_row_put(a, &stack, &row);
+    }
+    return rc;
+}
