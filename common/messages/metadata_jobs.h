@@ -21,9 +21,9 @@ enum meta_job_kind {
      * META_JOB_STEP_LEVEL on its value begins with META_RULES_MOVE. */
     META_JOB_LIFECYCLE = 1,
     META_JOB_SCHEDULE, /* of a bucket (id): when its other jobs last ran. Ends with it */
-    META_JOB_NUMBER,   /* the next job's */
-    META_JOB_HEAD,     /* what a job is to do, and what came of it */
-    META_JOB_RANGE,    /* a part of a job that one worker has at a time */
+    META_JOB_NUMBER,   /* that the newest job has */
+    META_JOB_HEAD,     /* a job that has ended */
+    META_JOB_RANGE,    /* the head of a job that lives, or a part of it that one worker has at a time */
     META_JOB_LIST,     /* a piece of the list of keys that a job is to work on */
     META_JOB_KIND_COUNT,
 };
@@ -51,7 +51,6 @@ enum meta_job_action {
     META_ROW_CHECK,
     META_ROW_SAVE,   /* another value under the same generation; the row is there */
     META_ROW_PUT,    /* a value under a new generation */
-    META_ROW_FENCE,  /* a new generation for the value that is there */
     META_ROW_REMOVE,
     META_ROW_CLEAR,  /* removes the rows from job.id to before `until`, whatever they are */
 };
@@ -64,12 +63,12 @@ struct meta_job_change {
 
 /*
  * JOB_STEP: changes of rows, and one other command, all or nothing. FENCED: change number `detail` met another generation. Else the
- * result is that of `command`. Without one: `value` is the generation that the last PUT or FENCE gave; and of a bucket that is named
+ * result is that of `command`. Without one: `value` is the generation that the last PUT gave; and of a bucket that is named
  * (else NO_BUCKET) `seq` the sequence that its next version will have and `detail` how many it has, 2^32 - 1 at most.
  */
 struct meta_job_step {
     uint32_t count;
-    const struct meta_job_change *changes; /* no row stands in two of them */
+    const struct meta_job_change *changes; /* each sees the rows as they were before the command */
     uint64_t bucket_id;                    /* 0: none. Not beside a command */
     struct slice command;                  /* encoded, without a name; empty: none. One that works on versions or uploads */
 };

@@ -127,8 +127,7 @@ static bool change_valid(const struct meta_job_change *change)
 {
     const struct meta_job *job = &change->job;
     bool keeps = change->action == META_ROW_CHECK || change->action == META_ROW_SAVE;
-    bool needs_row = change->action == META_ROW_SAVE || change->action == META_ROW_FENCE;
-    return job->id != 0 && (keeps || job->kind != META_JOB_LIFECYCLE) && (!needs_row || job->generation != 0) &&
+    return job->id != 0 && (keeps || job->kind != META_JOB_LIFECYCLE) && (change->action != META_ROW_SAVE || job->generation != 0) &&
            (change->action != META_ROW_CLEAR || change->until > job->id);
 }
 
@@ -163,8 +162,8 @@ static enum errc row_change(struct apply *a, const struct meta_job_change *chang
         apply_outcome(a, META_FENCED);
     } else if (change->action == META_ROW_SAVE) {
         job_write(a, job->kind, job->id, job->generation, job->value);
-    } else if (change->action == META_ROW_PUT || change->action == META_ROW_FENCE) {
-        job_write(a, job->kind, job->id, generation_next(a, job->generation), change->action == META_ROW_PUT ? job->value : there.value);
+    } else if (change->action == META_ROW_PUT) {
+        job_write(a, job->kind, job->id, generation_next(a, job->generation), job->value);
     } else if (change->action == META_ROW_REMOVE) {
         apply_job_delete(a, job->kind, job->id);
     }

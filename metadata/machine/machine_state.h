@@ -133,7 +133,8 @@ enum errc record_error(struct error *e, enum errc rc, const char *what);
 /* apply_get of a version's body, decoded: the body borrows value. */
 MUST_CHECK enum errc apply_body_get(struct apply *a, const struct key *key, struct enc *value, struct body_record *ret_body);
 /* Records that something names: CORRUPT where they are not there. What comes back borrows value. */
-MUST_CHECK enum errc apply_manifest_get(struct apply *a, const uint8_t part_id[16], struct enc *value, struct manifest_record *ret_manifest);
+MUST_CHECK enum errc apply_manifest_get(struct apply *a, const uint8_t part_id[16], struct enc *value,
+                                        struct manifest_record *ret_manifest);
 MUST_CHECK enum errc apply_chunk_get(struct apply *a, uint64_t bucket, const uint8_t upload_id[16], uint32_t chunk, struct enc *value,
                                      struct dec *ret_parts);
 static inline void apply_outcome(struct apply *a, enum meta_outcome outcome)

@@ -50,10 +50,10 @@ static void who_has_lost_a_row_changes_nothing(void **state)
     uint64_t first = one(&f, META_ROW_PUT, 7, 0, "begun").value;
     assert_int_equal(one(&f, META_ROW_PUT, 7, 0, "again").outcome, META_FENCED);
     assert_int_equal(one(&f, META_ROW_SAVE, 7, first, "saved").outcome, META_OK);
-    uint64_t second = one(&f, META_ROW_FENCE, 7, first, "").value;
+    uint64_t second = one(&f, META_ROW_PUT, 7, first, "taken").value;
     assert_true(second > first);
     assert_int_equal(one(&f, META_ROW_SAVE, 7, first, "late").outcome, META_FENCED);
-    assert_true(slice_equal_str(rows(&f, META_JOB_RANGE).jobs[0].value, "saved"));
+    assert_true(slice_equal_str(rows(&f, META_JOB_RANGE).jobs[0].value, "taken"));
 
     const struct meta_command put = fixture_put_inline(&f, b, slice_str("k"), slice_str("bytes"));
     const struct meta_job_change lost = change(META_ROW_CHECK, 7, first, ""), held = change(META_ROW_CHECK, 7, second, "");
@@ -139,7 +139,8 @@ static void transitions_of_level_4_sleep_until_they_are_begun(void **state)
     uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
     const struct meta_command rules = { .type = META_CMD_DOCUMENT_PUT,
                                         .document_put = { b, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false } };
-    const struct meta_command begin = { .type = META_CMD_JOB_PUT, .job_put = { META_JOB_BEGIN, { META_JOB_LIFECYCLE, b, 0, SLICE_EMPTY } } };
+    const struct meta_command begin = { .type = META_CMD_JOB_PUT,
+                                        .job_put = { META_JOB_BEGIN, { META_JOB_LIFECYCLE, b, 0, SLICE_EMPTY } } };
     assert_int_equal(fixture_apply(&f, &rules).outcome, META_OK);
     fixture_level(&f, 5);
     struct meta_job before = rows(&f, META_JOB_LIFECYCLE).jobs[0];
