@@ -35,12 +35,31 @@ static void actions_read(const struct s3_xml_node *rule, struct lifecycle_rule *
     ret->abort_days = (uint32_t)s3_xml_integer(s3_xml_child(abort, "DaysAfterInitiation"));
 }
 
+static bool transitions_read(struct arena *arena, const struct s3_xml_node *rule, struct lifecycle_rule *ret)
+{
+    size_t count = s3_xml_count(rule, "Transition") + s3_xml_count(rule, "NoncurrentVersionTransition");
+    ret->transitions = count > 0 ? arena_zalloc(arena, count * sizeof(*ret->transitions)) : NULL;
+    for (const struct s3_xml_node *node = rule->child; node != NULL && ret->transitions != NULL; node = node->next) {
+        bool of_noncurrent = strcmp(node->name, "NoncurrentVersionTransition") == 0;
+        if (of_noncurrent || strcmp(node->name, "Transition") == 0) {
+            ret->transitions[ret->transition_count++] = (struct lifecycle_transition){
+                .of_noncurrent = of_noncurrent,
+                .days = (uint32_t)s3_xml_integer(s3_xml_child(node, of_noncurrent ? "NoncurrentDays" : "Days")),
+                .date_ms = s3_xml_date_ms(s3_xml_child(node, "Date")),
+                .newer = (uint32_t)s3_xml_integer(s3_xml_child(node, "NewerNoncurrentVersions")),
+                .storage_class = s3_xml_child_text(node, "StorageClass"),
+            };
+        }
+    }
+    return ret->transition_count == count;
+}
+
 enum s3_error lifecycle_rules_read(struct arena *arena, struct slice stored, struct lifecycle_rules *ret)
 {
     struct s3_xml_node *root;
     const uint8_t *end = stored.len > 0 ? memchr(stored.data, '\n', stored.len) : NULL;
     struct slice document = end != NULL ? slice_skip(stored, (size_t)(end - stored.data) + 1) : SLICE_EMPTY;
-    *ret = (struct lifecycle_rules){ .count = 0 };
+    *ret = (struct lifecycle_rules){ .moves_small = slice_starts(stored, slice_str("varies_by_storage_class")) };
     enum s3_error code = s3_document_read(arena, document, S3_XML_BYTES_MAX, &s3_document_lifecycle, &root, NULL);
     if (code != S3_ERROR_NONE) {
         return code;
@@ -57,11 +76,12 @@ enum s3_error lifecycle_rules_read(struct arena *arena, struct slice stored, str
         }
         rule->id = s3_xml_child_text(node, "ID");
         rule->place = place;
-        if (!filter_read(arena, node, rule)) {
+        if (!filter_read(arena, node, rule) || !transitions_read(arena, node, rule)) {
             return S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED;
         }
         actions_read(node, rule);
         ret->ask_tags = ret->ask_tags || rule->tag_count > 0;
+        ret->moves = ret->moves || rule->transition_count > 0;
         ret->count++;
     }
     return S3_ERROR_NONE;
@@ -74,6 +94,8 @@ static bool rule_copy(struct arena *arena, const struct lifecycle_rule *from, st
     to->id = arena_copy(arena, from->id);
     to->prefix = arena_copy(arena, from->prefix);
     to->tags = tags;
+    to->transitions = NULL;
+    to->transition_count = 0;
     bool copied = tags != NULL && (from->id.len == 0 || to->id.data != NULL) && (from->prefix.len == 0 || to->prefix.data != NULL);
     for (size_t i = 0; copied && i < from->tag_count; i++) {
         tags[i] = (struct s3_tag){ arena_copy(arena, from->tags[i].key), arena_copy(arena, from->tags[i].value) };
@@ -165,6 +187,63 @@ struct lifecycle_end lifecycle_of_version(const struct lifecycle_rules *rules, c
         end.act = !version->is_current ? LIFECYCLE_DROP : version->is_marker ? LIFECYCLE_DROP_MARKER : LIFECYCLE_EXPIRE;
     }
     return end;
+}
+
+/* From 1 on, the colder the higher; 0: a class of the operator's, which has no place among these. */
+static unsigned coldness(struct slice name)
+{
+    static const char *const names[] = { "", "STANDARD_IA", "INTELLIGENT_TIERING", "ONEZONE_IA", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE" };
+    for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (slice_equal_str(name, names[i])) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+static bool transition_is_for(const struct lifecycle_rules *rules, const struct lifecycle_rule *rule,
+                              const struct lifecycle_transition *transition, const struct lifecycle_version *version)
+{
+    bool any_size = rule->has_sizes || (rules->moves_small && coldness(transition->storage_class) >= coldness(slice_str("GLACIER")));
+    return transition->of_noncurrent != version->is_current && version->newer >= transition->newer &&
+           (any_size || version->size >= LIFECYCLE_MOVE_BYTES_MIN);
+}
+
+/* Of S3's classes the colder one; where one is the operator's, that whose time came later. */
+static bool goes_before(const struct lifecycle_end *move, const struct lifecycle_end *other)
+{
+    unsigned cold = coldness(move->storage_class), other_cold = coldness(other->storage_class);
+    return cold > 0 && other_cold > 0 ? cold > other_cold : move->due_ms > other->due_ms;
+}
+
+static struct lifecycle_end move_of(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t now_ms,
+                                    uint64_t day_ms)
+{
+    struct lifecycle_end best = { .act = LIFECYCLE_KEEP };
+    for (size_t i = 0; i < rules->count; i++) {
+        const struct lifecycle_rule *rule = &rules->rules[i];
+        for (size_t t = 0; t < rule->transition_count && fits(rule, version); t++) {
+            const struct lifecycle_transition *transition = &rule->transitions[t];
+            uint64_t due = transition->date_ms > 0 ? transition->date_ms : due_ms(version->since_ms, transition->days, day_ms);
+            const struct lifecycle_end move = { LIFECYCLE_MOVE, due, rule, transition->storage_class };
+            if (due <= now_ms && transition_is_for(rules, rule, transition, version) && (best.rule == NULL || goes_before(&move, &best))) {
+                best = move;
+            }
+        }
+    }
+    unsigned cold = coldness(best.storage_class);
+    bool is_there = slice_equal(best.storage_class, version->storage_class) || (cold > 0 && coldness(version->storage_class) > cold);
+    return is_there ? (struct lifecycle_end){ .act = LIFECYCLE_KEEP } : best;
+}
+
+struct lifecycle_end lifecycle_due(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t now_ms,
+                                   uint64_t day_ms)
+{
+    struct lifecycle_end end = lifecycle_of_version(rules, version, day_ms);
+    if (end.act != LIFECYCLE_KEEP && end.due_ms <= now_ms) {
+        return end;
+    }
+    return rules->moves && !version->is_marker ? move_of(rules, version, now_ms, day_ms) : (struct lifecycle_end){ .act = LIFECYCLE_KEEP };
 }
 
 const struct lifecycle_rule *lifecycle_of_upload(const struct lifecycle_rules *rules, struct slice key, uint64_t initiated_ms,

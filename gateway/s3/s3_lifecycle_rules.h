@@ -1,5 +1,5 @@
 /*
- * s3_lifecycle_rules - what a lifecycle configuration does with one version: which rule takes it away, and when.
+ * s3_lifecycle_rules - what a lifecycle configuration does with one version: which rule takes it away or moves it, and when.
  *
  * Days end at midnight UTC, as AWS counts: what is written on 15 January at 10:30 and expires after 3 days goes on 19 January at 00:00.
  * Source: S3-SURFACE 4.22; AWS "userguide/intro-lifecycle-rules". Pure; thread: any. Memory: views of the document and the arena.
@@ -10,6 +10,16 @@
 #include "gateway/s3/s3_tags.h"
 
 #define LIFECYCLE_DAY_MS 86400000u
+#define LIFECYCLE_NEVER_MS (UINT64_MAX / 2)   /* a time to which days can be added */
+#define LIFECYCLE_MOVE_BYTES_MIN (128u << 10) /* smaller objects stay in their class, unless a rule says sizes */
+
+struct lifecycle_transition {
+    bool of_noncurrent;
+    uint32_t days;                  /* may be 0 */
+    uint64_t date_ms;               /* in the place of days; 0: none */
+    uint32_t newer;                 /* so many noncurrent ones are spared */
+    struct slice storage_class;
+};
 
 struct lifecycle_rule {             /* one that is Enabled */
     struct slice id;
@@ -26,12 +36,16 @@ struct lifecycle_rule {             /* one that is Enabled */
     uint32_t noncurrent_days;       /* 0: none */
     uint32_t noncurrent_newer;      /* so many are spared */
     uint32_t abort_days;            /* of unfinished uploads; 0: none */
+    struct lifecycle_transition *transitions;
+    size_t transition_count;
 };
 
 struct lifecycle_rules {
     struct lifecycle_rule *rules;
     size_t count;
     bool ask_tags;                  /* some rule goes by tags */
+    bool moves;                     /* some rule has a transition. Cleared by who wants them to sleep */
+    bool moves_small;               /* to GLACIER and DEEP_ARCHIVE, whatever the size: varies_by_storage_class */
 };
 
 /* The stored document: a line of ours, then the XML. A document that is not one of ours has its code. */
@@ -43,6 +57,7 @@ struct lifecycle_rules lifecycle_rules_expiring(struct arena *arena, const struc
 struct lifecycle_version {
     struct slice key;
     uint64_t size;
+    struct slice storage_class;     /* empty: STANDARD */
     uint64_t since_ms;              /* the current one: its time; an older one: that of the version which took its place */
     bool is_current, is_marker;
     bool is_alone;                  /* the only version of its key */
@@ -56,15 +71,20 @@ enum lifecycle_act {
     LIFECYCLE_EXPIRE,               /* the current version: as a delete without a version id */
     LIFECYCLE_DROP_MARKER,          /* a delete marker that hides nothing */
     LIFECYCLE_DROP,                 /* an older version, for good */
+    LIFECYCLE_MOVE,                 /* to another storage class */
 };
 struct lifecycle_end {
     enum lifecycle_act act;
     uint64_t due_ms;
     const struct lifecycle_rule *rule; /* whose time comes first; NULL with KEEP */
+    struct slice storage_class;     /* of MOVE */
 };
 
-/* What becomes of the version if nobody touches it, and when. day_ms: LIFECYCLE_DAY_MS, or the length of a day in a test. */
+/* How the version ends if nobody touches it, and when. day_ms: LIFECYCLE_DAY_MS, or the length of a day in a test. */
 struct lifecycle_end lifecycle_of_version(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t day_ms);
+/* What is to be done with it at now_ms: it is taken away if that is due, else moved, to the coldest class that is due. */
+struct lifecycle_end lifecycle_due(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t now_ms,
+                                   uint64_t day_ms);
 /* When an unfinished upload is aborted; NULL: never. */
 const struct lifecycle_rule *lifecycle_of_upload(const struct lifecycle_rules *rules, struct slice key, uint64_t initiated_ms,
                                                  uint64_t day_ms, uint64_t *ret_due_ms);

@@ -117,7 +117,10 @@ struct drawn_rule { /* 0: not said */
     bool enabled;
     unsigned prefix, larger, smaller, tag;
     unsigned days, date, markers, noncurrent, newer;
+    unsigned to, to_days; /* a transition: the place of its class, and when */
+    bool of_older;
 };
+static const char *const classes[] = { "", "INTELLIGENT_TIERING", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE" }; /* each colder */
 static const char *const prefixes[] = { "", "a", "a/", "b" };
 
 static void rule_draw(struct drawn_rule *rule)
@@ -134,6 +137,9 @@ static void rule_draw(struct drawn_rule *rule)
         rule->noncurrent = 1 + below(5);
         rule->newer = below(3);
     }
+    rule->to = rule->date == 0 ? below(5) : 0; /* days and dates exclude each other */
+    rule->to_days = below(rule->days > 0 ? rule->days : 5);
+    rule->of_older = below(2) == 0;
 }
 
 static void say(struct enc *out, const char *text)
@@ -187,12 +193,17 @@ static void rule_write(struct enc *out, const struct drawn_rule *rule, unsigned 
         }
         say(out, "</NoncurrentVersionExpiration>");
     }
+    if (rule->to > 0) {
+        const char *older = rule->of_older ? "NoncurrentVersion" : "", *days = rule->of_older ? "NoncurrentDays" : "Days";
+        enc_format(out, "<%sTransition><%s>%u</%s><StorageClass>%s</StorageClass></%sTransition>", older, days, rule->to_days, days,
+                   classes[rule->to], older);
+    }
     say(out, "</Rule>");
 }
 
 struct drawn_version {
     const char *key;
-    unsigned size, tag, newer;
+    unsigned size, tag, newer, class;
     bool current, marker, alone;
     uint64_t since_ms;
 };
@@ -236,12 +247,27 @@ static uint64_t midnight_of(const struct drawn_rule *rules, unsigned count, cons
     return 0;
 }
 
+/* The class that the version has after the pass of this midnight. */
+static unsigned class_at(const struct drawn_rule *rules, unsigned count, const struct drawn_version *version, uint64_t now_ms)
+{
+    unsigned class = version->class;
+    for (const struct drawn_rule *rule = rules; rule < rules + count && !version->marker; rule++) {
+        bool is_large = rule->larger + rule->smaller > 0 || version->size >= 128 * 1024;
+        if (rule_is_about(rule, version) && is_large && rule->of_older != version->current && rule->to > class &&
+            now_ms - version->since_ms >= rule->to_days * DAY) {
+            class = rule->to;
+        }
+    }
+    return class;
+}
+
 static void version_draw(struct drawn_version *to)
 {
     static const char *const keys[] = { "a", "a/b", "b", "c" };
     *to = (struct drawn_version){ .key = keys[below(4)], .tag = below(3), .current = below(2) == 0, .marker = below(4) == 0,
                                   .alone = below(2) == 0, .since_ms = 1 + below(10) * DAY / 2 + below(3) };
-    to->size = to->marker ? 0 : below(12);
+    to->size = to->marker ? 0 : below(12) + below(2) * (128 * 1024 - 6);
+    to->class = below(5);
     to->tag = to->marker ? 0 : to->tag;
     to->newer = to->current ? 0 : below(4);
     to->alone = to->current && to->alone;
@@ -257,6 +283,7 @@ static void version_check(const struct lifecycle_rules *rules, const struct draw
     const struct lifecycle_version asked = {
         .key = slice_str(version.key), .size = version.size, .since_ms = version.since_ms, .is_current = version.current,
         .is_marker = version.marker, .is_alone = version.alone, .newer = version.newer, .tags = tags, .tag_count = version.tag > 0 ? 2 : 0,
+        .storage_class = slice_str(classes[version.class]),
     };
     struct lifecycle_end end = lifecycle_of_version(rules, &asked, DAY);
     uint64_t wanted = midnight_of(drawn, count, &version);
@@ -266,6 +293,12 @@ static void version_check(const struct lifecycle_rules *rules, const struct draw
                  version.tag, version.current, version.marker, version.alone, version.newer, (unsigned long long)version.since_ms,
                  (unsigned long long)got, (unsigned long long)wanted);
     }
+    uint64_t now_ms = (version.since_ms / DAY + 1 + below(6)) * DAY;
+    struct lifecycle_end due = lifecycle_due(rules, &asked, now_ms, DAY);
+    unsigned class = class_at(drawn, count, &version, now_ms);
+    bool goes = wanted != 0 && wanted <= now_ms;
+    assert_int_equal(due.act, goes ? end.act : class != version.class ? LIFECYCLE_MOVE : LIFECYCLE_KEEP);
+    assert_true(due.act != LIFECYCLE_MOVE || slice_equal_str(due.storage_class, classes[class]));
 }
 
 static void as_from_midnight_to_midnight(void **state)
