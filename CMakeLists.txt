@@ -55,7 +55,7 @@ cairn_module(cairn_gateway_data FOLDERS gateway/data LINK cairn_erasure cairn_rp
 cairn_module(cairn_handlers FOLDERS gateway/handlers
              LINK cairn_http cairn_gateway_data cairn_auth cairn_s3)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
-cairn_module(cairn_jobs FOLDERS jobs LINK cairn_gateway_data cairn_s3)
+cairn_module(cairn_jobs FOLDERS jobs LINK cairn_handlers PkgConfig::JANSSON)
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_server FOLDERS server server/files server/users server/cluster server/proof server/admin server/minio server/start

@@ -48,3 +48,10 @@ void rule_clock_saved(struct rule_clock *clock)
 {
     clock->saved_ms = clock->furthest_ms;
 }
+
+void rule_clock_confirm(struct rule_clock *clock, uint64_t wall_ms)
+{
+    clock->furthest_ms = wall_ms;
+    clock->lead_ms = 0;
+    clock->waits = false;
+}

@@ -3,7 +3,7 @@
  *
  * It is the wall clock as long as its jumps ahead of measured time add up to a day at most; each hour that is measured makes good two
  * that were jumped, so that a machine may be off at night. A larger jump waits: the rule clock goes on at the speed of measured time from
- * where it was, until somebody confirms the day (a setting without a lead).
+ * where it was, until the voters agree on the day, or somebody confirms it (a setting without a lead).
  * Object lock goes by the same setting (metadata/machine/apply_lock.c). Pure; thread: its caller's.
  */
 #ifndef JOBS_RULE_CLOCK_H
@@ -32,5 +32,6 @@ uint64_t rule_clock_tell(struct rule_clock *clock, struct slice setting, uint64_
 bool rule_clock_must_save(const struct rule_clock *clock);
 void rule_clock_encode(const struct rule_clock *clock, uint8_t ret_setting[RULE_CLOCK_BYTES]);
 void rule_clock_saved(struct rule_clock *clock); /* what was encoded last */
+void rule_clock_confirm(struct rule_clock *clock, uint64_t wall_ms); /* the wall clock that it waits for is right */
 
 #endif

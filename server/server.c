@@ -1,4 +1,5 @@
 /* What every room needs of the composition. */
+#include "common/base/mem.h"
 #include "common/io/log.h"
 #include "metadata/voter/voter.h"
 #include "server/server.h"
@@ -8,6 +9,15 @@ unsigned server_fail(struct error *e, unsigned status, const char *text)
 {
     (void)error_set(e, status == 404 ? ERRC_NOT_FOUND : ERRC_INVALID, "%s", text);
     return status;
+}
+
+struct block_cipher *server_version_cipher(const struct server *server)
+{
+    uint8_t key[GATEWAY_VERSION_KEY_BYTES];
+    credentials_derive(&server->credentials, "version id", key, sizeof(key));
+    struct block_cipher *cipher = block_cipher_create(key);
+    mem_wipe(key, sizeof(key));
+    return cipher;
 }
 
 bool server_ready(struct server *server)

@@ -116,6 +116,7 @@ unsigned server_fail(struct error *e, unsigned status, const char *text);
 MUST_CHECK enum errc server_map_await(struct server *server, struct error *e);
 /* For the log: voter's events. */
 void server_on_voter_event(void *data, const char *event, const char *path, const char *text);
+struct block_cipher *server_version_cipher(const struct server *server); /* of version ids. Gives */
 bool server_ready(struct server *server); /* requests are served; of one process alone: its metadata can be read. Any thread */
 
 #endif

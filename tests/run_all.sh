@@ -82,6 +82,7 @@ repairing() {
     suite scrub tests/server/scrub.py
     suite packing tests/server/packing.py
     suite lifecycle tests/server/lifecycle.py
+    suite jobs tests/server/jobs.py
     suite classes tests/server/classes.py
     suite runbooks tests/server/runbooks.py
     suite backup tests/server/backup.py

@@ -12,6 +12,8 @@ int admin_bucket_run(int argc, char **argv);
 int admin_explain_run(int argc, char **argv);
 int admin_class_run(int argc, char **argv);
 int admin_lifecycle_run(int argc, char **argv);
+int admin_job_run(int argc, char **argv);
+int admin_batch_run(int argc, char **argv);
 int admin_user_run(int argc, char **argv);
 int admin_key_run(int argc, char **argv);
 int admin_policy_run(int argc, char **argv);

@@ -50,7 +50,7 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
     const char *text = json_string_value(json_object_get(json, "error"));
     enum errc rc;
     if (text != NULL) {
-        rc = error_set(e, status == 403 ? ERRC_DENIED : ERRC_IO, "%s", text);
+        rc = error_set(e, status == 403 ? ERRC_DENIED : status == 404 ? ERRC_NOT_FOUND : ERRC_IO, "%s", text);
     } else if (status == 403) {
         rc = error_set(e, ERRC_DENIED, "the server refused the keys (status 403)");
     } else if (status == 404) {

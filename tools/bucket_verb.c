@@ -3,6 +3,7 @@
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
+#include "tools/batch_verb.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -109,9 +110,18 @@ static void rules_print(const json_t *lifecycle)
                  sleep ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' wakes them"
                        : has_run ? "acting, last pass began " : "acting, no pass yet",
                  sleep || !has_run ? "" : format_text(lifecycle, "pass_began"));
+    if (!sleep && format_flag(lifecycle, "transitions_asleep")) {
+        (void)printf("%-20s  their transitions sleep: 'cairn lifecycle start' wakes them\n", "");
+    }
     json_array_foreach(json_object_get(lifecycle, "rules"), index, rule) {
-        (void)printf("  %-18s  removed %lld (%s), %lld locked\n", format_text(rule, "id"), format_number(rule, "removed"),
-                     format_bytes(format_number(rule, "removed_bytes"), amount), format_number(rule, "locked"));
+        (void)printf("  %-18s  removed %lld (%s)", format_text(rule, "id"), format_number(rule, "removed"),
+                     format_bytes(format_number(rule, "removed_bytes"), amount));
+        (void)printf(", moved %lld (%s), %lld locked", format_number(rule, "moved"), format_bytes(format_number(rule, "moved_bytes"), amount),
+                     format_number(rule, "locked"));
+        if (format_number(rule, "failed") > 0) {
+            (void)printf(", %lld failed: 'cairn job show %lld' says why", format_number(rule, "failed"), format_number(lifecycle, "pass_job"));
+        }
+        (void)printf("\n");
     }
 }
 
@@ -152,20 +162,36 @@ int admin_bucket_run(int argc, char **argv)
 {
     struct admin_options options;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+    struct clone_options clone = { .waits = false };
+    const struct admin_own_option own[] = { { "--at", &clone.at, NULL }, { "--report", &clone.report, NULL },
+                                            { "--rate", &clone.rate, NULL }, { "--wait", NULL, &clone.waits }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     if (options.help) {
         (void)printf("Usage: cairn bucket list [OPTION]...\n"
                      "   or: cairn bucket show BUCKET [OPTION]...\n"
                      "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
+                     "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
+                     "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
                      "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
                      "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
                      "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
-                     "       ('cairn class list'; STANDARD: the code of new buckets)\n%s", admin_common_help);
+                     "       ('cairn class list'; STANDARD: the code of new buckets)\n"
+                     "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
+                     "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'\n"
+                     "snapshot  a clone with a policy that refuses all changes, named BUCKET-DATE-TIME unless NEW is given\n%s", admin_common_help);
         return 0;
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
+    bool is_snapshot = strcmp(verb, "snapshot") == 0;
+    if (((is_snapshot || strcmp(verb, "clone") == 0) && options.argument_count == 3) || (is_snapshot && options.argument_count == 2)) {
+        return batch_clone(&options, &clone);
+    }
+    if (clone.at != NULL || clone.report != NULL || clone.rate != NULL || clone.waits) {
+        return admin_usage_fail("usage: cairn bucket clone BUCKET NEW | snapshot BUCKET [NEW]: "
+                                "only these take --at, --wait, --report and --rate");
+    }
     if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
         return list(&options);
     }
@@ -176,5 +202,5 @@ int admin_bucket_run(int argc, char **argv)
         return admin_post_print(&options, "/admin/v1/buckets/class",
                                 json_pack("{s:s,s:s}", "bucket", options.arguments[1], "class", options.arguments[2]), format_class);
     }
-    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS");
+    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS | clone BUCKET NEW | snapshot BUCKET [NEW]");
 }

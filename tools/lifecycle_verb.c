@@ -40,7 +40,9 @@ static void version_print(const json_t *version)
 {
     char amount[FORMAT_AMOUNT_BYTES];
     bool has_bytes = json_object_get(version, "bytes") != NULL;
-    (void)printf("%-24s  %-20s  %12s  %-6s  %-16s  %s\n", format_text(version, "when"), format_text(version, "action"),
+    bool moves = json_object_get(version, "storage_class") != NULL;
+    (void)printf("%-24s  %s%-*s  %12s  %-6s  %-16s  %s\n", format_text(version, "when"), moves ? "to " : "", moves ? 17 : 20,
+                 format_text(version, moves ? "storage_class" : "action"),
                  has_bytes ? format_bytes(format_number(version, "bytes"), amount) : "-",
                  json_is_true(json_object_get(version, "locked")) ? "locked" : "", format_text(version, "rule"), format_text(version, "key"));
 }
@@ -88,7 +90,7 @@ int admin_lifecycle_run(int argc, char **argv)
                      "   or: cairn lifecycle confirm-day [OPTION]...\n"
                      "list         buckets with lifecycle rules: do they act, when did they last, what have they removed\n"
                      "             ('cairn bucket show BUCKET' says it for each rule)\n"
-                     "preview      what goes within N days (1 unless given) if nobody touches it; what is locked stays\n"
+                     "preview      what goes or changes its class within N days (1 unless given) if nobody touches it; what is locked stays\n"
                      "start        let rules act that are asleep: those that were stored by a release which did nothing with them\n"
                      "confirm-day  the clock is right although it has jumped by more than a day, or nothing ran for so long\n%s", admin_common_help);
         return 0;

@@ -11,6 +11,7 @@
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
+#include "server/admin/admin_job.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/server.h"
@@ -65,6 +66,11 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/lifecycle/preview", admin_lifecycle_preview, BY_LEADER },
     { "POST", "/admin/v1/lifecycle/start", admin_lifecycle_start, BY_LEADER },
     { "POST", "/admin/v1/lifecycle/confirm-day", admin_lifecycle_confirm_day, BY_LEADER },
+    { "GET", "/admin/v1/jobs", admin_jobs, BY_LEADER },
+    { "POST", "/admin/v1/jobs", admin_batch_begin, BY_LEADER },
+    { "GET", "/admin/v1/jobs/show", admin_job_show, BY_LEADER },
+    { "POST", "/admin/v1/jobs/keys", admin_job_keys, BY_LEADER },
+    { "POST", "/admin/v1/jobs/state", admin_job_state, BY_LEADER },
     { "GET", "/admin/v1/classes", admin_classes, BY_LEADER },
     { "POST", "/admin/v1/classes", admin_class_set, BY_LEADER },
     { "POST", "/admin/v1/classes/remove", admin_class_remove, BY_LEADER },

@@ -1,7 +1,8 @@
 /*
  * Admin verbs of lifecycle rules: which buckets have some and whether they act; waking them; the day that they go by.
  *
- * Rules that were stored before level 4 of the metadata sleep, for nothing acted on them when somebody wrote them.
+ * Rules that were stored before level 4 of the metadata sleep, and transitions from before level 5: nothing acted on them when
+ * somebody wrote them.
  */
 #include "common/io/log.h"
 #include "jobs/rule_clock.h"
@@ -21,9 +22,7 @@
 
 uint64_t lifecycle_day_waits_s(struct server *server)
 {
-    struct lifecycle_view view;
-    server_jobs_view(atomic_load(&server->jobs), &view);
-    return view.day_waits_ms / 1000;
+    return server_jobs_day_waits_ms(atomic_load(&server->jobs)) / 1000;
 }
 
 /* ---- list ---- */
@@ -164,9 +163,7 @@ static json_t *asleep_find(struct server *server, bool *ret_complete)
         more = wait_query(&server->meta, server->completions, &arena, &op, &ask, &e) == ERRC_OK;
         for (uint32_t i = 0; more && i < op.buckets.count; i++) {
             const struct meta_bucket *bucket = &op.buckets.buckets[i];
-            bool act = true;
-            if ((bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0 && bucket_rules_act(server, bucket->id, &act, &e) == ERRC_OK &&
-                !act) {
+            if ((bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0 && bucket_rules_sleep(server, bucket->id)) {
                 (void)json_array_append_new(names, identity_text_json(bucket->name));
             }
             (void)snprintf(marker, sizeof(marker), "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);

@@ -1,11 +1,13 @@
 /*
- * `cairn lifecycle preview`: what the rules of a bucket would take away until some day, if nobody touched it. They need not act yet.
+ * `cairn lifecycle preview`: what the rules of a bucket would take away or move until some day, if nobody touched it.
+ * They need not act yet.
  *
  * Page by page: a page of versions or of unfinished uploads is looked at for each request, whatever it has; "next" says where to go on.
  */
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "gateway/handlers/version_id.h"
+#include "jobs/lifecycle_walk.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/bucket_rules.h"
 #include "server/json_set.h"
@@ -25,9 +27,10 @@ struct preview {
     uint64_t bucket_id;
     uint64_t now_ms, until_ms, day_ms;
     struct bucket_rules rules;
-    struct lifecycle_walk walk;
     bool of_uploads;
-    struct slice upload_key;
+    struct slice key;             /* it is behind this version, or upload */
+    uint64_t seq;
+    struct lifecycle_above above;
     uint8_t upload_id[UPLOAD_ID_BYTES];
     uint8_t after[NEXT_BYTES_MAX];
     json_t *versions;
@@ -66,23 +69,38 @@ static bool is_locked(const struct meta_attributes *attributes, uint64_t then_ms
            (attributes->lock_mode != META_LOCK_NONE && attributes->retain_until_ms > then_ms);
 }
 
-static enum lifecycle_act version_tell(struct preview *preview, const struct meta_list_entry *entry,
-                                       const struct lifecycle_version *version, const struct meta_attributes *attributes)
+static void end_tell(struct preview *preview, const struct meta_list_entry *entry, const struct lifecycle_end *end,
+                     const struct meta_attributes *attributes)
 {
     static const char *const actions[] = { [LIFECYCLE_EXPIRE] = "expire", [LIFECYCLE_DROP_MARKER] = "remove delete marker",
-                                           [LIFECYCLE_DROP] = "remove version" };
-    struct lifecycle_end end = lifecycle_of_version(&preview->rules.rules, version, preview->day_ms);
-    if (end.act == LIFECYCLE_KEEP || end.due_ms > preview->until_ms) {
-        return LIFECYCLE_KEEP;
-    }
+                                           [LIFECYCLE_DROP] = "remove version", [LIFECYCLE_MOVE] = "transition" };
     char id[VERSION_ID_TEXT_BYTES];
-    uint64_t when_ms = end.due_ms > preview->now_ms ? end.due_ms : preview->now_ms;
-    json_t *json = entry_json(actions[end.act], entry->key, when_ms, end.rule);
+    uint64_t when_ms = end->due_ms > preview->now_ms ? end->due_ms : preview->now_ms;
+    json_t *json = entry_json(actions[end->act], entry->key, when_ms, end->rule);
     version_id_encode(preview->server->admin.version_cipher, entry->row.seq, entry->row.nonce, entry->row.null_version, id);
     (void)json_object_set_new(json, "version_id", json_string(id));
     json_number_set(json, "bytes", entry->row.size);
-    (void)json_object_set_new(json, "locked", json_boolean(end.act == LIFECYCLE_DROP && is_locked(attributes, when_ms)));
+    (void)json_object_set_new(json, "locked", json_boolean(end->act == LIFECYCLE_DROP && is_locked(attributes, when_ms)));
+    if (end->act == LIFECYCLE_MOVE) {
+        (void)json_object_set_new(json, "storage_class", identity_text_json(end->storage_class));
+    }
     (void)json_array_append_new(preview->versions, json);
+}
+
+/* What stands at the end of the time; of one that is taken away then, also the last class that it gets before. */
+static enum lifecycle_act version_tell(struct preview *preview, const struct meta_list_entry *entry,
+                                       const struct lifecycle_version *version, const struct meta_attributes *attributes)
+{
+    struct lifecycle_end end = lifecycle_due(&preview->rules.rules, version, preview->until_ms, preview->day_ms);
+    if (end.act != LIFECYCLE_KEEP && end.act != LIFECYCLE_MOVE && end.due_ms > preview->now_ms) {
+        struct lifecycle_end before = lifecycle_due(&preview->rules.rules, version, end.due_ms - 1, preview->day_ms);
+        if (before.act == LIFECYCLE_MOVE) {
+            end_tell(preview, entry, &before, attributes);
+        }
+    }
+    if (end.act != LIFECYCLE_KEEP) {
+        end_tell(preview, entry, &end, attributes);
+    }
     return end.act;
 }
 
@@ -90,15 +108,20 @@ static enum errc version_look(struct preview *preview, const struct meta_list_re
 {
     const struct meta_list_entry *entry = &page->entries[at];
     struct extras *extras = mem_zalloc(sizeof(*extras));
-    struct lifecycle_version version;
     enum errc rc = ERRC_OK;
     arena_init(&extras->arena, OBJECT_ARENA_BYTES);
-    lifecycle_walk_look(&preview->walk, page, at, &version);
+    if (entry->latest || !slice_equal(entry->key, preview->key)) {
+        preview->above = (struct lifecycle_above){ .seq = 0 };
+    }
+    preview->key = entry->key;
+    preview->seq = entry->row.seq;
+    struct lifecycle_version version = lifecycle_walk_look(&preview->above, entry,
+                                                           at + 1 == page->count || !slice_equal(entry[1].key, entry->key));
     if (entry->row.has_attributes) {
         rc = extras_ask(preview, entry, extras, &version, e);
     }
     if (rc == ERRC_OK) {
-        lifecycle_walk_pass(&preview->walk, entry, version_tell(preview, entry, &version, &extras->op.object.attributes));
+        lifecycle_walk_pass(&preview->above, entry, version_tell(preview, entry, &version, &extras->op.object.attributes));
     }
     if (extras->op.client != NULL) {
         meta_op_release(&extras->op);
@@ -114,14 +137,13 @@ static enum errc version_look(struct preview *preview, const struct meta_list_re
 static json_t *next_json(const struct preview *preview)
 {
     struct enc next = ENC_INIT;
-    const struct lifecycle_place *place = &preview->walk.place;
     enc_u8(&next, preview->of_uploads);
-    enc_bytes(&next, preview->of_uploads ? preview->upload_key : place->key);
+    enc_bytes(&next, preview->key);
     enc_raw(&next, preview->upload_id, UPLOAD_ID_BYTES);
-    enc_uint(&next, place->seq);
-    enc_uint(&next, place->above_seq);
-    enc_uint(&next, place->above_ms);
-    enc_uint(&next, place->newer);
+    enc_uint(&next, preview->seq);
+    enc_uint(&next, preview->above.seq);
+    enc_uint(&next, preview->above.mtime_ms);
+    enc_uint(&next, preview->above.newer);
     char *text = mem_alloc(2 * next.len + 1);
     hex_encode(next.data, next.len, text);
     json_t *json = json_string(text);
@@ -134,9 +156,7 @@ static json_t *next_json(const struct preview *preview)
 static bool next_read(struct preview *preview, const char *text)
 {
     size_t len = text != NULL ? strlen(text) : 0;
-    struct lifecycle_place place = { .seq = 0 };
     if (len == 0) {
-        lifecycle_walk_begin(&preview->walk, &place);
         return true;
     }
     if (len % 2 != 0 || len > 2 * NEXT_BYTES_MAX || !hex_decode(text, len, preview->after)) {
@@ -144,18 +164,13 @@ static bool next_read(struct preview *preview, const char *text)
     }
     struct dec dec = dec_of(slice_of(preview->after, len / 2));
     preview->of_uploads = dec_u8(&dec) != 0;
-    place.key = dec_bytes(&dec);
+    preview->key = dec_bytes(&dec);
     dec_copy(&dec, preview->upload_id, UPLOAD_ID_BYTES);
-    place.seq = dec_uint(&dec);
-    place.above_seq = dec_uint(&dec);
-    place.above_ms = dec_uint(&dec);
-    place.newer = (uint32_t)dec_uint(&dec);
-    if (!dec_done(&dec) || place.key.len > KEY_BYTES_MAX) {
-        return false;
-    }
-    preview->upload_key = place.key;
-    lifecycle_walk_begin(&preview->walk, &place);
-    return true;
+    preview->seq = dec_uint(&dec);
+    preview->above.seq = dec_uint(&dec);
+    preview->above.mtime_ms = dec_uint(&dec);
+    preview->above.newer = (uint32_t)dec_uint(&dec);
+    return dec_done(&dec) && preview->key.len <= KEY_BYTES_MAX;
 }
 
 static void upload_look(struct preview *preview, const struct meta_upload *upload)
@@ -173,20 +188,18 @@ static enum errc page_look(struct preview *preview, json_t **ret_next, struct er
 {
     struct arena arena;
     struct meta_op op;
-    struct meta_query query = lifecycle_walk_query(&preview->walk, preview->bucket_id, PAGE);
-    if (preview->of_uploads) {
-        query = (struct meta_query){ .type = META_QRY_LIST_UPLOADS, .bucket_id = preview->bucket_id, .marker = preview->upload_key,
-                                     .limit = PAGE };
-        memcpy(query.upload_id, preview->upload_id, UPLOAD_ID_BYTES);
-    }
+    struct meta_query query = { .type = preview->of_uploads ? META_QRY_LIST_UPLOADS : META_QRY_LIST_VERSIONS,
+                                .bucket_id = preview->bucket_id, .marker = preview->key, .marker_seq = preview->seq, .limit = PAGE };
+    memcpy(query.upload_id, preview->upload_id, UPLOAD_ID_BYTES);
     arena_init(&arena, PAGE_ARENA_BYTES);
     enum errc rc = wait_query(&preview->server->meta, preview->server->completions, &arena, &op, &query, e);
-    uint32_t count = rc != ERRC_OK ? 0 : preview->of_uploads ? op.uploads.count : lifecycle_walk_rows(&op.list);
+    /* Whether the last version of a page that is cut off is its key's last is known with the next page, which begins with it. */
+    uint32_t count = rc != ERRC_OK ? 0 : preview->of_uploads ? op.uploads.count : op.list.count - (op.list.truncated ? 1 : 0);
     bool more = count > 0 && (preview->of_uploads ? op.uploads.truncated : op.list.truncated);
     for (uint32_t i = 0; rc == ERRC_OK && i < count; i++) {
         if (preview->of_uploads) {
             upload_look(preview, &op.uploads.uploads[i]);
-            preview->upload_key = op.uploads.uploads[i].key;
+            preview->key = op.uploads.uploads[i].key;
             memcpy(preview->upload_id, op.uploads.uploads[i].upload_id, UPLOAD_ID_BYTES);
         } else {
             rc = version_look(preview, &op.list, i, e);
@@ -194,7 +207,8 @@ static enum errc page_look(struct preview *preview, json_t **ret_next, struct er
     }
     if (!more && !preview->of_uploads) { /* then its uploads, from the first one on */
         preview->of_uploads = true;
-        preview->upload_key = SLICE_EMPTY;
+        preview->key = SLICE_EMPTY;
+        preview->seq = 0;
         more = true;
     }
     *ret_next = more ? next_json(preview) : json_null();

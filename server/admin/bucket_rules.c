@@ -1,5 +1,6 @@
 #include "server/admin/bucket_rules.h"
 
+#include "jobs/job_call.h"
 #include "server/json_set.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
@@ -11,23 +12,9 @@
 static enum errc job_ask(struct server *server, uint64_t bucket_id, struct arena *arena, struct meta_op *op,
                          const struct meta_job **ret_job, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_LIFECYCLE, .bucket_id = bucket_id - 1, .limit = 1 };
+    const struct meta_query query = job_row_query(META_JOB_LIFECYCLE, bucket_id);
     enum errc rc = wait_query(&server->meta, server->completions, arena, op, &query, e);
-    bool has_job = rc == ERRC_OK && op->jobs.count == 1 && op->jobs.jobs[0].id == bucket_id;
-    *ret_job = has_job ? &op->jobs.jobs[0] : NULL;
-    return rc;
-}
-
-enum errc bucket_rules_act(struct server *server, uint64_t bucket_id, bool *ret_act, struct error *e)
-{
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_job *job;
-    arena_init(&arena, ARENA_BYTES);
-    enum errc rc = job_ask(server, bucket_id, &arena, &op, &job, e);
-    *ret_act = job != NULL;
-    meta_op_release(&op);
-    arena_done(&arena);
+    *ret_job = job_row_found(op, bucket_id);
     return rc;
 }
 
@@ -38,8 +25,8 @@ void bucket_rules_read(struct bucket_rules *ret, struct slice document, const st
     if (ret->unreadable) {
         ret->rules = (struct lifecycle_rules){ .count = 0 };
     }
-    if (job != NULL && lifecycle_progress_decode(job->value, &ret->arena, &ret->progress) != ERRC_OK) {
-        ret->progress = (struct lifecycle_progress){ .done = false }; /* so does the worker, which begins again */
+    if (job != NULL) {
+        (void)!lifecycle_progress_decode(job->value, &ret->arena, &ret->progress); /* damaged counts are none, as for the planner */
     }
 }
 
@@ -71,28 +58,44 @@ void bucket_rules_end(struct bucket_rules *rules)
     arena_done(&rules->arena);
 }
 
-static struct lifecycle_count count_of(const struct lifecycle_progress *progress, uint32_t place)
+static bool moves_sleep(const struct bucket_rules *rules)
 {
-    struct lifecycle_count count = { .place = place };
-    for (uint32_t i = 0; i < progress->rule_count; i++) {
-        count = progress->rules[i].place == place ? progress->rules[i] : count;
+    return rules->rules.moves && !rules->progress.moves;
+}
+
+/* Rules that were put by this release need no look at their document. */
+bool bucket_rules_sleep(struct server *server, uint64_t bucket_id)
+{
+    struct error e = ERROR_INIT;
+    struct bucket_rules rules = { .act = false };
+    const struct meta_job *job;
+    arena_init(&rules.arena, ARENA_BYTES);
+    bool known = job_ask(server, bucket_id, &rules.arena, &rules.job, &job, &e) == ERRC_OK;
+    bool sleep = known && job == NULL;
+    if (job != NULL && (job->value.len == 0 || job->value.data[0] < META_RULES_MOVE)) {
+        bucket_rules_end(&rules);
+        sleep = bucket_rules_get(server, bucket_id, &rules, &e) == ERRC_OK && moves_sleep(&rules);
     }
-    return count;
+    bucket_rules_end(&rules);
+    return sleep;
 }
 
 json_t *bucket_rules_json(const struct bucket_rules *rules)
 {
+    static const char *const names[LIFECYCLE_COUNTS] = { "removed", "removed_bytes", "moved", "moved_bytes", "locked", "failed" };
     const struct lifecycle_progress *progress = &rules->progress;
     json_t *list = json_array();
     for (size_t i = 0; i < rules->rules.count; i++) {
-        struct lifecycle_count count = count_of(progress, rules->rules.rules[i].place);
+        uint32_t place = rules->rules.rules[i].place;
         json_t *rule = json_pack("{s:o}", "id", identity_text_json(rules->rules.rules[i].id));
-        json_number_set(rule, "removed", count.removed);
-        json_number_set(rule, "removed_bytes", count.bytes);
-        json_number_set(rule, "locked", count.locked);
+        for (unsigned count = 0; count < LIFECYCLE_COUNTS; count++) {
+            json_number_set(rule, names[count], place < progress->rule_count ? progress->counts[place][count] : 0);
+        }
         (void)json_array_append_new(list, rule);
     }
     const char *state = rules->unreadable ? "unreadable" : rules->act ? "acting" : "asleep";
-    return json_pack("{s:s,s:o,s:o,s:o}", "state", state, "pass_began", identity_time_json(progress->began_ms),
-                     "pass_ended", identity_time_json(progress->done ? progress->ended_ms : 0), "rules", list);
+    return json_pack("{s:s,s:b,s:o,s:o,s:o,s:o}", "state", state, "transitions_asleep", moves_sleep(rules), "pass_job",
+                     progress->job != 0 ? json_integer((json_int_t)progress->job) : json_null(), "pass_began",
+                     identity_time_json(progress->began_ms), "pass_ended", identity_time_json(progress->done ? progress->ended_ms : 0),
+                     "rules", list);
 }

@@ -7,6 +7,7 @@
 #define SERVER_ADMIN_BUCKET_RULES_H
 
 #include "gateway/data/metadata_client.h"
+#include "gateway/s3/s3_lifecycle_rules.h"
 #include "jobs/lifecycle_progress.h"
 
 #include <jansson.h>
@@ -26,9 +27,9 @@ MUST_CHECK enum errc bucket_rules_get(struct server *server, uint64_t bucket_id,
 /* What bucket_rules_get() makes of the stored document and the bucket's job (NULL: it has none); *ret has its arena. */
 void bucket_rules_read(struct bucket_rules *ret, struct slice document, const struct meta_job *job);
 void bucket_rules_end(struct bucket_rules *rules);
-/* Does anything act on the rules of this bucket? */
-MUST_CHECK enum errc bucket_rules_act(struct server *server, uint64_t bucket_id, bool *ret_act, struct error *e);
-/* {"state", "pass_began", "pass_ended", "rules": [{"id", "removed", "removed_bytes", "locked"}]}. Gives. */
+/* Of a bucket that has rules: do they, or their transitions, wait for `cairn lifecycle start`? False also where that is not known. */
+bool bucket_rules_sleep(struct server *server, uint64_t bucket_id);
+/* "lifecycle_rules" of docs/ADMIN-API.md. Gives. */
 json_t *bucket_rules_json(const struct bucket_rules *rules);
 
 #endif

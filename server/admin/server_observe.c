@@ -161,13 +161,6 @@ static void data_write(struct server *server, struct enc *text)
            progress.packed_objects);
     single(text, "cairn_objects_unpacked_total", "counter", "Small objects taken out of extents that have lost half of theirs.",
            progress.unpacked_objects);
-    struct lifecycle_view lifecycle;
-    server_jobs_view(atomic_load(&server->jobs), &lifecycle);
-    single(text, "cairn_lifecycle_removed_total", "counter", "Versions and unfinished uploads that went by a lifecycle rule.",
-           lifecycle.removed);
-    single(text, "cairn_lifecycle_day_waits_seconds", "gauge",
-           "How far the wall clock has jumped ahead of the day that lifecycle rules go by; 0: it has not.",
-           lifecycle.day_waits_ms / 1000);
 }
 
 /* Of the last complete run of this process: the voter that led then. */
@@ -223,6 +216,7 @@ void server_metrics_write(struct server *server, struct enc *text)
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
     }
+    server_jobs_metrics_write(atomic_load(&server->jobs), text);
     data_write(server, text);
     mem_free(view);
 }

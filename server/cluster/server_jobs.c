@@ -4,46 +4,66 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/s3/s3_lifecycle_rules.h"
+#include "jobs/job_planner.h"
+#include "jobs/job_worker.h"
+#include "server/cluster/cluster.h"
 #include "server/server.h"
-
-#define LEADS_AFTER_NS UINT64_C(5000000000)
-#define REST_MS 60000 /* between looks for buckets whose rules are due */
 
 struct server_jobs {
     struct server *server;
-    struct lifecycle_worker *lifecycle;
-    bool stopping; /* the executor's */
+    struct block_cipher *cipher;
+    struct job_planner *planner; /* NULL where the process has none, like the next */
+    struct job_worker *worker;
+    bool stopping;               /* the executor's, like the next */
+    unsigned running;
     struct waiter stopped;
 };
 
-static bool applies_rules(void *data)
+static unsigned leaders_level(void *data)
 {
-    struct server *server = data;
-    return voter_level(server->voter) >= META_JOB_LEVEL && voter_leads_since(server->voter, LEADS_AFTER_NS);
+    struct voter *voter = ((struct server_jobs *)data)->server->voter;
+    return voter_leads_since(voter, 0) ? voter_level(voter) : 0;
 }
 
-/* Where a test has made days short, rules are looked at some times a day as well. */
+static void job_begun(void *data)
+{
+    struct server_jobs *jobs = data;
+    if (jobs->worker != NULL && !jobs->stopping) {
+        job_worker_kick(jobs->worker);
+    }
+}
+
+static void planner_start(struct server_jobs *jobs)
+{
+    struct server *server = jobs->server;
+    const struct job_planner_config config = { .caller = { &server->meta, server->env, server->completions }, .level = leaders_level,
+                                               .begun = job_begun, .data = jobs,
+                                               .day_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
+    if (config.day_ms != LIFECYCLE_DAY_MS) {
+        LOG_WARN(log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),
+                 log_text("note", "--lifecycle-day is for tests: lifecycle rules delete objects after so many seconds for each day"));
+    }
+    jobs->planner = job_planner_start(&config);
+}
+
 static void start_there(void *data)
 {
     struct server_jobs *jobs = data;
     struct server *server = jobs->server;
-    uint64_t day_ms = server->options.lifecycle_day_s * UINT64_C(1000);
-    const struct lifecycle_config config = {
-        .meta = &server->meta, .env = server->env, .executor = server->completions, .may = applies_rules, .data = server,
-        .day_ms = day_ms, .rest_ms = day_ms / 4 < REST_MS ? day_ms / 4 : REST_MS,
-    };
-    if (day_ms != LIFECYCLE_DAY_MS) {
-        LOG_WARN(log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),
-                 log_text("note", "--lifecycle-day is for tests: lifecycle rules delete objects after so many seconds for each day"));
+    bool alone = server->cluster == NULL;
+    if (server->voter != NULL) {
+        planner_start(jobs);
     }
-    jobs->lifecycle = lifecycle_worker_start(&config);
+    if (alone || server->voter == NULL) {
+        jobs->cipher = server_version_cipher(server);
+        jobs->worker = job_worker_start(&(const struct job_worker_config){ .store = &server->store, .executor = server->completions,
+                                                                           .cipher = jobs->cipher, .alone = alone,
+                                                                           .name = alone ? "server" : server->cluster->identity.name });
+    }
 }
 
 struct server_jobs *server_jobs_start(struct server *server)
 {
-    if (server->voter == NULL) {
-        return NULL;
-    }
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
     wait_run(server->completions, start_there, jobs);
@@ -58,9 +78,10 @@ struct look {
 static void look_run(struct task *task)
 {
     struct look *look = container_of(task, struct look, task);
-    if (!look->jobs->stopping) {
-        lifecycle_worker_kick(look->jobs->lifecycle);
+    if (look->jobs->planner != NULL && !look->jobs->stopping) {
+        job_planner_kick(look->jobs->planner);
     }
+    job_begun(look->jobs);
     mem_free(look);
 }
 
@@ -73,25 +94,82 @@ void server_jobs_look(struct server_jobs *jobs)
     }
 }
 
-void server_jobs_view(struct server_jobs *jobs, struct lifecycle_view *ret_view)
+/* ---- what is said of them ---- */
+
+uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs)
 {
-    *ret_view = (struct lifecycle_view){ .removed = 0 };
-    if (jobs != NULL) {
-        lifecycle_worker_view(jobs->lifecycle, ret_view);
+    return jobs != NULL && jobs->planner != NULL ? job_planner_day_waits_ms(jobs->planner) : 0;
+}
+
+static void family_write(struct enc *text, const char *name, const char *type, const char *help)
+{
+    enc_format(text, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+static void kinds_write(struct enc *text, const char *name, const char *help, const _Atomic uint64_t values[JOB_KIND_END])
+{
+    family_write(text, name, "counter", help);
+    for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
+        if (atomic_load(&values[kind]) > 0) {
+            enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_of(kind)->name, (unsigned long long)atomic_load(&values[kind]));
+        }
     }
 }
+
+static void worker_write(const struct job_metrics *metrics, struct enc *text)
+{
+    family_write(text, "cairn_job_ranges", "gauge", "Ranges of jobs that this process works on.");
+    enc_format(text, "cairn_job_ranges %u\n", atomic_load(&metrics->runs));
+    kinds_write(text, "cairn_job_rows_seen_total", "Versions and uploads that jobs have looked at in this process.", metrics->seen);
+    kinds_write(text, "cairn_job_bytes_total", "Sizes of the versions that jobs have done something with in this process.", metrics->bytes);
+    family_write(text, "cairn_job_rows_total", "counter", "Versions that jobs had something to do about in this process, by what came of it.");
+    for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
+        for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
+            uint64_t count = atomic_load(&metrics->results[kind][result]);
+            if (count > 0) {
+                enc_format(text, "cairn_job_rows_total{kind=\"%s\",result=\"%s\"} %llu\n", job_kind_of(kind)->name, job_result_word(result),
+                           (unsigned long long)count);
+            }
+        }
+    }
+}
+
+void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
+{
+    const struct job_metrics *metrics = jobs != NULL && jobs->worker != NULL ? job_worker_metrics(jobs->worker) : NULL;
+    family_write(text, "cairn_lifecycle_removed_total", "counter", "Versions and unfinished uploads that this process removed by a lifecycle rule.");
+    enc_format(text, "cairn_lifecycle_removed_total %llu\n", metrics != NULL ? (unsigned long long)atomic_load(&metrics->lifecycle_removed) : 0);
+    if (jobs != NULL && jobs->planner != NULL) {
+        family_write(text, "cairn_lifecycle_day_waits_seconds", "gauge",
+                     "How far the wall clock has jumped ahead of the day that lifecycle rules go by; 0: it has not.");
+        enc_format(text, "cairn_lifecycle_day_waits_seconds %llu\n", (unsigned long long)server_jobs_day_waits_ms(jobs) / 1000);
+    }
+    if (metrics != NULL) {
+        worker_write(metrics, text);
+    }
+}
+
+/* ---- stop ---- */
 
 static void on_stopped(void *data)
 {
     struct server_jobs *jobs = data;
-    waiter_wake(&jobs->stopped, ERRC_OK);
+    if (--jobs->running == 0) {
+        waiter_wake(&jobs->stopped, ERRC_OK);
+    }
 }
 
 static void stop_there(void *data)
 {
     struct server_jobs *jobs = data;
     jobs->stopping = true;
-    lifecycle_worker_stop(jobs->lifecycle, on_stopped, jobs);
+    jobs->running = (jobs->planner != NULL ? 1u : 0) + (jobs->worker != NULL ? 1u : 0);
+    if (jobs->planner != NULL) {
+        job_planner_stop(jobs->planner, on_stopped, jobs);
+    }
+    if (jobs->worker != NULL) {
+        job_worker_stop(jobs->worker, on_stopped, jobs);
+    }
 }
 
 void server_jobs_stop(struct server_jobs *jobs)
@@ -100,6 +178,7 @@ void server_jobs_stop(struct server_jobs *jobs)
         waiter_init(&jobs->stopped);
         wait_run(jobs->server->completions, stop_there, jobs);
         (void)waiter_wait(&jobs->stopped); /* always OK */
+        block_cipher_destroy(jobs->cipher);
         mem_free(jobs);
     }
 }

@@ -17,13 +17,10 @@
 /* Voters have no gateway, and answer admin verbs all the same. */
 static void admin_prepare(struct server *server)
 {
-    uint8_t key[GATEWAY_VERSION_KEY_BYTES];
     server->s3.config.region = slice_str(server->options.region);
     server->admin.auth = (struct auth_config){ .identities = { server_root_find, server },
                                                .region = server->s3.config.region, .any_region = true };
-    credentials_derive(&server->credentials, "version id", key, sizeof(key));
-    server->admin.version_cipher = block_cipher_create(key);
-    mem_wipe(key, sizeof(key));
+    server->admin.version_cipher = server_version_cipher(server);
 }
 
 enum errc server_step_admin(struct server *server, struct error *e)

@@ -132,8 +132,8 @@ def clients_change_their_mind(world):
     body = b"<Tagging><TagSet><Tag><Key>keep</Key><Value>yes</Value></Tag></TagSet></Tagging>"
     kept = set()
     for turn in range(100):
-        left = s3.request("GET", "/bucket", "list-type=2&max-keys=40").values("Key")
-        for key in left[turn % 7::7]:  # the next that would go
+        left = s3.request("GET", "/bucket", "list-type=2&max-keys=400").values("Key")
+        for key in left[turn % 67::67]:  # the next that would go: within what is under way, and behind it
             answer = s3.request("PUT", f"/bucket/{key}", "tagging=", body, {"content-md5": md5_base64(body)})
             kept |= {key} if answer.status == 200 else set()
         rules_put(s3, "other", rule("a", expires(1)), rule("b", expires(1)).replace("Enabled", "Disabled"))

@@ -3,7 +3,6 @@
  * Method: random puts, deletes and holds, with a model that knows since when each version was continuously past; between them the walk goes
  * on page by page over the real state machine, and what it proposes comes there late. Each answer is held against the model.
  */
-#include "jobs/lifecycle_progress.h"
 #include "jobs/lifecycle_walk.h"
 #include "metadata/machine/machine.h"
 #include "tests/lib/machine_fixture.h"
@@ -41,7 +40,9 @@ struct world {
     unsigned days, noncurrent_days, newer;
     struct lifecycle_rule rule;
     struct lifecycle_rules rules;
-    struct lifecycle_walk walk;
+    struct slice key;   /* the walk is behind this version */
+    uint64_t seq;
+    struct lifecycle_above above;
     struct meta_command late[LATE];
     unsigned late_key[LATE], late_count;
 };
@@ -172,33 +173,34 @@ static void propose(struct world *w, const struct meta_list_entry *entry, enum l
     *cmd = (struct meta_command){ .type = META_CMD_VERSION_EXPIRE, .leader_ms = w->f.clock_ms };
     cmd->version_expire = (struct meta_version_expire){
         .bucket_id = w->bucket, .key = slice_str(keys[key]), .generation = w->generation, .what = kinds[act], .seq = entry->row.seq,
-        .version_nonce = entry->row.nonce, .successor = w->walk.place.above_seq, .newer = w->newer, .nonce = fixture_random(&w->random),
+        .version_nonce = entry->row.nonce, .successor = w->above.seq, .newer = w->newer, .nonce = fixture_random(&w->random),
         .mtime_ms = w->f.clock_ms,
     };
 }
 
-/* One page, as the worker does it; its place goes through the bytes that are saved. False: it was the last one. */
+/* One page, as a worker does it. False: it was the last one. */
 static bool page(struct world *w)
 {
     struct meta_list_reply reply;
-    const struct meta_query query = lifecycle_walk_query(&w->walk, w->bucket, 1 + below(w, 9));
+    const struct meta_query query = { .type = META_QRY_LIST_VERSIONS, .bucket_id = w->bucket, .marker = w->key, .marker_seq = w->seq,
+                                      .limit = 2 + below(w, 9) };
     assert_int_equal(meta_list_reply_decode(fixture_query(&w->f, &query), &w->f.arena, &reply), ERRC_OK);
-    for (uint32_t i = 0; i < lifecycle_walk_rows(&reply); i++) {
-        struct lifecycle_version version;
-        lifecycle_walk_look(&w->walk, &reply, i, &version);
-        struct lifecycle_end end = lifecycle_of_version(&w->rules, &version, DAY);
-        enum lifecycle_act act = end.due_ms <= w->f.clock_ms ? end.act : LIFECYCLE_KEEP;
-        if (act != LIFECYCLE_KEEP) {
-            propose(w, &reply.entries[i], act);
+    for (uint32_t i = 0; i + reply.truncated < reply.count; i++) {
+        const struct meta_list_entry *entry = &reply.entries[i];
+        if (entry->latest || !slice_equal(entry->key, w->key)) {
+            w->above = (struct lifecycle_above){ .seq = 0 };
         }
-        lifecycle_walk_pass(&w->walk, &reply.entries[i], act);
+        struct lifecycle_version version = lifecycle_walk_look(&w->above, entry,
+                                                               i + 1 == reply.count || !slice_equal(entry[1].key, entry->key));
+        enum lifecycle_act act = lifecycle_due(&w->rules, &version, w->f.clock_ms, DAY).act;
+        if (act != LIFECYCLE_KEEP) {
+            propose(w, entry, act);
+        }
+        lifecycle_walk_pass(&w->above, entry, act);
+        w->key = entry->key;
+        w->seq = entry->row.seq;
     }
-    struct enc saved = ENC_INIT;
-    struct lifecycle_progress progress = { .place = reply.truncated ? w->walk.place : (struct lifecycle_place){ .seq = 0 } };
-    lifecycle_progress_encode(&saved, &progress);
-    assert_int_equal(lifecycle_progress_decode(arena_copy(&w->f.arena, enc_slice(&saved)), &w->f.arena, &progress), ERRC_OK);
-    enc_free(&saved);
-    lifecycle_walk_begin(&w->walk, &progress.place);
+    w->key = reply.truncated ? w->key : SLICE_EMPTY;
     return reply.truncated;
 }
 
@@ -207,7 +209,7 @@ static void all_that_is_due_has_gone(struct world *w)
 {
     for (unsigned pass = 0; pass < 3; pass++) {
         w->f.clock_ms += 365 * DAY;
-        w->walk.place = (struct lifecycle_place){ .seq = 0 };
+        w->key = SLICE_EMPTY;
         while (page(w)) {
         }
         while (w->late_count > 0) {

@@ -1,0 +1,91 @@
+#include "jobs/batch_job.h"
+
+#include "jobs/class_move.h"
+
+bool batch_row_is_new(struct job_run *run, const struct job_row *row)
+{
+    bool is_new = row->entry->row.seq >= run->head.below_seq;
+    if (is_new && !row->entry->row.delete_marker) {
+        job_row_count(run, row, ROW_CHANGED);
+    }
+    return is_new;
+}
+
+static struct meta_version_ref version_of(const struct job_row *row)
+{
+    return (struct meta_version_ref){ .seq = row->entry->row.seq, .nonce = row->entry->row.nonce };
+}
+
+static void row_propose(struct job_run *run, const struct job_row *row, const struct meta_command *command)
+{
+    struct job_act *act = job_act_begin(run, row, 0, 0);
+    if (act != NULL) {
+        job_act_propose(act, command, job_act_conclude);
+    }
+}
+
+void batch_current_delete(struct job_run *run, const struct job_row *row)
+{
+    struct meta_command command = { .type = META_CMD_VERSION_EXPIRE };
+    command.version_expire = (struct meta_version_expire){
+        .bucket_id = run->head.source.bucket_id, .key = row->entry->key, .what = META_EXPIRE_CURRENT, .seq = row->entry->row.seq,
+        .version_nonce = row->entry->row.nonce, .nonce = job_nonce(run, row), .mtime_ms = env_wall_ms(run->shop->caller.env),
+    };
+    row_propose(run, row, &command);
+}
+
+static void delete_row(struct job_run *run, const struct job_row *row)
+{
+    struct meta_command command = { .type = META_CMD_OBJECT_DELETE };
+    if (batch_row_is_new(run, row)) {
+        return;
+    }
+    if (row->entry->latest && !run->head.versions) {
+        if (!row->entry->row.delete_marker) {
+            batch_current_delete(run, row);
+        }
+        return;
+    }
+    command.object_delete = (struct meta_object_delete){ .bucket_id = run->head.source.bucket_id, .key = row->entry->key,
+                                                         .has_version = true, .version = version_of(row) };
+    row_propose(run, row, &command);
+}
+
+const struct job_kind delete_job = { .name = "delete", .consumes = true, .row = delete_row };
+
+bool batch_row_is_object(struct job_run *run, const struct job_row *row)
+{
+    if (row->entry->row.delete_marker && run->head.from_list && row->entry->latest) {
+        job_row_count(run, row, ROW_MISSING);
+    }
+    return !row->entry->row.delete_marker && !batch_row_is_new(run, row);
+}
+
+static void tag_row(struct job_run *run, const struct job_row *row)
+{
+    struct meta_command command = { .type = META_CMD_VERSION_SET };
+    command.version_set = (struct meta_version_set){ .bucket_id = run->head.source.bucket_id, .key = row->entry->key, .has_version = true,
+                                                     .version = version_of(row), .parts = META_SET_TAGS,
+                                                     .attributes.tags = run->head.text };
+    if (batch_row_is_object(run, row)) {
+        row_propose(run, row, &command);
+    }
+}
+
+const struct job_kind tag_job = { .name = "tag", .row = tag_row };
+
+static void class_open(struct job_run *run)
+{
+    class_codes_load(run, run->state);
+}
+
+/* Also where the row names the class already: the class may have another code by now. */
+static void class_row(struct job_run *run, const struct job_row *row)
+{
+    if (batch_row_is_object(run, row)) {
+        (void)class_move_begin(run, row, run->state, (struct class_move){ .name = run->head.text });
+    }
+}
+
+const struct job_kind change_class_job = { .name = "change-class", .state_bytes = sizeof(struct class_codes), .open = class_open,
+                                           .row = class_row };

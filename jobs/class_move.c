@@ -1,0 +1,140 @@
+#include "jobs/class_move.h"
+
+#include "gateway/s3/s3_headers.h"
+#include "jobs/job_bytes.h"
+
+#define STANDARD "STANDARD"
+
+static void setting_answered(struct job_act *act)
+{
+    struct class_codes *codes = *(struct class_codes **)act->state;
+    const struct meta_setting_reply *reply = &act->call.op.setting;
+    if (reply->outcome == META_OK && storage_classes_decode(reply->value, &codes->own) != ERRC_OK) {
+        job_fail(act->run, "the list of storage classes cannot be read");
+    }
+    job_act_end(act, ROW_DONE);
+}
+
+static void bucket_answered(struct job_act *act)
+{
+    struct class_codes *codes = *(struct class_codes **)act->state;
+    const struct meta_buckets_reply *reply = &act->call.op.buckets;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
+    if (reply->count == 0) {
+        job_fail(act->run, "its bucket was deleted");
+        job_act_end(act, ROW_ERROR);
+        return;
+    }
+    codes->bucket_k = reply->buckets[0].class_k;
+    codes->bucket_m = reply->buckets[0].class_m;
+    job_act_query(act, &query, setting_answered);
+}
+
+void class_codes_load(struct job_run *run, struct class_codes *codes)
+{
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = run->head.source.bucket_id };
+    struct job_act *act = job_act_begin(run, NULL, sizeof(codes), 0);
+    *(struct class_codes **)act->state = codes;
+    job_act_query(act, &query, bucket_answered);
+}
+
+struct slice class_of_row(const struct meta_row *row)
+{
+    return row->storage_class.len > 0 ? row->storage_class : slice_str(STANDARD);
+}
+
+/* ---- a version ---- */
+
+static void asked(struct job_act *act);
+
+/* That for its last reference names the class too: the shards' copy of it is all that salvage has. */
+static struct meta_command command_of(const struct job_act *act, uint64_t length)
+{
+    const struct class_move *move = act->state;
+    const struct meta_list_entry *entry = act->row.entry;
+    struct meta_command command = { .type = META_CMD_VERSION_MOVE };
+    command.version_move = (struct meta_version_move){
+        .bucket_id = act->run->head.source.bucket_id, .key = entry->key, .seq = entry->row.seq, .nonce = entry->row.nonce,
+        .offset = move->offset, .sets_class = move->offset + length >= entry->row.size,
+        .storage_class = slice_equal_str(move->name, STANDARD) ? SLICE_EMPTY : move->name,
+    };
+    return command;
+}
+
+/* Once begun it goes on, whatever becomes of its tags: else it would stay half in each code. */
+static void moved(struct job_act *act)
+{
+    struct class_move *move = act->state;
+    move->tags = SLICE_EMPTY;
+    if (act->call.op.result.outcome != META_OK || move->offset == act->row.entry->row.size) {
+        job_act_conclude(act);
+    } else {
+        job_bytes_ask(act, move->offset, asked);
+    }
+}
+
+static void rewritten(struct job_act *act)
+{
+    struct class_move *move = act->state;
+    const struct object_writer_result *data = job_bytes_written(act);
+    if (data->extent_count != 1) {
+        job_act_end(act, ROW_ERROR);
+        return;
+    }
+    struct meta_command command = command_of(act, data->refs[0].length);
+    command.version_move.tags = move->tags;
+    command.version_move.session = data->session;
+    command.version_move.map_revision = data->map_revision;
+    command.version_move.extent_count = 1;
+    command.version_move.extents = data->extents;
+    move->offset += data->refs[0].length;
+    job_act_propose(act, &command, moved);
+}
+
+static bool is_in_code(const struct job_act *act, const struct extent *extent)
+{
+    const struct class_move *move = act->state;
+    return extent->class_m == move->m && extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
+}
+
+/* Inline bytes have no code. */
+static void asked(struct job_act *act)
+{
+    struct class_move *move = act->state;
+    const struct meta_object_reply *reply = &act->call.op.object;
+    for (uint32_t i = 0; i < reply->extent_count; i++) {
+        const struct meta_data_extent *from = &reply->extents[i];
+        if (!is_in_code(act, &from->extent)) {
+            move->offset = from->object_offset;
+            const struct meta_command record = command_of(act, from->length);
+            job_bytes_rewrite(act, from, move->k, move->m, &record, rewritten);
+            return;
+        }
+    }
+    move->offset = reply->extents_until > move->offset ? reply->extents_until : reply->row.size;
+    if (move->offset < reply->row.size) {
+        job_bytes_ask(act, move->offset, asked);
+        return;
+    }
+    struct meta_command command = command_of(act, 0);
+    command.version_move.tags = move->tags;
+    job_act_propose(act, &command, job_act_conclude);
+}
+
+/* As for a PUT: a name of S3's own that the operator has given no code has the bucket's. */
+struct job_act *class_move_begin(struct job_run *run, const struct job_row *row, const struct class_codes *codes, struct class_move move)
+{
+    const struct storage_class *own = storage_classes_find(&codes->own, move.name);
+    if (own == NULL && !s3_storage_class_valid(move.name)) {
+        job_row_count(run, row, ROW_NO_CLASS);
+        return NULL;
+    }
+    struct job_act *act = job_act_begin(run, row, sizeof(move), row->entry->row.size);
+    if (act != NULL) {
+        move.k = own != NULL ? own->k : codes->bucket_k;
+        move.m = own != NULL ? own->m : codes->bucket_m;
+        *(struct class_move *)act->state = move;
+        job_bytes_ask(act, 0, asked);
+    }
+    return act;
+}

@@ -1,0 +1,173 @@
+#include "jobs/copy_job.h"
+
+#include "jobs/batch_job.h"
+#include "jobs/job_bytes.h"
+
+/* ---- one version: PROPOSED -> (it lies in a packed extent) ASKED -> READ -> PROPOSED ---- */
+
+struct copy {
+    struct meta_command command;
+    struct enc key, bytes;
+};
+
+static void bytes_take(struct job_act *act, struct slice bytes)
+{
+    enc_raw(&((struct copy *)act->state)->bytes, bytes.data, bytes.len);
+}
+
+static void bytes_read(struct job_act *act)
+{
+    struct copy *copy = act->state;
+    copy->command.version_copy.bytes = enc_slice(&copy->bytes);
+    job_act_propose(act, &copy->command, job_act_conclude);
+}
+
+static void asked(struct job_act *act)
+{
+    job_bytes_read(act, bytes_take, bytes_read);
+}
+
+static void proposed(struct job_act *act)
+{
+    if (act->call.op.result.outcome == META_STALE && act->row.entry->row.size <= INLINE_BYTES_MAX) {
+        job_bytes_ask(act, 0, asked);
+    } else {
+        job_act_conclude(act);
+    }
+}
+
+static void ended(struct job_act *act, enum job_result result)
+{
+    struct copy *copy = act->state;
+    (void)result;
+    enc_free(&copy->key);
+    enc_free(&copy->bytes);
+}
+
+/* `how` has the flags. Without a target: onto its own key. */
+static void copy_begin(struct job_run *run, const struct job_row *row, struct meta_version_copy how)
+{
+    const struct job_head *head = &run->head;
+    const struct job_place *target = head->target.bucket_id != 0 ? &head->target : &head->source;
+    struct slice rest = slice_skip(row->entry->key, head->source.prefix.len);
+    if (target->prefix.len + rest.len > KEY_BYTES_MAX || target->prefix.len + rest.len == 0) {
+        job_row_count(run, row, ROW_BAD_KEY);
+        return;
+    }
+    struct job_act *act = job_act_begin(run, row, sizeof(struct copy), 0);
+    if (act == NULL) {
+        return;
+    }
+    struct copy *copy = act->state;
+    enc_raw(&copy->key, target->prefix.data, target->prefix.len);
+    enc_raw(&copy->key, rest.data, rest.len);
+    how.source_bucket = head->source.bucket_id;
+    how.source_key = row->entry->key;
+    how.source_seq = row->entry->row.seq;
+    how.source_nonce = row->entry->row.nonce;
+    how.bucket_id = target->bucket_id;
+    how.key = enc_slice(&copy->key);
+    how.has_below = target->bucket_id == head->source.bucket_id;
+    how.below_seq = head->below_seq;
+    how.nonce = job_nonce(run, row);
+    how.mtime_ms = env_wall_ms(run->shop->caller.env);
+    copy->command = (struct meta_command){ .type = META_CMD_VERSION_COPY, .version_copy = how };
+    act->ended = ended;
+    job_act_propose(act, &copy->command, proposed);
+}
+
+/* ---- copy, rename ---- */
+
+static void copy_row(struct job_run *run, const struct job_row *row)
+{
+    if (batch_row_is_object(run, row)) {
+        copy_begin(run, row, (struct meta_version_copy){ .moves = false });
+    }
+}
+
+const struct job_kind copy_job = { .name = "copy", .row = copy_row };
+
+static void rename_row(struct job_run *run, const struct job_row *row)
+{
+    if (batch_row_is_object(run, row)) {
+        copy_begin(run, row, (struct meta_version_copy){ .moves = true, .keeps_time = true });
+    }
+}
+
+const struct job_kind rename_job = { .name = "rename", .consumes = true, .row = rename_row };
+
+/* ---- jobs that look for one version of each key ---- */
+
+enum memo {
+    MEMO_SETTLED,       /* the key needs nothing more */
+    MEMO_CURRENT_SEQ,   /* of its current version, unless that is a delete marker; else 0 */
+    MEMO_CURRENT_NONCE,
+};
+
+/* Was it there at the job's moment? */
+static bool is_old_enough(const struct job_run *run, const struct meta_row *version)
+{
+    return version->seq < run->head.below_seq && (run->head.number == 0 || version->mtime_ms <= run->head.number);
+}
+
+/* Without versions a key that was written over meanwhile has nothing older: the clone has the newer one rather than none. */
+static void clone_row(struct job_run *run, const struct job_row *row)
+{
+    const struct meta_row *version = &row->entry->row;
+    bool is_all_there_is = version->null_version && row->is_last && run->head.number == 0;
+    if (run->memo[MEMO_SETTLED] == 0 && (is_old_enough(run, version) || is_all_there_is)) {
+        run->memo[MEMO_SETTLED] = 1;
+        if (!version->delete_marker) {
+            copy_begin(run, row, (struct meta_version_copy){ .keeps_time = true });
+        }
+    }
+}
+
+const struct job_kind clone_job = { .name = "clone", .row = clone_row };
+
+/* The current version is no longer in the page, perhaps: the act has a row of its own, and the report names that version. */
+static void undo_by_deleting(struct job_run *run, const struct job_row *row)
+{
+    struct meta_list_entry *current = job_page_alloc(run, sizeof(*current));
+    *current = (struct meta_list_entry){ .key = row->entry->key, .latest = true,
+                                         .row = { .seq = run->memo[MEMO_CURRENT_SEQ], .nonce = run->memo[MEMO_CURRENT_NONCE] } };
+    batch_current_delete(run, &(struct job_row){ .entry = current, .attributes = row->attributes });
+}
+
+/* A key that was written after the job began, by a client or by the job, is left as it is. Nothing is destroyed: undo can be undone. */
+static void undo_row(struct job_run *run, const struct job_row *row)
+{
+    const struct meta_row *version = &row->entry->row;
+    if (row->entry->latest) {
+        run->memo[MEMO_SETTLED] = batch_row_is_new(run, row) || is_old_enough(run, version);
+        run->memo[MEMO_CURRENT_SEQ] = version->delete_marker ? 0 : version->seq;
+        run->memo[MEMO_CURRENT_NONCE] = version->nonce;
+    }
+    if (run->memo[MEMO_SETTLED] != 0 || !(is_old_enough(run, version) || row->is_last)) {
+        return;
+    }
+    run->memo[MEMO_SETTLED] = 1;
+    if (is_old_enough(run, version) && !version->delete_marker) {
+        copy_begin(run, row, (struct meta_version_copy){ .moves = false });
+    } else if (run->memo[MEMO_CURRENT_SEQ] != 0) {
+        undo_by_deleting(run, row);
+    }
+}
+
+const struct job_kind undo_job = { .name = "undo", .consumes = true, .row = undo_row };
+
+static void restore_row(struct job_run *run, const struct job_row *row)
+{
+    const struct meta_row *version = &row->entry->row;
+    if (row->entry->latest) {
+        run->memo[MEMO_SETTLED] = !version->delete_marker || version->seq >= run->head.below_seq;
+    }
+    if (run->head.from_list && (row->entry->latest || version->delete_marker)) { /* it names no version that could come back */
+        job_row_count(run, row, ROW_MISSING);
+    } else if (run->memo[MEMO_SETTLED] == 0 && !version->delete_marker) {
+        run->memo[MEMO_SETTLED] = 1;
+        copy_begin(run, row, (struct meta_version_copy){ .moves = false });
+    }
+}
+
+const struct job_kind restore_job = { .name = "restore-version", .row = restore_row };

@@ -1,0 +1,337 @@
+#include "jobs/job_bytes.h"
+
+#include "common/base/assert.h"
+#include "common/base/checksum.h"
+#include "common/base/hex.h"
+#include "common/base/mem.h"
+#include "gateway/data/object_reader.h"
+#include "jobs/job_run.h"
+
+#include <stdio.h>
+
+struct job_bytes {
+    job_step *next;
+    struct session_read pin;            /* from the question until a reader has taken over */
+    bool pinned;
+    struct object_reader *reader;
+    void (*take)(struct job_act *act, struct slice bytes); /* NULL: the writer does */
+    struct slice held;                  /* what the writer has not taken yet */
+    struct buffer *held_buffer;
+    struct object_writer *writer;
+    bool finishes;
+    const struct object_writer_result *written;
+    struct enc footer;
+
+    /* of a file */
+    job_step *file_next;
+    struct meta_command put;
+    struct enc key, headers;
+    char etag[2 * MD5_BYTES + 1];
+    uint8_t sum[8];
+};
+
+static struct job_bytes *bytes_of(struct job_act *act, job_step *next)
+{
+    act->bytes = act->bytes != NULL ? act->bytes : mem_zalloc(sizeof(*act->bytes));
+    act->bytes->next = next;
+    return act->bytes;
+}
+
+static void pin_end(struct job_act *act)
+{
+    if (act->bytes->pinned) {
+        session_read_end(act->run->shop->store->session, &act->bytes->pin);
+        act->bytes->pinned = false;
+    }
+}
+
+static void reader_end(struct job_bytes *bytes)
+{
+    if (bytes->held_buffer != NULL) {
+        buffer_unref(bytes->held_buffer);
+        bytes->held_buffer = NULL;
+    }
+    if (bytes->reader != NULL) {
+        object_reader_close(bytes->reader);
+        bytes->reader = NULL;
+    }
+}
+
+void job_bytes_settle(struct job_act *act)
+{
+    const struct meta_op *op = &act->call.op;
+    if (act->bytes == NULL || act->bytes->writer == NULL) {
+        return;
+    }
+    if (op->status == ERRC_OK && op->result.outcome != META_OK) {
+        object_writer_discard(act->bytes->writer);
+    } else {
+        object_writer_keep(act->bytes->writer); /* done, or nobody knows: then the orphan sweep decides */
+    }
+    act->bytes->writer = NULL;
+}
+
+void job_bytes_free(struct job_act *act)
+{
+    struct job_bytes *bytes = act->bytes;
+    if (bytes == NULL) {
+        return;
+    }
+    pin_end(act);
+    reader_end(bytes);
+    if (bytes->writer != NULL) { /* no command has named it */
+        object_writer_discard(bytes->writer);
+    }
+    enc_free(&bytes->footer);
+    enc_free(&bytes->key);
+    enc_free(&bytes->headers);
+    mem_free(bytes);
+}
+
+/* A file of the job is tried again with its page, unless there is no room for it. */
+static void bytes_fail(struct job_act *act, enum errc status, const struct error *story)
+{
+    if (act->row.entry == NULL && status == ERRC_NO_SPACE) {
+        job_fail(act->run, story->text);
+    } else if (act->row.entry == NULL) {
+        run_lose(run_of(act->run));
+    }
+    job_act_end(act, status == ERRC_CORRUPT ? ROW_DAMAGED : ROW_UNAVAILABLE);
+}
+
+/* ---- from a reader or memory, to a function or a writer ---- */
+
+static void finished(void *data, const struct object_writer_result *result)
+{
+    struct job_act *act = data;
+    act->bytes->written = result;
+    if (result->status == ERRC_OK) {
+        act->bytes->next(act);
+    } else {
+        bytes_fail(act, result->status, &result->error);
+    }
+}
+
+static void bytes_end(struct job_act *act)
+{
+    struct job_bytes *bytes = act->bytes;
+    reader_end(bytes);
+    if (bytes->take != NULL) {
+        bytes->next(act);
+    } else {
+        bytes->finishes = true;
+        object_writer_finish(bytes->writer, enc_slice(&bytes->footer), finished);
+    }
+}
+
+/* False: the writer is full. */
+static bool held_pass(struct job_act *act)
+{
+    struct job_bytes *bytes = act->bytes;
+    if (bytes->held.len > 0 && bytes->take != NULL) {
+        bytes->take(act, bytes->held);
+        bytes->held = SLICE_EMPTY;
+    } else if (bytes->held.len > 0) {
+        bytes->held = slice_skip(bytes->held, object_writer_push(bytes->writer, bytes->held));
+    }
+    if (bytes->held.len == 0 && bytes->held_buffer != NULL) {
+        buffer_unref(bytes->held_buffer);
+        bytes->held_buffer = NULL;
+    }
+    return bytes->held.len == 0;
+}
+
+static void pump(void *data)
+{
+    struct job_act *act = data;
+    struct job_bytes *bytes = act->bytes;
+    while (!bytes->finishes && held_pass(act)) {
+        if (job_is_over(act->run)) {
+            job_act_end(act, ROW_UNAVAILABLE);
+            return;
+        }
+        enum errc rc = bytes->reader != NULL ? object_reader_next(bytes->reader, &bytes->held, &bytes->held_buffer) : ERRC_OK;
+        if (rc == ERRC_OK && bytes->held.len > 0) {
+            continue;
+        }
+        if (rc == ERRC_OK) {
+            bytes_end(act);
+        } else if (rc != ERRC_WOULD_BLOCK) {
+            bytes_fail(act, rc, object_reader_error(bytes->reader));
+        }
+        return;
+    }
+}
+
+static void reader_open(struct job_act *act, struct object_reader_params params)
+{
+    params.executor = act->run->shop->caller.executor;
+    params.session = act->bytes->pin.session;
+    params.index = act->call.op.object.index;
+    params.on_ready = pump;
+    params.data = act;
+    act->bytes->reader = object_reader_open(act->run->shop->store, &params);
+    pin_end(act);
+}
+
+static void writer_open(struct job_act *act, struct object_writer_params params, const struct meta_command *record)
+{
+    struct job_bytes *bytes = act->bytes;
+    params.executor = act->run->shop->caller.executor;
+    params.owner.proposer_wall_ms = env_wall_ms(act->run->shop->caller.env);
+    params.on_ready = pump;
+    params.data = act;
+    enc_reset(&bytes->footer);
+    meta_command_encode(&bytes->footer, record);
+    bytes->take = NULL;
+    bytes->finishes = false;
+    bytes->writer = object_writer_open(act->run->shop->store, &params);
+}
+
+/* ---- of the act's version ---- */
+
+static struct meta_query version_query(const struct job_act *act, enum meta_query_type type, uint64_t offset)
+{
+    const struct meta_list_entry *entry = act->row.entry;
+    return (struct meta_query){ .type = (uint8_t)type, .bucket_id = act->run->head.source.bucket_id, .key = entry->key, .has_version = true,
+                                .version = { .seq = entry->row.seq, .nonce = entry->row.nonce }, .want_body = true, .want_data = true,
+                                .range_first = offset, .range_length = UINT64_MAX };
+}
+
+static void asked(struct job_act *act)
+{
+    if (act->call.op.object.outcome == META_OK) {
+        act->bytes->next(act);
+    } else {
+        job_act_end(act, ROW_CHANGED);
+    }
+}
+
+void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next)
+{
+    struct job_bytes *bytes = bytes_of(act, next);
+    const struct meta_query query = version_query(act, META_QRY_OBJECT, offset);
+    pin_end(act);
+    session_read_begin(act->run->shop->store->session, &bytes->pin);
+    bytes->pinned = true;
+    job_act_query(act, &query, asked);
+}
+
+void job_bytes_read(struct job_act *act, void (*take)(struct job_act *act, struct slice bytes), job_step *next)
+{
+    struct job_bytes *bytes = bytes_of(act, next);
+    const struct meta_object_reply *reply = &act->call.op.object;
+    const struct meta_query more = version_query(act, META_QRY_EXTENTS, 0);
+    bytes->take = take;
+    bytes->finishes = false;
+    bytes->held = reply->inline_bytes;
+    if (reply->extent_count > 0) {
+        reader_open(act, (struct object_reader_params){ .length = reply->row.size, .extent_count = reply->extent_count,
+                                                        .extents = reply->extents, .extents_until = reply->extents_until, .more = &more });
+    }
+    pump(act);
+}
+
+void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
+                       const struct meta_command *record, job_step *next)
+{
+    const struct extent_owner owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key,
+                                        .object_offset = from->object_offset };
+    (void)bytes_of(act, next);
+    reader_open(act, (struct object_reader_params){ .first = from->object_offset, .length = from->length, .extent_count = 1,
+                                                    .extents = from, .extents_until = from->object_offset + from->length });
+    writer_open(act, (struct object_writer_params){ .length = from->length, .class_k = class_k, .class_m = class_m, .never_inline = true,
+                                                    .owner = owner }, record);
+    pump(act);
+}
+
+const struct object_writer_result *job_bytes_written(const struct job_act *act)
+{
+    ASSERT(act->bytes->writer != NULL);
+    return act->bytes->written;
+}
+
+/* ---- a file: ASKED (its bucket) -> WRITTEN -> COMMITTED ---- */
+
+static void file_refused(struct job_act *act, enum meta_outcome outcome)
+{
+    char why[KEY_BYTES_MAX + 100];
+    const char *reason = outcome == META_NO_BUCKET ? "the bucket for it is gone"
+                         : outcome == META_QUOTA   ? "a quota is used up" : "it was refused";
+    (void)snprintf(why, sizeof(why), "cannot write %.*s: %s", (int)act->bytes->key.len, (const char *)act->bytes->key.data, reason);
+    if (outcome == META_STALE) {
+        run_lose(run_of(act->run));
+    } else {
+        job_fail(act->run, why);
+    }
+    job_act_end(act, ROW_ERROR);
+}
+
+static void file_committed(struct job_act *act)
+{
+    if (act->call.op.result.outcome == META_OK) {
+        act->bytes->file_next(act);
+    } else {
+        file_refused(act, (enum meta_outcome)act->call.op.result.outcome);
+    }
+}
+
+static void file_written(struct job_act *act)
+{
+    const struct object_writer_result *data = act->bytes->written;
+    struct meta_object_put *put = &act->bytes->put.object_put;
+    put->session = data->session;
+    put->map_revision = data->map_revision;
+    put->body.data_kind = data->data_kind;
+    put->body.inline_bytes = data->inline_bytes;
+    put->body.ref_count = put->extent_count = data->extent_count;
+    put->body.refs = data->refs;
+    put->extents = data->extents;
+    job_act_propose(act, &act->bytes->put, file_committed);
+}
+
+static void file_bucket_asked(struct job_act *act)
+{
+    const struct meta_buckets_reply *reply = &act->call.op.buckets;
+    const struct meta_object_put *put = &act->bytes->put.object_put;
+    if (reply->count == 0) {
+        file_refused(act, META_NO_BUCKET);
+        return;
+    }
+    writer_open(act, (struct object_writer_params){ .length = put->row.size, .class_k = reply->buckets[0].class_k,
+                                                    .class_m = reply->buckets[0].class_m,
+                                                    .owner = { .bucket_id = put->bucket_id, .key = put->key } }, &act->bytes->put);
+    pump(act);
+}
+
+void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next)
+{
+    struct job_bytes *bytes = bytes_of(act, file_written);
+    struct env *env = act->run->shop->caller.env;
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = file->bucket_id };
+    uint8_t md5[MD5_BYTES];
+    digest_once(DIGEST_MD5, file->bytes.data, file->bytes.len, md5);
+    hex_encode(md5, MD5_BYTES, bytes->etag);
+    checksum_once(CHECKSUM_CRC64NVME, file->bytes.data, file->bytes.len, bytes->sum);
+    enc_reset(&bytes->key);
+    enc_raw(&bytes->key, file->key.data, file->key.len);
+    enc_reset(&bytes->headers);
+    meta_pairs_append(&bytes->headers, slice_str("Content-Type"), slice_str(file->content_type));
+    bytes->held = file->bytes;
+    bytes->file_next = next;
+    bytes->put = (struct meta_command){ .type = META_CMD_OBJECT_PUT };
+    bytes->put.object_put = (struct meta_object_put){
+        .bucket_id = file->bucket_id,
+        .key = enc_slice(&bytes->key),
+        .row = { .mtime_ms = env_wall_ms(env), .size = file->bytes.len, .checksum_algorithm = CHECKSUM_CRC64NVME,
+                 .etag = slice_of(bytes->etag, 2 * MD5_BYTES) },
+        .body = { .headers = enc_slice(&bytes->headers),
+                  .checksum = { .algorithm = CHECKSUM_CRC64NVME, .value = slice_of(bytes->sum, 8) } },
+    };
+    env_random(env, &bytes->put.object_put.row.nonce, sizeof(bytes->put.object_put.row.nonce));
+    if (file->key.len > KEY_BYTES_MAX) {
+        file_refused(act, META_INVALID);
+    } else {
+        job_act_query(act, &query, file_bucket_asked);
+    }
+}

@@ -1,0 +1,35 @@
+/*
+ * job_bytes - steps of an act that read the bytes of its version, or write some.
+ *
+ * Where one fails the act ends by itself, as UNAVAILABLE or DAMAGED; an act of no row takes its job with it. What is written is kept or
+ * freed by the answer to the act's next command. Thread: the worker's executor.  Memory: ends with the act.
+ */
+#ifndef JOBS_JOB_BYTES_H
+#define JOBS_JOB_BYTES_H
+
+#include "common/base/digest.h"
+#include "gateway/data/object_writer.h"
+#include "jobs/job_kind.h"
+
+/* Asks for the act's version, and where its bytes are from `offset` on: act->call.op.object. One that is gone ends the act, CHANGED. */
+void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next);
+/* After job_bytes_ask(act, 0): all of its bytes, in order. */
+void job_bytes_read(struct job_act *act, void (*take)(struct job_act *act, struct slice bytes), job_step *next);
+/*
+ * After job_bytes_ask(): the bytes of one reference of the answer are written again, as one extent in this code; `record` goes with its
+ * shards. `next` has job_bytes_written().
+ */
+void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
+                       const struct meta_command *record, job_step *next);
+const struct object_writer_result *job_bytes_written(const struct job_act *act);
+
+struct job_file {
+    uint64_t bucket_id;
+    struct slice key;         /* copied, like the type */
+    const char *content_type;
+    struct slice bytes;       /* borrowed until `next`, or the act's end */
+};
+/* An object of the job's own, as a PUT would store it. `next` runs once it is there; else the job fails, and says why. */
+void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next);
+
+#endif

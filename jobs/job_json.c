@@ -1,0 +1,91 @@
+#include "jobs/job_json.h"
+
+#include "gateway/s3/s3_time.h"
+#include "jobs/job_kind.h"
+
+#include <jansson.h>
+
+void job_report_prefix(struct enc *key, uint64_t number, const struct job_head *head)
+{
+    char began[S3_TIME_BASIC_BYTES]; /* numbers begin anew after a rebuild from a backup */
+    struct slice prefix = head->report.prefix;
+    s3_time_basic(head->created_ms, began);
+    enc_raw(key, prefix.data, prefix.len);
+    enc_format(key, "%sjob-%llu-%s/", prefix.len > 0 && prefix.data[prefix.len - 1] != '/' ? "/" : "", (unsigned long long)number, began);
+}
+
+/* null: it is empty, or no UTF-8. */
+static json_t *text_json(struct slice text)
+{
+    json_t *json = text.len > 0 ? json_stringn((const char *)text.data, text.len) : NULL;
+    return json != NULL ? json : json_null();
+}
+
+static json_t *time_json(uint64_t ms)
+{
+    char text[S3_TIME_ISO_BYTES];
+    s3_time_iso(ms, text);
+    return ms > 0 ? json_string(text) : json_null();
+}
+
+static json_t *place_json(const struct job_place *place, struct slice prefix)
+{
+    return place->bucket.len == 0 ? json_null() : json_pack("{s:o,s:o}", "bucket", text_json(place->bucket), "prefix", text_json(prefix));
+}
+
+static json_t *samples_json(struct slice lines)
+{
+    json_t *json = json_array();
+    for (const uint8_t *end; lines.len > 0 && (end = memchr(lines.data, '\n', lines.len)) != NULL;) {
+        (void)json_array_append_new(json, text_json(slice_of(lines.data, (size_t)(end - lines.data))));
+        lines = slice_skip(lines, (size_t)(end - lines.data) + 1);
+    }
+    return json;
+}
+
+static void counts_set(json_t *json, const struct job_counts *counts)
+{
+    json_t *results = json_object();
+    uint64_t failed = 0;
+    for (unsigned i = ROW_DONE + 1; i < ROW_RESULT_COUNT; i++) {
+        if (job_result_fails(i) && counts->results[i] > 0) {
+            (void)json_object_set_new(results, job_result_word(i), json_integer((json_int_t)counts->results[i]));
+            failed += counts->results[i];
+        }
+    }
+    (void)json_object_update_new(json, json_pack("{s:I,s:I,s:I,s:I,s:I,s:o}", "seen", (json_int_t)counts->seen, "done",
+                                                 (json_int_t)counts->results[ROW_DONE], "bytes", (json_int_t)counts->bytes, "changed",
+                                                 (json_int_t)counts->results[ROW_CHANGED], "failed", (json_int_t)failed, "failures", results));
+}
+
+/* Since it began, pauses and all. */
+static void speed_set(json_t *json, const struct job_head *head, uint64_t now_ms)
+{
+    uint64_t until_ms = head->ended_ms > 0 ? head->ended_ms : now_ms;
+    uint64_t took_ms = until_ms > head->created_ms ? until_ms - head->created_ms : 1;
+    uint64_t seen = head->counts.seen;
+    bool has_eta = head->state == JOB_RUNNING && head->total > seen && seen > 0;
+    json_t *eta = has_eta ? json_integer((json_int_t)((double)(head->total - seen) / (double)seen * (double)took_ms / 1000)) : json_null();
+    (void)json_object_update_new(json, json_pack("{s:o,s:I,s:o}", "total", head->total > 0 ? json_integer((json_int_t)head->total) : json_null(),
+                                                 "rows_per_second", (json_int_t)(seen * 1000 / took_ms), "eta_seconds", eta));
+}
+
+json_t *job_json(uint64_t number, const struct job_head *head, uint64_t now_ms)
+{
+    static const char *const states[] = { "preparing", "running", "paused", "done", "failed", "canceled" };
+    const char *state = head->state >= JOB_DONE && head->ended_ms == 0 ? "ending" : states[head->state];
+    struct enc report = ENC_INIT;
+    job_report_prefix(&report, number, head);
+    json_t *json = json_pack("{s:I,s:s,s:s,s:o,s:s,s:b,s:o,s:o,s:o,s:o,s:o}", "id", (json_int_t)number,
+                             "kind", job_kind_of(head->kind)->name, "state", state, "why", text_json(head->why),
+                             "owner", head->scheduled ? "bucket" : "root", "dry_run", head->dry_run,
+                             "source", place_json(&head->source, head->source.prefix),
+                             "target", place_json(&head->target, head->target.prefix),
+                             "report", place_json(&head->report, enc_slice(&report)),
+                             "began", time_json(head->created_ms), "ended", time_json(head->ended_ms));
+    enc_free(&report);
+    counts_set(json, &head->counts);
+    speed_set(json, head, now_ms);
+    (void)json_object_set_new(json, "samples", samples_json(head->samples));
+    return json;
+}

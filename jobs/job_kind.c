@@ -1,0 +1,25 @@
+#include "jobs/job_kind.h"
+
+#include "common/base/assert.h"
+#include "jobs/batch_job.h"
+#include "jobs/copy_job.h"
+#include "jobs/lifecycle_job.h"
+#include "jobs/verify_job.h"
+
+const struct job_kind *job_kind_of(enum job_kind_number number)
+{
+    static const struct job_kind *const kinds[JOB_KIND_END] = {
+        [JOB_LIFECYCLE] = &lifecycle_job,
+        [JOB_DELETE] = &delete_job,
+        [JOB_COPY] = &copy_job,
+        [JOB_TAG] = &tag_job,
+        [JOB_RESTORE] = &restore_job,
+        [JOB_CHANGE_CLASS] = &change_class_job,
+        [JOB_VERIFY] = &verify_job,
+        [JOB_UNDO] = &undo_job,
+        [JOB_CLONE] = &clone_job,
+        [JOB_RENAME] = &rename_job,
+    };
+    ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
+    return kinds[number];
+}

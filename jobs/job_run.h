@@ -1,0 +1,118 @@
+/*
+ * job_run - one worker's turn at one range of a job, or at its closing; the inside of the engine, shared by its files only.
+ *
+ *   TAKING -> OPENING -> READING -> SPLITTING -> LOOKING_UP -> WORKING -> ENDING_PAGE -> REPORTING -> SAVING -> RESTING -> READING ...
+ *   TAKING -> CLOSING -> SUMMING_UP -> ENDING_JOB
+ *   any -> (FAILING: the job does) -> TELLING -> OVER     the job was paused or stopped, or the process ends: the range is given back
+ *   any -> OVER                                           the range is lost, or something did not answer
+ *
+ * Each state begins something, and the next one comes when nothing is pending. A run that is over without having said so leaves its
+ * range as a killed process would: somebody takes it when its lease has stood still for long enough.
+ * Thread: the worker's executor.
+ */
+#ifndef JOBS_JOB_RUN_H
+#define JOBS_JOB_RUN_H
+
+#include "jobs/job_kind.h"
+
+#define JOB_BEAT_MS 1500
+#define JOB_LEASE_MS 6000 /* a range whose beat has stood still for so long is taken */
+#define JOB_FENCES_MAX 3
+
+enum run_state {
+    RUN_TAKING, RUN_OPENING, RUN_READING, RUN_SPLITTING, RUN_LOOKING_UP, RUN_WORKING, RUN_ENDING_PAGE, RUN_REPORTING, RUN_SAVING,
+    RUN_RESTING, RUN_CLOSING, RUN_SUMMING_UP, RUN_ENDING_JOB, RUN_FAILING, RUN_TELLING, RUN_OVER,
+};
+
+/* Written by job_page.c. */
+struct job_page {
+    struct job_call call;
+    struct arena arena;
+    struct meta_list_entry *entries;
+    struct meta_attributes *attributes;  /* one for each entry */
+    struct job_entry *listed;            /* likewise, of a list */
+    bool *absent;                        /* likewise: it was looked up, and is not there */
+    const struct meta_upload *uploads;   /* in the place of entries */
+    uint32_t count;
+    uint32_t known;                      /* entries: one more than count where that tells whether the last is its key's last */
+    bool more;                           /* of the range's versions, or uploads */
+    uint32_t look_at, at;                /* the next one to be looked up; to be worked on */
+};
+
+/* Written by job_split.c. */
+struct job_split {
+    uint64_t tried_ns;
+    unsigned index;                      /* of the new range */
+    size_t low, high;                    /* bytes of the page's last key that the border may have */
+    uint8_t border[KEY_BYTES_MAX];
+};
+
+struct run {
+    struct job_run job;                  /* what kinds see */
+    const struct job_kind *kind;
+    enum run_state state;
+    unsigned pending;                    /* acts and calls */
+    unsigned weight;                     /* of the acts */
+    struct task task;
+    bool posted;
+    bool is_open;                        /* `range` and the tally are read */
+    bool lost;                           /* nothing more is begun */
+    bool yields;                         /* the process ends, or the job's head has changed */
+    const char *why;                     /* the job fails; in job.arena */
+    void (*over)(struct run *run, void *data);
+    void *data;
+
+    struct job_rows rows;                /* as they were when it was taken; in job.arena */
+    uint64_t generation;                 /* of its row */
+    struct job_range range;              /* as far as it has come; `key` is the next */
+    uint8_t key[KEY_BYTES_MAX];
+    struct enc saved, saving;            /* its row, as the metadata have it; as it is on its way there */
+    uint64_t beat;
+    struct job_call lease;               /* changes of its row, one at a time */
+    bool lease_busy;
+    struct timer beat_timer, rest_timer;
+    uint64_t taken_ns, page_ns;
+
+    struct job_page page;
+    struct job_split split;
+    struct enc report, samples;
+};
+
+static inline struct run *run_of(const struct job_run *job)
+{
+    return container_of(job, struct run, job);
+}
+
+/* ---- job_run.c ---- */
+/* Takes row `index` of the job. over() once, later; the run is freed after it. */
+struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsigned index, void (*over)(struct run *run, void *data),
+                      void *data);
+void run_yield(struct run *run);
+void run_tick(struct run *run);   /* something has ended */
+void run_lose(struct run *run);
+/* What must still be true for a command of this run: gives their number. */
+uint32_t run_fences(const struct run *run, struct meta_job_change ret_changes[JOB_FENCES_MAX]);
+/* False, and the run is lost or the job fails, unless the call was decided and met no fence. */
+bool run_call_holds(struct run *run, const struct meta_op *op, bool is_command);
+/* Gives its own row this value, with `action`, and makes the other change, which may be NULL. */
+void run_row_write(struct run *run, enum meta_job_action action, struct slice value, const struct meta_job_change *other);
+
+/* ---- job_page.c ---- */
+void page_read(struct run *run);
+bool page_look_up(struct run *run); /* these go on as far as the window allows; true: all is begun */
+bool page_work(struct run *run);
+void page_free(struct job_page *page);
+
+/* ---- job_split.c ---- */
+void split_try(struct run *run);
+
+/* ---- job_report.c ---- */
+void report_line(struct run *run, const struct job_row *row, enum job_result result);
+void report_page(struct run *run);
+void report_summary(struct run *run);
+
+/* ---- job_bytes.c ---- */
+void job_bytes_settle(struct job_act *act); /* its command is answered, or not */
+void job_bytes_free(struct job_act *act);
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * job_worker - takes ranges of jobs that nobody has, or whose worker has fallen silent, and works them off (README.md).
+ *
+ * It looks once a second, and at once when it has finished something. It has two ranges at a time at most, of different jobs.
+ * Thread: its executor (serial).  Memory: a page of rows for each range, and what its acts read and write.
+ */
+#ifndef JOBS_JOB_WORKER_H
+#define JOBS_JOB_WORKER_H
+
+#include "jobs/job_kind.h"
+
+struct job_worker;
+
+struct job_worker_config {
+    struct data_store *store;
+    struct executor *executor;
+    const struct block_cipher *cipher; /* of version ids; used on the executor only */
+    const char *name;                  /* for people; borrowed */
+    bool alone;                        /* there is no other worker: ranges are not split */
+};
+
+struct job_worker *job_worker_start(const struct job_worker_config *config);
+void job_worker_kick(struct job_worker *worker);
+/* Gives its ranges back. Freed before done. */
+void job_worker_stop(struct job_worker *worker, void (*done)(void *data), void *data);
+const struct job_metrics *job_worker_metrics(const struct job_worker *worker); /* any thread */
+
+#endif
