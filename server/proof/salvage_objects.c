@@ -23,6 +23,7 @@ static int object_order(const struct salvage_extent *a, const struct salvage_ext
     int order = number_order(a->bucket, b->bucket);
     order = order != 0 || len == 0 ? order : memcmp(a->key.data, b->key.data, len);
     order = order != 0 ? order : number_order(a->key.len, b->key.len);
+    order = order != 0 ? order : number_order(a->moved, b->moved);
     order = order != 0 ? order : number_order(a->session, b->session);
     return order != 0 ? order : number_order(a->wall_ms, b->wall_ms);
 }
@@ -177,6 +178,11 @@ static enum errc objects_find(struct salvage_walk *walk)
             rc = salvage_pack_look(walk, i++);
             continue;
         }
+        if (walk->extents[i].moved) {
+            salvage_object_add(walk, &(struct salvage_object){ .first = i, .count = 1, .record = i, .mtime_ms = walk->extents[i].wall_ms });
+            i++;
+            continue;
+        }
         while (i < walk->extent_count && object_order(&walk->extents[object.first], &walk->extents[i]) == 0) {
             i++;
         }
@@ -298,13 +304,21 @@ static enum errc object_adopt(struct salvage_walk *walk, const struct salvage_ob
         return rc;
     }
     arena_init(&arena, COMMAND_ARENA_BYTES);
-    rc = record_read(&walk->extents[object->record], &arena, &command) ? object_commit(walk, object, &command) : ERRC_CORRUPT;
+    const struct salvage_extent *last = &walk->extents[object->record];
+    if (last->moved) {
+        rc = salvage_move_adopt(walk, last, &arena);
+    } else {
+        rc = record_read(last, &arena, &command) ? object_commit(walk, object, &command) : ERRC_CORRUPT;
+    }
     arena_done(&arena);
     return rc;
 }
 
 enum errc salvage_objects(struct salvage_walk *walk)
 {
+    for (size_t i = 0; i < walk->extent_count; i++) {
+        walk->extents[i].moved = salvage_is_move(&walk->extents[i]);
+    }
     if (walk->extent_count > 0) {
         qsort(walk->extents, walk->extent_count, sizeof(*walk->extents), extent_order);
     }

@@ -1,4 +1,4 @@
-/* salvage_parts - the inside of salvage, shared by salvage.c, salvage_shards.c and salvage_objects.c only. */
+/* salvage_parts - the inside of salvage, shared by its files only. */
 #ifndef SERVER_PROOF_SALVAGE_PARTS_H
 #define SERVER_PROOF_SALVAGE_PARTS_H
 
@@ -60,6 +60,7 @@ struct salvage_extent {
     struct extent extent;          /* as it is to be recorded; group and positions come last */
     uint64_t bucket, session, offset, wall_ms;
     bool part;
+    bool moved;                    /* salvage_is_move(): it stands by itself */
     struct slice key;              /* of salvage_walk.bytes, as is the next */
     struct slice footer;
     uint32_t first, count;         /* of salvage_walk.shards */
@@ -113,6 +114,10 @@ bool salvage_place(const struct salvage_walk *walk, struct salvage_extent *found
 MUST_CHECK enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command);
 /* What is left may be freed. */
 MUST_CHECK enum errc salvage_discard(struct salvage_walk *walk);
+
+/* salvage_moves.c: extents that took the place of others. */
+bool salvage_is_move(const struct salvage_extent *found);
+MUST_CHECK enum errc salvage_move_adopt(struct salvage_walk *walk, const struct salvage_extent *found, struct arena *arena);
 
 /* salvage_packs.c: extents that small objects share. They are looked at until a run has seen all of them with no disk away: who deletes an
  * object after that has deleted it. */

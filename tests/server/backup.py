@@ -379,6 +379,31 @@ def newer_places_of_small_objects_are_found(world):
         equal(small_missing(s3, kept + back), back[:1], "only what was deleted since")
 
 
+def newer_classes_are_found(world):
+    """After the backup they got another code, and the extents that it knows were freed."""
+    with Site(world, nodes=3, disks=2, gateways=1) as site:
+        fill(site.cluster, "a")
+        s3 = site.cluster.s3()
+        parts = [pattern("one", 5 << 20), pattern("two", 1 << 20)]
+        wanted = {"m/parts": b"".join(parts), "m/plain": pattern("plain", 1 << 20)}
+        equal((s3.multipart_put("bucket", "m/parts", parts).status, s3.put("bucket", "m/plain", wanted["m/plain"]).status), (200, 200), "put")
+        site.cairn("class", "set", "COPIES", "1+2")
+        site.backup()
+        site.cairn("batch", "change-class", "--from", "s3://bucket/m/", "--class", "COPIES", "--wait")
+        until_true("the old extents are freed", lambda: metric(site, "cairn_gc_extents_freed_total") >= 3)
+        voter = site.lose_voters()
+        site.rebuild(voter, "--i-accept-data-loss")
+        site.begin_again(voter)
+        s3 = site.cluster.s3()
+        true(s3.get("bucket", "m/plain").status != 200, "its old extent is there")
+        equal(salvaged(site)["objects_back"], 2, "objects that are back")
+        site.cairn("metadata", "salvage", "--discard")
+        for key, body in wanted.items():
+            got = s3.get("bucket", key)
+            true(got.body == body and got.headers["x-amz-storage-class"] == "COPIES", f"{key}: {got}")
+        until_true("fsck is clean", lambda: fsck_clean(site))
+
+
 def fsck_clean(site):
     argv = [BINARY, "fsck", "--json", "--admin", site.cluster.shown["admin"]]
     done = subprocess.run(argv, env=site.env, capture_output=True, text=True, timeout=180, check=False)
