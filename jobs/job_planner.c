@@ -178,7 +178,7 @@ static void clock_answered(struct meta_op *op)
     planner->wall_ms = env_wall_ms(env);
     uint64_t now_ms = rule_clock_tell(&planner->clock, op->setting.outcome == META_OK ? op->setting.value : SLICE_EMPTY, planner->wall_ms,
                                       env_now_ns(env));
-    if (planner->clock.waits && planner->config.ask_voters != NULL && level_of(planner) > 0) {
+    if (planner->clock.waits && planner->config.ask_voters != NULL && level_of(planner) >= META_JOB_STEP_LEVEL) {
         planner->config.ask_voters(planner->config.data, planner->wall_ms);
     } else {
         day_take(planner, now_ms, planner->wall_ms - now_ms);

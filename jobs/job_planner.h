@@ -17,7 +17,7 @@ struct job_planner_config {
     struct job_caller caller;
     unsigned (*level)(void *data);   /* the cluster's; 0: it is not this process's to do now. Asked again and again */
     void (*begun)(void *data);       /* a job; may be NULL */
-    /* May be NULL. Do most voters, and more than one, say that it is about wall_ms? Calls job_planner_agreed() once, later. */
+    /* May be NULL. Do most voters, and more than one, say that it is about wall_ms? Calls job_planner_agreed() once. */
     void (*ask_voters)(void *data, uint64_t wall_ms);
     void *data;
     uint64_t day_ms;

@@ -58,7 +58,7 @@
     X(CLUSTER_RENEW,        0x0302, ROLES_KNOWN,    SAME, SMALL) /* a new certificate for the caller */                 \
     X(NODE_HEARTBEAT,       0x0303, ROLES_BEAT,     SAME, SMALL) /* leader memory; reply: revision of the map */        \
     X(NODE_DAMAGE,          0x0305, ROLES_NODE,     SAME, SMALL) /* shards that a node found damaged; the leader takes it */ \
-    X(CLUSTER_CLOCK,        0x0306, ROLES_GATEWAY,  SAFE, SMALL) /* head and reply: u64 wall clock in ms, of who speaks */   \
+    X(CLUSTER_CLOCK,        0x0306, ROLES_DATA,     SAFE, SMALL) /* head and reply: u64 wall clock in ms, of who speaks */   \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 
 enum rpc_method {

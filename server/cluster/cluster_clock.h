@@ -24,7 +24,7 @@ struct cluster_clock;
 void cluster_clock_free(struct cluster_clock *clock); /* NULL is fine */
 /* How far the clock of this gateway is ahead of the nearest voter's, in ms, where that is worth saying; else 0. Any thread. */
 int64_t cluster_clock_ahead_ms(struct server *server);
-/* A voter's answer to a gateway, which it remembers. */
+/* A voter's answer to a gateway, which it remembers, or to another voter. */
 MUST_CHECK enum errc cluster_clock_answer(struct server *server, struct rpc_call *call);
 /* [{"node", "seconds"}] of gateways that speak and whose clocks are ahead of this voter's, or (negative) behind it. Gives. */
 json_t *cluster_clocks_json(struct server *server, const struct meta_cluster_reply *map);

@@ -7,6 +7,7 @@
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/voter_clocks.h"
 #include "server/server.h"
 
 struct server_jobs {
@@ -33,11 +34,21 @@ static void job_begun(void *data)
     }
 }
 
+static void voters_answered(void *data, bool agreed)
+{
+    job_planner_agreed(((struct server_jobs *)data)->planner, agreed);
+}
+
+static void voters_ask(void *data, uint64_t wall_ms)
+{
+    voter_clocks_ask(((struct server_jobs *)data)->server, wall_ms, voters_answered, data);
+}
+
 static void planner_start(struct server_jobs *jobs)
 {
     struct server *server = jobs->server;
     const struct job_planner_config config = { .caller = { &server->meta, server->env, server->completions }, .level = leaders_level,
-                                               .begun = job_begun, .data = jobs,
+                                               .begun = job_begun, .ask_voters = server->cluster != NULL ? voters_ask : NULL, .data = jobs,
                                                .day_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
     if (config.day_ms != LIFECYCLE_DAY_MS) {
         LOG_WARN(log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),

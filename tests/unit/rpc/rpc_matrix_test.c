@@ -50,7 +50,7 @@ static const struct row {
     { "CLUSTER_RENEW", METADATA | NODE | GATEWAY | ADMIN },
     { "NODE_HEARTBEAT", NODE | GATEWAY },
     { "NODE_DAMAGE", NODE },
-    { "CLUSTER_CLOCK", GATEWAY },
+    { "CLUSTER_CLOCK", METADATA | GATEWAY },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
