@@ -1,7 +1,7 @@
 /*
  * CreateBucket.
  *
- *   READING (document) -> PROPOSED -> answered
+ *   READING (document) -> PROPOSED -> (by a user) HIS NAME PROPOSED -> answered
  *                            | (there already, and his) may he change its ACL? -> ACL PROPOSED -> answered
  *
  * What the bucket begins with besides its record (ACL, ownership, public access block) is part of the one command.
@@ -96,6 +96,26 @@ static bool wants_more(const struct request *r, const struct meta_bucket *bucket
            (s3_value_get(&r->s3, OWNERSHIP_HEADER, &ignored) && (bucket->documents & META_DOC_BIT(META_DOC_OWNERSHIP)) == 0);
 }
 
+/* A cluster below level 5 has no quotas; NO_BUCKET: it has been deleted again. */
+static void user_decided(struct request *r)
+{
+    if (request_call_unheard(r->calls) || !request_call_failed(r, r->calls)) {
+        create_answer(r);
+    }
+}
+
+/* What the bucket holds counts for the quota of the user who made it. */
+static void create_done(struct request *r, uint64_t bucket_id)
+{
+    const struct principal *who = r->auth.principal;
+    if (who->kind != PRINCIPAL_USER) {
+        create_answer(r);
+        return;
+    }
+    const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { bucket_id, who->name } };
+    (void)request_propose(r, &command, user_decided); /* found again as r->calls */
+}
+
 static void create_decided(struct request *r)
 {
     const struct request_call *call = r->calls;
@@ -108,7 +128,7 @@ static void create_decided(struct request *r)
         return;
     }
     if (result->outcome == META_OK) {
-        create_answer(r);
+        create_done(r, result->bucket.id);
     } else if (result->outcome == META_BUCKET_EXISTS && region_is_classic(request_config(r)->s3.region) &&
                !wants_more(r, &result->bucket)) {
         create_again(r, &result->bucket);

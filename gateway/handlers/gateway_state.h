@@ -13,6 +13,7 @@
 #include "gateway/auth/auth_sigv4.h"
 #include "gateway/handlers/access_cache.h"
 #include "gateway/handlers/overload.h"
+#include "gateway/handlers/rate_meters.h"
 
 #include <stdatomic.h>
 
@@ -34,6 +35,10 @@ struct gateway {
     struct data_budget documents[2];                /* upload_body.h: of users, of those without credentials */
     struct gateway_counters counters[S3_OPERATION_COUNT];
     _Atomic uint64_t received_bytes, sent_bytes, active, refused, ignored_headers;
+    _Atomic uint64_t quota_refused[META_QUOTA_USER + 1]; /* by scope */
+    atomic_bool has_quotas;              /* as the watch saw last */
+    struct limits_watch *watch;          /* its executor's; NULL: none runs */
+    struct rate_meters *rates;
     _Atomic(const char *) not_ready;     /* static text; NULL: ready */
 };
 

@@ -21,6 +21,7 @@
 #include "gateway/handlers/access_check.h"
 #include "gateway/handlers/handlers.h"
 #include "gateway/handlers/overload.h"
+#include "gateway/handlers/request_rate.h"
 #include "gateway/handlers/upload_body.h"
 #include "gateway/handlers/version_id.h"
 #include "gateway/s3/s3_condition.h"
@@ -34,6 +35,7 @@
 #define REQUEST_ID_BYTES 16
 #define REQUEST_HOST_ID_BYTES 64
 
+struct quota_check;
 struct s3_document;
 struct site;
 struct s3_xml_node;
@@ -86,6 +88,8 @@ struct request {
     bool class_must_exist;
     request_step *class_next;
 
+    struct quota_check *quota;     /* quota_check.c's own */
+
     struct site *site;             /* of the website endpoint (website.h); NULL: S3 */
     unsigned status_as;            /* instead of 200 and 206: the page for an error. 0: none */
 
@@ -106,6 +110,7 @@ struct request {
     struct enc out;                /* the document being built */
 
     struct upload_body body;
+    struct request_rate rate;
     void *state;                   /* the handler's own */
     void (*cleanup)(struct request *r); /* runs once at the end, may be NULL: frees what `state` holds */
 
@@ -189,7 +194,7 @@ void request_fail(struct request *r);
 void request_fail_with(struct request *r, enum s3_error code, const char *message);
 /* The code of an inner layer; `what` (static) is the message of a 503. */
 void request_fail_errc(struct request *r, enum errc code, const struct error *story);
-/* An outcome other than META_OK. */
+/* An outcome other than META_OK; META_QUOTA: that of the newest call. */
 void request_fail_outcome(struct request *r, enum meta_outcome outcome);
 
 /* Who this canonical id is; empty: the owner of r->bucket. */

@@ -23,6 +23,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
     gateway->config.account = slice_or(config->account, ACCOUNT_ROOT);
     gateway->config.display_name = slice_or(config->display_name, ACCOUNT_ROOT_NAME);
     gateway->cipher = block_cipher_create(config->version_key);
+    gateway->rates = rate_meters_create();
     account_canonical_id(gateway->config.account, gateway->canonical_id);
     data_budget_init(&gateway->documents[0], DOCUMENTS_BYTES_MAX);
     data_budget_init(&gateway->documents[1], DOCUMENTS_BYTES_MAX);
@@ -52,6 +53,8 @@ void gateway_destroy(struct gateway *gateway)
         auth_key_cache_destroy(gateway->auth[i].cache);
         access_cache_destroy(gateway->access[i]);
     }
+    ASSERT(gateway->watch == NULL);
+    rate_meters_destroy(gateway->rates);
     block_cipher_destroy(gateway->cipher);
     mem_wipe(gateway, sizeof(*gateway));
     mem_free(gateway);

@@ -14,6 +14,7 @@
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/write_class.h"
 
 #include "common/base/assert.h"
@@ -145,7 +146,7 @@ static bool etag_is_md5(struct slice etag)
     return etag.len == 2 * MD5_BYTES && hex_decode((const char *)etag.data, etag.len, md5);
 }
 
-static void copy_asked(struct request *r)
+static void copy_fits(struct request *r)
 {
     struct copy_state *state = r->state;
     const struct meta_object_reply *reply = &state->source.reply;
@@ -168,6 +169,12 @@ static void copy_asked(struct request *r)
     state->checksum = stored;
     command_make(r);
     copy_commit(r);
+}
+
+static void copy_asked(struct request *r)
+{
+    const struct copy_state *state = r->state;
+    quota_check(r, (struct quota_write){ .bytes = state->source.range.len }, copy_fits);
 }
 
 /* COPY (default) or `other`; anything else is an InvalidArgument. */

@@ -5,7 +5,7 @@
  *          |                        |           |            |
  *          +---- refused -----------+-----------+------------+--> extents discarded, nothing visible
  *
- * A condition is looked at before the body is asked for, to spare a hopeless upload, and decided at commit.
+ * Conditions and quotas are looked at before the body is asked for, to spare a hopeless upload, and decided at commit.
  */
 #include "gateway/handlers/expiration_header.h"
 #include "gateway/handlers/object_attributes.h"
@@ -13,6 +13,7 @@
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/object_upload.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/write_class.h"
 
 #include "common/base/assert.h"
@@ -97,11 +98,18 @@ static void put_read(struct request *r)
     object_upload_finish(r, &state->upload, &state->command, put_written);
 }
 
-static void put_begin(struct request *r)
+static void put_fits(struct request *r)
 {
     struct put_state *state = r->state;
-    object_upload_open(r, &state->upload, NULL, 0);
-    upload_body_run(r, state->upload.writer, put_read);
+    if (request_rate_upload(r)) {
+        object_upload_open(r, &state->upload, NULL, 0);
+        upload_body_run(r, state->upload.writer, put_read);
+    }
+}
+
+static void put_begin(struct request *r)
+{
+    quota_check(r, (struct quota_write){ .bytes = upload_body_least_bytes(&r->body) }, put_fits);
 }
 
 static void put_asked(struct request *r)

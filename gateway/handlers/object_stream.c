@@ -35,6 +35,10 @@ void object_stream_close(struct object_stream *stream)
         object_reader_close(stream->reader);
         stream->reader = NULL;
     }
+    if (stream->unpaid.bytes.len > 0) {
+        buffer_unref(stream->unpaid.buffer);
+        stream->unpaid.bytes = SLICE_EMPTY;
+    }
     object_stream_unpin(stream);
 }
 
@@ -87,24 +91,45 @@ static void parts_drop(struct http_part *parts, size_t count)
     }
 }
 
-/* Gathers what is at hand: OK with fewer than SEND_PARTS_MAX pieces is the end. */
+static void stream_paid(void *data)
+{
+    stream_pump(data);
+}
+
+/* As much of the piece as the caller's rate allows now, with a reference; false: nothing. */
+static bool part_take(struct object_stream *stream, struct http_part *ret_part)
+{
+    struct http_part *unpaid = &stream->unpaid;
+    size_t bytes = request_rate_allow(stream->request, unpaid->bytes.len, stream_paid, stream);
+    if (bytes == 0) {
+        return false;
+    }
+    bool is_all = bytes == unpaid->bytes.len;
+    *ret_part = (struct http_part){ slice_of(unpaid->bytes.data, bytes), is_all ? unpaid->buffer : buffer_ref(unpaid->buffer) };
+    unpaid->bytes = slice_skip(unpaid->bytes, bytes);
+    stream->sent += bytes;
+    return true;
+}
+
+/* Gathers what is at hand, and may go. */
 static enum errc parts_gather(struct object_stream *stream, struct http_part *parts, size_t *ret_count)
 {
     enum errc code = ERRC_OK;
     *ret_count = 0;
     while (*ret_count < SEND_PARTS_MAX && !stream->at_end) {
-        struct slice bytes;
-        struct buffer *buffer;
-        code = object_reader_next(stream->reader, &bytes, &buffer);
-        if (code != ERRC_OK) {
+        if (stream->unpaid.bytes.len == 0) {
+            struct http_part piece;
+            code = object_reader_next(stream->reader, &piece.bytes, &piece.buffer);
+            if (code != ERRC_OK) {
+                break;
+            }
+            stream->unpaid = piece;
+            stream->at_end = piece.bytes.len == 0;
+        }
+        if (stream->at_end || !part_take(stream, &parts[*ret_count])) {
             break;
         }
-        if (bytes.len == 0) {
-            stream->at_end = true;
-            break;
-        }
-        parts[(*ret_count)++] = (struct http_part){ bytes, buffer };
-        stream->sent += bytes.len;
+        (*ret_count)++;
     }
     return code;
 }
@@ -145,7 +170,7 @@ static void stream_check(struct task *task)
     struct object_stream *stream = container_of(container_of(task, struct timer, task), struct object_stream, check_timer);
     struct request *r = stream->request;
     uint64_t acked = http_acked_bytes(r->http);
-    bool slow = stream->writing && acked - stream->acked < SLOW_BYTES;
+    bool slow = (stream->writing || stream->unpaid.bytes.len > 0) && acked - stream->acked < SLOW_BYTES;
     stream->slow_checks = slow ? stream->slow_checks + 1 : 0;
     stream->acked = acked;
     struct data_store *store = request_store(r);
@@ -190,6 +215,7 @@ static void stream_inline(struct object_stream *stream, struct slice bytes)
         request_fail_with(stream->request, S3_ERROR_INTERNAL_ERROR, "The record does not hold the bytes that it promises.");
         return;
     }
+    request_rate_whole(stream->request);
     stream_start(stream);
     stream->at_end = true;
     stream->sent = bytes.len;
@@ -202,6 +228,9 @@ void object_stream_send(struct object_stream *stream, const struct meta_object_r
                         const struct s3_range *range, request_step *start)
 {
     ASSERT(range->len > 0);
+    if (!request_rate_download(stream->request, range->len)) {
+        return;
+    }
     stream->start = start;
     stream->length = range->len;
     if (reply->inline_bytes.len > 0) {

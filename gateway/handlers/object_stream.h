@@ -28,6 +28,7 @@ struct object_stream {
     bool at_end;                 /* everything has been given to HTTP, or will be by the write under way */
     bool started;                /* the head is out */
     uint64_t sent;
+    struct http_part unpaid;     /* the reader's, with its reference: waits for the caller's rate */
     struct timer check_timer;    /* while a reader is open */
     uint64_t acked;              /* at the last check */
     unsigned slow_checks;        /* in a row */

@@ -29,7 +29,7 @@ static enum s3_error check_form(struct request *r)
     return code;
 }
 
-static enum s3_error check(struct request *r)
+static enum s3_error check_signature(struct request *r)
 {
     if (r->body.form != NULL) {
         return check_form(r);
@@ -37,6 +37,13 @@ static enum s3_error check(struct request *r)
     enum s3_error code = auth_check(&r->gateway->auth[r->http->loop_index], &r->s3, r->wall_ms, &r->auth, &r->err);
     bool is_read = slice_equal_str(r->s3.method, "GET") || slice_equal_str(r->s3.method, "HEAD");
     return code == S3_ERROR_NONE && r->http->content_length == 0 && !is_read ? upload_body_check_empty(r) : code; /* before the bucket */
+}
+
+/* A rate is his whose signature it is: nobody uses up another's. */
+static enum s3_error check(struct request *r)
+{
+    enum s3_error code = check_signature(r);
+    return code == S3_ERROR_NONE ? request_rate_admit(r) : code;
 }
 
 /* Signed for another region: SDKs take the right one from the document, and of an answer to HEAD from the header. */

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/handlers/cors.h"
 #include "gateway/handlers/gateway_state.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/website.h"
 #include "gateway/s3/s3_router.h"
 
@@ -115,6 +116,7 @@ static void request_dispose(struct request *r, uint64_t sent_bytes)
         r->calls = call->older;
         meta_op_release(&call->op);
     }
+    request_rate_done(r);
     upload_body_done(&r->body);
     access_done(r);
     request_log(r, sent_bytes);
@@ -148,7 +150,7 @@ static void common_headers(struct request *r)
     request_header_str(r, "x-amz-request-id", r->id);
     request_header_str(r, "x-amz-id-2", r->host_id);
     if (r->err.code == S3_ERROR_SLOW_DOWN) {
-        request_header_str(r, "Retry-After", "1");
+        request_header_u64(r, "Retry-After", r->rate.retry_after_s > 0 ? r->rate.retry_after_s : 1);
     }
     if (access_charges(r)) {
         request_header_str(r, "x-amz-request-charged", "requester");
@@ -311,6 +313,10 @@ void request_fail_outcome(struct request *r, enum meta_outcome outcome)
 {
     enum s3_error code = outcome_to_s3(outcome);
     ASSERT(code != S3_ERROR_NONE);
+    if (outcome == META_QUOTA) {
+        quota_check_refuse(r);
+        return;
+    }
     if ((outcome == META_NO_KEY || outcome == META_NO_VERSION) && !access_may_list(r)) {
         code = S3_ERROR_ACCESS_DENIED; /* whether it is there is not everybody's business */
     }

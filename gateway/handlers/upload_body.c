@@ -4,8 +4,8 @@
  *                                  v  |
  *                                WAITING
  *
- * One thing is pending while the body runs: a piece asked of HTTP, the writer's on_ready, or, when all bytes are here, what is left of
- * their MD5.
+ * One thing is pending while the body runs: a piece asked of HTTP, the writer's on_ready, the caller's rate, or, when all bytes are here,
+ * what is left of their MD5.
  */
 #include "gateway/handlers/upload_body.h"
 
@@ -81,7 +81,7 @@ static enum s3_error form_length_read(struct request *r, uint64_t bytes_max)
     body->has_body = true;
     body->slack_bytes = S3_FORM_BEHIND_BYTES_MAX;
     body->bytes_max = body->bytes_max < bytes_max ? body->bytes_max : bytes_max;
-    uint64_t least = body->length > body->slack_bytes ? body->length - body->slack_bytes : 0;
+    uint64_t least = upload_body_least_bytes(body);
     return least > body->bytes_max ? too_large(r, least, body->bytes_max) : S3_ERROR_NONE;
 }
 
@@ -402,6 +402,23 @@ static void body_end(struct request *r)
     }
 }
 
+static void body_pump(struct request *r);
+
+static void on_paid(void *data)
+{
+    body_pump(data);
+}
+
+/* False: nothing yet; the pump is run again. Documents have a deadline, and no rate. */
+static bool input_take(struct request *r)
+{
+    struct upload_body *body = &r->body;
+    size_t bytes = body->is_document ? body->unpaid.len : request_rate_allow(r, body->unpaid.len, on_paid, r);
+    body->input = slice_of(body->unpaid.data, bytes);
+    body->unpaid = slice_skip(body->unpaid, bytes);
+    return bytes > 0;
+}
+
 static void body_pump(struct request *r)
 {
     struct upload_body *body = &r->body;
@@ -410,8 +427,11 @@ static void body_pump(struct request *r)
             body->waiting = true;
             return;
         }
-        if (body->input.len == 0) {
+        if (body->input.len == 0 && body->unpaid.len == 0) {
             break;
+        }
+        if (body->input.len == 0 && !input_take(r)) {
+            return;
         }
         if (input_decode(r) != S3_ERROR_NONE) {
             body_finish(r); /* r->err says why */
@@ -452,7 +472,7 @@ static void on_piece(void *data, struct http_request *http, const struct http_pi
         body_finish(r);
         return;
     }
-    body->input = piece->data;
+    body->unpaid = piece->data;
     body->at_end = piece->is_end;
     body_pump(r);
 }
@@ -498,7 +518,9 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
     }
     request_hold(r);
     if (body->form != NULL) {
-        body_pump(r); /* the piece that the file begins in */
+        body->unpaid = body->input; /* the piece that the file begins in */
+        body->input = SLICE_EMPTY;
+        body_pump(r);
     } else {
         http_body_read(r->http, on_piece, r);
     }

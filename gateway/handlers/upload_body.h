@@ -71,6 +71,7 @@ struct upload_body {
     struct auth_chunked chunked;
     bool is_chunked;
     struct slice input;                 /* rest of the current piece, still encoded */
+    struct slice unpaid;                /* what follows that in the piece, and waits for the caller's rate */
     struct slice payload;               /* decoded, not yet taken by the writer */
     bool at_end;                        /* the current piece was the last */
     bool waiting;                       /* for the writer's on_ready */
@@ -83,6 +84,11 @@ MUST_CHECK enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_m
 /* A document of at most `bytes_max` bytes. Also MaxMessageLengthExceeded; InvalidRequest where
  * `needs_integrity` and neither Content-MD5 nor a checksum is there. */
 MUST_CHECK enum s3_error upload_body_prepare_document(struct request *r, uint64_t bytes_max, bool needs_integrity);
+/* After prepare: so many bytes will come, or more. */
+static inline uint64_t upload_body_least_bytes(const struct upload_body *body)
+{
+    return body->length > body->slack_bytes ? body->length - body->slack_bytes : 0;
+}
 /* writer: exactly `length` bytes are pushed unless an error ends it; on_ready of the writer must be
  * upload_body_writer_ready with the request as data. */
 void upload_body_run(struct request *r, struct object_writer *writer, void (*next)(struct request *r));

@@ -1,13 +1,14 @@
 /*
  * UploadPart.
  *
- *   ASKED (the upload, its class) -> READING -> FINISHING -> COMMITTING -> answered
+ *   ASKED (the upload, its class, quotas) -> READING -> FINISHING -> COMMITTING -> answered
  *
  * The upload is looked up before the body is asked for: a part of nothing is refused without reading it.
  * The part keeps the checksum of the upload's algorithm, or CRC64NVME, besides the one that came with it.
  */
 #include "gateway/handlers/object_upload.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/upload_target.h"
 #include "gateway/handlers/write_class.h"
 
@@ -83,11 +84,19 @@ static void part_read(struct request *r)
     object_upload_finish(r, &state->upload, &state->command, part_written);
 }
 
-static void part_classed(struct request *r)
+static void part_fits(struct request *r)
 {
     struct part_state *state = r->state;
-    object_upload_open(r, &state->upload, state->upload_id, (uint16_t)state->number);
-    upload_body_run(r, state->upload.writer, part_read);
+    if (request_rate_upload(r)) {
+        object_upload_open(r, &state->upload, state->upload_id, (uint16_t)state->number);
+        upload_body_run(r, state->upload.writer, part_read);
+    }
+}
+
+static void part_classed(struct request *r)
+{
+    const struct part_state *state = r->state;
+    quota_check(r, (struct quota_write){ upload_body_least_bytes(&r->body), state->upload_id, (uint16_t)state->number }, part_fits);
 }
 
 static void part_asked(struct request *r)

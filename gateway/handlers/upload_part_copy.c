@@ -8,6 +8,7 @@
 #include "gateway/handlers/copy_source.h"
 #include "gateway/handlers/object_upload.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/upload_target.h"
 #include "gateway/handlers/write_class.h"
 
@@ -103,7 +104,7 @@ static void part_copy_hashed(struct request *r)
     }
 }
 
-static void part_copy_asked(struct request *r)
+static void part_copy_fits(struct request *r)
 {
     struct part_copy_state *state = r->state;
     struct copy_source *source = &state->source;
@@ -113,6 +114,12 @@ static void part_copy_asked(struct request *r)
     } else {
         copy_source_hash(r, source, kind, part_copy_hashed);
     }
+}
+
+static void part_copy_asked(struct request *r)
+{
+    const struct part_copy_state *state = r->state;
+    quota_check(r, (struct quota_write){ state->source.range.len, state->upload_id, (uint16_t)state->number }, part_copy_fits);
 }
 
 static void part_copy_classed(struct request *r)

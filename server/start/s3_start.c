@@ -2,6 +2,7 @@
 #include "common/base/md5_feed.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/handlers/limits_watch.h"
 #include "server/admin/trace.h"
 #include "server/minio/minio_door.h"
 #include "server/server.h"
@@ -43,6 +44,44 @@ static void on_overload_changed(unsigned loop_index, const char *what, bool refu
     }
 }
 
+static void on_ended(void *data)
+{
+    waiter_wake(data, ERRC_OK);
+}
+
+static void on_rates_unreadable(enum errc why)
+{
+    LOG_ERROR(log_event("rates_unreadable"), log_text("reason", errc_text(why)));
+}
+
+struct watch_call {
+    struct server *server;
+    struct waiter waiter;
+};
+
+static void watch_start_there(void *data)
+{
+    struct watch_call *call = data;
+    const struct server *server = call->server;
+    const struct limits_watch_config config = { server->completions, server->cluster != NULL ? server->node_id : (struct node_id){ { 0 } },
+                                                on_rates_unreadable };
+    limits_watch_start(server->s3.gateway, &config, on_ended, &call->waiter);
+}
+
+static void watch_stop_there(void *data)
+{
+    struct watch_call *call = data;
+    limits_watch_stop(call->server->s3.gateway, on_ended, &call->waiter);
+}
+
+static void watch_await(struct server *server, void (*there)(void *data))
+{
+    struct watch_call call = { .server = server };
+    waiter_init(&call.waiter);
+    wait_run(server->completions, there, &call);
+    (void)waiter_wait(&call.waiter); /* always OK */
+}
+
 enum errc server_step_gateway(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
@@ -72,7 +111,11 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     server->s3.gateway = gateway_create(&config);
     mem_wipe(config.version_key, sizeof(config.version_key));
     mem_wipe(config.token_key, sizeof(config.token_key));
-    return server->s3.gateway != NULL ? ERRC_OK : error_set(e, ERRC_INTERNAL, "the gateway cannot be made");
+    if (server->s3.gateway == NULL) {
+        return error_set(e, ERRC_INTERNAL, "the gateway cannot be made");
+    }
+    watch_await(server, watch_start_there); /* rates hold from the first request on */
+    return ERRC_OK;
 }
 
 unsigned server_threads(const struct server *server)
@@ -129,11 +172,6 @@ enum errc server_step_front(struct server *server, struct error *e)
     return http_front_start(&front, &server->s3.website, e);
 }
 
-static void on_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 /* Both at once, so that the stop takes DRAIN_MS at most. */
 void server_s3_drain(struct server *server)
 {
@@ -159,6 +197,9 @@ void server_s3_join(struct server *server)
 {
     for (unsigned i = 0; i < server->s3.loop_count; i++) {
         loop_join(server->s3.loops[i]);
+    }
+    if (server->s3.gateway != NULL) {
+        watch_await(server, watch_stop_there);
     }
 }
 
