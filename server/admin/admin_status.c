@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/quota_rows.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_stand_in.h"
@@ -246,5 +247,6 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
     }
+    rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
     return rc == ERRC_OK ? 200 : 503;
 }

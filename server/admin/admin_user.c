@@ -3,6 +3,10 @@
  * its user by accident.
  */
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_quota.h"
+#include "server/admin/admin_rate.h"
+#include "server/admin/bucket_walk.h"
+#include "server/admin/quota_rows.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
@@ -12,7 +16,6 @@
 
 #define EMAIL_BYTES_MAX 254        /* RFC 5321, 4.5.3.1.3 */
 #define DISPLAY_NAME_BYTES_MAX 128
-#define LIST_ARENA_BYTES (4u << 20)
 #define NAMES_BYTES 160
 #define ACCOUNT_NUMBER_FIRST UINT64_C(100000000000) /* root's is all zeros */
 #define ACCOUNT_NUMBERS UINT64_C(900000000000)
@@ -153,6 +156,9 @@ static json_t *user_show(const struct admin_query *query, const struct identity_
     }
     json_t *json = identity_user_json(user);
     (void)json_object_set_new(json, "keys", identity_keys_json(user, env_wall_ms(query->server->env)));
+    if (quota_rows_of_user(query->server, user, set, json, e) != ERRC_OK || admin_rate_of_user(query->server, user, json, e) != ERRC_OK) {
+        *ret_status = 503;
+    }
     return json;
 }
 
@@ -206,28 +212,26 @@ static void names_add(struct names *names, struct slice name)
     names->count++;
 }
 
+struct owned {
+    struct slice owner;
+    struct names *names;
+};
+
+static enum errc owned_see(void *data, const struct meta_bucket *bucket, struct slice user, struct error *e)
+{
+    const struct owned *owned = data;
+    (void)user;
+    (void)e;
+    if (slice_equal(bucket->owner, owned->owner)) {
+        names_add(owned->names, bucket->name);
+    }
+    return ERRC_OK;
+}
+
 static enum errc buckets_of(struct server *server, struct slice owner, struct names *ret_names, struct error *e)
 {
-    char marker[BUCKET_NAME_BYTES_MAX + 1] = "";
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more;) {
-        struct arena arena;
-        struct meta_op op;
-        const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(marker), .limit = 1000 };
-        arena_init(&arena, LIST_ARENA_BYTES);
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-        more = rc == ERRC_OK && op.buckets.truncated && op.buckets.count > 0;
-        for (uint32_t i = 0; rc == ERRC_OK && i < op.buckets.count; i++) {
-            const struct meta_bucket *bucket = &op.buckets.buckets[i];
-            (void)snprintf(marker, sizeof(marker), "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);
-            if (slice_equal(bucket->owner, owner)) {
-                names_add(ret_names, bucket->name);
-            }
-        }
-        meta_op_release(&op);
-        arena_done(&arena);
-    }
-    return rc;
+    const struct bucket_walk walk = { false, owned_see, &(struct owned){ owner, ret_names } };
+    return bucket_walk_run(server, &walk, e);
 }
 
 /* Users of another's account. */
@@ -263,6 +267,17 @@ static unsigned account_leave(struct users_change *change)
     return 200;
 }
 
+/* Not before: a user whose deletion fails must not be left without his limits. */
+static unsigned limits_end(const struct users_change *change)
+{
+    if (admin_rate_user_end(change->server, &change->target, change->e) == ERRC_OK &&
+        admin_quota_user_end(change->server, &change->target, change->e) == ERRC_OK) {
+        return 200;
+    }
+    (void)error_wrap(change->e, "the user is deleted, but limits of his may be left ('cairn quota list', 'cairn rate list')");
+    return 503;
+}
+
 static unsigned delete_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
@@ -272,6 +287,7 @@ static unsigned delete_decide(struct users_change *change)
     }
     change->target = *user;
     change->remove = true;
+    change->afterwards = limits_end;
     return user->damage == ERRC_OK && user->owns_account ? account_leave(change) : 200;
 }
 

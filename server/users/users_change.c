@@ -36,7 +36,7 @@ static void read_there(void *data)
     users_read_start(&((struct read_there *)data)->read);
 }
 
-static enum errc set_read(struct server *server, struct identity_set **ret_set, struct error *e)
+enum errc users_set_read(struct server *server, struct identity_set **ret_set, struct error *e)
 {
     struct read_there there = { .read = { .meta = &server->meta, .executor = server->completions, .root = server->root, .done = on_read } };
     there.read.data = &there.waiter;
@@ -104,7 +104,7 @@ static void change_log(const struct users_change *change)
 static unsigned answer_make(const struct users_change *change, identity_answer *answer, json_t **ret_json, struct error *e)
 {
     struct identity_set *set = NULL;
-    if (set_read(change->server, &set, e) != ERRC_OK) {
+    if (users_set_read(change->server, &set, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = answer(change, set);
@@ -123,7 +123,7 @@ unsigned users_change_run(const struct admin_query *query, identity_decide *deci
         if (attempt == ATTEMPTS_MAX) {
             return server_fail(e, 503, "others change users, groups or policies all the time: try again");
         }
-        if (set_read(server, &set, e) != ERRC_OK) {
+        if (users_set_read(server, &set, e) != ERRC_OK) {
             return 503;
         }
         struct users_change change = { .server = server, .query = query, .set = set, .now_ms = env_wall_ms(server->env), .e = e };
@@ -135,7 +135,8 @@ unsigned users_change_run(const struct admin_query *query, identity_decide *deci
         if (status == 200 && !stale) {
             change_log(&change);
             gateways_await(server);
-            status = answer_make(&change, answer, ret_json, e);
+            status = change.afterwards != NULL ? change.afterwards(&change) : 200;
+            status = status == 200 ? answer_make(&change, answer, ret_json, e) : status;
         }
         mem_wipe(change.secret_key, sizeof(change.secret_key));
         identity_set_unref(set);
@@ -149,7 +150,7 @@ unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(cons
 {
     struct identity_set *set = NULL;
     unsigned status = 200;
-    if (set_read(query->server, &set, e) != ERRC_OK) {
+    if (users_set_read(query->server, &set, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = show(query, set, &status, e);

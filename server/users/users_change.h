@@ -22,6 +22,7 @@ struct users_change {
     bool remove;                      /* it shall be no more */
     bool same;                        /* there is nothing to write */
     bool replaces;                    /* the key to be added takes the place of one of the target's */
+    unsigned (*afterwards)(const struct users_change *change); /* what follows from it, once it is in force; may be NULL */
     char id[CREDENTIALS_ID_BYTES + 1];
     char account[ACCOUNT_NUMBER_BYTES + 1];
     char access_key[ACCESS_KEY_BYTES_MAX + 1], secret_key[SECRET_KEY_BYTES_MAX + 1]; /* wiped at the end */
@@ -34,7 +35,9 @@ typedef json_t *identity_answer(const struct users_change *change, const struct 
 
 unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
                              struct error *e);
-/* Reads only. */
+/* Gives a reference. */
+MUST_CHECK enum errc users_set_read(struct server *server, struct identity_set **ret_set, struct error *e);
+/* Only reads them. */
 unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, const struct identity_set *set,
                                                                            unsigned *ret_status, struct error *e),
                            json_t **ret_json, struct error *e);
