@@ -1,6 +1,7 @@
 #include "tools/admin_format.h"
 
 #include "common/base/mem.h"
+#include "tools/limit_format.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -35,15 +36,7 @@ void format_eta(const json_t *json)
 
 const char *format_bytes(long long bytes, char text[AMOUNT_BYTES])
 {
-    static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB", "PiB" };
-    double amount = (double)bytes;
-    unsigned unit = 0;
-    while (amount >= 1024 && unit < 5) {
-        amount /= 1024;
-        unit++;
-    }
-    (void)snprintf(text, AMOUNT_BYTES, unit == 0 ? "%.0f %s" : "%.1f %s", amount, units[unit]);
-    return text;
+    return amount_text_size((uint64_t)bytes, text);
 }
 
 const char *format_duration(long long seconds, char text[AMOUNT_BYTES])
@@ -145,6 +138,18 @@ static void format_lifecycle(const json_t *json)
     }
 }
 
+static void format_quota_warnings(const json_t *json)
+{
+    const json_t *warnings = json_object_get(json, "quota_warnings");
+    long long more = format_number(json, "quota_warning_count") - (long long)json_array_size(warnings);
+    if (json_array_size(warnings) > 0) {
+        format_quota_lines("Quotas", 12, warnings);
+    }
+    if (more > 0) {
+        (void)printf("              and %lld more: see 'cairn quota list'\n", more);
+    }
+}
+
 void format_status(const json_t *json)
 {
     char amount[AMOUNT_BYTES];
@@ -174,6 +179,7 @@ void format_status(const json_t *json)
                      seconds > 0 ? seconds : -seconds, seconds > 0 ? "ahead of" : "behind");
     }
     format_lifecycle(json);
+    format_quota_warnings(json);
     (void)printf("Disks\n");
     format_disks(json);
 }

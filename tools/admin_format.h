@@ -2,10 +2,12 @@
 #ifndef TOOLS_ADMIN_FORMAT_H
 #define TOOLS_ADMIN_FORMAT_H
 
+#include "common/base/amount_text.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 
-#define FORMAT_AMOUNT_BYTES 32
+#define FORMAT_AMOUNT_BYTES AMOUNT_TEXT_BYTES
 /* 1536 -> "1.5 KiB"; returns text. */
 const char *format_bytes(long long bytes, char text[FORMAT_AMOUNT_BYTES]);
 /* Seconds as "2 h 5 min", "-" when unknown (negative); returns text. */

@@ -1,6 +1,7 @@
 #include "tools/identity_format.h"
 
 #include "tools/admin_format.h"
+#include "tools/limit_format.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -70,6 +71,8 @@ void format_user(const json_t *json)
     row_print("groups", json_object_get(json, "groups"));
     row_print("policies", json_object_get(json, "policies"));
     row_print("own policies", json_object_get(json, "inline_policies"));
+    format_quota_lines("quotas", 14, json_object_get(json, "quotas"));
+    format_rate_lines("rates", 14, json_object_get(json, "rates"));
     (void)putchar('\n');
     format_keys(json);
     if (strcmp(text_of(json, "state"), "refused") == 0) {

@@ -91,7 +91,7 @@ static const char user_help[] =
     "         --access-key  take over a key that clients have already; its secret comes from --secret-key-file (-: standard\n"
     "         input) or CAIRN_NEW_SECRET_KEY\n"
     "disable  refuse every key of the user, at every gateway within a second\n"
-    "delete   with all keys; a user who has buckets only with --force: then they are root's to look after\n";
+    "delete   with all keys, quotas and rates; a user who has buckets only with --force: then they are root's to look after\n";
 
 int admin_user_run(int argc, char **argv)
 {
