@@ -37,6 +37,8 @@ static const struct minio_verb verbs[] = {
     { "GET", "info-service-account", minio_key, false, true, false },
     { "GET", "info-access-key", minio_key, false, true, false },
     { "DELETE", "delete-service-account", minio_key_remove, false, false, true },
+    { "GET", "get-bucket-quota", minio_quota, false, false, false },
+    { "PUT", "set-bucket-quota", minio_quota_set, false, false, false },
 };
 
 const struct minio_verb *minio_verb_find(struct slice method, struct slice name)
@@ -60,8 +62,6 @@ const char *minio_verb_missing(struct slice name)
         { "del-config-kv", "not offered here: options stand in cairn.ini ('cairn server --help')" },
         { "help-config-kv", "not offered here: options stand in cairn.ini ('cairn server --help')" },
         { "config", "not offered here: options stand in cairn.ini ('cairn server --help')" },
-        { "get-bucket-quota", "this version has no quotas" },
-        { "set-bucket-quota", "this version has no quotas" },
         { "heal", "not offered here: Cairn repairs by itself; 'cairn repair status' and 'cairn scrub status' say how far it is" },
         { "background-heal", "not offered here: Cairn repairs by itself; 'cairn repair status' says how far it is" },
         { "pools", "not offered here: 'cairn node drain' and 'cairn disk drain' take data away from nodes and disks" },

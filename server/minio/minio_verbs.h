@@ -89,6 +89,9 @@ unsigned minio_key(struct minio_request *request, json_t **ret_json);
 unsigned minio_key_add(struct minio_request *request, json_t **ret_json);
 unsigned minio_key_change(struct minio_request *request, json_t **ret_json);
 unsigned minio_key_remove(struct minio_request *request, json_t **ret_json);
+/* minio_quota.c */
+unsigned minio_quota(struct minio_request *request, json_t **ret_json);
+unsigned minio_quota_set(struct minio_request *request, json_t **ret_json);
 /* minio_info.c */
 unsigned minio_info(struct minio_request *request, json_t **ret_json);
 unsigned minio_service(struct minio_request *request, json_t **ret_json);

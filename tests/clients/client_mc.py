@@ -13,7 +13,6 @@ from s3http import S3
 NOT_YET = {  # verb: what Cairn says of it
     ("event", "add", "m/mc-verbs", "arn:minio:sqs::1:webhook", "--event", "put"): "not offered",
     ("watch", "m/mc-verbs"): "not supported",
-    ("quota", "info", "m/mc-verbs"): "no quotas",
     ("admin", "config", "get", "m", "notify_webhook"): "cairn.ini",
     ("admin", "heal", "m"): "repairs by itself",
 }
@@ -95,6 +94,24 @@ def run(server, counter):
         mc("legalhold", "clear", "m/mc-locked/o")
         mc("rm", "-r", "--force", "--versions", "--bypass", "m/mc-locked")
         mc("rb", "m/mc-locked")
+
+    def quotas():
+        mc("mb", "m/mc-quota")
+        server.cli("quota", "set", "account", "root", "--size", "1TiB")  # not the bucket's
+        true("quota" not in shown("quota", "info", "m/mc-quota"), "quota info without one")
+        mc("quota", "clear", "m/mc-quota")
+        server.cli("quota", "set", "bucket", "mc-quota", "--objects", "7")
+        mc("quota", "set", "m/mc-quota", "--size", "1MiB")
+        info = shown("quota", "info", "m/mc-quota")
+        equal((info["quota"], info["type"]), (1 << 20, "hard"), "quota info")
+        true("quota of the bucket has no room" in said("cp", "big", "m/mc-quota/big"), "a copy beyond it")
+        mc("quota", "clear", "m/mc-quota")
+        mc("cp", "big", "m/mc-quota/big")
+        own = server.cli("quota", "show", "bucket", "mc-quota")["quotas"][0]
+        equal((own["max_bytes"], own["max_objects"]), (None, 7), "what mc does not know stays")
+        true("no bucket" in said("quota", "set", "m/mc-none", "--size", "1"), "an unknown bucket")
+        mc("rb", "--force", "m/mc-quota")
+        server.cli("quota", "remove", "account", "root")
 
     def the_server():
         mc("ready", "m")
@@ -206,6 +223,7 @@ def run(server, counter):
         mc("rb", "m/mc-verbs")
 
     for name, case in (("objects", objects), ("properties of objects and buckets", properties), ("versions and locks", versions),
+                       ("quotas", quotas),
                        ("ready, ping, admin info", the_server), ("users and policies", users), ("groups and further keys", groups_and_keys),
                        ("trace", trace), ("restart", restart), ("what is not offered says so", what_is_missing),
                        ("an admin call with a wrong key learns nothing", wrong_key),
