@@ -440,6 +440,11 @@ static size_t operation_needs(const struct request *r, struct access_need ret_ne
     return access_actions(&r->s3, ret_needs);
 }
 
+static void operation_metered(struct request *r)
+{
+    access_check_run(r, &r->access, operation_decided);
+}
+
 static void operation_check(struct request *r, request_step *next)
 {
     struct access_check *check = &r->access;
@@ -450,7 +455,7 @@ static void operation_check(struct request *r, request_step *next)
     check->version_id = version != NULL ? version->value : SLICE_EMPTY;
     check->need_count = operation_needs(r, check->needs);
     r->access_next = next;
-    access_check_run(r, check, operation_decided);
+    request_meter_prepare(r, operation_metered);
 }
 
 void access_operation(struct request *r, request_step *next)

@@ -12,6 +12,7 @@
 #include "common/base/block_cipher.h"
 #include "gateway/auth/auth_sigv4.h"
 #include "gateway/handlers/access_cache.h"
+#include "gateway/handlers/bucket_meters.h"
 #include "gateway/handlers/overload.h"
 #include "gateway/handlers/rate_meters.h"
 
@@ -39,6 +40,7 @@ struct gateway {
     atomic_bool has_quotas;              /* as the watch saw last */
     struct limits_watch *watch;          /* its executor's; NULL: none runs */
     struct rate_meters *rates;
+    struct bucket_meters *meters;
     _Atomic(const char *) not_ready;     /* static text; NULL: ready */
 };
 

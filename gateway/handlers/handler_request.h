@@ -21,6 +21,7 @@
 #include "gateway/handlers/access_check.h"
 #include "gateway/handlers/handlers.h"
 #include "gateway/handlers/overload.h"
+#include "gateway/handlers/request_meter.h"
 #include "gateway/handlers/request_rate.h"
 #include "gateway/handlers/upload_body.h"
 #include "gateway/handlers/version_id.h"
@@ -111,6 +112,7 @@ struct request {
 
     struct upload_body body;
     struct request_rate rate;
+    struct request_meter meter;
     void *state;                   /* the handler's own */
     void (*cleanup)(struct request *r); /* runs once at the end, may be NULL: frees what `state` holds */
 

@@ -24,6 +24,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
     gateway->config.display_name = slice_or(config->display_name, ACCOUNT_ROOT_NAME);
     gateway->cipher = block_cipher_create(config->version_key);
     gateway->rates = rate_meters_create();
+    gateway->meters = bucket_meters_create();
     account_canonical_id(gateway->config.account, gateway->canonical_id);
     data_budget_init(&gateway->documents[0], DOCUMENTS_BYTES_MAX);
     data_budget_init(&gateway->documents[1], DOCUMENTS_BYTES_MAX);
@@ -55,6 +56,7 @@ void gateway_destroy(struct gateway *gateway)
     }
     ASSERT(gateway->watch == NULL);
     rate_meters_destroy(gateway->rates);
+    bucket_meters_destroy(gateway->meters);
     block_cipher_destroy(gateway->cipher);
     mem_wipe(gateway, sizeof(*gateway));
     mem_free(gateway);

@@ -80,6 +80,7 @@ enum s3_error object_attributes_read(struct request *r, struct meta_attributes *
     *ret = object_lock_attributes(&lock);
     ret->tags = object_tags_encode(r, tags, count);
     ret->acl = acl;
+    request_meter_tags(r, ret->tags);
     return S3_ERROR_NONE;
 }
 

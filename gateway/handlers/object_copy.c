@@ -81,6 +81,7 @@ static void command_make(struct request *r)
     }
     if (!state->replaces_tags) {
         attributes.tags = source->reply.attributes.tags;
+        request_meter_tags(r, attributes.tags);
     }
     state->command = (struct meta_command){ .type = META_CMD_OBJECT_PUT };
     state->command.object_put = (struct meta_object_put){

@@ -108,6 +108,7 @@ static void request_log(struct request *r, uint64_t sent_bytes)
 static void request_dispose(struct request *r, uint64_t sent_bytes)
 {
     ASSERT(r->pending == 0);
+    request_meter_count(r, sent_bytes); /* while the answers are there that hold its tags */
     if (r->cleanup != NULL) {
         r->cleanup(r);
     }

@@ -104,7 +104,17 @@ static enum s3_error metrics_check(struct arena *arena, struct s3_xml_node *root
     return filter_check(arena, root, err);
 }
 
-const struct s3_document s3_document_metrics = { &metrics_rule, metrics_check, NULL };
+static enum s3_error metrics_check_new(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+{
+    const struct s3_xml_node *filter = s3_xml_child(root, "Filter");
+    (void)arena;
+    if (s3_xml_child(filter, "AccessPointArn") == NULL && s3_xml_child(s3_xml_child(filter, "And"), "AccessPointArn") == NULL) {
+        return S3_ERROR_NONE;
+    }
+    return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Access points are not offered: filter by a prefix or by tags.");
+}
+
+const struct s3_document s3_document_metrics = { &metrics_rule, metrics_check, metrics_check_new };
 
 /* ---- inventory ---- */
 

@@ -118,6 +118,11 @@ one("PutBucketAnalyticsConfiguration", "analytics_no_arn", "the destination is a
 one("PutBucketMetricsConfiguration", "metrics_all_elements", "every element comes back", "metrics", metrics("x", FILTER), 204)
 one("PutBucketMetricsConfiguration", "metrics_two_predicates", "two predicates stand in And", "metrics",
     metrics("x", f"<Filter><Prefix>a</Prefix>{TAG}</Filter>"), 400, "MalformedXML")
+POINT = "<AccessPointArn>arn:aws:s3:us-east-1:123456789012:accesspoint/a</AccessPointArn>"
+one("PutBucketMetricsConfiguration", "metrics_access_point", "a filter by access point is 501 NotImplemented: there are none", "metrics",
+    metrics("x", f"<Filter>{POINT}</Filter>"), 501, "NotImplemented")
+one("PutBucketMetricsConfiguration", "metrics_access_point_in_and", "so is one beside a prefix", "metrics",
+    metrics("x", f"<Filter><And><Prefix>a</Prefix>{POINT}</And></Filter>"), 501, "NotImplemented")
 one("PutBucketInventoryConfiguration", "inventory_all_elements", "every element comes back", "inventory", inventory(
     "x", "<AccountId>123456789012</AccountId>" + BUCKET + "<Format>Parquet</Format><Prefix>p</Prefix><Encryption><SSE-S3/></Encryption>",
     "Current", "<Filter><Prefix>a</Prefix></Filter>" + FIELDS), 204)

@@ -86,10 +86,31 @@ static void policies(void **state)
     expect("HEAD", "/bucket", NULL, NULL, 200, NULL);
 }
 
+/* No request comes through an access point. */
+static void metrics_of_an_access_point(void **state)
+{
+    (void)state;
+    static const char text[] = ROOT("MetricsConfiguration") "<Id>a</Id><Filter><AccessPointArn>arn:aws:s3:us-east-1:1:accesspoint/a"
+                               "</AccessPointArn></Filter></MetricsConfiguration>";
+    struct enc metrics = ENC_INIT;
+    expect("PUT", "/bucket", NULL, NULL, 200, NULL);
+    expect("PUT", "/bucket?metrics&id=a", NULL, text, 501, "<Code>NotImplemented</Code>");
+    world_command(&(struct meta_command){ .type = META_CMD_DOCUMENT_PUT,
+                                          .document_put = { bucket_id(), { META_DOC_METRICS, slice_str("a"), slice_str(text) }, false } });
+    expect("GET", "/bucket?metrics&id=a", NULL, NULL, 200, text);
+    expect("GET", "/bucket?metrics", NULL, NULL, 200, "<AccessPointArn>");
+    expect("PUT", "/bucket/k", NULL, "x", 200, NULL);
+    gateway_metrics_write(world.gateway, &metrics);
+    assert_false(enc_has(&metrics, "id=\"a\""));
+    enc_free(&metrics);
+    expect("DELETE", "/bucket?metrics&id=a", NULL, NULL, 204, NULL);
+}
+
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, world_open, world_close)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { WORLD_TEST(cors_rules), WORLD_TEST(websites), WORLD_TEST(policies) };
+    const struct CMUnitTest tests[] = { WORLD_TEST(cors_rules), WORLD_TEST(websites), WORLD_TEST(policies),
+                                        WORLD_TEST(metrics_of_an_access_point) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
