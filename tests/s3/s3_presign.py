@@ -191,7 +191,7 @@ for operation, method, status in (("GetObject", "GET", 200), ("HeadObject", "HEA
 @case("GetObject", "E2: after an ignored body the connection serves the next request", PAGE)
 def body_ignored_and_on(world):
     path = stored(world)
-    s3 = world.raw
+    s3 = world.root.raw  # a client of its own: the next cases must not keep their connections open
     s3.keep_open = True
     for fresh in (True, False, False):
         head = s3.head("GET", presigned(world, "GET", path), {"host": f"127.0.0.1:{s3.port}", "content-length": "2"})
