@@ -320,7 +320,7 @@ def at_two_gateways(_world):
         writers_reach_a_quota_and_never_pass_it(cluster)
         bytes_are_slowed(cluster)
         a_rate_is_the_clusters(cluster)
-    with_cluster(all_of_them, nodes=3, disks=1, gateways=2, voters=3)
+    with_cluster(all_of_them, nodes=3, disks=1, gateways=2)
 
 
 CASES = {case.__name__: case for case in (the_verbs, lists_have_pages, accounts_and_users, soft_limits_warn, at_two_gateways)}
