@@ -105,7 +105,8 @@ def quota_of_a_copy(world):
     answered(world.raw.put(source, "a", PART), 200)
     answered(world.raw.request("PUT", f"/{bucket}/a", headers={"x-amz-copy-source": f"/{source}/a"}), 200)
     exceeded(world.raw.request("PUT", f"/{bucket}/b", headers={"x-amz-copy-source": f"/{source}/a"}))
-    answered(world.raw.request("PUT", f"/{bucket}/a", headers={"x-amz-copy-source": f"/{bucket}/a", "x-amz-metadata-directive": "REPLACE"}), 200)
+    itself = {"x-amz-copy-source": f"/{bucket}/a", "x-amz-metadata-directive": "REPLACE"}
+    answered(world.raw.request("PUT", f"/{bucket}/a", headers=itself), 200)
 
 
 @case("CreateMultipartUpload", "none is begun while a quota is exceeded", "Choice")

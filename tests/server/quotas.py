@@ -73,10 +73,10 @@ def the_verbs(world):
     equal(verb(up, "quota", "set", "bucket", "photos", "--size", "1.5GiB", "--objects=20k")["quotas"], [quota], "set")
     quota.update(max_objects=None, soft_bytes=10**9)
     verb(up, "quota", "set", "bucket", "photos", "--soft-size", "1GB", "--objects", "none")
-    equal((verb(up, "quota", "list")["quotas"], verb(up, "bucket", "show", "photos")["quotas"]), ([quota], [quota]), "what is not named stays")
+    equal((verb(up, "quota", "list")["quotas"], verb(up, "bucket", "show", "photos")["quotas"]), ([quota], [quota]), "the others stay")
     for words in (("quota", "show", "bucket", "photos"), ("bucket", "show", "photos")):
         has(text(up, *words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 objects\n", words[0])
-    has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes go on"], "below what is stored")
+    has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes go on"], "too low")
     user(up, "bob", "--account", "root")
     for status, words, said in (
             (2, "quota set bucket photos", "name a limit"), (2, "quota set bucket photos --size lots", "500MiB"),
@@ -98,8 +98,8 @@ def the_verbs(world):
     equal(refused_by(up.s3().put("photos", "more", b"x")), "bucket", "after a restart")
     verb(up, "quota", "remove", "bucket", "photos")
     verb(up, "rate", "remove", "account", "root")
-    equal((up.s3().put("photos", "more", b"x").status, verb(up, "quota", "list"), verb(up, "rate", "list")), (200, {"quotas": []}, {"rates": []}),
-          "removed")
+    equal((up.s3().put("photos", "more", b"x").status, verb(up, "quota", "list"), verb(up, "rate", "list")),
+          (200, {"quotas": []}, {"rates": []}), "removed")
 
 
 def lists_have_pages(world):
@@ -155,7 +155,7 @@ def accounts_and_users(world):
     equal((len(verb(up, "quota", "list")["quotas"]), len(verb(up, "rate", "list")["rates"])), (3, 4), "the account's stay")
     verb(up, "user", "delete", "bob")
     verb(up, "user", "delete", "ann", "--force")
-    equal((verb(up, "quota", "list")["quotas"], [rate["name"] for rate in verb(up, "rate", "list")["rates"]]), ([], ["root"]), "what is left")
+    equal((verb(up, "quota", "list")["quotas"], [rate["name"] for rate in verb(up, "rate", "list")["rates"]]), ([], ["root"]), "left")
     user(up, "bob", "--account", "root")
     equal(used(verb(up, "quota", "set", "user", "bob", "--size", "1")), {"user bob": 0}, "another of that name")
     equal(verb(up, "fsck")["findings"], [], "fsck")
@@ -176,10 +176,10 @@ def soft_limits_warn(world):
     time.sleep(max(0, known - time.monotonic()))
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
     metrics = up.http("/metrics")[1]
-    equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}') for name in ("used_bytes", "soft_limit_bytes", "limit_bytes",
-                                                                                             "used_objects", "limit_objects")],
+    equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}')
+           for name in ("used_bytes", "soft_limit_bytes", "limit_bytes", "used_objects", "limit_objects")],
           [101, 100, 8 * MIB, 2, None], "metrics")
-    equal((sample(metrics, 'cairn_quotas{state="soft"}'), sample(metrics, 'cairn_s3_quota_refused_total{scope="account"}')), (1, 1), "counts")
+    equal((sample(metrics, 'cairn_quotas{state="soft"}'), sample(metrics, 'cairn_s3_quota_refused_total{scope="account"}')), (1, 1))
     equal(ann.delete("bucket", "more").status, 204, "delete")
     within(10, "the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
     equal(up.log.count("quota_soft_limit_passed"), 1, "warnings")
@@ -311,8 +311,8 @@ def bytes_are_slowed(cluster):
     true(put.status == 200 and got.body == body and min(put_s, get_s) > 1.9, f"{put} in {put_s} s, {got} in {get_s} s")
     true(client(cluster, 0, other).get("bytes", "new").body == body, "what was written slowly")
     metrics = gateway_metrics(cluster, 0)
-    equal([sample(metrics, f'cairn_rate_used_total{{scope="key",name="{keys["access_key"]}",kind="bytes_{way}"}}') for way in ("in", "out")],
-          [3 * MIB, 3 * MIB], "counted for this key alone")
+    equal([sample(metrics, f'cairn_rate_used_total{{scope="key",name="{keys["access_key"]}",kind="bytes_{way}"}}')
+           for way in ("in", "out")], [3 * MIB, 3 * MIB], "counted for this key alone")
 
 
 def at_two_gateways(_world):
