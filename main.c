@@ -7,6 +7,8 @@
 #include "server/start/server_command.h"
 #include "tools/admin.h"
 #include "tools/bench/bench.h"
+#include "tools/quota_verb.h"
+#include "tools/rate_verb.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -48,6 +50,8 @@ static const struct command commands[] = {
     { "key", "list, make, disable, delete access keys of users", admin_key_run },
     { "policy", "say what users may do", admin_policy_run },
     { "group", "give several users the same policies", admin_group_run },
+    { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },
+    { "rate", "say how many requests and bytes a second an account or an access key may have", admin_rate_run },
     { "node", "list the processes of a cluster; drain, keep, remove a storage node", admin_node_run },
     { "token", "make a one-time token with which a process joins a cluster", admin_token_run },
     { "explain", "show where an object's shards lie and whether they are whole", admin_explain_run },

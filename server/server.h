@@ -54,6 +54,7 @@ struct server_admin {
     struct http_front *front;          /* alone on its loop, so that it answers while S3 is overloaded */
     struct auth_config auth;           /* used on the loop only */
     struct block_cipher *version_cipher;
+    struct quota_watch *quotas;        /* of a voter */
     atomic_uint verbs;                 /* begun and not yet ended there */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;

@@ -84,6 +84,7 @@ repairing() {
     suite lifecycle tests/server/lifecycle.py
     suite jobs tests/server/jobs.py
     suite classes tests/server/classes.py
+    suite quotas tests/server/quotas.py
     suite runbooks tests/server/runbooks.py
     suite backup tests/server/backup.py
     suite convert tests/server/convert.py

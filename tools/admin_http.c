@@ -55,7 +55,7 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
         rc = error_set(e, ERRC_DENIED, "the server refused the keys (status 403)");
     } else if (status == 404) {
         rc = error_set(e, ERRC_IO, "this process does not answer that: of a cluster --admin has to name voters, and gateways for "
-                       "'cairn trace' only");
+                       "'cairn trace' only. Or it is of an earlier release: upgrade every process");
     } else {
         rc = error_set(e, ERRC_IO, "the server answered with status %ld", status);
     }

@@ -4,6 +4,7 @@
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
 #include "tools/batch_verb.h"
+#include "tools/limit_format.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -137,6 +138,8 @@ static void format_bucket(const json_t *json)
         (void)printf("%-20s  %s\n", rows[i][0], format_text(json, rows[i][1]));
     }
     (void)printf("%-20s  %lld, %s\n", "objects", format_number(json, "objects"), format_bytes(format_number(json, "bytes"), amount));
+    format_quota_lines("quotas", 20, json_object_get(json, "quotas"));
+    (void)printf("%-20s  %s\n", "counts for the user", format_text(json, "quota_user"));
     lock_print(json);
     (void)printf("%-20s  %s\n", "public", yes_of(json, "public"));
     (void)printf("%-20s  %s\n", "policy", format_text(json, "policy"));

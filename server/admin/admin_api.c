@@ -12,6 +12,8 @@
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_job.h"
+#include "server/admin/admin_quota.h"
+#include "server/admin/admin_rate.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/server.h"
@@ -94,6 +96,16 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/groups", admin_group_create, BY_LEADER },
     { "POST", "/admin/v1/groups/delete", admin_group_delete, BY_LEADER },
     { "POST", "/admin/v1/groups/member", admin_group_member, BY_LEADER },
+    { "GET", "/admin/v1/quotas", admin_quotas, BY_LEADER },
+    { "GET", "/admin/v1/quotas/bucket", admin_quota_of_bucket, BY_LEADER },
+    { "GET", "/admin/v1/quotas/account", admin_quota_of_account, BY_LEADER },
+    { "GET", "/admin/v1/quotas/user", admin_quota_of_user, BY_LEADER },
+    { "POST", "/admin/v1/quotas", admin_quota_set, BY_LEADER },
+    { "POST", "/admin/v1/quotas/remove", admin_quota_remove, BY_LEADER },
+    { "POST", "/admin/v1/quotas/assign", admin_quota_assign, BY_LEADER },
+    { "GET", "/admin/v1/rates", admin_rates, BY_LEADER },
+    { "POST", "/admin/v1/rates", admin_rate_set, BY_LEADER },
+    { "POST", "/admin/v1/rates/remove", admin_rate_remove, BY_LEADER },
     { "GET", "/admin/v1/explain", admin_explain, BY_LEADER },
     { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER },
     { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER },

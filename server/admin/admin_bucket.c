@@ -11,6 +11,7 @@
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/bucket_rules.h"
+#include "server/admin/quota_rows.h"
 #include "server/json_set.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
@@ -271,6 +272,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     documents_set(json, bucket->documents);
     rc = tags_set(server, bucket, json, e);
     rc = rc == ERRC_OK ? lifecycle_set(server, bucket, json, e) : rc;
+    rc = rc == ERRC_OK ? quota_rows_of_bucket(server, bucket->id, set, json, e) : rc;
     const char *defaults = server_bucket_defaults(&server->options); /* NULL in a cluster: an option of each gateway, not of voters */
     (void)json_object_set_new(json, "bucket_defaults", defaults != NULL ? json_string(defaults) : json_null());
     *ret_json = json;

@@ -2,6 +2,7 @@
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/quota_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_jobs.h"
@@ -211,6 +212,7 @@ void server_metrics_write(struct server *server, struct enc *text)
         metadata_write(server, text);
         stored_write(view, text);
         fsck_write(server, text);
+        quota_watch_write(server->admin.quotas, text);
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",

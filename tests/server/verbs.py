@@ -272,7 +272,8 @@ def buckets_check(s3, verb, defaults):
           {"default_retention": None, "default_event_hold": None, "default_storage_class": "STANDARD", "ownership": "ObjectWriter",
            "grants": [{"grantee": "owner", "permission": "FULL_CONTROL"}],
            "policy": "none", "public_access_block": NO_BLOCK, "account_public_access_block": NO_BLOCK, "encryption": False,
-           "lifecycle": False, "lifecycle_rules": None, "cors": False, "website": False, "tags": [], "bucket_defaults": defaults},
+           "lifecycle": False, "lifecycle_rules": None, "cors": False, "website": False, "tags": [], "bucket_defaults": defaults,
+           "quotas": [], "quota_user": None},
           "a new bucket")
     equal((shown["objects"], shown["bytes"]), (1, 5), "counters")
     shown = verb("bucket", "show", "locked")

@@ -210,10 +210,29 @@ def newest_waits(upgrade, new_leads):
             true((answer.status, answer.code) == ((404, "NoSuchUpload") if new_leads else (501, "NotImplemented")), f"GetPart: {answer}")
 
 
+def limits_wait(upgrade, new_leads):
+    """Quotas and rates are refused with what to do; who would get a user's bucket, or show quotas, does without."""
+    cluster, name = upgrade.cluster, f"user-{len(upgrade.upgraded)}-{int(new_leads)}"
+    if level_of(cluster) < 2:
+        return  # there are no users
+    keys = json.loads(cluster.cli("user", "create", name, "--policy", "readwrite", "--json"))
+    s3 = cluster.s3(0)
+    s3.access, s3.secret = keys["access_key"], keys["secret_key"]
+    equal(s3.make_bucket(name).status, 200, "a user's bucket")
+    if new_leads:
+        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        for words in (("quota", "set", "user", name, "--size", "1"), ("rate", "set", "account", name, "--requests", "1")):
+            has(cluster.cli(*words, status=1), ["need level 5", "upgrade every process"], words[0])
+        equal(json.loads(cluster.cli("bucket", "show", name, "--json"))["quotas"], [], "bucket show")
+        cluster.cli("user", "delete", name, "--force")
+        cluster.shown["admin"] = admins
+
+
 def from_previous(cluster, old, level):
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
         newest_waits(upgrade, new_leads)
+        limits_wait(upgrade, new_leads)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
