@@ -34,6 +34,7 @@ static enum s3_permission bucket_permission(enum s3_operation operation)
     case S3_OPERATION_PUT_OBJECT:
     case S3_OPERATION_POST_OBJECT:
     case S3_OPERATION_COPY_OBJECT:
+    case S3_OPERATION_RENAME_OBJECT:
     case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
     case S3_OPERATION_UPLOAD_PART:
     case S3_OPERATION_UPLOAD_PART_COPY:
@@ -105,6 +106,7 @@ static bool takes_account(enum s3_operation operation)
     case S3_OPERATION_SELECT_OBJECT_CONTENT:
     case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
     case S3_OPERATION_COPY_OBJECT:
+    case S3_OPERATION_RENAME_OBJECT:
     case S3_OPERATION_UPLOAD_PART_COPY: return true;
     default: return false;
     }
@@ -208,6 +210,12 @@ size_t access_actions_part(bool is_versioned, bool is_under_way, struct access_n
     return is_under_way ? 2 : 1;
 }
 
+struct access_need access_action_rename(void)
+{
+    return (struct access_need){ .action = "s3:DeleteObject", .on = ACCESS_ON_OBJECT, .denied_with = "s3:DeleteObjectVersion",
+                                 .bucket_acl = S3_PERMISSION_WRITE };
+}
+
 struct access_need access_action_list(void)
 {
     return (struct access_need){ .action = "s3:ListBucket", .on = ACCESS_ON_BUCKET, .bucket_acl = S3_PERMISSION_READ };
@@ -274,7 +282,9 @@ size_t access_actions(const struct s3_request *request, struct access_need ret_n
     }
     bool is_write = operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_POST_OBJECT ||
                     operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD;
-    if (is_write && (has_header(request, "if-match") || has_none_match_etag(request))) {
+    bool has_etag = has_header(request, "if-match") || has_none_match_etag(request);
+    bool has_date = has_header(request, "if-modified-since") || has_header(request, "if-unmodified-since");
+    if (operation == S3_OPERATION_RENAME_OBJECT ? has_etag || has_date : is_write && has_etag) {
         needs_of_match(&needs);
     }
     return needs.count;

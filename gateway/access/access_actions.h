@@ -24,6 +24,8 @@ size_t access_actions_part(bool is_versioned, bool is_under_way, struct access_n
 struct access_need access_action_need(const char *action, enum access_on on);
 /* Whether a missing key may be told to be missing. */
 struct access_need access_action_list(void);
+/* On the source of a rename, beside what a copy needs there. */
+struct access_need access_action_rename(void);
 /* The same of a website, where who may read the page that is missing may know: AWS does not ask for s3:ListBucket there. */
 struct access_need access_action_page(void);
 

@@ -27,7 +27,7 @@ enum s3_error copy_source_read(struct request *r, struct copy_source *source, bo
         source->has_range = true;
     }
     s3_conditions_read(&r->s3, "x-amz-copy-source-", &source->conditions);
-    return s3_copy_dates_check(&r->s3, &r->err);
+    return s3_condition_dates_check(&r->s3, "x-amz-copy-source-", &r->err);
 }
 
 /* ---- the record ---- */

@@ -41,6 +41,7 @@ static const struct handler handlers[] = {
     { S3_OPERATION_DELETE_OBJECT,          object_delete,          true,  false },
     { S3_OPERATION_DELETE_OBJECTS,         objects_delete,         true,  true },
     { S3_OPERATION_COPY_OBJECT,            object_copy,            true,  false },
+    { S3_OPERATION_RENAME_OBJECT,          object_rename,          true,  false },
     { S3_OPERATION_CREATE_MULTIPART_UPLOAD, upload_create,         true,  false },
     { S3_OPERATION_UPLOAD_PART,            upload_part,            true,  true },
     { S3_OPERATION_UPLOAD_PART_COPY,       upload_part_copy,       true,  false },

@@ -39,6 +39,7 @@ request_step object_retention_put;
 request_step object_legal_hold;
 request_step object_legal_hold_put;
 request_step object_copy;        /* object_copy.c */
+request_step object_rename;      /* object_rename.c */
 request_step upload_create;      /* upload_create.c */
 request_step upload_part;        /* upload_part.c */
 request_step upload_part_copy;   /* upload_part_copy.c */

@@ -51,14 +51,16 @@ void s3_conditions_read(const struct s3_request *request, const char *prefix,
     *ret_conditions = c;
 }
 
-enum s3_error s3_copy_dates_check(const struct s3_request *request, struct s3_error_info *err)
+enum s3_error s3_condition_dates_check(const struct s3_request *request, const char *prefix, struct s3_error_info *err)
 {
-    static const char *const names[] = { "x-amz-copy-source-if-modified-since", "x-amz-copy-source-if-unmodified-since" };
+    static const char *const names[] = { "if-modified-since", "if-unmodified-since" };
     struct slice value;
     uint64_t ignored;
     for (size_t i = 0; i < 2; i++) {
-        if (s3_value_get(request, names[i], &value) && !condition_date(request, "", names[i], &ignored)) {
-            return s3_fail_argument(err, "The date of the condition cannot be read", names[i], value);
+        const char *name = arena_format(request->arena, "%s%s", prefix, names[i]);
+        ASSERT(name != NULL); /* less than a head */
+        if (s3_value_get(request, name, &value) && !condition_date(request, "", name, &ignored)) {
+            return s3_fail_argument(err, "The date of the condition cannot be read", name, value);
         }
     }
     return S3_ERROR_NONE;

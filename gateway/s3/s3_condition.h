@@ -27,8 +27,8 @@ void s3_conditions_read(const struct s3_request *request, const char *prefix,
 
 /* "*", bare, quoted or weak forms, comma lists; etag without quotes. */
 bool s3_etag_matches(struct slice list, struct slice etag);
-/* A date that decides whether a copy is made, and cannot be read: InvalidArgument. (Of a read it is as if it were absent.) */
-MUST_CHECK enum s3_error s3_copy_dates_check(const struct s3_request *request, struct s3_error_info *err);
+/* A date that decides whether a copy or a rename is made, and cannot be read: InvalidArgument. (Of a read it is as if it were absent.) */
+MUST_CHECK enum s3_error s3_condition_dates_check(const struct s3_request *request, const char *prefix, struct s3_error_info *err);
 struct slice s3_etag_bare(struct slice text); /* without quotes */
 
 /*

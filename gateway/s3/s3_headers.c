@@ -324,7 +324,7 @@ enum s3_error s3_headers_unsupported(const struct s3_request *request, struct s3
         { "x-amz-server-side-encryption", S3_OPERATION_NONE },
         { "x-amz-copy-source-server-side-encryption", S3_OPERATION_NONE },
         { "x-amz-write-offset-bytes", S3_OPERATION_NONE },
-        { "x-amz-rename-source", S3_OPERATION_NONE },
+        { "x-amz-rename-source", S3_OPERATION_RENAME_OBJECT },
         { "x-amz-copy-source-range", S3_OPERATION_UPLOAD_PART_COPY },
         { "x-amz-if-match-", S3_OPERATION_DELETE_OBJECT },
     };

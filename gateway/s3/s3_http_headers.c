@@ -26,6 +26,7 @@ static bool takes_conditions(enum s3_operation operation)
     case S3_OPERATION_PUT_OBJECT:
     case S3_OPERATION_POST_OBJECT:
     case S3_OPERATION_COPY_OBJECT:
+    case S3_OPERATION_RENAME_OBJECT:
     case S3_OPERATION_DELETE_OBJECT:
     case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
     case S3_OPERATION_UPLOAD_PART:

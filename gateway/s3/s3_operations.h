@@ -129,7 +129,7 @@ enum s3_resource {
     X(LIST_BUCKET_INTELLIGENT_TIERING, "ListBucketIntelligentTieringConfigurations", "GET", BUCKET, "intelligent-tiering", "", "", 4, true, "s3:GetIntelligentTieringConfiguration") \
     X(SELECT_OBJECT_CONTENT, "SelectObjectContent", "POST", OBJECT, "select", "select-type", "", 4, false, "s3:GetObject") \
     X(RESTORE_OBJECT, "RestoreObject", "POST", OBJECT, "restore", "", "", 4, false, "s3:RestoreObject") \
-    X(RENAME_OBJECT, "RenameObject", "PUT", OBJECT, "renameObject", "", "", 5, false, "s3:PutObject") \
+    X(RENAME_OBJECT, "RenameObject", "PUT", OBJECT, "renameObject", "", "", 5, true, "s3:PutObject") \
     X(APPEND_OBJECT, "AppendObject", "PUT", OBJECT, "", "", "x-amz-write-offset-bytes", 5, false, "s3:PutObject") \
     X(PUT_OBJECT_ANNOTATION, "PutObjectAnnotation", "PUT", OBJECT, "annotation", "annotationName", "", 5, false, "s3:PutObjectAnnotation") \
     X(GET_OBJECT_ANNOTATION, "GetObjectAnnotation", "GET", OBJECT, "annotation", "annotationName", "", 5, false, "s3:GetObjectAnnotation") \

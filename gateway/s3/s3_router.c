@@ -269,6 +269,7 @@ static enum s3_error router_check_values(const struct s3_request *request, struc
     case S3_OPERATION_PUT_OBJECT:
     case S3_OPERATION_POST_OBJECT:
     case S3_OPERATION_COPY_OBJECT:
+    case S3_OPERATION_RENAME_OBJECT:
     case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
     case S3_OPERATION_UPLOAD_PART:
     case S3_OPERATION_UPLOAD_PART_COPY:
@@ -284,7 +285,7 @@ static enum s3_error router_check_values(const struct s3_request *request, struc
     /* A part number must not write or delete the whole object, nor end its upload. */
     bool is_whole = request->operation == S3_OPERATION_PUT_OBJECT || request->operation == S3_OPERATION_COPY_OBJECT ||
                     request->operation == S3_OPERATION_APPEND_OBJECT || request->operation == S3_OPERATION_DELETE_OBJECT ||
-                    request->operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD;
+                    request->operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD || request->operation == S3_OPERATION_RENAME_OBJECT;
     if (is_whole && s3_param_get(request, "partNumber") != NULL) {
         return s3_fail_argument(err, "This operation is of a whole object or upload, not of a part", "partNumber",
                                 slice_str("partNumber"));

@@ -23,7 +23,7 @@ ANY_TEXT = {  # other cases show what they do
     "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-Type", "Expires",
     "If-Match", "If-Modified-Since", "If-None-Match", "If-Unmodified-Since", "Range",  # a date or range that is none counts as absent
     "x-amz-copy-source-if-match", "x-amz-copy-source-if-modified-since", "x-amz-copy-source-if-none-match",
-    "x-amz-copy-source-if-unmodified-since",
+    "x-amz-copy-source-if-unmodified-since", "x-amz-rename-source-if-match", "x-amz-rename-source-if-none-match", "x-amz-client-token",
     "delimiter", "key-marker", "marker", "prefix", "start-after", "upload-id-marker",
     "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
     "response-content-type", "response-expires",
@@ -33,7 +33,7 @@ WITHOUT_EFFECT = {
     "x-amz-bucket-object-lock-token": "object lock can be enabled without asking AWS for it",
     "x-amz-confirm-remove-self-bucket-access": "the owner can replace every policy",
     "x-amz-mfa": "MFA delete cannot be enabled",
-    "x-amz-optional-object-attributes": "it asks for the state of restores, and nothing is archived",
+    "x-amz-optional-object-attributes": "it asks for the state of restores, and nothing needs one",
     "x-amz-skip-destination-validation": "notifications with a destination are refused",
 }
 

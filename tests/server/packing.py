@@ -61,6 +61,9 @@ def of_a_server(world):
     equal(s3.request("GET", f"/bucket/{key(2)}", headers={"range": "bytes=100-299"}).body, body(2)[100:300], "a range")
     equal(s3.request("PUT", "/bucket/copy", headers={"x-amz-copy-source": f"/bucket/{key(2)}"}).status, 200, "copy")
     equal(s3.get("bucket", "copy").body, body(2), "the copy")
+    for source, target in ((key(1), "renamed"), ("renamed", key(1))):
+        equal(s3.request("PUT", f"/bucket/{target}", "renameObject=", headers={"x-amz-rename-source": source}).status, 200, "rename")
+        equal(s3.get("bucket", target).body, body(1), "what was renamed")
     clean(up)
 
     kept = [number for number in range(OBJECTS) if number % 4 == 0]

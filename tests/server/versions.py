@@ -199,7 +199,7 @@ CLASS = (b"<DefaultStorageClassConfiguration><DefaultStorageClass>INTELLIGENT_TI
          b"</DefaultStorageClassConfiguration>")
 
 
-def newest_waits(upgrade, new_leads):
+def level_4_waits(upgrade, new_leads):
     """What older voters do not know is refused by a new gateway, whoever leads."""
     for number in (1, 2):
         if f"gateway{number}" in upgrade.upgraded:
@@ -208,6 +208,19 @@ def newest_waits(upgrade, new_leads):
             equal((answer.status, answer.code), (501, "NotImplemented"), f"a default storage class through gateway{number}")
             answer = s3.request("GET", "/first/k", "part=&partNumber=1&uploadId=x")
             true((answer.status, answer.code) == ((404, "NoSuchUpload") if new_leads else (501, "NotImplemented")), f"GetPart: {answer}")
+
+
+def jobs_wait(upgrade, new_leads):
+    """Nothing is renamed, and no job begins, while some process would not know what to make of it."""
+    cluster = upgrade.cluster
+    s3 = cluster.s3(0)
+    equal(s3.put("first", "stays", b"1").status, 200, "put")
+    equal(s3.request("PUT", "/first/renamed", "renameObject=", headers={"x-amz-rename-source": "stays"}).status, 501, "RenameObject")
+    equal(s3.delete("first", "stays").status, 204, "delete")
+    if new_leads:
+        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        has(cluster.cli("batch", "verify", "--from", "s3://first", status=1), "cairn node list", "batch")
+        cluster.shown["admin"] = admins
 
 
 def limits_wait(upgrade, new_leads):
@@ -231,7 +244,9 @@ def limits_wait(upgrade, new_leads):
 def from_previous(cluster, old, level):
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
-        newest_waits(upgrade, new_leads)
+        if level < 4:
+            level_4_waits(upgrade, new_leads)
+        jobs_wait(upgrade, new_leads)
         limits_wait(upgrade, new_leads)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)

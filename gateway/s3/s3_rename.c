@@ -1,0 +1,47 @@
+#include "gateway/s3/s3_rename.h"
+
+#include "gateway/s3/s3_name.h"
+#include "gateway/s3/s3_uri.h"
+
+#define SOURCE "x-amz-rename-source"
+#define TOKEN "x-amz-client-token"
+#define TOKEN_BYTES_MAX 64
+
+/* The '?' of a key is encoded: a bare one would name a version, and only the current one can be renamed. */
+static enum s3_error source_read(const struct s3_request *request, struct slice *ret_key, struct s3_error_info *err)
+{
+    struct slice value = SLICE_EMPTY, key = SLICE_EMPTY;
+    bool reads = s3_value_get(request, SOURCE, &value) && value.len > 0 && memchr(value.data, '?', value.len) == NULL &&
+                 s3_uri_decode_arena(request->arena, value, true, &key) == ERRC_OK;
+    if (reads && value.data[0] == '/') {
+        size_t len = request->bucket.len;
+        if (key.len < len + 2 || !slice_starts(slice_skip(key, 1), request->bucket) || key.data[len + 1] != '/') {
+            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "An object is renamed within its bucket");
+        }
+        key = slice_skip(key, len + 2);
+    }
+    if (key.len > S3_KEY_BYTES_MAX) {
+        return s3_fail(err, S3_ERROR_KEY_TOO_LONG, NULL);
+    }
+    if (!reads || !s3_key_valid(key)) {
+        return s3_fail_argument(err, "The source of a rename is key or /bucket/key, URL-encoded", SOURCE, value);
+    }
+    *ret_key = key;
+    return slice_equal(key, request->key) ? s3_fail(err, S3_ERROR_INVALID_REQUEST, "The source of a rename is its destination")
+                                          : S3_ERROR_NONE;
+}
+
+enum s3_error s3_rename_read(const struct s3_request *request, struct s3_rename *ret, struct s3_error_info *err)
+{
+    *ret = (struct s3_rename){ SLICE_EMPTY, SLICE_EMPTY };
+    if (s3_value_get(request, TOKEN, &ret->token)) {
+        bool fits = ret->token.len > 0 && ret->token.len <= TOKEN_BYTES_MAX;
+        for (size_t i = 0; fits && i < ret->token.len; i++) {
+            fits = ret->token.data[i] >= ' ' && ret->token.data[i] <= '~';
+        }
+        if (!fits) {
+            return s3_fail_argument(err, "A client token has 1 to 64 printable ASCII characters", TOKEN, ret->token);
+        }
+    }
+    return source_read(request, &ret->source, err);
+}

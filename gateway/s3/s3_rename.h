@@ -1,0 +1,16 @@
+/*
+ * s3_rename - the headers of RenameObject (S3-SURFACE 4.27). Pure; thread: any. Memory: the request's arena.
+ */
+#ifndef GATEWAY_S3_RENAME_H
+#define GATEWAY_S3_RENAME_H
+
+#include "gateway/s3/s3_request.h"
+
+struct s3_rename {
+    struct slice source; /* a key of the request's bucket, and not the request's own */
+    struct slice token;  /* empty: none */
+};
+
+MUST_CHECK enum s3_error s3_rename_read(const struct s3_request *request, struct s3_rename *ret, struct s3_error_info *err);
+
+#endif
