@@ -1,7 +1,7 @@
 /*
  * Put, Get, Delete and List of the documents that a bucket is configured with. One row for each kind.
  *
- *   Put:    READING -> checked, written anew -> PROPOSED -> answered
+ *   Put:    READING -> checked, written anew -> (transitions to the operator's classes: ASKED) -> PROPOSED -> answered
  *   Get:    (the bucket's record says that there is none: answered) -> ASKED -> answered
  *   Delete: PROPOSED -> answered
  *
@@ -12,6 +12,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
+#include "gateway/handlers/write_class.h"
 #include "gateway/s3/s3_documents.h"
 #include "gateway/s3/s3_listing.h"
 #include "gateway/s3/s3_xml_write.h"
@@ -190,7 +191,7 @@ static bool document_clears(const struct document_row *row, const struct s3_xml_
            (row->kind == META_DOC_DEFAULT_CLASS && slice_equal_str(s3_xml_child_text(root, "DefaultStorageClass"), "STANDARD"));
 }
 
-/* To r->out; nothing where the document takes the stored one away. */
+/* To r->out, and its tree to r->state; nothing where the document takes the stored one away. */
 static enum s3_error document_write(struct request *r, const struct document_row *row, struct slice id)
 {
     struct s3_xml_node *root;
@@ -205,6 +206,7 @@ static enum s3_error document_write(struct request *r, const struct document_row
     if (row->kind == META_DOC_OWNERSHIP && ownership_check(r, root) != S3_ERROR_NONE) {
         return r->err.code;
     }
+    r->state = root;
     enc_reset(&r->out);
     if (document_clears(row, root)) {
         return S3_ERROR_NONE;
@@ -215,23 +217,45 @@ static enum s3_error document_write(struct request *r, const struct document_row
     return r->out.len <= META_DOCUMENT_BYTES_MAX ? S3_ERROR_NONE : s3_fail(&r->err, S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED, NULL);
 }
 
+static void put_propose(struct request *r, struct slice id)
+{
+    struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
+    command.document_put.bucket_id = r->bucket.id;
+    command.document_put.document = (struct meta_document){ row_of(r)->kind, id, enc_slice(&r->out) };
+    command.document_put.remove = r->out.len == 0;
+    (void)request_propose(r, &command, put_decided); /* found again as r->calls */
+}
+
+static void classes_asked(struct request *r)
+{
+    struct storage_classes own;
+    if (!write_class_list_take(r, &own)) {
+        return;
+    }
+    struct slice unknown = s3_lifecycle_unknown_class(r->state, &own);
+    if (unknown.len == 0) {
+        put_propose(r, SLICE_EMPTY);
+        return;
+    }
+    (void)s3_fail(&r->err, S3_ERROR_MALFORMED_XML, "A transition names a storage class that there is not"); /* returns that code */
+    s3_error_add(&r->err, "StorageClassRequested", unknown);
+    request_fail(r);
+}
+
 static void put_read(struct request *r)
 {
+    static const struct storage_classes none;
     const struct document_row *row = row_of(r);
     struct slice id;
     if (id_read(r, row, &id) != S3_ERROR_NONE || document_write(r, row, id) != S3_ERROR_NONE) {
         request_fail(r);
-        return;
-    }
-    if (row->kind == 0) {
+    } else if (row->kind == 0) {
         put_answer(r);
-        return;
+    } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
+        write_class_list_ask(r, classes_asked);
+    } else {
+        put_propose(r, id);
     }
-    struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
-    command.document_put.bucket_id = r->bucket.id;
-    command.document_put.document = (struct meta_document){ row->kind, id, enc_slice(&r->out) };
-    command.document_put.remove = r->out.len == 0;
-    (void)request_propose(r, &command, put_decided); /* found again as r->calls */
 }
 
 void bucket_document_put(struct request *r)

@@ -316,4 +316,7 @@ void object_headers_write(struct request *r, const struct meta_row *row, const s
     if (row->storage_class.len > 0 && !slice_equal_str(row->storage_class, "STANDARD")) {
         (void)request_header(r, "x-amz-storage-class", row->storage_class); /* a name of S3 */
     }
+    if (s3_storage_class_archive(row->storage_class)) { /* by a transition: clients read it only if they are told that they can */
+        request_header_str(r, "x-amz-restore", "ongoing-request=\"false\"");
+    }
 }

@@ -1,7 +1,6 @@
 /*   (class named) ASKED -> (no group of that code in the map that this gateway has) REFRESHING -> next          */
 #include "gateway/handlers/write_class.h"
 
-#include "common/base/storage_class.h"
 #include "gateway/data/object_writer.h"
 
 /* A map that is asked for anew. In the request's scratch arena. */
@@ -46,21 +45,32 @@ static void refuse(struct request *r)
     request_fail(r);
 }
 
+void write_class_list_ask(struct request *r, request_step *next)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
+    (void)request_query(r, &query, next); /* found again as r->calls */
+}
+
+bool write_class_list_take(struct request *r, struct storage_classes *ret)
+{
+    *ret = (struct storage_classes){ .count = 0 };
+    if (request_call_failed(r, r->calls)) {
+        return false;
+    }
+    const struct meta_setting_reply *reply = &r->calls->op.setting;
+    enum errc rc = reply->outcome == META_OK ? storage_classes_decode(reply->value, ret) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        struct error story = ERROR_INIT;
+        request_fail_errc(r, error_set(&story, rc, "the list of storage classes cannot be read"), &story);
+    }
+    return rc == ERRC_OK;
+}
+
 static void class_asked(struct request *r)
 {
-    const struct request_call *call = r->calls;
-    struct storage_classes list = { .count = 0 };
-    if (request_call_failed(r, call)) {
+    struct storage_classes list;
+    if (!write_class_list_take(r, &list)) {
         return;
-    }
-    const struct meta_setting_reply *reply = &call->op.setting;
-    if (reply->outcome == META_OK) {
-        enum errc rc = storage_classes_decode(reply->value, &list);
-        if (rc != ERRC_OK) {
-            struct error story = ERROR_INIT;
-            request_fail_errc(r, error_set(&story, rc, "the list of storage classes cannot be read"), &story);
-            return;
-        }
     }
     const struct storage_class *class = storage_classes_find(&list, r->class_name);
     if (class != NULL) {
@@ -75,7 +85,6 @@ static void class_asked(struct request *r)
 
 void write_class_ask(struct request *r, struct slice name, bool must_exist, request_step *next)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(STORAGE_CLASSES_SETTING) };
     r->class_k = r->bucket.class_k;
     r->class_m = r->bucket.class_m;
     r->class_name = name;
@@ -85,7 +94,7 @@ void write_class_ask(struct request *r, struct slice name, bool must_exist, requ
         groups_await(r);
         return;
     }
-    (void)request_query(r, &query, class_asked); /* found again as r->calls */
+    write_class_list_ask(r, class_asked);
 }
 
 bool write_class_fits(const struct request *r, const struct meta_data_extent *extents, uint32_t count)

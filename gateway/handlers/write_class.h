@@ -8,7 +8,12 @@
 #ifndef GATEWAY_HANDLERS_WRITE_CLASS_H
 #define GATEWAY_HANDLERS_WRITE_CLASS_H
 
+#include "common/base/storage_class.h"
 #include "gateway/handlers/handler_request.h"
+
+/* The operator's classes: `next` takes them. False: the request is answered. */
+void write_class_list_ask(struct request *r, request_step *next);
+bool write_class_list_take(struct request *r, struct storage_classes *ret);
 
 /*
  * Sets r->class_k and r->class_m, then runs `next`. `name` empty: the bucket's. It must live until `next`.

@@ -48,4 +48,8 @@ MUST_CHECK enum s3_error s3_document_read_new(struct arena *arena, struct slice 
 /* 1-64 of A-Za-z0-9-_. */
 bool s3_configuration_id_valid(struct slice id);
 
+/* Of a lifecycle configuration: the first class of a transition that is neither one of S3's for that nor of `own`. Empty: none. */
+struct storage_classes;
+struct slice s3_lifecycle_unknown_class(const struct s3_xml_node *root, const struct storage_classes *own);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "common/base/digest.h"
 #include "common/base/hex.h"
+#include "common/base/storage_class.h"
 #include "gateway/s3/s3_tags.h"
 
 #define LIFECYCLE_RULES_MAX 1000
@@ -18,8 +19,7 @@
 #define DATE { .name = "Date", .max = 1, .kind = S3_XML_DATE, .code = S3_ERROR_INVALID_ARGUMENT }
 #define NEWER { .name = "NewerNoncurrentVersions", .max = 1, .kind = S3_XML_INTEGER, .low = 1, .high = 100, \
                 .code = S3_ERROR_INVALID_REQUEST }
-#define STORAGE_CLASS { .name = "StorageClass", .min = 1, .max = 1, .kind = S3_XML_ENUM, \
-                        .values = "GLACIER|STANDARD_IA|ONEZONE_IA|INTELLIGENT_TIERING|DEEP_ARCHIVE|GLACIER_IR" }
+#define STORAGE_CLASS { .name = "StorageClass", .min = 1, .max = 1, .kind = S3_XML_TEXT, .high = 1024 }
 
 static const struct s3_xml_rule and_fields[] = {
     PREFIX, SIZES, { .name = "Tag", .max = S3_XML_MANY, .kind = S3_XML_GROUP, .children = s3_tag_fields }, S3_XML_RULES_END
@@ -148,10 +148,13 @@ static enum s3_error expiration_check(const struct s3_xml_node *rule, struct s3_
     return midnight_check(expiration, err);
 }
 
-/* The classes for infrequent access take objects after 30 days. */
+/* Whether there is such a class the handler asks. Those for infrequent access take objects after 30 days. */
 static enum s3_error class_check(const struct s3_xml_node *transition, const char *days, struct s3_error_info *err)
 {
     struct slice name = s3_xml_child_text(transition, "StorageClass");
+    if (!storage_class_name_valid(name) || slice_equal_str(name, "STANDARD")) {
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, NULL);
+    }
     bool is_infrequent = slice_equal_str(name, "STANDARD_IA") || slice_equal_str(name, "ONEZONE_IA");
     if (is_infrequent && has(transition, days) && s3_xml_integer(s3_xml_child(transition, days)) < 30) {
         return s3_fail_argument(err, "Days of a transition to this storage class must be 30 or more", days,
@@ -208,6 +211,28 @@ static enum s3_error actions_check(const struct s3_xml_node *rule, struct s3_err
         }
     }
     return code;
+}
+
+static bool class_is_known(struct slice name, const struct storage_classes *own)
+{
+    static const char *const names[] = { "GLACIER", "STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "DEEP_ARCHIVE", "GLACIER_IR" };
+    bool is_known = storage_classes_find(own, name) != NULL;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        is_known = is_known || slice_equal_str(name, names[i]);
+    }
+    return is_known;
+}
+
+struct slice s3_lifecycle_unknown_class(const struct s3_xml_node *root, const struct storage_classes *own)
+{
+    for (const struct s3_xml_node *rule = root->child; rule != NULL; rule = rule->next) {
+        for (const struct s3_xml_node *action = rule->child; action != NULL; action = action->next) {
+            if (has(action, "StorageClass") && !class_is_known(s3_xml_child_text(action, "StorageClass"), own)) {
+                return s3_xml_child_text(action, "StorageClass");
+            }
+        }
+    }
+    return SLICE_EMPTY;
 }
 
 /* ---- ids ---- */

@@ -6,7 +6,6 @@
  */
 #include "common/base/storage_class.h"
 #include "common/io/log.h"
-#include "gateway/s3/s3_headers.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
@@ -69,7 +68,6 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
     return 200;
 }
 
-/* Names of S3 that mean something already. */
 static unsigned name_check(const char *name, struct error *e)
 {
     if (!storage_class_name_valid(slice_str(name))) {
@@ -77,9 +75,6 @@ static unsigned name_check(const char *name, struct error *e)
     }
     if (strcmp(name, STANDARD) == 0) {
         return server_fail(e, 400, "STANDARD is each bucket's own code: see 'cairn bucket class'");
-    }
-    if (s3_storage_class_archive(slice_str(name))) {
-        return server_fail(e, 400, "it is an archive class of S3, from which objects are restored first: that is not offered");
     }
     return 200;
 }

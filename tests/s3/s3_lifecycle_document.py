@@ -86,6 +86,7 @@ DOCUMENTS.refuses(
     ("a date that is none is refused", lifecycle(rule("<Expiration><Date>soon</Date></Expiration>")), "InvalidArgument"),
     ("a transition without storage class is MalformedXML", lifecycle(rule("<Transition><Days>1</Days></Transition>")), "MalformedXML"),
     ("a transition to STANDARD is MalformedXML", lifecycle(rule(transition("<Days>1</Days>", "STANDARD"))), "MalformedXML"),
+    ("a transition to a class that there is not is MalformedXML", lifecycle(rule(transition("<Days>1</Days>", "NOPE"))), "MalformedXML"),
     ("a transition without time is MalformedXML", lifecycle(rule(transition(""))), "MalformedXML"),
     ("STANDARD_IA takes objects after 30 days", lifecycle(rule(transition("<Days>29</Days>", "STANDARD_IA"))), "InvalidArgument"),
     ("expiration comes after the transition", lifecycle(rule(transition("<Days>30</Days>") + days(30))), "InvalidArgument"),

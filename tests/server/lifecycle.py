@@ -5,21 +5,22 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
-import contextlib
 import json
 import os
 import re
 import subprocess
 import time
+from unittest import mock
 
-from cluster import with_cluster
+from cluster import pattern, with_cluster
 from past_program import program_of
 from s3http import md5_base64
 from server_world import ROOT, equal, has, run_cases, true
 from upkeep import until
-from voters import leader_of
+from voters import leader_of, voters_of
 
 FIRST_RELEASE = "fccdcf1"
+EXPIRES_ONLY = "dd1076c"
 DAY_S = 4
 DAY = ("--lifecycle-day", f"{DAY_S}s")
 YEAR_S = 365 * 86400
@@ -118,6 +119,48 @@ def versions_markers_and_locks(world):
     equal(up.stop(), 0, "end")
 
 
+def goes_to(name, days, older=False):
+    action, count = ("NoncurrentVersionTransition", "NoncurrentDays") if older else ("Transition", "Days")
+    return f"<{action}><{count}>{days}</{count}><StorageClass>{name}</StorageClass></{action}>"
+
+
+def class_of(s3, bucket, key, query=""):
+    return s3.request("HEAD", f"/{bucket}/{key}", query).headers.get("x-amz-storage-class", "STANDARD")
+
+
+def transitions(world):
+    """From code to code, each in its time, under a reader; small objects stay; older versions by their own rule."""
+    up = world.up(world.dirs(6), *DAY)
+    s3 = up.s3()
+    versioned(s3, "bucket")
+    for name, code in (("WARM", "3+3"), ("GLACIER", "5+1")):
+        equal(up.cli("class", "set", name, code)[0], 0, "class set")
+    large = pattern("large", 3 << 20)
+    older = "versionId=" + s3.put("bucket", "large", large).headers["x-amz-version-id"]
+    began = time.time()
+    written = s3.put("bucket", "large", large).headers
+    equal(s3.put("bucket", "small", pattern("small", 100 << 10)).status, 200, "put")
+    rules_put(s3, "bucket", rule("r", goes_to("WARM", 1) + goes_to("GLACIER", 3) + goes_to("DEEP_ARCHIVE", 1, older=True)))
+    shown = up.cli("lifecycle", "preview", "bucket", "--days=2")[1]["versions"]
+    equal({(entry["key"], entry["action"]) for entry in shown}, {("large", "transition")}, "preview")
+
+    def is_in(name):
+        got = s3.get("bucket", "large")
+        true(got.body == large and all(got.headers[same] == written[same] for same in ("etag", "x-amz-version-id")), f"the object: {got}")
+        return got.headers.get("x-amz-storage-class") == name
+
+    for name, code, days in (("WARM", "3+3", 1), ("GLACIER", "5+1", 3)):
+        until(f"it is in {name}", lambda name=name: is_in(name))
+        true(time.time() - began > days * DAY_S, f"it went to {name} too early")
+        equal([extent["erasure"] for extent in up.cli("explain", "bucket", "large")[1]["extents"]], [code], "its code")
+    equal(s3.stat("bucket", "large").headers["x-amz-restore"], 'ongoing-request="false"', "what clients ask of an archive class")
+    equal((class_of(s3, "bucket", "small"), class_of(s3, "bucket", "large", older)), ("STANDARD", "DEEP_ARCHIVE"), "classes")
+    until("the rule has said what it did", lambda: up.cli("bucket", "show", "bucket")[1]["lifecycle_rules"]["rules"][0]["moved"] == 3)
+    until("the old extents are freed", lambda: "cairn_gc_extents_freed_total 2" in up.http("/metrics")[1])
+    equal(up.cli("fsck")[1]["clean"], True, "fsck")
+    equal(up.stop(), 0, "end")
+
+
 def clients_change_their_mind(world):
     """While a pass removes what is tagged, others are tagged anew, and the rules of another bucket change: what got its 200 is there."""
     up = world.up(world.dirs(1), *DAY)
@@ -163,10 +206,15 @@ def killed_meanwhile(world):
     equal(up.stop(), 0, "end")
 
 
-def the_clock_is_a_year_ahead(world):
-    """Nothing goes, and `status` says why; when somebody says that the clock is right, the rules go by it."""
+def clock_ahead(world, seconds):
+    """The environment of a process whose clock is so."""
     shift = os.path.join(world.base, "clock_shift.so")
     subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", shift, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
+    return {"LD_PRELOAD": shift, "CLOCK_SHIFT_S": str(seconds)}
+
+
+def the_clock_is_a_year_ahead(world):
+    """Nothing goes, and `status` says why; when somebody says that the clock is right, the rules go by it."""
     dirs = world.dirs(1)
     up = world.up(dirs)
     s3 = up.s3()
@@ -176,7 +224,7 @@ def the_clock_is_a_year_ahead(world):
     until("the day is known", lambda: up.cli("bucket", "show", "bucket")[1]["lifecycle_rules"]["pass_ended"])
     equal(up.stop(), 0, "end")
 
-    ahead = {"LD_PRELOAD": shift, "CLOCK_SHIFT_S": str(YEAR_S)}  # the command as well: it signs with the time
+    ahead = clock_ahead(world, YEAR_S)  # the command as well: it signs with the time
     up = world.up(dirs, env=ahead)
 
     def ask(*words, json_wanted=True):
@@ -200,15 +248,44 @@ def the_clock_is_a_year_ahead(world):
     equal(up.stop(), 0, "end")
 
 
-@contextlib.contextmanager
 def program(path):
-    before = os.environ.get("CAIRN_BINARY")
-    os.environ["CAIRN_BINARY"] = path
-    try:
-        yield
-    finally:
-        del os.environ["CAIRN_BINARY"]
-        os.environ.update({"CAIRN_BINARY": before} if before else {})
+    return mock.patch.dict(os.environ, {"CAIRN_BINARY": path})
+
+
+def voters_agree_on_the_day(world):
+    with_cluster(lambda cluster: agreed(cluster, clock_ahead(world, 5 * 86400)), nodes=3, disks=1, gateways=1, voters=3)
+
+
+def agreed(cluster, ahead):
+    """One voter of three is five days ahead, and leads: nothing goes. With a second one it does."""
+    s3 = cluster.s3()
+    equal((s3.make_bucket("bucket").status, s3.put("bucket", "k", b"x").status), (200, 200), "put")
+    rules_put(s3, "bucket", rule("r", expires(2)))
+    cluster.cli("lifecycle", "start", "bucket")
+    until("the day is known", lambda: json.loads(cluster.cli("bucket", "show", "bucket", "--json"))["lifecycle_rules"]["pass_ended"])
+    first, second, third = [voter["name"] for voter in voters_of(cluster)]
+
+    def restart(name, env=()):
+        with mock.patch.dict(os.environ, env):
+            cluster.tool("restart", name)
+
+    def leads_in_the_end(what, ask, others):
+        """A voter that ends hands its lead on."""
+        for turn in range(20):
+            restart(others[turn % len(others)])
+            for _ in range(40):
+                if ask():
+                    return
+                time.sleep(0.2)
+        raise AssertionError(f"never {what}")
+
+    restart(first, ahead)
+    leads_in_the_end("the day waits", lambda: "lifecycle_day_waits" in cluster.log(first), [second, third])
+    days_pass(1)
+    equal(keys(s3, "bucket"), ["k"], "objects")
+    restart(second, ahead)
+    leads_in_the_end("the object has gone", lambda: s3.get("bucket", "k").status == 404, [third])
+    has(cluster.log(first) + cluster.log(second), "lifecycle_day_agreed", "log")
 
 
 def asleep_after_an_upgrade(world):
@@ -235,6 +312,27 @@ def asleep_after_an_upgrade(world):
     rules_put(s3, "again", rule("r", expires(1)))
     until("the rule that was put again acts", lambda: not keys(s3, "again"))
     equal(up.status()["lifecycle_asleep"], [], "status")
+    equal(up.stop(), 0, "end")
+
+
+def transitions_sleep_after_an_upgrade(world):
+    """Of rules that expired objects and moved none, the one goes on and the other waits."""
+    dirs = world.dirs(1)
+    with program(program_of(EXPIRES_ONLY)):
+        up = world.up(dirs)
+        s3 = up.s3()
+        equal(s3.make_bucket("bucket").status, 200, "make bucket")
+        equal((s3.put("bucket", "tmp", b"x").status, s3.put("bucket", "large", bytes(1 << 20)).status), (200, 200), "put")
+        rules_put(s3, "bucket", rule("tmp", expires(2), "<Prefix>tmp</Prefix>"), rule("cold", goes_to("GLACIER", 0)))
+        equal(up.stop(), 0, "end")
+    up = world.up(dirs, *DAY)
+    s3 = up.s3()
+    until("the rule that expires acts", lambda: keys(s3, "bucket") == ["large"])
+    equal(class_of(s3, "bucket", "large"), "STANDARD", "class under a transition that sleeps")
+    has(up.cli("bucket", "show", "bucket", json_wanted=False)[1], "cairn lifecycle start", "bucket show")
+    equal(up.status()["lifecycle_asleep"], ["bucket"], "status")
+    equal(up.cli("lifecycle", "start", "bucket")[0], 0, "start")
+    until("the woken transition acts", lambda: class_of(s3, "bucket", "large") == "GLACIER")
     equal(up.stop(), 0, "end")
 
 
@@ -295,5 +393,6 @@ def preview_says_what_goes(world):
 
 if __name__ == "__main__":
     run_cases("lifecycle", {case.__name__: case for case in (
-        objects_uploads_and_counters, versions_markers_and_locks, clients_change_their_mind, killed_meanwhile, the_clock_is_a_year_ahead,
-        asleep_after_an_upgrade, leaders_are_killed, preview_says_what_goes)})
+        objects_uploads_and_counters, versions_markers_and_locks, transitions, clients_change_their_mind, killed_meanwhile,
+        the_clock_is_a_year_ahead, voters_agree_on_the_day, asleep_after_an_upgrade, transitions_sleep_after_an_upgrade, leaders_are_killed,
+        preview_says_what_goes)})
