@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos large planted bench bench-peers bench-growth bench-tail bench-scaling deb image image-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -97,6 +97,9 @@ bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMAN
 
 bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
 	@tools/bench/tail.py
+
+bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
+	@tools/bench/jobs.py
 
 bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it: the section "Measured" of docs/SCALING.md (13 minutes)
 	@tools/bench/scaling.py

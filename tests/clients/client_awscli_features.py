@@ -241,6 +241,19 @@ def website(cli):
     equal(fetch(WEBSITE_PORT, "/docs", Host=host)[0], 302, "a folder without its slash")
 
 
+@feature("lifecycle rules")  # userguide/lifecycle-configuration-examples
+def lifecycle(cli):
+    b = cli.bucket("rules")
+    rules = [{"ID": "logs", "Status": "Enabled", "Filter": {"And": {"Prefix": "logs/", "ObjectSizeLessThan": 100}},
+              "Transitions": [{"Days": 30, "StorageClass": "STANDARD_IA"}], "Expiration": {"Days": 365},
+              "NoncurrentVersionExpiration": {"NoncurrentDays": 7, "NewerNoncurrentVersions": 2}}]
+    cli.api("put-bucket-lifecycle-configuration", b, "--lifecycle-configuration", json.dumps({"Rules": rules}))
+    equal(cli.api("get-bucket-lifecycle-configuration", b)["Rules"], rules, "rules")
+    true('rule-id="logs"' in cli.put(b, "logs/a", "x")["Expiration"], "the answer does not name the rule")
+    cli.api("delete-bucket-lifecycle", b)
+    cli.refused("NoSuchLifecycleConfiguration", "get-bucket-lifecycle-configuration", b)
+
+
 @feature("presigned URLs")  # userguide/ShareObjectPreSignedURL
 def presigned(cli):
     b = cli.bucket("shared")
