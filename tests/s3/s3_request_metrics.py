@@ -19,7 +19,7 @@ def counted(world, bucket, name):
         with opener.open(f"http://{admin}/metrics", timeout=20) as answer:
             text = answer.read().decode()
         line = rf'^cairn_bucket_(\w+)_total{{bucket="{bucket}",id="{name}"(?:,\w+="(\w+)")?}} (\d+)$'
-        for family, label, number in re.findall(line, text, re.M):
+        for family, label, number in re.findall(line, text, re.MULTILINE):
             found[label or family] = found.get(label or family, 0) + int(number)
     return {key: number for key, number in found.items() if number} if found else None
 

@@ -18,8 +18,9 @@ from packing import clean, packed
 from s3http import md5_base64
 from scrub import flip
 from server_world import equal, has, run_cases, true
-from upkeep import until
 from voters import leader_of
+
+from upkeep import until
 
 ODD_KEYS = ["a b", "a+b", "a,b", 'a"b', "a%2Fb", "größe/ü", "line\nbreak"]
 PAGE = 1000
@@ -73,7 +74,7 @@ def report_lines(s3, job):
 def moment():
     """A time that lies between what was written before and after it."""
     time.sleep(0.01)
-    now = datetime.datetime.now(datetime.timezone.utc)
+    now = datetime.datetime.now(datetime.UTC)
     time.sleep(0.01)
     return now.strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
 

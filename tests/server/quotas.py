@@ -58,7 +58,7 @@ def within(seconds, what, holds):
 
 
 def sample(metrics, line):
-    found = re.search(rf"^{re.escape(line)} (\S+)$", metrics, re.M)
+    found = re.search(rf"^{re.escape(line)} (\S+)$", metrics, re.MULTILINE)
     return float(found.group(1)) if found else None
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """How fast jobs and the upkeep of small objects go, and what clients notice of a lifecycle pass.
 
     tools/bench/jobs.py [--objects N] [--data DIR] [--dry]
@@ -11,17 +11,14 @@ import os
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 from typing import Any
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
+import document
+from local_cluster import ROOT  # it says where the next two are
+from s3http import md5_base64
 
-import document  # noqa: E402
-from s3http import md5_base64  # noqa: E402
-from server import Server, binary  # noqa: E402
+from server import Server, binary
 
 Json = dict[str, Any]
 ROUND_S = 5
@@ -72,9 +69,9 @@ def lifecycle(server: Server, objects: int) -> tuple[str, list[str]]:
     if status != 200 or removed != objects // 2 + objects // 10:
         raise SystemExit(f"the rules: status {status}, {removed} objects removed")
     quiet += [load(server) for _ in range(QUIET_ROUNDS)]
-    lines = [f"PutBucketLifecycle answered in {put_ms:.0f} ms. Beside the pass ran `cairn bench mixed --concurrency 8` on another "
-             f"bucket. Its p99 in ms, as the median and the spread of rounds of {ROUND_S} s; the goal is at most twice the quiet one:", "",
-             "| request | quiet, before and after | during the pass | ratio |", "|---|---|---|---|"]
+    text = (f"PutBucketLifecycle answered in {put_ms:.0f} ms. Beside the pass ran `cairn bench mixed --concurrency 8` on another bucket. "
+            f"Its p99 in ms, as the median and the spread of rounds of {ROUND_S} s; the goal is at most twice the quiet one:")
+    lines = [text, "", "| request | quiet, before and after | during the pass | ratio |", "|---|---|---|---|"]
     for op in ("get", "put"):
         (calm, calm_text), (during, during_text) = p99(quiet, op), p99(busy[:-1] or busy, op)
         lines.append(f"| {op.upper()} | {calm_text} | {during_text} | {during / calm:.2f} |")
