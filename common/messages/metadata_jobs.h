@@ -20,7 +20,7 @@ enum meta_job_kind {
     /* Of a bucket (id) whose lifecycle rules act: begins anew with each DOCUMENT_PUT of some, and ends with them. From
      * META_JOB_STEP_LEVEL on its value begins with META_RULES_MOVE. */
     META_JOB_LIFECYCLE = 1,
-    META_JOB_SCHEDULE, /* of a bucket (id): when its other jobs last ran. Ends with it */
+    META_JOB_SCHEDULE, /* of a job that a bucket has again and again (meta_schedule_id()). Ends with the bucket */
     META_JOB_NUMBER,   /* that the newest job has */
     META_JOB_HEAD,     /* a job that has ended */
     META_JOB_RANGE,    /* the head of a job that lives, or a part of it that one worker has at a time */
@@ -28,6 +28,15 @@ enum meta_job_kind {
     META_JOB_KIND_COUNT,
 };
 #define META_RULES_MOVE 2
+
+/* A value of kind SCHEDULE begins with `bytes`, a name. The first places of a bucket are those of its inventories, by their ids: from
+ * META_JOB_STEP_LEVEL on each DOCUMENT_PUT of one makes its row anew, with the name alone, or removes it. The others are the writers'. */
+#define META_SCHEDULE_INVENTORIES 1024
+#define META_SCHEDULE_PLACES 2048
+static inline uint64_t meta_schedule_id(uint64_t bucket_id, unsigned place)
+{
+    return bucket_id * META_SCHEDULE_PLACES + place;
+}
 
 struct meta_job {
     uint8_t kind;        /* enum meta_job_kind */

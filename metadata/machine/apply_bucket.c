@@ -221,8 +221,8 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
         apply_job_delete(a, META_JOB_LIFECYCLE, id);
     }
     if (machine_level(a->m) >= META_QUOTA_LEVEL) {
-        apply_job_delete(a, META_JOB_SCHEDULE, id);
-        rc = apply_quotas_bucket_end(a);
+        rc = apply_schedules_end(a, id);
+        rc = rc == ERRC_OK ? apply_quotas_bucket_end(a) : rc;
     }
     if (uploads > 0) { /* they do not block the delete; their parts go step by step */
         struct gc_record item = { .kind = GC_BUCKET, .bucket = id };

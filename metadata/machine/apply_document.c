@@ -59,9 +59,10 @@ static enum errc count_kind(struct apply *a, uint64_t bucket, uint8_t kind, uint
     return rc;
 }
 
-
-static void changed(struct apply *a, uint8_t kind, bool has)
+/* is_there: this document; has: some of its kind. */
+static enum errc changed(struct apply *a, const struct meta_document *document, bool is_there, bool has)
 {
+    uint8_t kind = document->kind;
     struct meta_bucket bucket = a->bucket->bucket;
     bucket.documents = has ? bucket.documents | META_DOC_BIT(kind) : bucket.documents & ~META_DOC_BIT(kind);
     bucket.revision++;
@@ -73,6 +74,8 @@ static void changed(struct apply *a, uint8_t kind, bool has)
             apply_job_delete(a, META_JOB_LIFECYCLE, bucket.id);
         }
     }
+    bool is_scheduled = kind == META_DOC_INVENTORY && machine_level(a->m) >= META_JOB_STEP_LEVEL;
+    return is_scheduled ? apply_inventory_schedule(a, bucket.id, document->name, is_there ? bucket.revision : 0) : ERRC_OK;
 }
 
 static enum errc document_set(struct apply *a, const struct meta_document *document, bool known)
@@ -90,8 +93,7 @@ static enum errc document_set(struct apply *a, const struct meta_document *docum
         return ERRC_OK;
     }
     apply_document_insert(a, bucket, document);
-    changed(a, document->kind, true);
-    return ERRC_OK;
+    return changed(a, document, true, true);
 }
 
 static enum errc document_remove(struct apply *a, const struct meta_document *document, const struct key *key)
@@ -100,7 +102,7 @@ static enum errc document_remove(struct apply *a, const struct meta_document *do
     enum errc rc = count_kind(a, a->bucket->bucket.id, document->kind, 2, &count);
     if (rc == ERRC_OK) {
         apply_delete(a, key);
-        changed(a, document->kind, count > 1);
+        rc = changed(a, document, false, count > 1);
     }
     return rc;
 }

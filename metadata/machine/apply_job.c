@@ -2,6 +2,7 @@
  * The rows of jobs (common/messages/metadata_jobs.h). What their bytes mean is the workers'; the generation tells work for rules that have
  * changed from that for those of now, and a worker that has lost its range from the one that has it.
  */
+#include "common/base/bytes.h"
 #include "metadata/machine/machine_state.h"
 
 static void job_key(struct key *key, uint8_t kind, uint64_t id)
@@ -118,6 +119,77 @@ enum errc apply_job_put(struct apply *a, const struct meta_job_put *cmd)
         a->result.value = job->generation;
     }
     return rc;
+}
+
+/* ---- schedules ---- */
+
+_Static_assert(META_DOCUMENTS_NAMED_MAX <= META_SCHEDULE_INVENTORIES, "each inventory has a place");
+
+/* At the first of the bucket's rows that lie before this place. */
+static struct kv_iterator *schedules_walk(struct apply *a, uint64_t bucket, unsigned until)
+{
+    struct kv *kv = a->m->kv;
+    struct key first, end;
+    job_key(&first, META_JOB_SCHEDULE, meta_schedule_id(bucket, 0));
+    job_key(&end, META_JOB_SCHEDULE, meta_schedule_id(bucket, until));
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    kv->vt->iterator_seek(it, key_slice(&first));
+    return it;
+}
+
+static enum errc schedules_walk_end(struct apply *a, struct kv_iterator *it, enum errc rc)
+{
+    const struct kv_vt *vt = a->m->kv->vt;
+    rc = rc != ERRC_OK || vt->iterator_valid(it) ? rc : vt->iterator_error(it, a->e);
+    vt->iterator_destroy(it);
+    return rc;
+}
+
+/* The row of this name, else the first free one. */
+static enum errc inventory_find(struct apply *a, uint64_t bucket, struct slice name, uint64_t *ret_id)
+{
+    const struct kv_vt *vt = a->m->kv->vt;
+    struct kv_iterator *it = schedules_walk(a, bucket, META_SCHEDULE_INVENTORIES);
+    *ret_id = meta_schedule_id(bucket, 0);
+    for (; vt->iterator_valid(it); vt->iterator_next(it)) {
+        uint64_t generation, id = load_be64(vt->iterator_key(it).data + 2); /* behind table and kind */
+        struct slice value;
+        enum errc rc = record_job_decode(vt->iterator_value(it), &generation, &value);
+        if (rc != ERRC_OK) {
+            return schedules_walk_end(a, it, record_error(a->e, rc, "a job"));
+        }
+        struct dec dec = dec_of(value);
+        if (slice_equal(dec_bytes(&dec), name)) {
+            *ret_id = id;
+            break;
+        }
+        *ret_id += id == *ret_id;
+    }
+    return schedules_walk_end(a, it, ERRC_OK);
+}
+
+enum errc apply_inventory_schedule(struct apply *a, uint64_t bucket, struct slice name, uint64_t revision)
+{
+    uint64_t id;
+    enum errc rc = inventory_find(a, bucket, name, &id);
+    if (rc == ERRC_OK && revision == 0) {
+        apply_job_delete(a, META_JOB_SCHEDULE, id);
+    } else if (rc == ERRC_OK) {
+        struct enc *value = machine_scratch(a->m);
+        enc_bytes(value, name);
+        job_write(a, META_JOB_SCHEDULE, id, revision, enc_slice(value));
+    }
+    return rc;
+}
+
+enum errc apply_schedules_end(struct apply *a, uint64_t bucket)
+{
+    const struct kv_vt *vt = a->m->kv->vt;
+    struct kv_iterator *it = schedules_walk(a, bucket, META_SCHEDULE_PLACES);
+    for (; vt->iterator_valid(it); vt->iterator_next(it)) {
+        vt->batch_delete(a->m->batch, vt->iterator_key(it));
+    }
+    return schedules_walk_end(a, it, ERRC_OK);
 }
 
 /* ---- steps ---- */

@@ -161,6 +161,9 @@ static enum errc on_job(struct audit *a, struct slice key, struct slice value, v
     if (key.data[1] == META_JOB_LIFECYCLE && (bucket == NULL || (bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) == 0)) {
         audit_found(a, "row_orphan", "a lifecycle job of bucket %llu, which has no rules", (unsigned long long)id);
     }
+    if (key.data[1] == META_JOB_SCHEDULE && audit_bucket_find(a, id / META_SCHEDULE_PLACES) == NULL) {
+        audit_found(a, "row_orphan", "a schedule of bucket %llu, which is not there", (unsigned long long)(id / META_SCHEDULE_PLACES));
+    }
     enum errc rc = record_job_decode(value, &generation, &progress);
     return rc == ERRC_OK ? rc : record_error(a->e, rc, "a job");
 }

@@ -173,6 +173,9 @@ MUST_CHECK enum errc apply_job_step(struct apply *a, const struct meta_job_step 
 /* Rules that somebody has just put, at this revision of the bucket: what was done for the ones before is over. */
 void apply_lifecycle_begin(struct apply *a, uint64_t bucket, uint64_t revision);
 void apply_job_delete(struct apply *a, enum meta_job_kind kind, uint64_t id); /* also where there is no such row */
+/* The inventory of that id was put, at this revision of the bucket; 0: it was removed. */
+MUST_CHECK enum errc apply_inventory_schedule(struct apply *a, uint64_t bucket, struct slice name, uint64_t revision);
+MUST_CHECK enum errc apply_schedules_end(struct apply *a, uint64_t bucket);
 void apply_jobs_rebuilt(struct apply *a); /* all end */
 /* STALE unless the bucket's LIFECYCLE job has this generation. */
 MUST_CHECK enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation);

@@ -152,6 +152,61 @@ static void transitions_of_level_4_sleep_until_they_are_begun(void **state)
     fixture_close(&f);
 }
 
+static void inventory_put(struct fixture *f, uint64_t bucket, const char *name, bool remove)
+{
+    const struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT,
+                                      .document_put = { bucket, { META_DOC_INVENTORY, slice_str(name), slice_str("text") }, remove } };
+    assert_int_equal(fixture_apply(f, &cmd).outcome, META_OK);
+}
+
+/* "place=name ..." of one bucket. */
+static void assert_schedules(struct fixture *f, uint64_t bucket, const char *wanted)
+{
+    char text[200] = "";
+    struct meta_jobs_reply reply = rows(f, META_JOB_SCHEDULE);
+    for (const struct meta_job *row = reply.jobs; row < reply.jobs + reply.count; row++) {
+        if (row->id / META_SCHEDULE_PLACES == bucket) {
+            (void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%u=%.*s ", (unsigned)(row->id % META_SCHEDULE_PLACES),
+                           (int)row->value.len - 1, (const char *)row->value.data + 1);
+        }
+    }
+    assert_string_equal(text, wanted);
+}
+
+static void each_inventory_that_is_put_at_level_5_has_a_row(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f);
+    fixture_level(&f, 4);
+    uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET), other = fixture_bucket(&f, "other", META_VERSIONING_UNSET);
+    inventory_put(&f, b, "old", false);
+    fixture_level(&f, 5);
+    inventory_put(&f, b, "x", false);
+    inventory_put(&f, b, "y", false);
+    inventory_put(&f, b, "z", false);
+    inventory_put(&f, other, "y", false);
+    inventory_put(&f, b, "y", true);
+    inventory_put(&f, b, "old", true);
+    assert_schedules(&f, b, "0=x 2=z ");
+
+    struct meta_job_change saved = { META_ROW_SAVE, rows(&f, META_JOB_SCHEDULE).jobs[1], 0 };
+    saved.job.value = slice_str("\1z and how far it is");
+    assert_int_equal(step(&f, 1, &saved, NULL).outcome, META_OK);
+    inventory_put(&f, b, "z", false);
+    assert_int_equal(step(&f, 1, &saved, NULL).outcome, META_FENCED);
+    inventory_put(&f, b, "w", false);
+    assert_schedules(&f, b, "0=x 1=w 2=z ");
+
+    const struct meta_job_change last = { META_ROW_PUT, { META_JOB_SCHEDULE, meta_schedule_id(b + 1, 0) - 1, 0, slice_str("\1p") }, 0 };
+    const struct meta_command end = { .type = META_CMD_BUCKET_DELETE, .bucket_delete = { slice_str("bucket"), b } };
+    assert_int_equal(step(&f, 1, &last, NULL).outcome, META_OK);
+    assert_int_equal(fixture_apply(&f, &end).outcome, META_OK);
+    assert_schedules(&f, b, "");
+    assert_schedules(&f, other, "0=y ");
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -160,6 +215,7 @@ int main(void)
         cmocka_unit_test(what_no_job_does_is_refused_and_stops_nobody),
         cmocka_unit_test(only_a_job_expires_without_rules),
         cmocka_unit_test(transitions_of_level_4_sleep_until_they_are_begun),
+        cmocka_unit_test(each_inventory_that_is_put_at_level_5_has_a_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
