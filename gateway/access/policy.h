@@ -66,6 +66,9 @@ struct policy_request {
      */
     bool (*value)(void *data, struct slice key, struct policy_values *ret);
     void *data;
+    /* Not empty: the store itself asks, under this name (s3.amazonaws.com), and `principal` is the anonymous one. An Allow counts only
+     * where it names the service: what is given to the public depends on blocks that are not asked here. */
+    struct slice service;
 };
 
 enum policy_effect { POLICY_NONE, POLICY_ALLOW, POLICY_DENY };

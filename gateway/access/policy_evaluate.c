@@ -36,6 +36,24 @@ static bool principals_match(const struct policy_principals *principals, const s
     return principals->negated;
 }
 
+static bool service_match(const struct policy_statement *statement, struct slice service)
+{
+    const struct policy_principals *principals = &statement->principals;
+    bool is_named = false, is_anyone = false;
+    for (size_t i = 0; i < principals->count; i++) {
+        const struct policy_principal *named = &principals->items[i];
+        is_named = is_named || (named->form == POLICY_PRINCIPAL_SERVICE && slice_equal(named->name, service));
+        is_anyone = is_anyone || named->form == POLICY_PRINCIPAL_ANYONE;
+    }
+    return statement->effect == POLICY_DENY ? (is_named || is_anyone) != principals->negated : is_named && !principals->negated;
+}
+
+static bool asker_match(const struct policy_statement *statement, const struct policy_request *request)
+{
+    return request->service.len > 0 ? service_match(statement, request->service)
+                                    : principals_match(&statement->principals, request->principal);
+}
+
 static bool patterns_match(const struct policy_patterns *patterns, struct policy_view *view, struct slice text, bool any_case)
 {
     for (size_t i = 0; i < patterns->count; i++) {
@@ -52,7 +70,7 @@ static bool statement_matches(const struct policy *policy, const struct policy_s
 {
     const struct policy_request *request = view->request;
     if (!patterns_match(&statement->actions, view, request->action, true)
-        || (policy->kind == POLICY_BUCKET && !principals_match(&statement->principals, request->principal))
+        || (policy->kind == POLICY_BUCKET && !asker_match(statement, request))
         || !patterns_match(&statement->resources, view, request->resource, false)) {
         return false;
     }
