@@ -335,3 +335,8 @@ void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *n
         job_act_query(act, &query, file_bucket_asked);
     }
 }
+
+struct slice job_bytes_etag(const struct job_act *act)
+{
+    return act->bytes->put.object_put.row.etag;
+}

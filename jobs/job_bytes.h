@@ -31,5 +31,7 @@ struct job_file {
 };
 /* An object of the job's own, as a PUT would store it. `next` runs once it is there; else the job fails, and says why. */
 void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next);
+/* In that `next`: the file's MD5 in hex. */
+struct slice job_bytes_etag(const struct job_act *act);
 
 #endif

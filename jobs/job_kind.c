@@ -3,7 +3,9 @@
 #include "common/base/assert.h"
 #include "jobs/batch_job.h"
 #include "jobs/copy_job.h"
+#include "jobs/inventory_job.h"
 #include "jobs/lifecycle_job.h"
+#include "jobs/usage_job.h"
 #include "jobs/verify_job.h"
 
 const struct job_kind *job_kind_of(enum job_kind_number number)
@@ -19,6 +21,8 @@ const struct job_kind *job_kind_of(enum job_kind_number number)
         [JOB_UNDO] = &undo_job,
         [JOB_CLONE] = &clone_job,
         [JOB_RENAME] = &rename_job,
+        [JOB_INVENTORY] = &inventory_job,
+        [JOB_USAGE] = &usage_job,
     };
     ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
     return kinds[number];

@@ -6,6 +6,8 @@
 #include "jobs/job_prune.h"
 #include "jobs/lifecycle_plan.h"
 #include "jobs/rule_clock.h"
+#include "jobs/schedule_plan.h"
+#include "jobs/usage_plan.h"
 
 #define REST_MS 60000  /* where a test has made days short: some times a day */
 #define SOON_MS 1000
@@ -13,7 +15,7 @@
 #define LIVING_MAX 64  /* scheduled jobs that run */
 #define LIVING_ROWS 1000
 
-static const struct job_plan *const plans[] = { &lifecycle_plan, &job_prune_plan };
+static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan, &usage_plan, &job_prune_plan };
 #define PLAN_COUNT (sizeof(plans) / sizeof(plans[0]))
 
 struct job_planner {

@@ -28,7 +28,6 @@ enum job_kind_number {
     JOB_CLONE,
     JOB_RENAME,
     JOB_INVENTORY,
-    JOB_ANALYTICS,
     JOB_USAGE,
     JOB_KIND_END,
 };
