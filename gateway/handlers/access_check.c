@@ -316,6 +316,7 @@ static const struct {
     { S3_OPERATION_PUT_OBJECT_RETENTION, "s3:object-lock-" },
     { S3_OPERATION_PUT_OBJECT_LEGAL_HOLD, "s3:object-lock-" },
     { S3_OPERATION_CREATE_BUCKET, "s3:LocationConstraint" },
+    { S3_OPERATION_PUT_BUCKET_INVENTORY, "s3:InventoryAccessibleOptionalFields" },
 };
 
 static bool awaits_document(const struct request *r, const struct access_check *check)

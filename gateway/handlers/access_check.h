@@ -55,6 +55,7 @@ struct access_check {
 struct access_document {
     const struct meta_attributes *attributes; /* tags, retention, legal hold; NULL: none */
     struct slice location;          /* LocationConstraint */
+    struct policy_values fields;    /* OptionalFields of an inventory */
 };
 
 /* Keeps documents for as long as the request. */

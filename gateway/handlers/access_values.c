@@ -346,6 +346,10 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     if (s3_name_equal(key, "LocationConstraint")) {
         return r->sent != NULL && r->sent->location.len > 0 && one(r, r->sent->location, ret);
     }
+    if (s3_name_equal(key, "InventoryAccessibleOptionalFields") && r->sent != NULL) {
+        *ret = r->sent->fields;
+        return ret->count > 0;
+    }
     if (s3_name_equal(key, "ObjectCreationOperation")) {
         return one(r, slice_str(is_creation(r->s3.operation) ? "true" : "false"), ret);
     }

@@ -12,6 +12,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
+#include "gateway/handlers/inventory_check.h"
 #include "gateway/handlers/write_class.h"
 #include "gateway/s3/s3_documents.h"
 #include "gateway/s3/s3_listing.h"
@@ -242,6 +243,11 @@ static void classes_asked(struct request *r)
     request_fail(r);
 }
 
+static void inventory_checked(struct request *r)
+{
+    put_propose(r, s3_param_get(&r->s3, "id")->value);
+}
+
 static void put_read(struct request *r)
 {
     static const struct storage_classes none;
@@ -253,6 +259,8 @@ static void put_read(struct request *r)
         put_answer(r);
     } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
         write_class_list_ask(r, classes_asked);
+    } else if (row->kind == META_DOC_INVENTORY) {
+        inventory_check(r, r->state, inventory_checked);
     } else {
         put_propose(r, id);
     }

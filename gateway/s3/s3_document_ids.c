@@ -86,7 +86,16 @@ static enum s3_error analytics_check(struct arena *arena, struct s3_xml_node *ro
     return code;
 }
 
-const struct s3_document s3_document_analytics = { &analytics_rule, analytics_check, NULL };
+static enum s3_error analytics_check_new(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+{
+    (void)arena;
+    (void)root;
+    return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED,
+                   "Storage class analysis is not offered: reads are not recorded by the age of objects. "
+                   "An inventory has sizes, ages and classes.");
+}
+
+const struct s3_document s3_document_analytics = { &analytics_rule, analytics_check, analytics_check_new };
 
 /* ---- metrics ---- */
 

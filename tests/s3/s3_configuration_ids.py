@@ -1,4 +1,4 @@
-"""Configurations that a bucket may have many of: analytics, metrics, inventory, intelligent tiering."""
+"""Configurations that a bucket may have many of: analytics, metrics, inventory, intelligent tiering. See also s3_inventory.py."""
 from document_cases import delete, get, put, tree
 from s3_world import answered, case, equal, true
 
@@ -16,7 +16,7 @@ def metrics(name, inside=""):
 
 def inventory(name, destination=BUCKET + "<Format>CSV</Format>", versions="All", more=""):
     return (f"<InventoryConfiguration><Destination><S3BucketDestination>{destination}</S3BucketDestination></Destination>"
-            f"<IsEnabled>true</IsEnabled><Id>{name}</Id><IncludedObjectVersions>{versions}</IncludedObjectVersions>{more}"
+            f"<IsEnabled>false</IsEnabled><Id>{name}</Id><IncludedObjectVersions>{versions}</IncludedObjectVersions>{more}"
             "<Schedule><Frequency>Weekly</Frequency></Schedule></InventoryConfiguration>")
 
 
@@ -26,7 +26,6 @@ def tiering(name, days=90, tier="ARCHIVE_ACCESS", more=""):
 
 
 FAMILIES = [  # query, name of the operations, a document, root of the list, what another id than the query's is
-    ("analytics", "Analytics", analytics, "ListBucketAnalyticsConfigurationResult", "MalformedXML"),
     ("metrics", "Metrics", metrics, "ListMetricsConfigurationsResult", "InvalidArgument"),
     ("inventory", "Inventory", inventory, "ListInventoryConfigurationsResult", "IdMismatch"),
     ("intelligent-tiering", "IntelligentTiering", tiering, "ListBucketIntelligentTieringConfigurationsOutput", "MalformedXML"),
@@ -94,7 +93,7 @@ for row in FAMILIES:
     family(*row)
 
 
-def one(operation, name, behaviour, query, body, status, code="", back=None):
+def one(operation, name, behaviour, query, body, status, code="", back=None, differs=""):
     def check(world):
         bucket = world.bucket()
         answered(put(world, bucket, f"{query}&id=x", body), status, code)
@@ -103,7 +102,7 @@ def one(operation, name, behaviour, query, body, status, code="", back=None):
         else:
             answered(get(world, bucket, f"{query}&id=x"), 404, "NoSuchConfiguration")
     check.__name__ = name
-    case(operation, behaviour, f"API_{operation}")(check)
+    case(operation, behaviour, f"API_{operation}", differs)(check)
 
 
 FILTER = f"<Filter><And><Prefix>a</Prefix>{TAG}</And></Filter>"
@@ -111,7 +110,10 @@ EXPORT = ("<StorageClassAnalysis><DataExport><OutputSchemaVersion>V_1</OutputSch
           f"<Format>CSV</Format><BucketAccountId>123456789012</BucketAccountId>{BUCKET}<Prefix>p</Prefix></S3BucketDestination>"
           "</Destination></DataExport></StorageClassAnalysis>")
 FIELDS = "<OptionalFields><Field>Size</Field><Field>ETag</Field><Field>ObjectOwner</Field></OptionalFields>"
-one("PutBucketAnalyticsConfiguration", "analytics_all_elements", "every element comes back", "analytics", analytics("x", FILTER + EXPORT), 204)
+one("PutBucketAnalyticsConfiguration", "analytics_export", "an export is 501: reads are not recorded by age", "analytics",
+    analytics("x", FILTER + EXPORT), 501, "NotImplemented", differs="AWS analyses")
+one("PutBucketAnalyticsConfiguration", "analytics_without_export", "so is an analysis without one", "analytics", analytics("x"), 501,
+    "NotImplemented", differs="AWS shows it in its console")
 one("PutBucketAnalyticsConfiguration", "analytics_no_analysis", "StorageClassAnalysis is needed", "analytics", analytics("x", ""), 400, "MalformedXML")
 one("PutBucketAnalyticsConfiguration", "analytics_no_arn", "the destination is an ARN", "analytics",
     analytics("x", EXPORT.replace("arn:aws:s3:::", "")), 400, "InvalidArgument")
@@ -124,7 +126,7 @@ one("PutBucketMetricsConfiguration", "metrics_access_point", "a filter by access
 one("PutBucketMetricsConfiguration", "metrics_access_point_in_and", "so is one beside a prefix", "metrics",
     metrics("x", f"<Filter><And><Prefix>a</Prefix>{POINT}</And></Filter>"), 501, "NotImplemented")
 one("PutBucketInventoryConfiguration", "inventory_all_elements", "every element comes back", "inventory", inventory(
-    "x", "<AccountId>123456789012</AccountId>" + BUCKET + "<Format>Parquet</Format><Prefix>p</Prefix><Encryption><SSE-S3/></Encryption>",
+    "x", "<AccountId>123456789012</AccountId>" + BUCKET + "<Format>Parquet</Format><Prefix>p</Prefix>",
     "Current", "<Filter><Prefix>a</Prefix></Filter>" + FIELDS), 204)
 one("PutBucketInventoryConfiguration", "inventory_unknown_field", "an unknown field is MalformedXML", "inventory",
     inventory("x", more=FIELDS.replace("ETag", "Colour")), 400, "MalformedXML")
@@ -134,6 +136,14 @@ one("PutBucketInventoryConfiguration", "inventory_no_arn", "E41: a destination t
     inventory("x", "<Bucket>reports</Bucket><Format>CSV</Format>"), 400, "InvalidS3DestinationBucket")
 one("PutBucketInventoryConfiguration", "inventory_unknown_versions", "versions are All or Current", "inventory",
     inventory("x", versions="Some"), 400, "MalformedXML")
+for name, behaviour, body in (
+    ("orc", "ORC", inventory("x", BUCKET + "<Format>ORC</Format>")),
+    ("sse_s3", "SSE-S3", inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-S3/></Encryption>")),
+    ("sse_kms", "SSE-KMS", inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-KMS><KeyId>k</KeyId></SSE-KMS></Encryption>")),
+    ("access_tier", "the field IntelligentTieringAccessTier", inventory("x", more=FIELDS.replace("ETag", "IntelligentTieringAccessTier"))),
+):
+    one("PutBucketInventoryConfiguration", f"inventory_{name}", f"{behaviour} is 501", "inventory", body, 501, "NotImplemented",
+        differs="AWS offers it")
 one("PutBucketIntelligentTieringConfiguration", "tiering_all_elements", "every element comes back", "intelligent-tiering",
     tiering("x", 180, "DEEP_ARCHIVE_ACCESS", FILTER), 204)
 one("PutBucketIntelligentTieringConfiguration", "tiering_too_early", "the archive tier takes objects after 90 days", "intelligent-tiering",
@@ -142,6 +152,22 @@ one("PutBucketIntelligentTieringConfiguration", "tiering_deep_too_early", "the d
     "intelligent-tiering", tiering("x", 179, "DEEP_ARCHIVE_ACCESS"), 400, "InvalidArgument")
 one("PutBucketIntelligentTieringConfiguration", "tiering_unknown_tier", "an unknown tier is MalformedXML", "intelligent-tiering",
     tiering("x", 90, "COLD"), 400, "MalformedXML")
+
+
+@case("GetBucketAnalyticsConfiguration", "an id that is not there is 404 NoSuchConfiguration", "API_GetBucketAnalyticsConfiguration")
+def analytics_absent(world):
+    answered(get(world, world.bucket(), "analytics&id=one"), 404, "NoSuchConfiguration")
+
+
+@case("DeleteBucketAnalyticsConfiguration", "an id that is not there is 404 NoSuchConfiguration", "API_DeleteBucketAnalyticsConfiguration")
+def analytics_not_deleted(world):
+    answered(delete(world, world.bucket(), "analytics&id=one"), 404, "NoSuchConfiguration")
+
+
+@case("ListBucketAnalyticsConfigurations", "none: an empty list", "API_ListBucketAnalyticsConfigurations")
+def analytics_empty_list(world):
+    got = answered(get(world, world.bucket(), "analytics"), 200)
+    equal(tree(got.body), ["ListBucketAnalyticsConfigurationResult", [["IsTruncated", "false"]]], "list")
 
 
 @case("PutBucketMetricsConfiguration", "1,000 configurations are the limit: TooManyConfigurations", "API_PutBucketMetricsConfiguration")
