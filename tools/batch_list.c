@@ -1,7 +1,6 @@
 #include "tools/batch_list.h"
 
 #include "tools/admin_format.h"
-#include "tools/key_line.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -47,7 +46,7 @@ static enum errc job_begin(struct batch_list *list, struct slice bucket, struct 
     return post(list, "/admin/v1/jobs", json_incref(list->body), e);
 }
 
-static enum errc key_add(struct batch_list *list, const struct key_line *line, struct error *e)
+enum errc batch_list_add(struct batch_list *list, const struct key_line *line, struct error *e)
 {
     enum errc rc = list->job == NULL ? job_begin(list, line->bucket, e) : ERRC_OK;
     if (rc != ERRC_OK) {
@@ -56,7 +55,7 @@ static enum errc key_add(struct batch_list *list, const struct key_line *line, s
     if (!slice_equal_str(line->bucket, format_text(json_object_get(list->job, "source"), "bucket"))) {
         return error_set(e, ERRC_INVALID, "it names another bucket than the lines before: a job is of one");
     }
-    struct slice version = list->has_versions && line->version.len > 0 ? line->version : slice_str("");
+    struct slice version = line->version.len > 0 ? line->version : slice_str("");
     json_t *key = memchr(line->key.data, 0, line->key.len) != NULL ? NULL
                   : json_pack("{s:s%,s:s%}", "key", (const char *)line->key.data, line->key.len, "version_id", (const char *)version.data,
                               version.len);
@@ -83,7 +82,7 @@ static enum errc line_take(struct batch_list *list, uint8_t *text, size_t len, b
         return error_set(e, ERRC_INVALID, "%s", wrong);
     }
     bool is_header = is_first && list->bucket == NULL && is_word(line.bucket, "bucket") && is_word(line.key, "key");
-    return bare.len == 0 || is_header ? ERRC_OK : key_add(list, &line, e);
+    return bare.len == 0 || is_header ? ERRC_OK : batch_list_add(list, &line, e);
 }
 
 enum errc batch_list_read(struct batch_list *list, FILE *file, const char *name, struct error *e)

@@ -6,6 +6,7 @@
 #define TOOLS_BATCH_LIST_H
 
 #include "tools/admin_http.h"
+#include "tools/key_line.h"
 
 #include <stdio.h>
 
@@ -13,7 +14,6 @@ struct batch_list {
     const struct admin_options *options;
     json_t *body;        /* of the job, without its source; borrowed */
     const char *bucket;  /* lines are keys as they are, of this bucket; NULL: they are as key_line.h says */
-    bool has_versions;   /* a third field is a version's id */
     json_t *job;         /* as it was answered last; NULL: there is none yet */
 
     /* its own */
@@ -22,6 +22,7 @@ struct batch_list {
     long long sent;
 };
 
+MUST_CHECK enum errc batch_list_add(struct batch_list *list, const struct key_line *line, struct error *e);
 /* All lines of a file; `name` is for messages. */
 MUST_CHECK enum errc batch_list_read(struct batch_list *list, FILE *file, const char *name, struct error *e);
 /* rc: how reading went. OK: `job` runs, and is the caller's to free. */

@@ -4,7 +4,7 @@
 #include "tools/admin.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
-#include "tools/batch_list.h"
+#include "tools/batch_inventory.h"
 #include "tools/job_verb.h"
 
 #include <errno.h>
@@ -18,6 +18,7 @@ struct batch {
     struct admin_options options;
     const char *from, *to, *bucket, *report, *tags, *class, *time, *rate;
     bool all_versions, dry_run, waits;
+    bool is_prefix;    /* whatever its name ends with */
     json_t *body;
     const char *wrong; /* the first thing that is, of the command line */
 };
@@ -43,6 +44,8 @@ static const char help[] =
     "rename           every key below OLD; each one at once, not all of them\n"
     "SOURCE is one of:\n"
     "  s3://BUCKET/PREFIX   the keys that begin so\n"
+    "  s3://BUCKET/.../manifest.json  the keys of that inventory, in CSV; with --all-versions its versions. To delete them, also name\n"
+    "                       their bucket: --bucket=BUCKET. With --prefix it is a prefix like any other\n"
     "  FILE, or -           lines BUCKET,KEY or BUCKET,KEY,VERSION with URL-encoded keys; with --bucket=BUCKET one key a line, as it is\n"
     "  --dry-run            change nothing, and say what would be done\n"
     "  --report=s3://BUCKET/PREFIX  write there what became of each object, and a summary\n"
@@ -59,6 +62,11 @@ static void member_set(struct batch *b, const char *name, json_t *value)
 static bool is_place(const char *text)
 {
     return strncmp(text, SCHEME, strlen(SCHEME)) == 0;
+}
+
+static bool is_inventory(const struct batch *b)
+{
+    return !b->is_prefix && is_place(b->from) && batch_inventory_named(b->from + strlen(SCHEME));
 }
 
 static void place_set(struct batch *b, const char *name, const char *text)
@@ -103,7 +111,7 @@ static void body_make(struct batch *b, const char *kind)
     if (b->time != NULL) {
         member_set(b, "time", json_string(b->time));
     }
-    if (b->all_versions) {
+    if (b->all_versions && !is_inventory(b)) {
         member_set(b, "all_versions", json_true());
     }
     if (b->rate != NULL) {
@@ -114,7 +122,7 @@ static void body_make(struct batch *b, const char *kind)
 
 static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
 {
-    struct batch_list list = { .options = &b->options, .body = b->body, .bucket = b->bucket, .has_versions = true };
+    struct batch_list list = { .options = &b->options, .body = b->body, .bucket = b->bucket };
     bool is_input = strcmp(b->from, "-") == 0;
     FILE *file = is_input ? stdin : fopen(b->from, "re");
     if (file == NULL) {
@@ -128,8 +136,40 @@ static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
     return rc;
 }
 
+/* Who only wants to delete a manifest types the same: so what it lists goes only where its bucket is named, too. */
+static const char *inventory_wrong(const struct batch *b, const char *kind)
+{
+    struct slice source = batch_inventory_source(b->from + strlen(SCHEME));
+    if (source.len == 0) {
+        return "a name that ends with /manifest.json is that of an inventory, s3://BUCKET/.../SOURCE/ID/TIME/manifest.json; "
+               "for the keys that begin so, add --prefix";
+    }
+    if (b->bucket != NULL && !slice_equal_str(source, b->bucket)) {
+        return "that inventory is of another bucket than --bucket names";
+    }
+    if (b->bucket == NULL && !b->dry_run && strcmp(kind, "delete") == 0) {
+        return "this would delete all that the inventory lists: if that is meant, name their bucket with --bucket. "
+               "To delete the manifest itself, add --prefix";
+    }
+    bool takes_versions = strcmp(kind, "copy") != 0 && strcmp(kind, "restore-version") != 0;
+    return b->all_versions && !takes_versions ? "copy and restore-version do not take --all-versions" : b->wrong;
+}
+
+static enum errc inventory_send(struct batch *b, json_t **ret_job, struct error *e)
+{
+    struct batch_list list = { .options = &b->options, .body = b->body };
+    bool restores = strcmp(format_text(b->body, "kind"), "restore-version") == 0;
+    enum inventory_take take = b->all_versions ? TAKE_ALL_VERSIONS : restores ? TAKE_CURRENT_VERSIONS : TAKE_CURRENT;
+    enum errc rc = batch_list_end(&list, batch_inventory_read(&list, b->from + strlen(SCHEME), take, e), e);
+    *ret_job = list.job;
+    return rc;
+}
+
 static enum errc job_begin(struct batch *b, json_t **ret_job, struct error *e)
 {
+    if (is_inventory(b)) {
+        return inventory_send(b, ret_job, e);
+    }
     if (!is_place(b->from)) {
         return list_send(b, ret_job, e);
     }
@@ -153,10 +193,14 @@ static int batch_run(struct batch *b, const char *kind)
 {
     struct error e = ERROR_INIT;
     json_t *job = NULL;
+    b->wrong = b->is_prefix && !is_place(b->from) ? "--prefix goes with s3://BUCKET/PREFIX" : b->wrong;
+    b->is_prefix = b->is_prefix || strcmp(kind, "undo") == 0 || strcmp(kind, "rename") == 0; /* they take no list */
     body_make(b, kind);
-    if (is_place(b->from)) {
+    if (is_inventory(b)) {
+        b->wrong = inventory_wrong(b, kind);
+    } else if (is_place(b->from)) {
         place_set(b, "source", b->from);
-        b->wrong = b->bucket != NULL ? "--bucket is for a file of keys" : b->wrong;
+        b->wrong = b->bucket != NULL ? "--bucket is for a file of keys, or an inventory" : b->wrong;
     }
     int status = b->wrong != NULL ? admin_usage_fail(b->wrong) : admin_keys_check(&b->options);
     status = status == 0 && job_begin(b, &job, &e) != ERRC_OK ? admin_fail(&e) : status;
@@ -176,7 +220,8 @@ int admin_batch_run(int argc, char **argv)
     const struct admin_own_option own[] = {
         { "--from", &b.from, NULL }, { "--to", &b.to, NULL }, { "--bucket", &b.bucket, NULL }, { "--report", &b.report, NULL },
         { "--tags", &b.tags, NULL }, { "--class", &b.class, NULL }, { "--since", &b.time, NULL }, { "--rate", &b.rate, NULL },
-        { "--all-versions", NULL, &b.all_versions }, { "--dry-run", NULL, &b.dry_run }, { "--wait", NULL, &b.waits }, { NULL, NULL, NULL },
+        { "--all-versions", NULL, &b.all_versions }, { "--dry-run", NULL, &b.dry_run }, { "--wait", NULL, &b.waits },
+        { "--prefix", NULL, &b.is_prefix }, { NULL, NULL, NULL },
     };
     if (admin_options_parse_own(argc, argv, own, &b.options, &e) != ERRC_OK) {
         return admin_fail(&e);
@@ -197,7 +242,8 @@ int admin_batch_run(int argc, char **argv)
 
 int batch_clone(const struct admin_options *options, const struct clone_options *clone)
 {
-    struct batch b = { .options = *options, .time = clone->at, .report = clone->report, .rate = clone->rate, .waits = clone->waits };
+    struct batch b = { .options = *options, .time = clone->at, .report = clone->report, .rate = clone->rate, .waits = clone->waits,
+                       .is_prefix = true };
     const char *const *words = options->arguments;
     char stamp[sizeof("20261224-180000")];
     struct tm now;

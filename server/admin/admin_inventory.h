@@ -1,0 +1,13 @@
+/* admin_inventory - admin verbs of inventories (docs/ADMIN-API.md, "Inventories and usage"). Thread: server->admin_jobs. */
+#ifndef SERVER_ADMIN_ADMIN_INVENTORY_H
+#define SERVER_ADMIN_ADMIN_INVENTORY_H
+
+#include "common/base/error.h"
+#include "server/admin_query.h"
+
+/* All configurations, and whether they act. */
+unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, struct error *e);
+/* admin_inventory_piece.c: bytes of a manifest or a data file, for `cairn batch`. */
+unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_json, struct error *e);
+
+#endif
