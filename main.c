@@ -7,8 +7,10 @@
 #include "server/start/server_command.h"
 #include "tools/admin.h"
 #include "tools/bench/bench.h"
+#include "tools/inventory_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
+#include "tools/usage_verb.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -45,6 +47,8 @@ static const struct command commands[] = {
     { "class", "list, make, remove storage classes with an erasure code of their own", admin_class_run },
     { "lifecycle", "show what lifecycle rules have done and will do; wake those that sleep", admin_lifecycle_run },
     { "batch", "delete, copy, tag, rename, verify or bring back many objects at once", admin_batch_run },
+    { "inventory", "list the inventory configurations of buckets, and how their jobs went", admin_inventory_run },
+    { "usage", "show what buckets, accounts and prefixes have stored over time, and what it costs", admin_usage_run },
     { "job", "list, show, pause, resume, cancel, wait for long work", admin_job_run },
     { "user", "list, make, disable, delete those who use S3 with keys of their own", admin_user_run },
     { "key", "list, make, disable, delete access keys of users", admin_key_run },

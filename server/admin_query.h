@@ -14,7 +14,7 @@ struct server;
 struct admin_query {
     struct server *server;
     /* decoded query parameters or NULL; owned by the job */
-    char *bucket, *key, *version_id, *after, *status, *index, *name, *offset, *days;
+    char *bucket, *key, *version_id, *after, *status, *index, *name, *offset, *days, *by, *since, *until, *every;
     json_t *body;                    /* the parsed request body or NULL; owned by the job */
 };
 

@@ -11,9 +11,11 @@
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
+#include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
+#include "server/admin/admin_usage.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/server.h"
@@ -73,6 +75,12 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/jobs/show", admin_job_show, BY_LEADER },
     { "POST", "/admin/v1/jobs/keys", admin_job_keys, BY_LEADER },
     { "POST", "/admin/v1/jobs/state", admin_job_state, BY_LEADER },
+    { "GET", "/admin/v1/inventories", admin_inventories, BY_LEADER },
+    { "GET", "/admin/v1/inventories/piece", admin_inventory_piece, BY_LEADER },
+    { "GET", "/admin/v1/usage", admin_usage, BY_LEADER },
+    { "GET", "/admin/v1/usage/tracked", admin_usage_tracked, BY_LEADER },
+    { "POST", "/admin/v1/usage/track", admin_usage_track, BY_LEADER },
+    { "POST", "/admin/v1/usage/untrack", admin_usage_untrack, BY_LEADER },
     { "GET", "/admin/v1/classes", admin_classes, BY_LEADER },
     { "POST", "/admin/v1/classes", admin_class_set, BY_LEADER },
     { "POST", "/admin/v1/classes/remove", admin_class_remove, BY_LEADER },
@@ -212,6 +220,10 @@ static void query_fill(struct admin_query *query, const struct s3_param *params,
     query->name = param_copy(params, count, "name");
     query->offset = param_copy(params, count, "offset");
     query->days = param_copy(params, count, "days");
+    query->by = param_copy(params, count, "by");
+    query->since = param_copy(params, count, "since");
+    query->until = param_copy(params, count, "until");
+    query->every = param_copy(params, count, "every");
 }
 
 static void query_free(struct admin_query *query)
@@ -225,6 +237,10 @@ static void query_free(struct admin_query *query)
     mem_free(query->name);
     mem_free(query->offset);
     mem_free(query->days);
+    mem_free(query->by);
+    mem_free(query->since);
+    mem_free(query->until);
+    mem_free(query->every);
     json_decref(query->body);
 }
 

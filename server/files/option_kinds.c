@@ -159,6 +159,17 @@ static enum errc duration_parse(const struct option_row *row, const char *value,
     return ERRC_OK;
 }
 
+static enum errc price_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
+{
+    char *end = NULL;
+    double price = strtod(value, &end);
+    if (!consists_of(value, DIGITS ".", 16) || *end != '\0') {
+        return error_set(e, ERRC_INVALID, "'%s' is not a number like 0.02: with a point, and without a currency", value);
+    }
+    *(double *)at_offset(options, row->member) = price;
+    return ERRC_OK;
+}
+
 static enum errc code_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
 {
     (void)row;
@@ -202,6 +213,7 @@ static const value_parse parsers[OPTION_KIND_COUNT] = {
     [OPTION_ADDRESSES] = addresses_parse,
     [OPTION_NUMBER] = number_parse,
     [OPTION_DURATION] = duration_parse,
+    [OPTION_PRICE] = price_parse,
     [OPTION_CODE] = code_parse,
     [OPTION_SMALL_CLASSES] = small_classes_parse,
 };
