@@ -1,0 +1,23 @@
+"""Spark, and so Parquet's own Java library, reads inventories."""
+import os
+import sys
+
+from conda import CACHE, programs
+from counter import Skip
+from inventory_readers import read_back
+from process import need
+
+TYPES = {"text": "string", "truth": "boolean", "count": "bigint", "time": "timestamp"}
+
+
+def fetch():
+    if "pyspark" not in sys.argv and not os.path.isdir(os.path.join(CACHE, "conda-pyspark")):
+        raise Skip("it is not here yet: `run_clients.py pyspark` fetches it, 600 MB")
+    need("java")
+    return programs("pyspark")
+
+
+def run(server, counter):
+    if counter.case("pyspark: fetched", fetch):
+        python = os.path.join(fetch(), "python3")
+        read_back(server, counter, "pyspark", python, TYPES, {"PYSPARK_PYTHON": python, "SPARK_LOCAL_IP": "127.0.0.1"})
