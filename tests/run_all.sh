@@ -83,6 +83,8 @@ repairing() {
     suite packing tests/server/packing.py
     suite lifecycle tests/server/lifecycle.py
     suite jobs tests/server/jobs.py
+    suite inventory tests/server/inventory.py
+    suite usage tests/server/usage.py
     suite classes tests/server/classes.py
     suite quotas tests/server/quotas.py
     suite runbooks tests/server/runbooks.py

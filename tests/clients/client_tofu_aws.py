@@ -111,10 +111,20 @@ resource "aws_s3_bucket_metric" "b" {
   name   = "Images"
   filter { prefix = "images/" }
 }
-resource "aws_s3_bucket_analytics_configuration" "b" {
-  bucket = aws_s3_bucket.b.id
-  name   = "Images"
+resource "aws_s3_bucket_inventory" "b" {
+  bucket                   = aws_s3_bucket.b.id
+  name                     = "Images"
+  enabled                  = false
+  included_object_versions = "All"
+  optional_fields          = ["Size", "ETag"]
   filter { prefix = "images/" }
+  schedule { frequency = "Daily" }
+  destination {
+    bucket {
+      bucket_arn = aws_s3_bucket.b.arn
+      format     = "Parquet"
+    }
+  }
 }
 resource "aws_s3_bucket_intelligent_tiering_configuration" "b" {
   bucket = aws_s3_bucket.b.id

@@ -23,6 +23,7 @@ DOCUMENTS = {  # query -> what is put and must come back
     "analytics&id=one": "<AnalyticsConfiguration><Id>one</Id><StorageClassAnalysis/></AnalyticsConfiguration>",
     "metrics&id=one": "<MetricsConfiguration><Id>one</Id></MetricsConfiguration>",
 }
+TAKEN = {query: text for query, text in DOCUMENTS.items() if not query.startswith("analytics")}  # from level 5 on
 POLICY = ('{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject",'
           '"Resource":"arn:aws:s3:::golden-documents/open/*"}]}')
 LOCK = ("<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>GOVERNANCE</Mode>"
@@ -68,10 +69,13 @@ def put_versions(s3):
 
 
 def put_documents(s3):
-    equal(s3.make_bucket("golden-documents").status, 200, "make bucket")
-    for query, text in DOCUMENTS.items():
+    equal((s3.make_bucket("golden-documents").status, s3.make_bucket("reports").status), (200, 200), "make bucket")
+    for query, text in TAKEN.items():
         put = document(s3, "/golden-documents", query, text)
         true(put.status in (200, 204), f"{query}: {put.body}")
+    for key in s3.list_all("reports"):
+        s3.delete("reports", key)
+    equal(s3.request("DELETE", "/reports").status, 204, "delete bucket")  # a set gets no objects that it does not know of
     true(document(s3, "/golden-documents", "policy", POLICY).status in (200, 204), "policy")
     equal(s3.put("golden-documents", "open/k", b"open to all").status, 200, "put")
     equal(s3.put("golden-documents", "closed/k", b"closed").status, 200, "put")
@@ -100,7 +104,7 @@ def delete_gone(s3):
 
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
-    said = {**put_versions(s3), **put_level_4(s3)}
+    said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
     put_documents(s3)
     cli("class", "set", "REDUCED_REDUNDANCY", "1+1")
     equal(s3.put("golden-documents", "reduced", pattern("reduced", 90000), {"x-amz-storage-class": "REDUCED_REDUNDANCY"}).status, 200,
@@ -135,8 +139,8 @@ def versions_are_there(s3, said):
             equal(s3.request("DELETE", path, query).status, 403, "delete of what is locked")
 
 
-def documents_are_there(s3):
-    for query, text in DOCUMENTS.items():
+def documents_are_there(s3, queries):
+    for query, text in ((query, DOCUMENTS[query]) for query in queries):
         got = s3.request("GET", "/golden-documents", query)
         equal(got.status, 200, query)
         missing = [leaf for leaf in leaves(text) if leaf not in leaves(got.body)]
@@ -160,7 +164,7 @@ def feature_buckets(said):
 
 def features_are_there(s3, said):
     versions_are_there(s3, said)
-    documents_are_there(s3)
+    documents_are_there(s3, said.get("documents", DOCUMENTS))
     if "held" in said:  # the set is of level 4 or a later one
         level_4_is_there(s3, said["held"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
