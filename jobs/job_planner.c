@@ -14,6 +14,7 @@
 #define MAY_MS 5000    /* between questions whether it is this process's to do */
 #define LIVING_MAX 64  /* scheduled jobs that run */
 #define LIVING_ROWS 1000
+#define WALK_ROWS 500
 
 static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan, &usage_plan, &job_prune_plan };
 #define PLAN_COUNT (sizeof(plans) / sizeof(plans[0]))
@@ -34,6 +35,9 @@ struct job_planner {
     unsigned living;
     bool has_begun;   /* a job, in this plan */
     struct job_rows job;
+    enum meta_job_kind walks; /* a plan's rows, of which `call` has a page */
+    uint32_t row_at;
+    bool (*take)(struct job_round *round, const struct meta_job *row);
 };
 
 static unsigned level_of(const struct job_planner *planner)
@@ -101,6 +105,43 @@ void job_round_next(struct job_round *round)
     }
     planner->has_begun = false;
     plan_begin(planner);
+}
+
+static void page_answered(struct meta_op *op)
+{
+    struct job_planner *planner = op->data;
+    planner->row_at = 0;
+    (op->status == ERRC_OK ? job_round_row_next : job_round_next)(&planner->round);
+}
+
+static void page_ask(struct job_planner *planner, uint64_t after)
+{
+    const struct meta_query query = { .type = META_QRY_JOBS, .from = planner->walks, .bucket_id = after, .limit = WALK_ROWS };
+    job_call_query(&planner->config.caller, &planner->call, &query, page_answered, planner);
+}
+
+void job_round_walk(struct job_round *round, enum meta_job_kind kind, bool (*take)(struct job_round *round, const struct meta_job *row))
+{
+    struct job_planner *planner = container_of(round, struct job_planner, round);
+    planner->walks = kind;
+    planner->take = take;
+    page_ask(planner, 0);
+}
+
+void job_round_row_next(struct job_round *round)
+{
+    struct job_planner *planner = container_of(round, struct job_planner, round);
+    const struct meta_jobs_reply *page = &planner->call.op.jobs;
+    while (planner->row_at < page->count && job_round_goes_on(round)) {
+        if (planner->take(round, &page->jobs[planner->row_at++])) {
+            return;
+        }
+    }
+    if (page->truncated && page->count > 0 && job_round_goes_on(round)) {
+        page_ask(planner, page->jobs[page->count - 1].id);
+    } else {
+        job_round_next(round);
+    }
 }
 
 static void living_answered(struct meta_op *op)

@@ -51,5 +51,11 @@ bool job_round_goes_on(struct job_round *round);
 /* Fills in the caller, and what a scheduled job has of the round; then job_submit_begin(). */
 void job_round_submit(struct job_round *round, struct job_submit *submit);
 void job_round_next(struct job_round *round);
+/*
+ * All that a `look` needs to do with the rows of one kind. take() says whether it has begun something about its row, which stays until it
+ * calls job_round_row_next() in the end.
+ */
+void job_round_walk(struct job_round *round, enum meta_job_kind kind, bool (*take)(struct job_round *round, const struct meta_job *row));
+void job_round_row_next(struct job_round *round);
 
 #endif

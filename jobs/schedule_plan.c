@@ -8,20 +8,16 @@
 #include "gateway/s3/s3_inventory.h"
 #include "jobs/job_schedule.h"
 
-#define PAGE_ROWS 500
 #define ARENA_BYTES (16u << 20) /* the longest document, as it is read */
 
 struct plan {
-    struct job_call page, bucket;
-    uint32_t at;
+    struct job_call bucket;
     const struct meta_job *row;
     struct job_schedule schedule;
     struct arena arena;
     struct enc text;
     struct job_submit submit;
 };
-
-static void row_next(struct job_round *round);
 
 static struct meta_job_change row_save(const struct plan *plan, const struct job_schedule *schedule, struct enc *value)
 {
@@ -42,7 +38,7 @@ static uint32_t job_begins(struct job_submit *submit, struct meta_job_change ret
 
 static void submitted(struct job_submit *submit)
 {
-    row_next(submit->data); /* if not: in the next round */
+    job_round_row_next(submit->data); /* if not: in the next round */
 }
 
 static void job_begin(struct job_round *round, struct job_head head, struct job_order order, enum schedule_period period)
@@ -61,7 +57,7 @@ static void job_begin(struct job_round *round, struct job_head head, struct job_
 
 static void off_saved(struct meta_op *op)
 {
-    row_next(op->data);
+    job_round_row_next(op->data);
 }
 
 static void inventory_begin(struct job_round *round, const struct meta_documents_reply *reply)
@@ -96,7 +92,7 @@ static void bucket_answered(struct meta_op *op)
     struct job_round *round = op->data;
     bool is_inventory = job_schedule_is_inventory(((struct plan *)round->state)->row->id);
     if (op->status != ERRC_OK || (is_inventory ? op->documents.count : op->buckets.count) == 0) {
-        row_next(round);
+        job_round_row_next(round);
     } else if (is_inventory) {
         inventory_begin(round, &op->documents);
     } else {
@@ -116,51 +112,26 @@ static void bucket_ask(struct job_round *round)
     job_call_query(round->caller, &plan->bucket, &query, bucket_answered, round);
 }
 
-static void page_answered(struct meta_op *op)
-{
-    struct job_round *round = op->data;
-    ((struct plan *)round->state)->at = 0;
-    if (op->status == ERRC_OK) {
-        row_next(round);
-    } else {
-        job_round_next(round);
-    }
-}
-
-static void page_ask(struct job_round *round, uint64_t after)
-{
-    const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_SCHEDULE, .bucket_id = after, .limit = PAGE_ROWS };
-    job_call_query(round->caller, &((struct plan *)round->state)->page, &query, page_answered, round);
-}
-
-static void row_next(struct job_round *round)
+static bool row_take(struct job_round *round, const struct meta_job *row)
 {
     struct plan *plan = round->state;
-    const struct meta_jobs_reply *page = &plan->page.op.jobs;
-    while (plan->at < page->count && job_round_goes_on(round)) {
-        plan->row = &page->jobs[plan->at++];
-        if (job_schedule_decode(plan->row->value, &plan->schedule) == ERRC_OK &&
-            job_schedule_is_due(&plan->schedule, round->now_ms, round->day_ms)) {
-            bucket_ask(round);
-            return;
-        }
+    plan->row = row;
+    bool is_due = job_schedule_decode(row->value, &plan->schedule) == ERRC_OK &&
+                  job_schedule_is_due(&plan->schedule, round->now_ms, round->day_ms);
+    if (is_due) {
+        bucket_ask(round);
     }
-    if (page->truncated && page->count > 0 && job_round_goes_on(round)) {
-        page_ask(round, page->jobs[page->count - 1].id);
-    } else {
-        job_round_next(round);
-    }
+    return is_due;
 }
 
 static void plan_look(struct job_round *round)
 {
-    page_ask(round, 0);
+    job_round_walk(round, META_JOB_SCHEDULE, row_take);
 }
 
 static void plan_end(struct job_round *round)
 {
     struct plan *plan = round->state;
-    job_call_end(&plan->page);
     job_call_end(&plan->bucket);
     job_submit_end(&plan->submit);
     enc_free(&plan->text);
