@@ -8,6 +8,9 @@ from s3http import md5_base64
 
 PACKED = 48
 PACK_S = 60
+TAGGED = 40
+PARTS = [pattern("part 1", 5 << 20), b"end"]
+RENAME = {"x-amz-rename-source": "before", "x-amz-client-token": "golden"}
 DOCUMENTS = {  # query -> what is put and must come back
     "cors": "<CORSConfiguration><CORSRule><AllowedOrigin>https://example.com</AllowedOrigin><AllowedMethod>GET</AllowedMethod>"
             "<AllowedHeader>*</AllowedHeader><MaxAgeSeconds>60</MaxAgeSeconds></CORSRule></CORSConfiguration>",
@@ -91,6 +94,30 @@ def put_level_4(s3):
     return {"held": put.headers["x-amz-version-id"]}
 
 
+def job_ended(cli, job):
+    while job["ended"] is None:
+        time.sleep(0.1)
+        job = cli("job", "show", str(job["id"]))
+    return job
+
+
+def put_level_5(s3, cli):
+    """An object in parts that was renamed and has another code; quotas; usage; a job that has ended, and one that is paused halfway."""
+    equal(s3.make_bucket("golden-jobs").status, 200, "make bucket")
+    equal(s3.multipart_put("golden-jobs", "before", PARTS).status, 200, "upload")
+    equal(s3.request("PUT", "/golden-jobs/moved", "renameObject=", headers=RENAME).status, 200, "rename")
+    for number in range(TAGGED):
+        equal(s3.put("golden-jobs", f"tag/{number:02}", b"x").status, 200, "put")
+    ended = job_ended(cli, cli("batch", "change-class", "--from", "s3://golden-jobs/moved", "--class", "REDUCED_REDUNDANCY"))
+    paused = str(cli("batch", "tag", "--from", "s3://golden-jobs/tag/", "--tags", "a=1", "--rate", "10")["id"])
+    while cli("job", "show", paused)["done"] == 0:
+        time.sleep(0.1)
+    equal(cli("job", "pause", paused)["state"], "paused", "pause")
+    cli("quota", "set", "bucket", "golden-jobs", "--objects", str(TAGGED + 1))
+    cli("usage")
+    return {"ended": str(ended["id"]), "paused": paused}
+
+
 def put_gone(s3):
     """A bucket whose documents delete_gone() deletes with it, by one range deletion in the metadata."""
     equal(s3.make_bucket("golden-gone").status, 200, "make bucket")
@@ -109,6 +136,7 @@ def put_features(s3, cli):
     cli("class", "set", "REDUCED_REDUNDANCY", "1+1")
     equal(s3.put("golden-documents", "reduced", pattern("reduced", 90000), {"x-amz-storage-class": "REDUCED_REDUNDANCY"}).status, 200,
           "put of a storage class")
+    said["jobs"] = put_level_5(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -158,8 +186,24 @@ def level_4_is_there(s3, version):
     equal(leaves(s3.request("GET", "/golden-held", "default-storage-class").body), leaves(DEFAULT_CLASS), "default storage class")
 
 
+def level_5_is_there(s3):
+    got = s3.get("golden-jobs", "moved")
+    true(got.body == b"".join(PARTS) and got.headers["x-amz-storage-class"] == "REDUCED_REDUNDANCY", "what was renamed and moved")
+    equal(s3.request("PUT", "/golden-jobs/moved", "renameObject=", headers=RENAME).status, 200, "the same rename again")
+    equal(s3.put("golden-jobs", "one more", b"x").code, "QuotaExceeded", "a write beyond the quota")
+
+
+def jobs_go_on(s3, cli, said):
+    """cli(*words): a verb's JSON."""
+    if "jobs" in said.get("features", ()):
+        jobs = said["features"]["jobs"]
+        equal(cli("job", "show", jobs["ended"])["done"], 1, "a job that has ended")
+        equal(job_ended(cli, cli("job", "resume", jobs["paused"]))["done"], TAGGED, "a job that was paused")
+        equal(s3.request("GET", f"/golden-jobs/tag/{TAGGED - 1}", "tagging=").value("Value"), "1", "the last tag")
+
+
 def feature_buckets(said):
-    return ["golden-documents", "golden-packed", "golden-versions"] + (["golden-held"] if "held" in said else [])
+    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs") if name in said]
 
 
 def features_are_there(s3, said):
@@ -167,6 +211,8 @@ def features_are_there(s3, said):
     documents_are_there(s3, said.get("documents", DOCUMENTS))
     if "held" in said:  # the set is of level 4 or a later one
         level_4_is_there(s3, said["held"])
+    if "jobs" in said:
+        level_5_is_there(s3)
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")

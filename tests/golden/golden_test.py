@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
-from features import DOCUMENTS, document, feature_buckets, features_are_there
+from features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
 from counter import Counter
 from server import Server
 
@@ -127,6 +127,7 @@ def server_set(golden):
             all_is_there(server.s3(), said)
             is_whole(admin, said)
             uploads_go_on(server.s3(), said)
+            jobs_go_on(server.s3(), server.cli, said)
             writes_go_on(server.s3(), ["today/1", "today/2"])
             equal(server.stop(), 0, "exit status")
             server.start()
@@ -186,6 +187,7 @@ def cluster_set(golden, kind):
         all_is_there(s3, said)
         taken.is_whole()
         uploads_go_on(s3, said)
+        jobs_go_on(s3, lambda *words: cluster.cli(*words, "--json"), said)
         writes_go_on(s3, ["today/1", "today/2"])
         s3.close()
         cluster.down()
