@@ -47,6 +47,7 @@ struct extent_writer {
     uint64_t earlier_filled;
     bool all_full;                /* every shard that failed in it failed for lack of space */
     struct session_id_wait id_wait;
+    uint64_t id_asked_ns;
     struct data_budget_wait budget_wait;
     bool waits_for_id, waits_for_budget;
     bool budget_held;          /* granted, not yet a batch */
@@ -396,6 +397,7 @@ static void writer_name(struct extent_writer *writer)
         writer_place(writer);
     } else if (rc == ERRC_WOULD_BLOCK) {
         writer->waits_for_id = true;
+        writer->id_asked_ns = env_now_ns(writer->store->env);
     } else {
         writer_fail(writer, ERRC_UNAVAILABLE, "no session");
     }
@@ -745,7 +747,12 @@ static enum errc call_overdue(const struct extent_writer *writer, const struct s
 void extent_writer_check(struct extent_writer *writer)
 {
     uint64_t now_ns = env_now_ns(writer->store->env);
-    bool changed = false;
+    bool changed = writer->waits_for_id && now_ns - writer->id_asked_ns > writer->store->config.call_timeout_ms * UINT64_C(1000000) &&
+                   session_cancel_wait(writer->store->session, &writer->id_wait);
+    if (changed) {
+        writer->waits_for_id = false;
+        writer_fail(writer, ERRC_UNAVAILABLE, "no session");
+    }
     for (struct list *node = writer->calls.next; node != &writer->calls;) {
         struct shard_call *call = container_of(node, struct shard_call, node);
         node = node->next;

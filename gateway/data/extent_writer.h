@@ -50,7 +50,8 @@ void extent_writer_finish(struct extent_writer *writer, struct slice footer);
 /* More of `md5` is hashed: batches that only it needed are given back. */
 void extent_writer_hashed(struct extent_writer *writer);
 /* Fails shards whose node has not answered for call_timeout_ms, or for gone_call_ms where their disk is gone and the extent can
- * be had without them, and asks nodes that keep it waiting whether they are there; the owner calls it several times a second. */
+ * be had without them, and asks nodes that keep it waiting whether they are there. Fails an extent that has waited as long
+ * for its id. The owner calls it several times a second. */
 void extent_writer_check(struct extent_writer *writer);
 enum extent_writer_state extent_writer_state(const struct extent_writer *writer);
 const struct error *extent_writer_error(const struct extent_writer *writer);

@@ -221,6 +221,25 @@ static void a_session_that_is_gone_while_it_reserves_is_followed_too(void **stat
     data_world_close(&world);
 }
 
+/* The voters are gone before another one is open: the client gets its answer. */
+static void a_write_does_not_wait_for_a_session_for_ever(void **state)
+{
+    (void)state;
+    static struct written object;
+    open_world(2);
+    sessions_close();
+    assert_true(turn_env_run(&world.env, session_is_dead, NULL, 3000));
+    world.meta_service.fail = ERRC_UNAVAILABLE;
+    world.meta_service.fail_next = UINT32_MAX;
+    world_write(&world, 1, 1, 100000, 1, &object);
+    assert_int_equal(object.status, ERRC_UNAVAILABLE);
+    world.meta_service.fail_next = 0;
+    (void)turn_env_run(&world.env, NULL, NULL, 3000);
+    world_write(&world, 1, 1, 100000, 1, &object);
+    assert_int_equal(object.status, ERRC_OK);
+    data_world_close(&world);
+}
+
 static void on_closed(void *data, enum errc status)
 {
     (void)status;
@@ -610,6 +629,7 @@ int main(void)
         cmocka_unit_test(waiters_outlast_a_service_that_is_away_or_refuses),
         cmocka_unit_test(a_session_that_is_gone_is_followed_by_another),
         cmocka_unit_test(a_session_that_is_gone_while_it_reserves_is_followed_too),
+        cmocka_unit_test(a_write_does_not_wait_for_a_session_for_ever),
         cmocka_unit_test(a_session_is_not_closed_while_a_renewal_is_under_way),
         cmocka_unit_test(a_session_that_cannot_renew_cuts_its_reads),
         cmocka_unit_test(pins_hold_the_horizon_back),
