@@ -23,6 +23,7 @@ struct node {
     struct rpc_channel channel;
     struct node_config config;
     _Atomic(struct node_disk *) disks[NODE_DISKS_MAX];
+    _Atomic uint64_t served;       /* node_served() */
     atomic_uint events;            /* callbacks on their way to home */
     struct task start;             /* home: starts the ticking */
     struct timer tick;             /* home */
@@ -157,20 +158,44 @@ static void call_refuse(struct rpc_call *call, enum errc rc, const char *why)
     rpc_call_finish(call, rc);
 }
 
+/* Takes the lease from a message that has one; *head is what it wraps then. */
+static enum errc op_unwrap(struct node_op *op, struct slice *head)
+{
+    struct node_shard_lend lend;
+    struct node_shard_fill fill;
+    if (op->call->method == RPC_NODE_SHARD_LEND && node_shard_lend_decode(*head, &lend) == ERRC_OK) {
+        op->lease = lend.lease;
+        op->holder = lend.holder;
+        *head = lend.open;
+    } else if (op->call->method == RPC_NODE_SHARD_FILL && node_shard_fill_decode(*head, &fill) == ERRC_OK) {
+        op->lease = fill.lease;
+        *head = fill.write;
+    } else if (op->call->method == RPC_NODE_SHARD_LEND || op->call->method == RPC_NODE_SHARD_FILL) {
+        return ERRC_CORRUPT;
+    }
+    return ERRC_OK;
+}
+
 static enum errc op_decode(struct node_op *op, struct disk_id *ret_disk)
 {
     struct slice head = op->call->head;
-    enum errc rc;
+    enum errc rc = op_unwrap(op, &head);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     switch (op->call->method) {
     case RPC_NODE_SHARD_PUT:
         rc = node_shard_put_decode(head, &op->m.put);
         *ret_disk = op->m.put.disk;
         return rc;
     case RPC_NODE_SHARD_OPEN:
+    case RPC_NODE_SHARD_LEND:
+        op->open_bytes = head;
         rc = node_shard_open_decode(head, &op->m.open);
         *ret_disk = op->m.open.disk;
         return rc;
     case RPC_NODE_SHARD_WRITE:
+    case RPC_NODE_SHARD_FILL:
         rc = node_shard_write_decode(head, &op->m.write);
         *ret_disk = op->m.write.disk;
         return rc;
@@ -185,6 +210,7 @@ static enum errc op_decode(struct node_op *op, struct disk_id *ret_disk)
         *ret_disk = op->m.name.disk;
         return rc;
     case RPC_NODE_SHARD_READ:
+    case RPC_NODE_SHARD_FETCH:
         rc = node_shard_read_decode(head, &op->m.read);
         *ret_disk = op->m.read.disk;
         return rc;
@@ -250,7 +276,7 @@ static enum errc op_check_header(const struct node_op *op, const struct shard_he
 
 static enum errc op_check(const struct node_op *op, struct error *e)
 {
-    if (op->call->method == RPC_NODE_SHARD_OPEN) {
+    if (op->call->method == RPC_NODE_SHARD_OPEN || op->call->method == RPC_NODE_SHARD_LEND) {
         return op_check_header(op, &op->m.open.header, e);
     }
     if (op->call->method != RPC_NODE_SHARD_PUT) {
@@ -272,9 +298,10 @@ static bool op_enqueue(struct node_op *op)
 {
     struct node_disk *disk = op->disk;
     uint64_t bytes = op->call->head.len + call_payload_bytes(op->call);
-    op->reading = op->call->method == RPC_NODE_SHARD_READ || op->call->method == RPC_NODE_SHARD_STAT ||
-                  op->call->method == RPC_NODE_SHARD_VERIFY || op->call->method == RPC_NODE_SHARD_LIST;
-    if (op->call->method == RPC_NODE_SHARD_READ) {
+    bool cells = op->call->method == RPC_NODE_SHARD_READ || op->call->method == RPC_NODE_SHARD_FETCH;
+    op->reading = cells || op->call->method == RPC_NODE_SHARD_STAT || op->call->method == RPC_NODE_SHARD_VERIFY ||
+                  op->call->method == RPC_NODE_SHARD_LIST;
+    if (cells) {
         /* the shard's cell length is not known yet: the most that it can be, up to one reply's worth */
         uint64_t most = (uint64_t)op->m.read.cell_count * CELL_BYTES_MAX;
         bytes += most < SHARD_PUT_BYTES_MAX ? most : SHARD_PUT_BYTES_MAX;
@@ -296,6 +323,8 @@ static void op_dispatch(struct node_op *op)
         break;
     case RPC_NODE_SHARD_OPEN:
     case RPC_NODE_SHARD_WRITE:
+    case RPC_NODE_SHARD_LEND:
+    case RPC_NODE_SHARD_FILL:
     case RPC_NODE_SHARD_COMMIT:
     case RPC_NODE_SHARD_ABORT:
     case RPC_NODE_SHARD_OPENS:
@@ -303,6 +332,9 @@ static void op_dispatch(struct node_op *op)
         break;
     case RPC_NODE_SHARD_READ:
         read_start(op);
+        break;
+    case RPC_NODE_SHARD_FETCH:
+        read_fetch(op);
         break;
     default:
         read_submit(op);
@@ -393,6 +425,10 @@ static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
     if (call->method == RPC_NODE_DISK_STATUS) {
         status_call(node, call);
         return;
+    }
+    if (call->peer != NULL && call->peer->role == ROLE_GATEWAY &&
+        (call->method == RPC_NODE_SHARD_READ || call->method == RPC_NODE_SHARD_PUT || call->method == RPC_NODE_SHARD_WRITE)) {
+        (void)atomic_fetch_add_explicit(&node->served, 1, memory_order_relaxed); /* the old value is not needed */
     }
     struct node_op *op = mem_zalloc(sizeof(*op));
     struct disk_id id = { { 0 } };
@@ -737,6 +773,11 @@ enum errc node_open(const struct node_config *config, struct node **ret_node, st
 struct rpc_channel *node_channel(struct node *node)
 {
     return &node->channel;
+}
+
+uint64_t node_served(struct node *node)
+{
+    return atomic_load_explicit(&node->served, memory_order_relaxed);
 }
 
 void node_close(struct node *node, void (*done)(void *data), void *data)

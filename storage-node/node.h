@@ -69,8 +69,10 @@ struct node_config {
  */
 MUST_CHECK enum errc node_open(const struct node_config *config, struct node **ret_node, struct error *e);
 
-/* Serves every NODE_* method of rpc_schema.h; calls to a disk that is not there get UNAVAILABLE. */
+/* Serves the methods of RPC_SERVICE_NODE but SHARD_PERMIT; calls to a disk that is not there get UNAVAILABLE. */
 struct rpc_channel *node_channel(struct node *node);
+/* Reads and writes that gateways of other processes have asked for on behalf of their clients, since the start. */
+uint64_t node_served(struct node *node);
 
 MUST_CHECK enum errc node_disk_add(struct node *node, const struct node_disk_config *config, struct error *e);
 

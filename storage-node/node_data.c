@@ -3,6 +3,9 @@
  * syncs the segment and hands a COMMIT record to the log. Until that record is durable nothing points at the
  * range; after a crash it is a gap, which the next start punches.
  *
+ * SHARD_LEND and SHARD_FILL are OPEN and WRITE under a lease. It is compared here, where the cells are written: however long a
+ * call was on its way, it can't reach a shard that was opened for somebody else since.
+ *
  * The data executor is serial: calls run in the order of arrival; the commits of one round share a sync.
  */
 #include "storage-node/node_disk.h"
@@ -17,6 +20,7 @@
  * leaves its shards alone for ten minutes: they may go where others find no room. */
 #define OPEN_IDLE_FULL_MS (10ull * 60 * 1000)
 #define OPEN_IDLE_MS (6ull * 60 * 60 * 1000)
+#define LENT_IDLE_MS      (60ull * 1000) /* no client waits for these, and a leader that dies leaves many */
 
 struct open_shard {
     struct list link;          /* data_state.opens; of no list once committing */
@@ -28,6 +32,8 @@ struct open_shard {
     uint32_t next_cell;
     struct segment *segment;
     uint64_t offset;           /* of the range */
+    struct repair_lease lease; /* zero: it is not lent */
+    struct node_id holder;
     uint64_t used_ns;          /* opened, or written to */
 };
 
@@ -72,7 +78,7 @@ static unsigned opens_expire(struct node_disk *disk, uint64_t idle_ms)
     for (struct list *node = disk->data.opens.next; node != &disk->data.opens;) {
         struct open_shard *open = container_of(node, struct open_shard, link);
         node = node->next;
-        if (now_ns - open->used_ns > idle_ms * 1000000) {
+        if (now_ns - open->used_ns > (open->lease.count > 0 ? LENT_IDLE_MS : idle_ms) * 1000000) {
             open_drop(open);
         } else {
             count++;
@@ -120,8 +126,12 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
     const struct shard_header *header = &op->m.open.header;
     unsigned count = opens_expire(disk, OPEN_IDLE_MS);
     count = count >= OPENS_MAX ? opens_expire(disk, OPEN_IDLE_FULL_MS) : count;
-    if (open_find(disk, header->extent, header->index) != NULL) {
+    struct open_shard *former = open_find(disk, header->extent, header->index);
+    if (former != NULL && !repair_lease_older(former->lease, op->lease)) {
         return error_set(e, ERRC_EXISTS, "this shard is being written");
+    }
+    if (former != NULL) {
+        open_drop(former);
     }
     if (disk_state(disk) == DISK_FULL) {
         return error_set(e, ERRC_NO_SPACE, "disk %s is full", disk->path);
@@ -140,10 +150,12 @@ static enum errc data_open(struct node_disk *disk, struct node_op *op, struct er
     struct open_shard *open = mem_zalloc(sizeof(*open));
     open->disk = disk;
     open->name = (struct shard_name){ .extent = header->extent, .index = header->index };
-    open->head = mem_alloc(op->call->head.len);
-    memcpy(open->head, op->call->head.data, op->call->head.len);
+    open->lease = op->lease;
+    open->holder = op->holder;
+    open->head = mem_alloc(op->open_bytes.len);
+    memcpy(open->head, op->open_bytes.data, op->open_bytes.len);
     struct node_shard_open message;
-    rc = node_shard_open_decode(slice_of(open->head, op->call->head.len), &message);
+    rc = node_shard_open_decode(slice_of(open->head, op->open_bytes.len), &message);
     ASSERT(rc == ERRC_OK); /* the door has decoded the same bytes */
     open->header = message.header;
     open->crcs = mem_zalloc(4 * (size_t)header->cell_count);
@@ -247,12 +259,22 @@ static enum errc write_cells(struct open_shard *open, const struct rpc_call *cal
     return rc;
 }
 
+/* A plain write has no lease, as a plain open shard has none. A caller without a name is this process. */
+static bool write_is_holders(const struct open_shard *open, const struct node_op *op)
+{
+    const struct rpc_peer *peer = op->call->peer;
+    return repair_lease_equal(open->lease, op->lease) && (op->lease.count == 0 || peer == NULL || node_id_equal(peer->node, open->holder));
+}
+
 static enum errc data_write(struct node_disk *disk, struct node_op *op, struct error *e)
 {
     const struct node_shard_write *message = &op->m.write;
     struct open_shard *open = open_find(disk, message->extent, message->index);
     if (open == NULL) {
         return error_set(e, ERRC_NOT_FOUND, "this shard is not open");
+    }
+    if (!write_is_holders(open, op)) {
+        return error_set(e, ERRC_CONFLICT, "this shard is open for somebody else");
     }
     enum errc rc = write_check(open, op, e);
     if (rc != ERRC_OK) {
@@ -397,8 +419,10 @@ static enum errc data_run(struct node_disk *disk, struct node_op *op, struct err
     }
     switch (op->call->method) {
     case RPC_NODE_SHARD_OPEN:
+    case RPC_NODE_SHARD_LEND:
         return data_open(disk, op, e);
     case RPC_NODE_SHARD_WRITE:
+    case RPC_NODE_SHARD_FILL:
         return data_write(disk, op, e);
     case RPC_NODE_SHARD_ABORT:
         return data_abort(disk, op, e);

@@ -16,6 +16,7 @@
 #include "common/base/kv.h"
 #include "common/base/list.h"
 #include "common/messages/node_messages.h"
+#include "common/messages/repair_messages.h"
 #include "common/rpc/rpc.h"
 #include "storage-node/node.h"
 #include "storage-node/node_index.h"
@@ -85,6 +86,9 @@ struct node_op {
         struct node_shard_free free;
         struct node_shard_list list;
     } m;
+    struct repair_lease lease; /* of LEND and FILL, whose `m` is that of OPEN and WRITE; else zero */
+    struct node_id holder;     /* LEND */
+    struct slice open_bytes;   /* OPEN, LEND: what m.open was decoded from */
     struct shard_meta meta;
     struct log_op log;
     struct open_shard *open;           /* COMMIT, while in the log */
@@ -267,7 +271,8 @@ void data_abort_all(struct node_disk *disk);                 /* data executor */
 
 /* node_read.c */
 void read_start(struct node_op *op);                         /* any thread: page cache first */
-void read_submit(struct node_op *op);                        /* stat, verify, list: on the readers */
+void read_fetch(struct node_op *op);                         /* on the care executor */
+void read_submit(struct node_op *op);                        /* stat, list: on the readers; verify: as fetch */
 struct shard_check {
     struct shard_meta meta;     /* borrows memory */
     struct enc memory;          /* owner: the caller */

@@ -254,6 +254,15 @@ void read_start(struct node_op *op)
     }
 }
 
+/* However many repairs read, the disk gets one of their reads at a time, and its readers stay free for clients. */
+void read_fetch(struct node_op *op)
+{
+    op->task.run = read_run;
+    if (node_op_await(op)) {
+        executor_post(op->disk->care_executor, &op->task);
+    }
+}
+
 /* ---- whole shards ---- */
 
 static enum errc verify_record(struct shard_place *place, struct shard_check *ret, struct error *e)
@@ -389,7 +398,7 @@ static void on_log_passed(struct log_op *log, enum errc rc, struct error *e)
     struct node_op *op = container_of(log, struct node_op, log);
     (void)rc; /* the disk is out of service then: other_run() sees it */
     (void)e;
-    executor_post(op->disk->readers, &op->task);
+    executor_post(op->disk->care_executor, &op->task); /* as read_fetch() */
 }
 
 static void other_run(struct task *task)

@@ -1,6 +1,6 @@
 /*
  * rpc_schema - every method once: its number, who may call it, whether it may be repeated.
- * Messages: metadata_messages.h, node_messages.h.
+ * Messages: metadata_messages.h, node_messages.h, cluster_messages.h, repair_messages.h.
  *
  * Roles are those of the caller's certificate; a server refuses the others (DENIED) and logs their address.
  * Retry class, when the connection is lost before an answer has come:
@@ -54,11 +54,17 @@
     X(NODE_SHARD_VERIFY,    0x020a, ROLES_DATA,     SAFE, SMALL) /* read and check one shard (scrub) */                 \
     X(NODE_DISK_STATUS,     0x020b, ROLES_DATA,     SAFE, SMALL) /* state, space, counters of one disk or all */        \
     X(NODE_SHARD_OPENS,     0x020c, ROLES_DATA,     SAFE, SMALL) /* as LIST, of those begun and not committed */        \
+    X(NODE_SHARD_LEND,      0x020d, ROLES_VOTER,    ONCE, SMALL) /* as OPEN, for the holder of a lease to fill */       \
+    X(NODE_SHARD_FILL,      0x020e, ROLES_MEMBER,   ONCE, BULK)  /* as WRITE, under that lease */                       \
+    X(NODE_SHARD_PERMIT,    0x020f, ROLES_VOTER,    SAME, SMALL) /* a storage node may fetch the shards of an extent */ \
+    X(NODE_SHARD_FETCH,     0x0210, ROLES_MEMBER,   SAFE, BULK)  /* as READ, for a repair: beside the disk's readers */ \
     X(CLUSTER_JOIN,         0x0301, ROLES_STRANGER, SAME, SMALL) /* a token and a request for a certificate */          \
     X(CLUSTER_RENEW,        0x0302, ROLES_KNOWN,    SAME, SMALL) /* a new certificate for the caller */                 \
     X(NODE_HEARTBEAT,       0x0303, ROLES_BEAT,     SAME, SMALL) /* leader memory; reply: revision of the map */        \
     X(NODE_DAMAGE,          0x0305, ROLES_NODE,     SAME, SMALL) /* shards that a node found damaged; the leader takes it */ \
     X(CLUSTER_CLOCK,        0x0306, ROLES_DATA,     SAFE, SMALL) /* head and reply: u64 wall clock in ms, of who speaks */   \
+    X(REPAIR_ASK,           0x0307, ROLES_BEAT,     ONCE, SMALL) /* a worker has room; reply: an order, or none */      \
+    X(REPAIR_REPORT,        0x0308, ROLES_BEAT,     SAME, SMALL) /* an order is under way, or has ended */              \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 
 enum rpc_method {

@@ -6,7 +6,8 @@
 static bool changes_shards(unsigned method)
 {
     return method == RPC_NODE_SHARD_PUT || method == RPC_NODE_SHARD_OPEN || method == RPC_NODE_SHARD_WRITE ||
-           method == RPC_NODE_SHARD_COMMIT || method == RPC_NODE_SHARD_ABORT || method == RPC_NODE_SHARD_FREE;
+           method == RPC_NODE_SHARD_COMMIT || method == RPC_NODE_SHARD_ABORT || method == RPC_NODE_SHARD_FREE ||
+           method == RPC_NODE_SHARD_LEND || method == RPC_NODE_SHARD_FILL || method == RPC_NODE_SHARD_PERMIT;
 }
 
 static bool is_leader(struct node_fence *fence, struct node_id voter)

@@ -4,7 +4,8 @@
  * Repair, moves and garbage collection belong to the leader, and write and free shards under names that the next leader uses too. One
  * that stood still, was cut off, or whose call was long on its way may speak for a lead that has ended. A storage node asks every voter
  * once a second whether it leads (the heartbeat), and refuses changes by the others; after a start, by all until one has said yes.
- * Gateways are not concerned: what they write is named by their session, and ends with it. Reading is free.
+ * Gateways are not concerned: what they write is named by their session, and ends with it. Reading is free. Nor are those who work
+ * for a leader: they can fill what it has opened for them, and nothing else (upkeep/README.md).
  * Thread: any.
  */
 #ifndef SERVER_CLUSTER_NODE_FENCE_H
