@@ -1,25 +1,25 @@
 #include "upkeep/extent_rebuild.h"
 
 #include "common/base/assert.h"
-#include "common/base/crc32c.h"
 #include "common/base/mem.h"
-#include "common/cluster/placement.h"
 #include "common/rpc/rpc_schema.h"
-#include "gateway/data/read_unit.h"
+#include "erasure/geometry.h"
 #include "gateway/data/shard_call.h"
-#include "gateway/data/write_batch.h"
+#include "upkeep/copy_duty.h"
 
-#define COPY_STRIPES_MAX BATCH_CELLS_MAX
-#define TICK_MS 50
-#define HEDGE_NS UINT64_C(1000000000)
+#define TICK_MS  50
 #define ALONE_NS UINT64_C(2000000000) /* since it was last allowed to work: the next repairer waits longer than that */
-/* Foreground work and repair wait for the same disks: reads (1 MiB of each shard) that take longer say that it is kept waiting. */
-#define READ_TARGET_NS UINT64_C(50000000)
-#define REST_NS_MAX UINT64_C(2000000000)
 
 enum rebuild_state {
-    REBUILD_STATING, REBUILD_ADOPTING, REBUILD_CLEARING, REBUILD_NOTING, REBUILD_OPENING, REBUILD_COPYING, REBUILD_COMMITTING,
-    REBUILD_CHECKING, REBUILD_PUBLISHING, REBUILD_OVER,
+    REBUILD_STATING,
+    REBUILD_ADOPTING,
+    REBUILD_CLEARING,
+    REBUILD_NOTING,
+    REBUILD_COPYING,
+    REBUILD_COMMITTING,
+    REBUILD_CHECKING,
+    REBUILD_PUBLISHING,
+    REBUILD_OVER,
 };
 
 struct extent_rebuild {
@@ -43,16 +43,10 @@ struct extent_rebuild {
     enum errc call_status;               /* first bad answer of the step */
     bool named;                          /* new shards may be on disks */
     bool committing;                     /* and may be durable there */
+    bool checking;                       /* they are, and their nodes were asked to read them */
     uint64_t freed_ns;                   /* when it ends, though they may not be freed yet; 0: at once */
-    struct read_unit *unit;
-    uint32_t next_stripe;                /* of `after`, in COPYING and CHECKING; of the source where recoded: by bytes */
-    uint64_t next_offset;                /* recode: stored bytes read so far */
-    struct write_batch *batch;
-    uint8_t *crcs[CODE_SHARDS_MAX];      /* of what was written: 4 bytes a cell */
+    struct copy_duty *duty;              /* COPYING */
     struct timer timer;
-    uint64_t resume_ns;                  /* throttle */
-    uint64_t read_ns;                    /* when the unit was asked for */
-    bool waits_to_resume;
     struct meta_op op;
     uint64_t map_revision;               /* that `after` was placed by */
     struct session_read pin;             /* with `pinned`, from NOTING to the end */
@@ -115,6 +109,10 @@ static void rebuild_end(struct extent_rebuild *r, enum errc status, const char *
     if (r->state == REBUILD_OVER) {
         return;
     }
+    if (r->duty != NULL) {
+        copy_duty_free(r->duty);
+        r->duty = NULL;
+    }
     if (status != ERRC_OK && r->named && r->state != REBUILD_PUBLISHING) {
         targets_drop(r);
     }
@@ -165,10 +163,6 @@ static void plan_begin(struct extent_rebuild *r)
     r->state = r->plan.adopt_only ? REBUILD_ADOPTING : r->state;
     if (geometry_init(&r->geometry, r->plan.after.stored_bytes, &r->plan.after.code) != ERRC_OK) {
         rebuild_end(r, ERRC_CORRUPT, "its class makes no sense");
-        return;
-    }
-    for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-        r->crcs[i] = mem_zalloc((size_t)r->geometry.stripe_count * 4);
     }
 }
 
@@ -340,13 +334,9 @@ static void targets_call(struct extent_rebuild *r, uint16_t method, uint32_t tar
             name[ID_BYTES] = (uint8_t)i;
             struct node_shard_free message = { call->disk, 1, slice_of(name, sizeof(name)) };
             node_shard_free_encode(&call->head, &message);
-        } else if (method == RPC_NODE_SHARD_OPEN) {
-            struct node_shard_open message = { call->disk, r->header };
-            message.header.index = (uint8_t)i;
-            message.header.code = r->plan.after.code;
-            message.header.cell_count = r->geometry.stripe_count;
-            message.header.shard_bytes = (uint32_t)r->geometry.shard_bytes;
-            node_shard_open_encode(&call->head, &message);
+        } else if (method == RPC_NODE_SHARD_VERIFY) {
+            struct node_shard_name name = { call->disk, r->plan.after.id, (uint8_t)i };
+            node_shard_name_encode(&call->head, &name);
         } else {
             struct node_shard_commit message = { call->disk, r->plan.after.id, (uint8_t)i, enc_slice(&r->footer) };
             node_shard_commit_encode(&call->head, &message);
@@ -355,206 +345,48 @@ static void targets_call(struct extent_rebuild *r, uint16_t method, uint32_t tar
     }
 }
 
-static void target_write(struct extent_rebuild *r, unsigned shard, uint32_t first, uint32_t cells, struct buffer *buffer)
-{
-    struct shard_call *call = call_new(r, RPC_NODE_SHARD_WRITE, shard);
-    struct node_shard_write message = {
-        call->disk, r->plan.after.id, (uint8_t)shard, first, slice_of(r->crcs[shard] + (size_t)first * 4, (size_t)cells * 4)
-    };
-    node_shard_write_encode(&call->head, &message);
-    shard_call_payload(call, buffer);
-    r->result.bytes_written += buffer->len;
-    shard_call_start(call, r->where[shard].channel);
-}
-
 /* ---- copying ---- */
 
-static void unit_changed(void *data)
+static void copied(void *data, const struct shard_copy_result *result)
 {
-    step_post(data);
-}
-
-static void unit_drop(struct extent_rebuild *r)
-{
-    if (r->unit != NULL) {
-        read_unit_free(r->unit);
-        r->unit = NULL;
-    }
-}
-
-static bool unit_begin(struct extent_rebuild *r, const struct extent *extent)
-{
-    enum errc rc = read_unit_new(r->store, r->params.executor, extent, unit_changed, r, &r->unit);
-    if (rc != ERRC_OK) {
-        rebuild_end(r, rc == ERRC_NOT_FOUND ? ERRC_UNAVAILABLE : rc, "an extent cannot be located");
-        return false;
-    }
-    r->unit->verify = true; /* what is made is stored */
-    return true;
-}
-
-static void unit_run(struct extent_rebuild *r)
-{
-    read_unit_start(r->unit);
-    if (r->unit->state != UNIT_READING) {
-        step_post(r);
-    }
-}
-
-static uint32_t run_end(const struct extent_rebuild *r)
-{
-    uint32_t cells = READ_CALL_BYTES_MAX / r->geometry.code.cell_bytes;
-    cells = cells > COPY_STRIPES_MAX ? COPY_STRIPES_MAX : cells;
-    uint32_t left = r->geometry.stripe_count - r->next_stripe;
-    return r->next_stripe + (cells < left ? cells : left);
-}
-
-/* Asks for what the next write needs: the missing cells themselves, or the data of the next stripes. */
-static void copy_read(struct extent_rebuild *r)
-{
-    if (!unit_begin(r, &r->params.extent)) {
-        return;
-    }
-    if (r->plan.recode) {
-        uint64_t left = r->params.extent.stored_bytes - r->next_offset;
-        uint64_t stripe = (uint64_t)r->unit->geometry.code.k * r->unit->geometry.code.cell_bytes;
-        uint64_t length = stripe * (READ_CALL_BYTES_MAX / r->unit->geometry.code.cell_bytes);
-        length = length > (2u << 20) ? (2u << 20) / stripe * stripe : length;
-        length = length == 0 ? stripe : length;
-        read_unit_want_range(r->unit, r->next_offset, length < left ? length : left);
+    struct extent_rebuild *r = data;
+    r->result.bytes_read = result->bytes_read;
+    r->result.bytes_written = result->bytes_written;
+    r->result.slow = result->slow;
+    if (result->status == ERRC_OK) {
+        copy_duty_free(r->duty);
+        r->duty = NULL;
+        r->state = REBUILD_COMMITTING;
     } else {
-        for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-            if ((r->plan.targets >> i & 1) != 0) {
-                read_unit_want(r->unit, i, r->next_stripe, run_end(r));
-            }
-        }
+        rebuild_end(r, result->status, result->why);
     }
-    r->result.bytes_read += read_unit_bytes(r->unit);
-    r->read_ns = env_now_ns(r->store->env);
-    unit_run(r);
+    step_post(r);
 }
 
-/* The decoded cells of the missing shards go out as they are. */
-static void copy_write_missing(struct extent_rebuild *r)
+static void copy_begin(struct extent_rebuild *r)
 {
-    uint32_t first = r->next_stripe;
-    uint32_t end = run_end(r);
-    for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-        if ((r->plan.targets >> i & 1) == 0) {
-            continue;
-        }
-        struct buffer *buffer = NULL;
-        uint64_t bytes = 0;
-        for (uint32_t stripe = first; stripe < end; stripe++) {
-            struct slice cell = read_unit_cell(r->unit, i, stripe, &buffer);
-            store_le32(r->crcs[i] + (size_t)stripe * 4, crc32c(cell.data, cell.len));
-            bytes += cell.len;
-        }
-        ASSERT(buffer->len == bytes);
-        target_write(r, i, first, end - first, buffer);
-    }
-    r->next_stripe = end;
-}
-
-static void batch_send(struct extent_rebuild *r)
-{
-    struct write_batch *batch = r->batch;
-    for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-        memcpy(r->crcs[i] + (size_t)batch->first_stripe * 4, batch->crcs[i], (size_t)batch->stripe_count * 4);
-        target_write(r, i, batch->first_stripe, batch->stripe_count, batch->buffers[i]);
-    }
-    r->next_stripe = batch->first_stripe + batch->stripe_count;
-    write_batch_free(batch);
-    r->batch = NULL;
-}
-
-/* Data of the old set go into batches of the new. */
-static void copy_write_recoded(struct extent_rebuild *r)
-{
-    const struct read_unit *unit = r->unit;
-    uint64_t end = r->next_offset;
-    for (unsigned i = 0; i < unit->extent->code.k; i++) {
-        const struct unit_shard *s = &unit->shards[i];
-        uint64_t stripe_end = (uint64_t)s->want_end * unit->geometry.code.k * unit->geometry.code.cell_bytes;
-        end = s->want_end > s->want_first && stripe_end > end ? stripe_end : end;
-    }
-    end = end < r->plan.after.stored_bytes ? end : r->plan.after.stored_bytes;
-    while (r->next_offset < end) {
-        struct geometry_piece piece = geometry_piece_at(&unit->geometry, r->next_offset, end - r->next_offset);
-        struct buffer *buffer = NULL;
-        struct slice bytes = read_unit_cell(unit, piece.cell, piece.stripe, &buffer);
-        bytes = slice_of(bytes.data + piece.offset, piece.length);
-        while (bytes.len > 0) {
-            size_t taken = 0;
-            if (r->batch == NULL) {
-                r->batch = write_batch_new(&r->geometry, r->next_stripe, write_batch_cells(&r->geometry));
-            }
-            if (write_batch_fill(r->batch, r->next_offset, bytes, true, &taken) != ERRC_OK) {
-                rebuild_end(r, ERRC_INTERNAL, "encoded cells do not decode");
-                return;
-            }
-            r->next_offset += taken;
-            bytes = slice_skip(bytes, taken);
-            if (write_batch_full(r->batch)) {
-                batch_send(r);
-            }
-        }
-    }
-}
-
-static void throttle(struct extent_rebuild *r, uint64_t bytes)
-{
-    if (r->params.bytes_per_second == 0) {
+    struct copy_duty_params params = {
+        .executor = r->params.executor,
+        .crew = r->params.crew,
+        .claim = r->params.claim,
+        .header = r->header,
+        .done = copied,
+        .data = r,
+        .work = { .before = r->params.extent,
+                  .after = r->plan.after,
+                  .targets = r->plan.targets,
+                  .recode = r->plan.recode,
+                  .bytes_per_second = r->params.bytes_per_second },
+    };
+    params.header.code = r->plan.after.code;
+    params.header.cell_count = r->geometry.stripe_count;
+    params.header.shard_bytes = (uint32_t)r->geometry.shard_bytes;
+    memcpy(params.work.places, r->where, sizeof(r->where));
+    if (cluster_map_locate(r->store->map, &r->params.extent, params.work.sources) != ERRC_OK) { /* with those that were adopted */
+        rebuild_end(r, ERRC_UNAVAILABLE, "an extent cannot be located");
         return;
     }
-    uint64_t now_ns = env_now_ns(r->store->env);
-    uint64_t from_ns = r->resume_ns > now_ns ? r->resume_ns : now_ns;
-    r->resume_ns = from_ns + bytes * 1000 / r->params.bytes_per_second * UINT64_C(1000000);
-}
-
-/* Rests for twice what the read took too long. Not where one more loss would be the last: that comes before anybody's patience. */
-static void give_way(struct extent_rebuild *r)
-{
-    uint64_t now_ns = env_now_ns(r->store->env);
-    uint64_t took_ns = now_ns - r->read_ns;
-    bool urgent = (unsigned)__builtin_popcount(r->params.extent.missing) >= r->params.extent.code.m;
-    if (!urgent && took_ns > READ_TARGET_NS) {
-        uint64_t rest_ns = 2 * (took_ns - READ_TARGET_NS);
-        uint64_t until_ns = now_ns + (rest_ns < REST_NS_MAX ? rest_ns : REST_NS_MAX);
-        r->resume_ns = until_ns > r->resume_ns ? until_ns : r->resume_ns;
-    }
-}
-
-/* ---- checking ---- */
-
-static bool check_cells(struct extent_rebuild *r, uint32_t end)
-{
-    if (r->unit->decoded) {
-        return false;
-    }
-    for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-        for (uint32_t stripe = r->next_stripe; (r->plan.targets >> i & 1) != 0 && stripe < end; stripe++) {
-            struct buffer *buffer = NULL;
-            struct slice cell = read_unit_cell(r->unit, i, stripe, &buffer);
-            if (crc32c(cell.data, cell.len) != load_le32(r->crcs[i] + (size_t)stripe * 4)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-static void check_read(struct extent_rebuild *r)
-{
-    if (!unit_begin(r, &r->plan.after)) {
-        return;
-    }
-    for (unsigned i = 0; i < count_of(&r->plan.after); i++) {
-        if ((r->plan.targets >> i & 1) != 0) {
-            read_unit_want(r->unit, i, r->next_stripe, run_end(r));
-        }
-    }
-    unit_run(r);
+    r->duty = copy_duty_start(r->store, &params);
 }
 
 /* ---- noting ---- */
@@ -570,7 +402,7 @@ static void noted(struct meta_op *op)
     struct extent_rebuild *r = op->data;
     r->pending--;
     if (op->status == ERRC_OK || op->status == ERRC_UNSUPPORTED) { /* the cluster is of level 1: as it was there */
-        r->state = REBUILD_OPENING;
+        r->state = REBUILD_COPYING;
     } else {
         rebuild_end(r, ERRC_UNAVAILABLE, "the metadata service does not answer");
     }
@@ -610,7 +442,6 @@ static void published(struct extent_rebuild *r)
     for (unsigned i = 0; !r->plan.recode && i < count_of(&r->plan.after); i++) {
         r->result.moved_shards += r->before[i] != r->plan.after.position[i];
     }
-    r->result.has_retired = moved(r);
     rebuild_end(r, ERRC_OK, "");
 }
 
@@ -692,20 +523,13 @@ static void publish(struct extent_rebuild *r)
 static void rebuild_finish(struct extent_rebuild *r)
 {
     timer_stop(r->params.executor, &r->timer);
-    unit_drop(r);
     if (r->pinned) {
         session_read_end(r->store->session, &r->pin);
-    }
-    if (r->batch != NULL) {
-        write_batch_free(r->batch);
     }
     while (!list_empty(&r->calls)) {
         shard_call_detach(container_of(r->calls.next, struct shard_call, node));
     }
     r->params.done(r->params.data, &r->result);
-    for (unsigned i = 0; i < CODE_SHARDS_MAX; i++) {
-        mem_free(r->crcs[i]);
-    }
     if (r->op.client != NULL) {
         meta_op_release(&r->op);
     }
@@ -714,58 +538,23 @@ static void rebuild_finish(struct extent_rebuild *r)
     mem_free(r);
 }
 
-static void copy_step(struct extent_rebuild *r)
+static void call_refused(struct extent_rebuild *r)
 {
-    if (r->unit != NULL && r->unit->state == UNIT_FAILED) {
-        rebuild_end(r, r->unit->status, r->unit->status == ERRC_INTERNAL ? "what was decoded is wrong" : "too few good shards");
-        return;
-    }
-    if (r->unit != NULL && r->unit->state == UNIT_READY) {
-        throttle(r, read_unit_bytes(r->unit));
-        give_way(r);
-        if (r->plan.recode) {
-            copy_write_recoded(r);
-        } else {
-            copy_write_missing(r);
-        }
-        unit_drop(r);
-        if (r->pending > 0 || r->state == REBUILD_OVER) {
-            return;
-        }
-    }
-    if (r->unit != NULL) {
-        return;
-    }
-    if (env_now_ns(r->store->env) < r->resume_ns) { /* also behind the last stripe: most extents have one */
-        r->waits_to_resume = true; /* the timer looks again */
-    } else if (r->next_stripe == r->geometry.stripe_count) {
-        r->state = REBUILD_COMMITTING;
-        r->committing = true;
-        targets_call(r, RPC_NODE_SHARD_COMMIT, r->plan.targets);
+    if (r->checking && (r->call_status == ERRC_CORRUPT || r->call_status == ERRC_NOT_FOUND)) {
+        rebuild_end(r, ERRC_CORRUPT, "what was written does not read back");
     } else {
-        copy_read(r);
+        rebuild_end(r, r->call_status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not take its shard");
     }
 }
 
 static void check_step(struct extent_rebuild *r)
 {
-    if (r->unit != NULL && r->unit->state != UNIT_READING) {
-        bool good = r->unit->state == UNIT_READY && check_cells(r, run_end(r));
-        unit_drop(r);
-        if (!good) {
-            rebuild_end(r, ERRC_CORRUPT, "what was written does not read back");
-            return;
-        }
-        r->next_stripe = run_end(r);
-    }
-    if (r->unit != NULL) {
-        return;
-    }
-    if (r->next_stripe < r->geometry.stripe_count) {
-        check_read(r);
-    } else {
+    if (r->checking) {
         r->state = REBUILD_PUBLISHING;
         publish(r);
+    } else {
+        r->checking = true;
+        targets_call(r, RPC_NODE_SHARD_VERIFY, r->plan.targets);
     }
 }
 
@@ -781,7 +570,7 @@ static void rebuild_advance(struct extent_rebuild *r)
         break;
     case REBUILD_CLEARING:
         r->named = true;
-        r->state = moved(r) ? REBUILD_NOTING : REBUILD_OPENING;
+        r->state = moved(r) ? REBUILD_NOTING : REBUILD_COPYING;
         targets_call(r, RPC_NODE_SHARD_FREE, r->plan.recode ? r->plan.targets : r->plan.targets & r->wrong);
         if (r->pending == 0) {
             step_post(r);
@@ -790,17 +579,15 @@ static void rebuild_advance(struct extent_rebuild *r)
     case REBUILD_NOTING:
         note(r);
         break;
-    case REBUILD_OPENING:
-        r->state = REBUILD_COPYING;
-        targets_call(r, RPC_NODE_SHARD_OPEN, r->plan.targets);
-        break;
     case REBUILD_COPYING:
-        copy_step(r);
+        if (r->duty == NULL) {
+            copy_begin(r);
+        }
         break;
     case REBUILD_COMMITTING:
         r->state = REBUILD_CHECKING;
-        r->next_stripe = 0;
-        check_step(r);
+        r->committing = true;
+        targets_call(r, RPC_NODE_SHARD_COMMIT, r->plan.targets);
         break;
     case REBUILD_CHECKING:
         check_step(r);
@@ -822,7 +609,7 @@ static void rebuild_step(struct extent_rebuild *r)
     if (r->canceled && (!proposes || r->pending == 0)) {
         rebuild_end(r, ERRC_CANCELED, "canceled"); /* while publishing: outcome unknown, nothing is dropped */
     } else if (r->call_status != ERRC_OK && r->state != REBUILD_OVER) {
-        rebuild_end(r, r->call_status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not take its shard");
+        call_refused(r);
     }
     if (r->state != REBUILD_OVER && r->pending == 0) {
         rebuild_advance(r);
@@ -838,9 +625,6 @@ static void timer_run(struct task *task)
     struct extent_rebuild *r = container_of(container_of(task, struct timer, task), struct extent_rebuild, timer);
     uint64_t now_ns = env_now_ns(r->store->env);
     uint64_t limit_ns = call_limit_ns(r);
-    if (r->unit != NULL) {
-        read_unit_tick(r->unit, now_ns, HEDGE_NS);
-    }
     list_for_each(node, &r->calls) {
         const struct shard_call *call = container_of(node, struct shard_call, node);
         if (now_ns - call->started_ns > limit_ns && r->call_status == ERRC_OK) {
@@ -856,9 +640,7 @@ static void timer_run(struct task *task)
     if (r->publish_again && r->state == REBUILD_PUBLISHING && r->pending == 0) {
         publish(r);
     }
-    bool due = r->waits_to_resume || r->call_status != ERRC_OK || r->state == REBUILD_OVER;
-    if (due || (r->unit != NULL && r->unit->state != UNIT_READING)) {
-        r->waits_to_resume = false;
+    if (r->call_status != ERRC_OK || r->state == REBUILD_OVER) {
         step_post(r);
     }
 }

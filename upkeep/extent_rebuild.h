@@ -7,11 +7,10 @@
  *                 is cleared: what is left may be needed
  *   2 CLEARING    what was seen to be wrong under the new shards' names on their disks is freed (it is in no record)
  *     NOTING      that shards may come to stand in new places: whatever becomes of this, those that no record names are freed
- *   3 OPENING     the new shards
- *   4 COPYING     read some stripes (verified, decoded where need be), write the new cells; again to the end
- *   5 COMMITTING  the new shards are durable
- *   6 CHECKING    read back, compared with the checksums of what was written
- *   7 PUBLISHING  EXTENT_REPAIRED on (id, epoch): readers see the new places; a lost race frees the new shards
+ *   3 COPYING     the new shards are opened and filled, by this process or by another one (copy_duty.h)
+ *   4 COMMITTING  the new shards are durable
+ *   5 CHECKING    their nodes read them back, and compare them with the checksums that came with the cells
+ *   6 PUBLISHING  EXTENT_REPAIRED on (id, epoch): readers see the new places; a lost race frees the new shards
  *
  * Two kinds. Missing shards are made again in the same code, where they were or, in a group of a class, on another disk where
  * that one is away; shards that are to leave a good disk are copied to another one in the same way. An extent in a smaller
@@ -20,12 +19,9 @@
  * first set is freed later, when no read can know it any more (META_QRY_RETIRED). Nothing is ever freed that the current record
  * names.
  *
- * While its reads take long it rests in between, since foreground work waits for the same disks; but not where the next loss would
- * be one too many.
- *
  * There must be one repairer for an extent at a time, since two would write and free under the same names: in `cairn server` the
  * one repair_worker, in a cluster that of the voter that leads, which ends its work with its lead (`may`).
- * Thread: its executor (serial). Memory: a few MiB at a time, outside the streams' budgets.
+ * Thread: its executor (serial).
  */
 #ifndef UPKEEP_EXTENT_REBUILD_H
 #define UPKEEP_EXTENT_REBUILD_H
@@ -34,14 +30,16 @@
 #include "upkeep/rebuild_plan.h"
 
 struct extent_rebuild;
+struct rebuild_claim;
+struct repair_crew;
 
 struct extent_rebuild_result {
     enum errc status;       /* OK; CONFLICT it changed meanwhile (not an error); UNAVAILABLE too few sources, or no disk
                                for the new shards; CORRUPT fewer than k good shards; NO_SPACE; IO; INTERNAL miscomputed */
     struct error error;
     uint64_t bytes_read, bytes_written;
-    unsigned moved_shards;  /* that have another place now */
-    bool has_retired;       /* shards that the record named before are to be freed: META_QRY_RETIRED knows it */
+    bool slow;             /* the disks kept it waiting */
+    unsigned moved_shards; /* that have another place now */
 };
 
 struct extent_rebuild_params {
@@ -50,6 +48,8 @@ struct extent_rebuild_params {
     uint32_t leaving, misplaced; /* bits of shards that are to be moved from good disks: at all, or if a primary position of
                                     their group is free for them (struct cluster_map_stand). Groups of a class only */
     uint64_t bytes_per_second;   /* of what is read; 0: as fast as it goes */
+    struct repair_crew *crew;    /* who may carry the bytes; NULL: this process does */
+    const struct rebuild_claim *claim; /* with a crew; borrowed until done */
     bool (*may)(void *data);     /* false: it is canceled. Asked again and again; NULL: always */
     void *may_data;
     void (*done)(void *data, const struct extent_rebuild_result *result); /* once, later; frees the operation after */

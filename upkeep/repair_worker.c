@@ -1,24 +1,21 @@
 /*
- *   pass:  RETIRED (free first sets, page by page) -> SWEEPS (mark what replaced disks held) -> QUEUE page by page:
- *          for each extent: RECORD (fetched again) -> REBUILD -> next
- *          -> a run of the WALK (repair_walk.h) -> sleep
+ *   pass:  RETIRED (retired_sets.h) -> SWEEPS (mark what replaced disks held) -> QUEUE page by page:
+ *          each extent goes to the pool, when that has room -> a run of the WALK (repair_walk.h) -> sleep
+ *   The pool (rebuild_pool.h) works on beside all of this.
  */
 #include "upkeep/repair_worker.h"
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/base/spin_lock.h"
-#include "upkeep/extent_rebuild.h"
-#include "upkeep/free_round.h"
+#include "upkeep/retired_sets.h"
 
 #define IDLE_MS_DEFAULT 2000
 #define IDLE_MS_MAX 60000 /* after passes that could do nothing; a kick looks at once */
 #define IDLE_MS_WALKING 10000 /* at most, while a walk has something left to be tried again */
 #define PAGE_EXTENTS 256
 #define PAGE_ARENA_BYTES (4u << 20)
-#define LOST_TRIED_MAX 64 /* extents with more than m shards marked that one pass looks at: each costs reads of all of them */
-#define RETIRED_PAGE 256
-#define RETIRED_PAGES_MAX 16 /* in one pass: sets whose disks are away must not hold up repairs */
+#define LOST_TRIED_MAX   64 /* extents with more than m shards marked that one pass looks at: each costs reads of all of them */
 
 struct repair_worker {
     struct repair_worker_config config;
@@ -33,24 +30,18 @@ struct repair_worker {
     struct extent page[PAGE_EXTENTS];
     unsigned page_count, page_at;
     bool last_page;
-    bool useful;                   /* something was repaired in this pass */
+    bool waits;  /* for room in the pool */
+    bool useful; /* something was done since the last pass ended */
     uint64_t from_rank;
     struct extent_id from_id;
     struct extent_id lost_after;   /* those with more than m marked are tried in turn, over the passes */
     unsigned lost_tried;           /* in this pass */
-    struct extent_rebuild *rebuild;
-    struct extent rebuilding;
+    struct rebuild_pool *pool;
     struct repair_walk *walk;
     bool walking;                  /* a run is under way */
     bool paused;
-    struct free_round round;       /* of first sets */
-    uint64_t retired_seqs[RETIRED_PAGE];
-    struct free_item retired[RETIRED_PAGE];
-    uint32_t retired_count;
-    uint64_t retired_from;         /* seq of the next page; over the passes, from the start again at the end */
-    unsigned retired_pages;        /* in this pass */
-    bool retired_last;             /* no page follows */
-    bool retired_waits;            /* for a read to end: the next pass is near */
+    struct retired_sets *retired;
+    bool retired_waits; /* for a read or a rebuild to end: the next pass is near */
     struct spin_lock lock;
     struct repair_progress progress; /* guarded */
 };
@@ -58,16 +49,21 @@ struct repair_worker {
 static void page_next(struct repair_worker *worker);
 static void page_ask(struct repair_worker *worker);
 
-static void worker_free(struct repair_worker *worker)
+/* Of one that stops: it is freed, if nothing is under way any more. */
+static void worker_settle(struct repair_worker *worker)
 {
     void (*done)(void *data) = worker->stop_done;
     void *data = worker->stop_data;
-    timer_stop(worker->config.executor, &worker->timer);
+    if (worker->busy || !rebuild_pool_is_idle(worker->pool)) {
+        return;
+    }
     if (worker->op.client != NULL) {
         meta_op_release(&worker->op);
     }
     arena_done(&worker->arena);
     repair_walk_free(worker->walk);
+    retired_sets_free(worker->retired);
+    rebuild_pool_free(worker->pool);
     mem_free(worker);
     done(data);
 }
@@ -76,7 +72,7 @@ static void worker_sleep(struct repair_worker *worker)
 {
     worker->busy = false;
     if (worker->stopping) {
-        worker_free(worker);
+        worker_settle(worker);
         return;
     }
     uint64_t delay_ms = worker->kicked ? 0 : worker->idle_ms;
@@ -99,66 +95,72 @@ static void op_begin(struct repair_worker *worker, void (*done)(struct meta_op *
     meta_op_init(&worker->op, worker->config.executor, &worker->arena, done, worker);
 }
 
-/* ---- the queue ---- */
+/* ---- the pool ---- */
 
-static void failure_tell(struct repair_worker *worker, const struct extent *extent, const struct extent_rebuild_result *result)
+static void repair_count(struct repair_worker *worker, const struct extent_rebuild_result *result, bool failed)
 {
-    bool failed = result->status != ERRC_OK && result->status != ERRC_CONFLICT && result->status != ERRC_CANCELED;
-    if (failed && worker->config.on_failed != NULL) {
-        worker->config.on_failed(worker->config.data, extent, &result->error);
-    }
-}
-
-static void rebuild_done(void *data, const struct extent_rebuild_result *result)
-{
-    struct repair_worker *worker = data;
-    failure_tell(worker, &worker->rebuilding, result);
-    worker->rebuild = NULL;
     spin_lock_take(&worker->lock);
     worker->progress.repaired += result->status == ERRC_OK;
-    worker->progress.failed += result->status != ERRC_OK && result->status != ERRC_CONFLICT;
+    worker->progress.failed += failed;
     worker->progress.bytes_read += result->bytes_read;
     worker->progress.bytes_written += result->bytes_written;
     spin_lock_give(&worker->lock);
-    worker->useful |= result->status == ERRC_OK;
-    worker->retired_waits |= result->has_retired;
-    page_next(worker);
 }
 
-static void record_done(struct meta_op *op)
+/* The pass that gave it to the pool may have ended as one that could do nothing. */
+static void useful_note(struct repair_worker *worker)
 {
-    struct repair_worker *worker = op->data;
-    if (worker->stopping || op->status != ERRC_OK || op->extent.outcome != META_OK ||
-        !rebuild_wanted(&op->extent.extent)) {
-        page_next(worker);
-        return;
+    worker->useful = true;
+    if (!worker->busy && !worker->stopping && worker->idle_ms > worker->config.idle_ms) {
+        timer_start(worker->config.executor, &worker->timer, worker->config.idle_ms);
     }
-    struct extent_rebuild_params params = {
-        .executor = worker->config.executor,
-        .extent = op->extent.extent,
-        .bytes_per_second = worker->config.bytes_per_second,
-        .may = worker->config.may,
-        .may_data = worker->config.may_data,
-        .done = rebuild_done,
-        .data = worker,
-    };
-    worker->rebuilding = params.extent;
-    worker->rebuild = extent_rebuild_start(worker->config.store, &params);
+    worker->idle_ms = worker->config.idle_ms;
 }
 
-static void moved(void *data, const struct extent *extent, const struct extent_rebuild_result *result)
+static void on_ended(void *data, enum rebuild_kind kind, const struct extent *extent, const struct extent_rebuild_result *result)
 {
     struct repair_worker *worker = data;
-    failure_tell(worker, extent, result);
-    worker->retired_waits |= result->has_retired;
+    bool failed = result != NULL && result->status != ERRC_OK && result->status != ERRC_CONFLICT && result->status != ERRC_CANCELED;
+    if (failed && worker->config.on_failed != NULL) {
+        worker->config.on_failed(worker->config.data, extent, &result->error);
+    }
+    if (kind != REBUILD_REPAIR) {
+        repair_walk_moved(worker->walk, result);
+    } else if (result != NULL) {
+        repair_count(worker, result, failed);
+    }
+    if (result != NULL && result->status == ERRC_OK) {
+        useful_note(worker);
+    }
 }
+
+static void on_pool_changed(void *data)
+{
+    struct repair_worker *worker = data;
+    struct repair_walk_counts walk = repair_walk_counts(worker->walk);
+    unsigned under_way = rebuild_pool_under_way(worker->pool, NULL);
+    spin_lock_take(&worker->lock);
+    worker->progress.walk = walk;
+    worker->progress.under_way = under_way;
+    spin_lock_give(&worker->lock);
+    if (worker->waits) {
+        page_next(worker);
+    } else if (worker->walking) {
+        repair_walk_wake(worker->walk);
+    } else if (worker->stopping) {
+        worker_settle(worker);
+    }
+}
+
+/* ---- the queue ---- */
 
 static void pass_end(struct repair_worker *worker)
 {
     struct repair_walk_counts walk = repair_walk_counts(worker->walk);
+    bool idle = !worker->useful && rebuild_pool_is_empty(worker->pool);
     spin_lock_take(&worker->lock);
     worker->progress.passes++;
-    worker->progress.idle = !worker->useful;
+    worker->progress.idle = idle;
     worker->progress.walk = walk;
     spin_lock_give(&worker->lock);
     if (worker->lost_tried < LOST_TRIED_MAX) { /* all behind the mark were looked at: from the start again */
@@ -169,6 +171,7 @@ static void pass_end(struct repair_worker *worker)
     if (walk.walking && worker->idle_ms > IDLE_MS_WALKING) {
         worker->idle_ms = IDLE_MS_WALKING;
     }
+    worker->useful = false;
     worker_sleep(worker);
 }
 
@@ -208,27 +211,32 @@ static bool is_due(struct repair_worker *worker, const struct extent *extent)
            (!rebuild_lost(extent) || lost_is_due(worker, extent));
 }
 
+/* What there are no disks for is passed over without a call: there may be very many of them. */
+static void extent_take(struct repair_worker *worker, const struct extent *extent)
+{
+    worker->from_rank = meta_repair_rank(extent);
+    worker->from_id = extent->id;
+    if (is_due(worker, extent)) {
+        (void)rebuild_pool_add(worker->pool, REBUILD_REPAIR, extent); /* or an earlier pass has */
+        return;
+    }
+    spin_lock_take(&worker->lock);
+    worker->progress.waiting++;
+    spin_lock_give(&worker->lock);
+}
+
 static void page_next(struct repair_worker *worker)
 {
+    worker->waits = false;
     if (worker->stopping || !may_work(worker)) {
         worker_sleep(worker);
         return;
     }
-    /* What there are no disks for is passed over without a call: there may be very many of them. */
-    while (worker->page_at < worker->page_count && !is_due(worker, &worker->page[worker->page_at])) {
-        worker->from_rank = meta_repair_rank(&worker->page[worker->page_at]);
-        worker->from_id = worker->page[worker->page_at++].id;
-        spin_lock_take(&worker->lock);
-        worker->progress.waiting++;
-        spin_lock_give(&worker->lock);
+    while (worker->page_at < worker->page_count && rebuild_pool_has_room(worker->pool)) {
+        extent_take(worker, &worker->page[worker->page_at++]);
     }
     if (worker->page_at < worker->page_count) {
-        const struct extent *extent = &worker->page[worker->page_at++];
-        struct meta_query query = { .type = META_QRY_EXTENT, .extent = extent->id };
-        worker->from_rank = meta_repair_rank(extent);
-        worker->from_id = extent->id;
-        op_begin(worker, record_done);
-        meta_query(worker->config.store->meta, &worker->op, &query);
+        worker->waits = true;
     } else if (worker->last_page) {
         walk_begin(worker);
     } else {
@@ -261,7 +269,6 @@ static void queue_begin(struct repair_worker *worker)
     worker->from_rank = 0;
     worker->from_id = (struct extent_id){ { 0 } };
     worker->lost_tried = 0;
-    worker->useful = false;
     page_ask(worker);
 }
 
@@ -311,99 +318,39 @@ static void sweep_ask(struct repair_worker *worker)
     meta_query(worker->config.store->meta, &worker->op, &query);
 }
 
-/* ---- first sets ----
- *
- * The metadata service remembers them (META_QRY_RETIRED), so that no end of a process forgets them. They are freed here and not by
- * the gc worker because a rebuild may write a shard under the name of one that lay there before: never while one runs. */
+/* ---- retired sets ---- */
 
-static void retired_ask(struct repair_worker *worker);
-
-static void retired_page_end(struct repair_worker *worker)
+static bool is_held(void *data, struct extent_id extent)
 {
-    if (worker->retired_last) {
-        worker->retired_from = 0;
-    }
-    if (worker->stopping) {
-        worker_sleep(worker);
-    } else if (worker->retired_last || ++worker->retired_pages >= RETIRED_PAGES_MAX) {
-        sweep_ask(worker);
-    } else {
-        retired_ask(worker);
-    }
+    return retired_sets_hold(((struct repair_worker *)data)->retired, extent);
 }
 
-static void retired_reported(struct meta_op *op)
+static bool may_free(void *data)
 {
-    retired_page_end(op->data); /* an unknown outcome is harmless: they are freed again, if not named by then */
+    const struct repair_worker *worker = data;
+    return !worker->stopping && may_work(worker);
 }
 
-static void retired_freed(void *data)
+static void retired_over(void *data, bool waits)
 {
     struct repair_worker *worker = data;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < worker->retired_count; i++) {
-        if (free_round_freed(&worker->round, &worker->retired[i])) {
-            worker->retired_seqs[count++] = worker->retired_seqs[i];
-        }
+    worker->retired_waits = waits;
+    if (worker->stopping) {
+        worker_sleep(worker);
+    } else {
+        sweep_ask(worker);
     }
-    if (count == 0) {
-        retired_page_end(worker);
-        return;
-    }
-    struct meta_command command = { .type = META_CMD_GC_DONE };
-    command.gc_done.count = count;
-    command.gc_done.seqs = worker->retired_seqs;
-    op_begin(worker, retired_reported);
-    meta_propose(worker->config.store->meta, &worker->op, &command);
-}
-
-static void retired_page(struct meta_op *op)
-{
-    struct repair_worker *worker = op->data;
-    if (worker->stopping || op->status != ERRC_OK || !may_work(worker)) {
-        worker->retired_last = true;
-        retired_page_end(worker);
-        return;
-    }
-    uint64_t horizon = session_horizon(worker->config.store->session);
-    worker->retired_count = 0;
-    worker->retired_last = op->gc.count < RETIRED_PAGE;
-    free_round_begin(&worker->round, worker->config.store, worker->config.executor);
-    for (uint32_t i = 0; i < op->gc.count && i < RETIRED_PAGE; i++) {
-        const struct meta_gc_item *item = &op->gc.items[i];
-        if (horizon <= item->index) { /* a read may still know it, and all behind */
-            worker->retired_waits = true;
-            worker->retired_last = true;
-            break;
-        }
-        if (!free_round_add(&worker->round, &item->extent, item->extent.missing, &worker->retired[worker->retired_count])) {
-            worker->retired_last = false;
-            break;
-        }
-        worker->retired_seqs[worker->retired_count++] = item->seq;
-        worker->retired_from = item->seq + 1;
-    }
-    free_round_run(&worker->round, retired_freed, worker);
-}
-
-static void retired_ask(struct repair_worker *worker)
-{
-    struct meta_query query = { .type = META_QRY_RETIRED, .from = worker->retired_from, .limit = RETIRED_PAGE };
-    op_begin(worker, retired_page);
-    meta_query(worker->config.store->meta, &worker->op, &query);
 }
 
 static void timer_run(struct task *task)
 {
     struct repair_worker *worker = container_of(container_of(task, struct timer, task), struct repair_worker, timer);
     worker->busy = true;
-    worker->retired_pages = 0;
-    worker->retired_waits = false;
     if (!may_work(worker)) {
         worker->idle_ms = worker->config.idle_ms; /* it costs nothing to ask again */
         worker_sleep(worker);
     } else {
-        retired_ask(worker);
+        retired_sets_run(worker->retired);
     }
 }
 
@@ -417,11 +364,31 @@ struct repair_worker *repair_worker_start(const struct repair_worker_config *con
         worker->config.idle_ms = IDLE_MS_DEFAULT;
     }
     worker->idle_ms = worker->config.idle_ms;
-    const struct repair_walk_config walk = { .store = config->store, .executor = config->executor,
-                                             .bytes_per_second = config->bytes_per_second, .may = config->may,
-                                             .may_data = config->may_data, .moved = moved,
-                                             .over = walk_over, .data = worker };
+    const struct rebuild_pool_config pool = {
+        .store = config->store,
+        .executor = config->executor,
+        .crew = config->crew,
+        .bytes_per_second = config->bytes_per_second,
+        .may = config->may,
+        .may_data = config->may_data,
+        .held = is_held,
+        .ended = on_ended,
+        .changed = on_pool_changed,
+        .data = worker,
+    };
+    worker->pool = rebuild_pool_new(&pool);
+    const struct repair_walk_config walk = { .store = config->store,
+                                             .executor = config->executor,
+                                             .pool = worker->pool,
+                                             .may = config->may,
+                                             .may_data = config->may_data,
+                                             .over = walk_over,
+                                             .data = worker };
     worker->walk = repair_walk_new(&walk);
+    const struct retired_sets_config retired = {
+        .store = config->store, .executor = config->executor, .pool = worker->pool, .may = may_free, .over = retired_over, .data = worker
+    };
+    worker->retired = retired_sets_new(&retired);
     spin_lock_init(&worker->lock);
     worker->timer.task.run = timer_run;
     timer_start(config->executor, &worker->timer, 0);
@@ -443,13 +410,9 @@ void repair_worker_stop(struct repair_worker *worker, void (*done)(void *data), 
     worker->stopping = true;
     worker->stop_done = done;
     worker->stop_data = data;
-    if (!worker->busy) {
-        worker_free(worker);
-    } else if (worker->rebuild != NULL) {
-        extent_rebuild_cancel(worker->rebuild);
-    } else if (worker->walking) {
-        repair_walk_cancel(worker->walk);
-    }
+    timer_stop(worker->config.executor, &worker->timer);
+    rebuild_pool_cancel(worker->pool, true);
+    repair_walk_cancel(worker->walk); /* the pool tells of a change, and there it ends */
 }
 
 void repair_worker_pause(struct repair_worker *worker, bool paused)
@@ -460,7 +423,8 @@ void repair_worker_pause(struct repair_worker *worker, bool paused)
     worker->paused = paused;
     if (!paused) {
         repair_worker_kick(worker);
-    } else if (worker->walking) {
+    } else {
+        rebuild_pool_cancel(worker->pool, false);
         repair_walk_cancel(worker->walk);
     }
 }
@@ -469,6 +433,11 @@ void repair_worker_balance(struct repair_worker *worker, bool balance)
 {
     repair_walk_balance(worker->walk, balance);
     repair_worker_kick(worker);
+}
+
+struct repair_crew *repair_worker_crew(struct repair_worker *worker)
+{
+    return rebuild_pool_crew(worker->pool);
 }
 
 struct repair_progress repair_worker_progress(struct repair_worker *worker)

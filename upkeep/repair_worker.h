@@ -1,10 +1,10 @@
 /*
- * repair_worker - works off the repair queue: extents with the fewest spare shards first, one at a time; then walks on to
+ * repair_worker - works off the repair queue: extents with the fewest spare shards first, many at a time; then walks on to
  * what stands on disks where it should not (repair_walk.h).
  *
- * Also marks, step by step, what a replaced disk held as missing (the sweeps of the cluster map), and frees the first
- * sets of extents that were brought from a smaller code to their class, once no read can know them.
- * The record is fetched again right before each rebuild; there is one repairer in the cluster (extent_rebuild.h).
+ * Also marks, step by step, what a replaced disk held as missing (the sweeps of the cluster map), and frees the shards
+ * that records named before (retired_sets.h).
+ * There is one in the cluster (extent_rebuild.h). It decides, and other processes carry the bytes (repair_crew.h).
  * Thread: its executor (serial); the counters from any thread.
  */
 #ifndef UPKEEP_REPAIR_WORKER_H
@@ -20,7 +20,8 @@ struct repair_worker_config {
     struct executor *executor;
     bool (*may)(void *data);       /* asked again and again: false: not this process's to do now, it stops. NULL: always */
     void *may_data;
-    uint64_t bytes_per_second;     /* read for repair; 0: no limit */
+    const struct repair_crew_config *crew; /* NULL: this process works alone */
+    uint64_t bytes_per_second;             /* read for one extent; 0: no limit */
     uint32_t idle_ms;              /* between passes; 0: 2000 */
     /* An extent could not be rebuilt or moved; the next pass tries again. May be NULL. */
     void (*on_failed)(void *data, const struct extent *extent, const struct error *reason);
@@ -34,6 +35,7 @@ struct repair_progress {
     uint64_t marked;               /* extents marked by sweeps of replaced disks */
     uint64_t waiting;              /* passed over for want of disks, over all passes */
     uint64_t passes;               /* through the whole queue */
+    unsigned under_way;            /* extents that are being rebuilt or moved */
     bool idle;                     /* the last pass found nothing that could be done */
     bool paused;
     struct repair_walk_counts walk;
@@ -45,6 +47,7 @@ void repair_worker_kick(struct repair_worker *worker);     /* on the executor: l
 void repair_worker_pause(struct repair_worker *worker, bool paused);
 void repair_worker_balance(struct repair_worker *worker, bool balance); /* on the executor: repair_walk_balance() */
 void repair_worker_stop(struct repair_worker *worker, void (*done)(void *data), void *data); /* freed before done */
+struct repair_crew *repair_worker_crew(struct repair_worker *worker); /* lives as long as the worker; NULL: it has none */
 struct repair_progress repair_worker_progress(struct repair_worker *worker);
 
 #endif

@@ -21,8 +21,9 @@ static bool wanted(const struct unit_shard *s)
     return s->want_first < s->want_end;
 }
 
-enum errc read_unit_new(struct data_store *store, struct executor *executor, const struct extent *extent,
-                        void (*on_change)(void *data), void *data, struct read_unit **ret_unit)
+/* where  NULL: as the map has them */
+static enum errc unit_new(struct data_store *store, struct executor *executor, const struct extent *extent,
+                          const struct cluster_map_shard *where, void (*on_change)(void *data), void *data, struct read_unit **ret_unit)
 {
     struct read_unit *unit = mem_zalloc(sizeof(*unit));
     list_init(&unit->node);
@@ -37,7 +38,11 @@ enum errc read_unit_new(struct data_store *store, struct executor *executor, con
         mem_free(unit);
         return rc != ERRC_OK ? ERRC_CORRUPT : ERRC_FORMAT;
     }
-    rc = cluster_map_locate(store->map, extent, unit->where);
+    if (where != NULL) {
+        memcpy(unit->where, where, sizeof(unit->where));
+    } else {
+        rc = cluster_map_locate(store->map, extent, unit->where);
+    }
     if (rc != ERRC_OK) {
         mem_free(unit);
         return rc;
@@ -51,6 +56,19 @@ enum errc read_unit_new(struct data_store *store, struct executor *executor, con
     }
     *ret_unit = unit;
     return ERRC_OK;
+}
+
+enum errc read_unit_new(struct data_store *store, struct executor *executor, const struct extent *extent, void (*on_change)(void *data),
+                        void *data, struct read_unit **ret_unit)
+{
+    return unit_new(store, executor, extent, NULL, on_change, data, ret_unit);
+}
+
+enum errc read_unit_new_at(struct data_store *store, struct executor *executor, const struct extent *extent,
+                           const struct cluster_map_shard where[CODE_SHARDS_MAX], void (*on_change)(void *data), void *data,
+                           struct read_unit **ret_unit)
+{
+    return unit_new(store, executor, extent, where, on_change, data, ret_unit);
 }
 
 void read_unit_want(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
@@ -181,8 +199,8 @@ static void read_done(struct shard_call *call)
 static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end)
 {
     struct unit_shard *s = &unit->shards[shard];
-    struct shard_call *call = shard_call_new(unit->store, unit->executor, RPC_NODE_SHARD_READ, &unit->where[shard],
-                                             shard, unit, read_done);
+    uint16_t method = unit->fetches ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
+    struct shard_call *call = shard_call_new(unit->store, unit->executor, method, &unit->where[shard], shard, unit, read_done);
     call->first_cell = first;
     call->cell_count = end - first;
     call->tries = unit->where[shard].late;
@@ -376,7 +394,7 @@ static bool any_under_way(const struct read_unit *unit)
 /* Others were asked later and have answered: it is the disk that is slow, not the machine. */
 static void late_note(const struct read_unit *unit)
 {
-    for (unsigned i = 0; i < shard_count(unit); i++) {
+    for (unsigned i = 0; unit->store->map != NULL && i < shard_count(unit); i++) {
         if (unit->shards[i].state == UNIT_LATE && !unit->where[i].slow) {
             cluster_map_disk_late(unit->store->map, unit->where[i].disk);
         }
@@ -470,13 +488,17 @@ static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, 
                 break;
             }
         }
-        cluster_map_disk_failed(unit->store->map, unit->where[shard].disk, ERRC_TIMEOUT);
+        if (unit->store->map != NULL) {
+            cluster_map_disk_failed(unit->store->map, unit->where[shard].disk, ERRC_TIMEOUT);
+        }
         shard_bad(unit, shard, ERRC_TIMEOUT);
         return true;
     }
     if (s->state == UNIT_ASKED && now_ns - s->asked_ns > hedge_ns) {
         s->state = UNIT_LATE;
-        cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */
+        if (unit->store->map != NULL) {
+            cluster_map_disk_waits(unit->store->map, unit->where[shard].disk); /* or the next reads would be late as well */
+        }
         atomic_fetch_add(&unit->store->reads_hedged, 1);
         return true;
     }

@@ -53,6 +53,7 @@ struct read_unit {
     uint64_t budget_bytes;         /* the owner's */
     bool decoded;                  /* parity was used */
     bool verify;                   /* the owner's, before the start: what is decoded is checked; INTERNAL: it was wrong */
+    bool fetches;                  /* likewise: it asks by SHARD_FETCH */
     void (*on_change)(void *data);
     void *data;
 };
@@ -60,6 +61,10 @@ struct read_unit {
 /* CORRUPT: the record makes no sense. NOT_FOUND: its group is unknown here. The unit wants nothing yet. Gives. */
 MUST_CHECK enum errc read_unit_new(struct data_store *store, struct executor *executor, const struct extent *extent,
                                    void (*on_change)(void *data), void *data, struct read_unit **ret_unit);
+/* The same, of shards that stand `where` the caller says. */
+MUST_CHECK enum errc read_unit_new_at(struct data_store *store, struct executor *executor, const struct extent *extent,
+                                      const struct cluster_map_shard where[CODE_SHARDS_MAX], void (*on_change)(void *data), void *data,
+                                      struct read_unit **ret_unit);
 /* Wants the cells that hold [offset, offset + length) of the extent. */
 void read_unit_want_range(struct read_unit *unit, uint64_t offset, uint64_t length);
 /* Wants cells [first, end) of a shard, parity too. */

@@ -51,11 +51,11 @@ static void call_on_done(struct rpc_call *rpc)
     call->status = rpc->status;
     payloads_drop(call);
     list_remove(&call->node);
-    if (call->status != ERRC_OK) {
+    if (call->status != ERRC_OK && call->store->map != NULL) {
         cluster_map_disk_failed(call->store->map, call->disk, call->status);
-        if (call->store->shard_failed != NULL) {
-            call->store->shard_failed(call->store->shard_failed_data, call->disk, rpc);
-        }
+    }
+    if (call->status != ERRC_OK && call->store->shard_failed != NULL) {
+        call->store->shard_failed(call->store->shard_failed_data, call->disk, rpc);
     }
     if (call->tries && call->status == ERRC_OK &&
         env_now_ns(call->store->env) - call->started_ns < data_store_hedge_ns(call->store)) {

@@ -117,7 +117,7 @@ static void missing_shards_come_back(void **state)
                 assert_int_equal(rebuild(&outcome), ERRC_OK);
                 assert_int_equal(record()->missing, 0);
                 assert_int_equal(fake_node_shards(&world.node), shards);
-                assert_false(outcome.result.has_retired);
+                assert_int_equal(world.meta_service.retired_count, 0);
                 /* The new shards are good: all others may go. */
                 struct slice footer;
                 assert_true(fake_node_has(&world.node, e->id, a, &footer));
@@ -150,7 +150,7 @@ static void a_smaller_code_is_brought_to_its_class(void **state)
                 cluster_map_disk_state(world.map, fake_disk_id(i), DISK_ONLINE, 0, 0);
             }
             assert_int_equal(rebuild(&outcome), ERRC_OK);
-            assert_true(outcome.result.has_retired);
+            assert_true(world.meta_service.retired_count > 0);
             assert_int_equal(record()->code.k, 4);
             assert_int_equal(record()->code.m, 2);
             assert_int_equal(fake_node_shards(&world.node), 6 + up); /* the first set is still there */
@@ -716,13 +716,13 @@ static uint64_t rebuild_ms(unsigned read_ms, uint32_t missing)
     return took_ms;
 }
 
-/* 5 reads of 8 stripes each, and as many to check what was written. */
+/* 5 reads of 8 stripes each. */
 static void a_repair_gives_way_where_disks_are_busy(void **state)
 {
     (void)state;
-    assert_in_range(rebuild_ms(40, 1), 400, 600);
-    assert_in_range(rebuild_ms(200, 1), 2000 + 5 * 300, 2000 + 5 * 350 + 200);
-    assert_in_range(rebuild_ms(200, 3), 2000, 2200); /* no shard to spare */
+    assert_in_range(rebuild_ms(40, 1), 200, 300);
+    assert_in_range(rebuild_ms(200, 1), 1000 + 5 * 300, 1000 + 5 * 350 + 100);
+    assert_in_range(rebuild_ms(200, 3), 1000, 1100); /* no shard to spare */
 }
 
 static void gc_add(uint64_t seq, uint64_t index, const struct extent *extent)

@@ -2,6 +2,7 @@
  * repair_walk_test - what a walk moves and marks, on the fakes of data_world: six nodes of two disks, one group of class 4+2
  * whose primaries are the first disks. After each walk every object is read in full, and no disk has what no record names.
  */
+#include "common/rpc/rpc_schema.h"
 #include "tests/lib/data_world.h"
 #include "upkeep/repair_worker.h"
 
@@ -409,6 +410,117 @@ static void a_worker_that_stood_still_frees_nothing(void **state)
     }
 }
 
+/* Shards have moved from position 4 to 5, and a read keeps the old ones from being freed. Now they are to go back. */
+static void way_back_open(struct session_read *pin)
+{
+    open_world();
+    session_read_begin(world.session, pin);
+    world.meta_service.groups[0].primary = 0x555 ^ 0x30;
+    map_changed();
+    repair_worker_kick(worker);
+    run_for(60000);
+    assert_int_equal(standing_at(4), 0);
+    assert_true(world.meta_service.retired_count > 0);
+}
+
+static void way_back_close(void)
+{
+    run_for(120000);
+    assert_int_equal(standing_at(5), 0);
+    check_all();
+    close_world();
+}
+
+/* A move has found the old shard whole in its place, and its proposal is slow. No record names that shard meanwhile. */
+static void what_a_move_takes_back_is_not_freed_under_it(void **state)
+{
+    (void)state;
+    struct session_read pin;
+    way_back_open(&pin);
+    world.meta_service.groups[0].primary = 0x555;
+    map_changed();
+    world.meta_service.hold = RPC_META_PROPOSE;
+    repair_worker_kick(worker);
+    run_for(100);
+    assert_non_null(world.meta_service.held);
+    session_read_end(world.session, &pin);
+    unsigned frees = world.node.frees;
+    run_for(4500);
+    assert_true(world.node.frees > frees); /* those of the other extents */
+    fake_meta_release(&world.meta_service);
+    way_back_close();
+}
+
+/* The next answer about the oldest retired sets is made at once, and arrives when the test says so. */
+static struct rpc_call *late_call;
+static void (*late_done)(struct rpc_call *call);
+
+static void on_late_answer(struct rpc_call *call)
+{
+    late_call = call;
+}
+
+static void late_channel_call(struct rpc_channel *channel, struct rpc_call *call)
+{
+    struct meta_query query;
+    (void)channel;
+    if (call->method == RPC_META_QUERY && meta_query_decode(call->head, NULL, &query) == ERRC_OK && query.type == META_QRY_RETIRED &&
+        query.from == 0) {
+        late_done = call->done;
+        call->done = on_late_answer;
+        world.meta.channel = &world.meta_service.channel;
+    }
+    rpc_call_start(&world.meta_service.channel, call);
+}
+
+/* The answer that no record names the old shards is slow. Moves wait in the pool meanwhile, behind one that ends now. */
+static void no_move_begins_while_its_old_shards_may_be_freed(void **state)
+{
+    (void)state;
+    static const struct rpc_channel_vt late_vt = { late_channel_call };
+    struct rpc_channel late = { &late_vt };
+    struct session_read pin;
+    way_back_open(&pin);
+    world.meta_service.groups[0].primary = 0x555;
+    map_changed();
+    world.meta_service.hold = RPC_META_PROPOSE;
+    repair_worker_kick(worker);
+    run_for(100);
+    session_read_end(world.session, &pin);
+    late_call = NULL;
+    world.meta.channel = &late;
+    repair_worker_kick(worker);
+    run_for(100);
+    assert_non_null(late_call);
+    fake_meta_release(&world.meta_service);
+    run_for(3000);
+    late_done(late_call);
+    way_back_close();
+}
+
+/* The sets of the first move are older than this read, and what they name was unnamed by the second one. */
+static void a_read_between_two_moves_keeps_its_shards(void **state)
+{
+    (void)state;
+    struct session_read older;
+    struct session_read between;
+    way_back_open(&older);
+    world.meta_service.index += 10;
+    run_for(3000); /* this process has heard of a later state */
+    session_read_begin(world.session, &between);
+    unsigned shards = fake_node_shards(&world.node);
+    world.meta_service.groups[0].primary = 0x555;
+    map_changed();
+    repair_worker_kick(worker);
+    run_for(60000);
+    assert_int_equal(standing_at(5), 0);
+    session_read_end(world.session, &older);
+    run_for(60000);
+    assert_int_equal(fake_node_shards(&world.node), shards);
+    session_read_end(world.session, &between);
+    way_back_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -424,6 +536,9 @@ int main(void)
         cmocka_unit_test(a_stop_at_any_moment_hurts_nothing),
         cmocka_unit_test(a_worker_stops_where_it_may_not_go_on),
         cmocka_unit_test(a_worker_that_stood_still_frees_nothing),
+        cmocka_unit_test(what_a_move_takes_back_is_not_freed_under_it),
+        cmocka_unit_test(a_read_between_two_moves_keeps_its_shards),
+        cmocka_unit_test(no_move_begins_while_its_old_shards_may_be_freed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,183 @@
+#include "upkeep/rebuild_load.h"
+
+#include "common/base/assert.h"
+
+#define COST_FAR 1024 /* more than any load */
+
+/* table->count: it has none. */
+static unsigned row_find(const struct load_table *table, const uint8_t id[ID_BYTES])
+{
+    unsigned row = 0;
+    while (row < table->count && memcmp(table->rows[row].id, id, ID_BYTES) != 0) {
+        row++;
+    }
+    return row;
+}
+
+static uint16_t row_of(struct load_table *table, const uint8_t id[ID_BYTES], uint16_t window)
+{
+    unsigned row = row_find(table, id);
+    if (row == REBUILD_LOAD_IDS_MAX) {
+        return (uint16_t)(load_le32(id) % REBUILD_LOAD_IDS_MAX);
+    }
+    if (row == table->count) {
+        memcpy(table->rows[table->count++].id, id, ID_BYTES);
+        table->rows[row].window = window;
+    }
+    return (uint16_t)row;
+}
+
+static struct claim_place place_of(struct rebuild_load *load, struct cluster_map *map, struct disk_id id)
+{
+    struct cluster_map_disk disk = { .in_map = false };
+    (void)cluster_map_disk_find(map, id, &disk); /* it was located there a moment ago; else it is of a node without a name */
+    return (struct claim_place){ row_of(&load->disks, id.bytes, REBUILD_WINDOW_FIRST),
+                                 row_of(&load->nodes, disk.node.bytes, REBUILD_NODE_SHARDS_MAX) };
+}
+
+void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, const struct extent *extent, const struct rebuild_plan *plan,
+                        struct rebuild_claim *ret)
+{
+    struct cluster_map_shard sources[CODE_SHARDS_MAX];
+    struct cluster_map_shard targets[CODE_SHARDS_MAX];
+    *ret = (struct rebuild_claim){ .load = load, .urgent = extent->missing != 0 && meta_repair_rank(extent) == 0 };
+    if (cluster_map_locate(map, extent, sources) != ERRC_OK || cluster_map_locate(map, &plan->after, targets) != ERRC_OK) {
+        return; /* its rebuild ends at once */
+    }
+    for (unsigned i = 0; i < CODE_SHARDS_MAX; i++) {
+        if (i < (unsigned)extent->code.k + extent->code.m && (extent->missing >> i & 1) == 0 && sources[i].readable) {
+            ret->offered |= 1u << i;
+            ret->sources[i] = place_of(load, map, sources[i].disk);
+        }
+        if ((plan->targets >> i & 1) != 0) {
+            ret->targets[i] = place_of(load, map, targets[i].disk);
+        }
+    }
+    uint32_t wanted = plan->recode ? (1u << extent->code.k) - 1 : plan->targets;
+    unsigned offered = (unsigned)__builtin_popcount(ret->offered);
+    ret->written = plan->targets;
+    ret->copied = wanted & ret->offered;
+    ret->needed = (unsigned)__builtin_popcount(ret->copied);
+    if (ret->copied != wanted && !plan->adopt_only && ret->needed < extent->code.k) {
+        ret->needed = extent->code.k < offered ? extent->code.k : offered;
+    }
+}
+
+/* ---- taking and giving ---- */
+
+static bool has_room(const struct rebuild_claim *claim, struct claim_place place)
+{
+    const struct load_row *disk = &claim->load->disks.rows[place.disk];
+    const struct load_row *node = &claim->load->nodes.rows[place.node];
+    return disk->under_way < (claim->urgent ? REBUILD_WINDOW_MAX : disk->window) && node->under_way < node->window;
+}
+
+static bool all_have_room(const struct rebuild_claim *claim, const struct claim_place *places, uint32_t shards)
+{
+    for (; shards != 0; shards &= shards - 1) {
+        if (!has_room(claim, places[__builtin_ctz(shards)])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static unsigned busy_of(const struct rebuild_claim *claim, struct claim_place place)
+{
+    return (unsigned)claim->load->disks.rows[place.disk].under_way + claim->load->nodes.rows[place.node].under_way;
+}
+
+/* The bit of the one of these sources that has room and the least to do; 0: none has. */
+static uint32_t source_best(const struct rebuild_claim *claim, uint32_t shards)
+{
+    uint32_t best = 0;
+    for (; shards != 0; shards &= shards - 1) {
+        struct claim_place place = claim->sources[__builtin_ctz(shards)];
+        if (has_room(claim, place) && (best == 0 || busy_of(claim, place) < busy_of(claim, claim->sources[__builtin_ctz(best)]))) {
+            best = 1u << __builtin_ctz(shards);
+        }
+    }
+    return best;
+}
+
+static void places_count(struct rebuild_load *load, const struct claim_place *places, uint32_t shards, int step)
+{
+    for (; shards != 0; shards &= shards - 1) {
+        struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
+        struct load_row *node = &load->nodes.rows[places[__builtin_ctz(shards)].node];
+        ASSERT(step > 0 || (disk->under_way > 0 && node->under_way > 0));
+        disk->under_way = (uint16_t)(disk->under_way + step);
+        node->under_way = (uint16_t)(node->under_way + step);
+    }
+}
+
+bool rebuild_claim_take(struct rebuild_claim *claim)
+{
+    uint32_t read = claim->copied;
+    if (!all_have_room(claim, claim->targets, claim->written) || !all_have_room(claim, claim->sources, read)) {
+        return false;
+    }
+    while ((unsigned)__builtin_popcount(read) < claim->needed) {
+        uint32_t next = source_best(claim, claim->offered & ~read);
+        if (next == 0) {
+            return false;
+        }
+        read |= next;
+    }
+    claim->read = read;
+    places_count(claim->load, claim->sources, claim->read, 1);
+    places_count(claim->load, claim->targets, claim->written, 1);
+    return true;
+}
+
+void rebuild_claim_give(struct rebuild_claim *claim)
+{
+    places_count(claim->load, claim->sources, claim->read, -1);
+    places_count(claim->load, claim->targets, claim->written, -1);
+    claim->read = 0;
+}
+
+static void windows_move(struct rebuild_load *load, const struct claim_place *places, uint32_t shards, bool slow)
+{
+    for (; shards != 0; shards &= shards - 1) {
+        struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
+        if (slow && disk->window > 1) {
+            disk->window--;
+        } else if (!slow && disk->window < REBUILD_WINDOW_MAX) {
+            disk->window++;
+        }
+    }
+}
+
+void rebuild_claim_judge(const struct rebuild_claim *claim, bool slow)
+{
+    windows_move(claim->load, claim->sources, claim->read, slow);
+    windows_move(claim->load, claim->targets, claim->written, slow);
+}
+
+/* ---- who carries the bytes ---- */
+
+static unsigned shards_at(const struct claim_place *places, uint32_t shards, unsigned node)
+{
+    unsigned count = 0;
+    for (; shards != 0; shards &= shards - 1) {
+        count += places[__builtin_ctz(shards)].node == node;
+    }
+    return count;
+}
+
+/*
+ * Shards that would go through the node's network port, with those of others. What is only copied is best carried by one of its two
+ * ends, which halves the traffic. What is decoded is not: the shards of a lost disk go to a few new ones, and k times as much comes
+ * in where they are made.
+ */
+unsigned rebuild_claim_cost(const struct rebuild_claim *claim, struct node_id node, unsigned others)
+{
+    const struct load_table *nodes = &claim->load->nodes;
+    unsigned row = row_find(nodes, node.bytes);
+    unsigned shards = (unsigned)__builtin_popcount(claim->read) + (unsigned)__builtin_popcount(claim->written);
+    unsigned here = shards_at(claim->sources, claim->read, row) + shards_at(claim->targets, claim->written, row);
+    unsigned serves = row < nodes->count ? nodes->rows[row].under_way : 0;
+    bool far = here == 0 && claim->copied == claim->written;
+    return serves - here + others * shards + (shards - here) + (far ? COST_FAR : 0);
+}

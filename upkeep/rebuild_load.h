@@ -1,0 +1,58 @@
+/*
+ * rebuild_load - how many rebuilds use each disk and node, and whether one more may.
+ *
+ * A disk bears as many at a time as its window says. That grows by one with each that its disks served promptly, and shrinks by one
+ * with each that they kept waiting, down to a single one: where clients need the disks, repair is as mild as if it went extent by
+ * extent. An extent that can't lose another shard has the widest window whatever happened.
+ * No clock, no calls. Thread: its owner's.
+ */
+#ifndef UPKEEP_REBUILD_LOAD_H
+#define UPKEEP_REBUILD_LOAD_H
+
+#include "gateway/data/cluster_map.h"
+#include "upkeep/rebuild_plan.h"
+
+#define REBUILD_WINDOW_FIRST    4
+#define REBUILD_WINDOW_MAX      16                   /* shards that are read or written on one disk at a time */
+#define REBUILD_NODE_SHARDS_MAX 48                   /* the same of all disks of a node */
+#define REBUILD_LOAD_IDS_MAX    (2 * NODE_DISKS_MAX) /* those beyond share the count of another one */
+
+struct load_table {
+    unsigned count;
+    struct load_row {
+        uint8_t id[ID_BYTES];
+        uint16_t under_way, window;
+    } rows[REBUILD_LOAD_IDS_MAX];
+};
+
+struct rebuild_load { /* begins as zeros */
+    struct load_table disks, nodes;
+};
+
+struct claim_place {
+    uint16_t disk, node; /* rows */
+};
+
+/* What one rebuild needs. */
+struct rebuild_claim {
+    struct rebuild_load *load;
+    struct claim_place sources[CODE_SHARDS_MAX], targets[CODE_SHARDS_MAX]; /* by shard index */
+    uint32_t offered;                                                      /* sources that can be read */
+    uint32_t copied;                                                       /* those of them that are needed as they are */
+    uint32_t written;                                                      /* targets */
+    unsigned needed;                                                       /* sources in all */
+    bool urgent;
+    uint32_t read; /* while it is taken: the sources that it counts on */
+};
+
+void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, const struct extent *extent, const struct rebuild_plan *plan,
+                        struct rebuild_claim *ret);
+/* Chooses the sources with the least to do. False: a disk or node has no room now. */
+bool rebuild_claim_take(struct rebuild_claim *claim);
+void rebuild_claim_give(struct rebuild_claim *claim);
+/* It has copied all, and its disks were slow or not. */
+void rebuild_claim_judge(const struct rebuild_claim *claim, bool slow);
+/* Of a taken claim: what speaks against this node as the one that carries its bytes, where it carries those of `others` already. */
+unsigned rebuild_claim_cost(const struct rebuild_claim *claim, struct node_id node, unsigned others);
+
+#endif
