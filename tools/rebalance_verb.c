@@ -3,6 +3,7 @@
 
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
+#include "tools/worker_format.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,7 @@ static void format_rebalance(const json_t *json)
     format_eta(json);
     (void)printf("\nMoved         %lld shards, %s since the leading voter's start; %lld attempts failed\n", format_number(json, "moved_shards"),
                  format_bytes(format_number(json, "moved_bytes"), amount), format_number(json, "failed_extents"));
+    format_workers(json);
     format_forecast(json);
 }
 

@@ -3,6 +3,7 @@
 
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
+#include "tools/worker_format.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -36,6 +37,7 @@ static void format_repair(const json_t *json)
     format_eta(json);
     (void)printf("\nRebuilt       %lld extents, %s; %lld attempts failed\n", format_number(json, "rebuilt_extents"),
                  format_bytes(format_number(json, "rebuilt_bytes"), amount), format_number(json, "failed_extents"));
+    format_workers(json);
     (void)printf("Stripes\n");
     json_object_foreach(json_object_get(json, "stripes_by_strength"), name, value) {
         (void)printf("  %-13s %lld\n", name, (long long)json_integer_value(value));
@@ -78,12 +80,14 @@ int admin_repair_run(int argc, char **argv)
     if (options.help) {
         (void)printf("Usage: cairn repair status|pause|resume [OPTION]...\n"
                      "   or: cairn repair run [--dry-run] [OPTION]...\n"
-                     "status  what waits to be rebuilt, how long it will take, which disks are away and when they are given up\n"
+                     "status  what waits to be rebuilt, how long it will take, who works at it, which disks are away and when they are\n"
+                     "        given up\n"
                      "pause   rebuild and move nothing, until it is resumed; also after restarts\n"
                      "resume  go on\n"
                      "run     look at once, and give up the disks that are away now, without waiting (--repair-wait) and however\n"
                      "        many they are; disks of nodes in maintenance are waited for. With --dry-run only say how much\n"
-                     "        would be rebuilt.\n%s", admin_common_help);
+                     "        would be rebuilt.\n%s",
+                     admin_common_help);
         return 0;
     }
     const char *verb = options.argument_count == 1 ? options.arguments[0] : "";

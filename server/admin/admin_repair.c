@@ -60,6 +60,29 @@ static json_t *away_json(struct server *server, const struct meta_cluster_reply 
     return disks;
 }
 
+/* Of repairs and moves alike. */
+static json_t *workers_json(struct server *server, const struct meta_cluster_reply *map)
+{
+    struct repair_crew_worker *workers = mem_alloc(REPAIR_CREW_MAX * sizeof(*workers));
+    unsigned count = background_crew(atomic_load(&server->background), workers);
+    json_t *list = json_array();
+    for (unsigned i = 0; i < count; i++) {
+        const struct meta_node *node = meta_cluster_node(map, workers[i].node);
+        json_t *json = json_object();
+        json_id_set(json, "id", workers[i].node.bytes);
+        (void)json_object_set_new(json, "name", node != NULL ? json_stringn((const char *)node->name.data, node->name.len) : json_null());
+        (void)json_object_set_new(json, "role", json_string(cluster_role_name(workers[i].role)));
+        json_number_set(json, "takes_extents", workers[i].slots);
+        json_number_set(json, "extents_under_way", workers[i].under_way);
+        json_number_set(json, "done_extents", workers[i].extents);
+        json_number_set(json, "done_bytes", workers[i].bytes_written);
+        json_number_set(json, "failed_extents", workers[i].failed);
+        (void)json_array_append_new(list, json);
+    }
+    mem_free(workers);
+    return list;
+}
+
 static unsigned repair_show(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -81,6 +104,8 @@ static unsigned repair_show(const struct admin_query *query, const struct meta_c
     json_number_set(json, "failed_extents", progress.failed_extents);
     (void)json_object_set_new(json, "stripes_by_strength", strength_json(&strength));
     (void)json_object_set_new(json, "disks_away", away_json(server, map));
+    json_number_set(json, "extents_under_way", progress.extents_under_way);
+    (void)json_object_set_new(json, "workers", workers_json(server, map));
     *ret_json = json;
     return 200;
 }
@@ -203,6 +228,7 @@ static unsigned rebalance_show(const struct admin_query *query, const struct met
     json_number_set(json, "moved_bytes", progress.walk.moved_bytes);
     json_number_set(json, "failed_extents", progress.walk.failed);
     (void)json_object_set_new(json, "failure_domains", move_forecast_domains(server, map, NULL, 0));
+    (void)json_object_set_new(json, "workers", workers_json(server, map));
     *ret_json = json;
     return 200;
 }

@@ -21,6 +21,7 @@
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/node_fence.h"
 #include "server/cluster/node_links.h"
+#include "server/cluster/node_permits.h"
 #include "server/cluster/voter_links.h"
 #include "server/files/process_identity.h"
 #include "server/server.h"
@@ -29,6 +30,7 @@
 #include <stdatomic.h>
 
 struct cluster_clock;
+struct cluster_hand;
 struct cluster_heartbeat;
 struct damage_report;
 struct cluster_renewal;
@@ -51,6 +53,8 @@ struct cluster {
     struct cluster_clock *clock;   /* gateways only */
     struct damage_report *damage;  /* storage nodes only */
     struct node_fence fence;       /* likewise: between the port and the node */
+    struct node_permits permits;   /* likewise: behind the fence */
+    struct cluster_hand *hand;     /* storage nodes and gateways */
     struct cluster_renewal *renewal;
     _Atomic int64_t certificate_end_s; /* of the certificate in use, seconds since 1970; 0: none yet */
     pthread_mutex_t guard;

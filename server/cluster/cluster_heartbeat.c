@@ -7,7 +7,8 @@
  * keep the others waiting.
  *
  * A storage node says how its disks are, and tells the leader behind that what it has found damaged; a gateway learns in the
- * leader's answer that the map has changed, and all learn where the voters are. How full the disks are a gateway asks the nodes.
+ * leader's answer that the map has changed, and all learn where the voters are, and whom to ask for repairs. How full the disks are a
+ * gateway asks the nodes.
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -15,6 +16,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_duty.h"
+#include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/voter_links.h"
@@ -107,6 +109,9 @@ static void on_told(struct rpc_call *call)
         answer_take(beat->server, reply);
         if (beat->server->node != NULL) {
             node_fence_heard(&beat->server->cluster->fence, tale->voter, reply->leads, tale->asked_ns);
+        }
+        if (reply->leads) {
+            cluster_hand_leader(beat->server, tale->voter, tale->channel);
         }
         if (reply->leads && damage != NULL && !beat->stopping && damage_report_tell(damage, tale->channel, told_less, beat)) {
             beat->told++;

@@ -315,6 +315,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     case RPC_NODE_DAMAGE:
         rpc_call_finish(call, damage_take(server, call));
         return;
+    case RPC_REPAIR_ASK:
+    case RPC_REPAIR_REPORT:
+        background_crew_call(atomic_load(&server->background), call);
+        return;
     case RPC_CLUSTER_CLOCK:
         rpc_call_finish(call, cluster_clock_answer(server, call));
         return;

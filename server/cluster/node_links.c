@@ -29,19 +29,28 @@ static struct cluster_peer *peer_add(struct server *server, const struct meta_no
     return peer;
 }
 
-/* The node is reached where the map has it, also if it was there once before. */
+/* Also if it was there once before. NULL: there is no room for one more. */
+static struct cluster_peer *peer_at(struct server *server, const struct meta_node *node)
+{
+    struct cluster *cluster = server->cluster;
+    for (unsigned i = 0; i < cluster->nodes.count; i++) {
+        struct cluster_peer *peer = &cluster->nodes.peers[i];
+        if (node_id_equal(peer->node, node->id) && slice_equal_str(node->address, peer->address)) {
+            return peer;
+        }
+    }
+    return peer_add(server, node);
+}
+
+/* The node is reached where the map has it. */
 static void peer_follow(struct server *server, const struct meta_node *node)
 {
     struct cluster *cluster = server->cluster;
-    struct cluster_peer *peer = NULL;
     for (unsigned i = 0; i < cluster->nodes.count; i++) {
         struct cluster_peer *other = &cluster->nodes.peers[i];
-        if (node_id_equal(other->node, node->id)) {
-            peer = slice_equal_str(node->address, other->address) ? other : peer;
-            other->current = false;
-        }
+        other->current = other->current && !node_id_equal(other->node, node->id);
     }
-    peer = peer != NULL ? peer : peer_add(server, node);
+    struct cluster_peer *peer = peer_at(server, node);
     if (peer != NULL) {
         peer->current = true;
         cluster_map_set_node(server->map, node->id, rpc_client_channel(peer->client));
@@ -67,6 +76,17 @@ struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id
             channel = rpc_client_channel(cluster->nodes.peers[i].client);
         }
     }
+    (void)pthread_mutex_unlock(&cluster->guard);
+    return channel;
+}
+
+struct rpc_channel *cluster_node_reach(struct server *server, struct node_id node, struct slice address)
+{
+    struct cluster *cluster = server->cluster;
+    const struct meta_node named = { .id = node, .address = address, .name = address };
+    (void)pthread_mutex_lock(&cluster->guard);
+    struct cluster_peer *peer = peer_at(server, &named);
+    struct rpc_channel *channel = peer != NULL ? rpc_client_channel(peer->client) : NULL;
     (void)pthread_mutex_unlock(&cluster->guard);
     return channel;
 }

@@ -13,6 +13,7 @@
 struct cluster;
 struct rpc_channel;
 struct rpc_client;
+struct server;
 
 /* An address that a storage node has or had. */
 struct cluster_peer {
@@ -35,6 +36,8 @@ void cluster_nodes_take(void *server, const struct meta_cluster_reply *map);
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node);
 /* To the storage node, where the newest map has it; NULL: it has none. Lives as long as the process. */
 struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id node);
+/* To the storage node at that address, for a process without a map; NULL: there is no room for one more. Lives as long as the process. */
+struct rpc_channel *cluster_node_reach(struct server *server, struct node_id node, struct slice address);
 /* No call is under way: the clients end. */
 void node_links_end(struct cluster *cluster);
 

@@ -4,12 +4,15 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/cluster/cluster.h"
 #include "server/server.h"
 #include "upkeep/gc_worker.h"
 #include "upkeep/orphan_sweep.h"
 #include "upkeep/packer.h"
 #include "upkeep/repair_worker.h"
 #include "upkeep/suspect_queue.h"
+
+#include <stdio.h>
 
 #define RATE_WINDOW_NS 5000000000u
 #define FAILED_WINDOW_NS UINT64_C(60000000000)
@@ -22,6 +25,7 @@ struct server_background {
     struct executor *executor; /* `server` */
     struct gc_worker *gc;
     struct repair_worker *repair;
+    struct repair_crew *crew; /* the repair worker's, in a cluster */
     struct orphan_sweep *sweep;
     struct packer *packer;
     struct suspect_queue *suspects;
@@ -29,6 +33,7 @@ struct server_background {
     void (*on_disks_told)(struct server *server);
     uint64_t failed_since_ns;  /* of the window in which failures are logged */
     unsigned failed_lines;
+    uint64_t term, term_taken_ns; /* of the lead that began then */
     /* repair rate, measured by whoever asks for progress: the admin executor and the admin loop */
     pthread_mutex_t rate_lock;
     uint64_t rate_since_ns, rate_repaired, rate_moved_bytes;
@@ -138,6 +143,33 @@ static bool packs(void *data)
     return voter_level(server->voter) >= PACK_LEVEL && leads(server);
 }
 
+/* Below that level a storage node may not know of leases. The status is large, and is looked at once in a lead. */
+static uint64_t lease_term(void *data)
+{
+    struct server_background *background = data;
+    struct voter *voter = background->server->voter;
+    uint64_t taken_ns = voter_lead_taken_ns(voter);
+    if (voter_level(voter) < REPAIR_LEVEL || !leads(background->server)) {
+        return 0;
+    }
+    if (background->term == 0 || background->term_taken_ns != taken_ns) {
+        struct voter_status status;
+        voter_status(voter, &status);
+        background->term = status.term;
+        background->term_taken_ns = taken_ns;
+    }
+    return background->term;
+}
+
+static void node_address(void *data, struct node_id node, char ret_address[CLUSTER_ADDRESS_BYTES_MAX + 1])
+{
+    struct cluster *cluster = ((struct server_background *)data)->server->cluster;
+    (void)pthread_mutex_lock(&cluster->guard);
+    const char *address = cluster_peer_address(cluster, node);
+    (void)snprintf(ret_address, CLUSTER_ADDRESS_BYTES_MAX + 1, "%s", address != NULL ? address : "");
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
 /* The workers belong to the executor from their first moment. */
 static void workers_start(struct task *task)
 {
@@ -146,8 +178,14 @@ static void workers_start(struct task *task)
     struct server *server = background->server;
     const struct gc_worker_config gc = { .store = &server->store, .executor = background->executor, .may = leads,
                                          .may_data = server };
-    const struct repair_worker_config repair = { .store = &server->store, .executor = background->executor, .may = leads,
-                                                 .may_data = server, .on_failed = on_repair_failed, .data = background };
+    const struct repair_crew_config crew = { .self = server->node_id, .term = lease_term, .address = node_address, .data = background };
+    const struct repair_worker_config repair = { .store = &server->store,
+                                                 .executor = background->executor,
+                                                 .may = leads,
+                                                 .may_data = server,
+                                                 .crew = server->cluster != NULL ? &crew : NULL,
+                                                 .on_failed = on_repair_failed,
+                                                 .data = background };
     const struct orphan_sweep_config sweep = { .store = &server->store, .executor = background->executor,
                                                .node = server->node_id, .may = server->voter != NULL ? leads : NULL,
                                                .may_data = server };
@@ -157,6 +195,7 @@ static void workers_start(struct task *task)
     if (server->voter != NULL) {
         background->gc = gc_worker_start(&gc);
         background->repair = repair_worker_start(&repair);
+        background->crew = repair_worker_crew(background->repair);
         background->packer = packer_start(&packer);
         background->upkeep.repair_paused = true; /* until the metadata say otherwise */
         repair_worker_pause(background->repair, true);
@@ -259,12 +298,64 @@ void background_progress(struct server_background *background, struct background
     double moved_rate_seen = background->moved_rate_seen;
     (void)pthread_mutex_unlock(&background->rate_lock);
     *ret_progress = (struct background_progress){
-        .rebuilt_extents = repair.repaired, .rebuilt_bytes = repair.bytes_written, .failed_extents = repair.failed,
-        .extents_per_second = rate, .freed_extents = gc_worker_freed(background->gc),
-        .swept_shards = orphan_sweep_freed(background->sweep), .packed_objects = packer_packed(background->packer),
-        .unpacked_objects = packer_unpacked(background->packer), .repair_paused = repair.paused, .walk = repair.walk,
-        .moved_bytes_per_second = moved_rate, .moved_bytes_per_second_seen = moved_rate_seen,
+        .rebuilt_extents = repair.repaired,
+        .rebuilt_bytes = repair.bytes_written,
+        .failed_extents = repair.failed,
+        .extents_per_second = rate,
+        .freed_extents = gc_worker_freed(background->gc),
+        .swept_shards = orphan_sweep_freed(background->sweep),
+        .packed_objects = packer_packed(background->packer),
+        .unpacked_objects = packer_unpacked(background->packer),
+        .repair_paused = repair.paused,
+        .walk = repair.walk,
+        .moved_bytes_per_second = moved_rate,
+        .moved_bytes_per_second_seen = moved_rate_seen,
+        .extents_under_way = repair.under_way,
     };
+}
+
+/* ---- other processes that work for this one ---- */
+
+void background_crew_call(struct server_background *background, struct rpc_call *call)
+{
+    if (background == NULL || background->crew == NULL) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter gives out no work"));
+    } else {
+        rpc_call_start(repair_crew_channel(background->crew), call);
+    }
+}
+
+struct crew_look {
+    struct repair_crew *crew;
+    struct repair_crew_worker *workers;
+    unsigned count;
+};
+
+static void crew_look_there(void *data)
+{
+    struct crew_look *look = data;
+    look->count = repair_crew_workers(look->crew, look->workers);
+}
+
+unsigned background_crew(struct server_background *background, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX])
+{
+    struct crew_look look = { background->crew, ret_workers, 0 };
+    if (look.crew != NULL) {
+        wait_run(background->executor, crew_look_there, &look);
+    }
+    return look.count;
+}
+
+static void dismiss_there(void *data)
+{
+    repair_crew_dismiss(data);
+}
+
+void background_dismiss(struct server_background *background)
+{
+    if (background != NULL && background->crew != NULL) {
+        wait_run(background->executor, dismiss_there, background->crew);
+    }
 }
 
 /* ---- stop ---- */

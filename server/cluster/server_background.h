@@ -24,6 +24,7 @@ struct background_progress {
     uint64_t swept_shards;     /* orphans */
     uint64_t packed_objects, unpacked_objects;
     bool repair_paused;
+    unsigned extents_under_way;     /* rebuilt or moved */
     double moved_bytes_per_second;  /* of the moves under way; 0: none */
     double moved_bytes_per_second_seen; /* of the last moves since the start; 0: there were none */
     struct repair_walk_counts walk; /* of shards that stand where they should not */
@@ -47,6 +48,12 @@ bool background_shard_corrupt(struct server_background *background, struct disk_
 /* What disks and metadata answered last. From any thread; NULL: nothing yet. */
 void background_view(struct server_background *background, struct server_poll_view *ret_view);
 void background_progress(struct server_background *background, struct background_progress *ret_progress);
+/* REPAIR_ASK and REPAIR_REPORT, on a voter of a cluster. From any thread; NULL refuses. */
+void background_crew_call(struct server_background *background, struct rpc_call *call);
+/* Who carries the bytes of repairs and moves; returns how many, none in `cairn server`. From a thread that may wait. */
+unsigned background_crew(struct server_background *background, struct repair_crew_worker ret_workers[REPAIR_CREW_MAX]);
+/* No more work is given to other processes. From the main thread; NULL is fine. */
+void background_dismiss(struct server_background *background);
 /* Stops the workers and waits for calls under way; from the main thread. NULL is fine. */
 void background_stop(struct server_background *background);
 

@@ -9,8 +9,10 @@
 #include "server/admin/admin_forward.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_hand.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
+#include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_node.h"
 #include "server/cluster/voter_links.h"
@@ -50,8 +52,8 @@ static enum errc step_out_loop(struct server *server, struct error *e)
     return rc == ERRC_OK ? loop_start(cluster->out_loop, e) : rc;
 }
 
-/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/SCALING.md): as many as loops for S3. A voter only
- * repairs. Apart from the loop to the voters, so that no metadata wait behind megabytes. */
+/* A gateway spends up to two thirds of its time on them, with TLS above all (docs/SCALING.md): as many as loops for S3. Voters and
+ * storage nodes only repair. Apart from the loop to the voters, so that no metadata wait behind megabytes. */
 static enum errc step_node_loops(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
@@ -96,7 +98,8 @@ static void port_open_there(void *data)
         service_route(cluster->port, RPC_SERVICE_CLUSTER, &cluster->service);
     } else {
         cluster_node_service_init(server);
-        node_fence_init(&cluster->fence, node_channel(server->node));
+        node_permits_init(&cluster->permits, server->env, node_channel(server->node));
+        node_fence_init(&cluster->fence, &cluster->permits.channel);
         service_route(cluster->port, RPC_SERVICE_NODE, &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
     }
@@ -172,6 +175,7 @@ static enum errc step_map(struct server *server, struct error *e)
 static enum errc step_heartbeat(struct server *server, struct error *e)
 {
     (void)e;
+    cluster_hand_start(server); /* the heartbeat tells it who leads */
     cluster_heartbeat_start(server);
     return ERRC_OK;
 }
@@ -267,7 +271,7 @@ const server_step *cluster_steps(enum server_command command)
     };
     static const server_step storage_node[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,
-        step_voter_client, step_port, cluster_renew_start, step_heartbeat, NULL,
+        step_voter_client, step_node_loops, step_port, cluster_renew_start, step_heartbeat, NULL,
     };
     static const server_step gateway[] = {
         server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
@@ -337,6 +341,8 @@ void cluster_stop_port(struct server *server)
         cluster_hand_over(server);
     }
     cluster_heartbeat_stop(server);
+    cluster_hand_stop(server);
+    background_dismiss(atomic_load(&server->background)); /* or the port would wait for the calls of those who wait for work */
     cluster_clock_stop(server);
     cluster_renew_stop(server);
     if (cluster->port != NULL) {
@@ -370,6 +376,7 @@ void cluster_free(struct server *server)
 {
     struct cluster *cluster = server->cluster;
     cluster_hearing_free(cluster);
+    cluster_hand_free(cluster->hand);
     loop_end(cluster->in_loop);
     loop_end(cluster->out_loop);
     for (unsigned i = 0; i < cluster->node_loop_count; i++) {

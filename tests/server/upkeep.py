@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""The work nobody waits for, by command, on a cluster of processes: repair paused, resumed and hastened; shards moved, or not.
+"""The work nobody waits for, by command, on a cluster of processes: repair paused, resumed and hastened; shards moved, or not;
+the work shared by storage nodes and gateways, which are killed at it.
 
     tests/server/upkeep.py [CASE...]
 
@@ -7,10 +8,11 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import json
 import os
+import signal
 import sys
 import time
 
-from cluster import BINARY, check, fill, with_cluster
+from cluster import BINARY, check, fill, pattern, with_cluster
 from server_world import equal, has, run_cases, true
 
 
@@ -22,14 +24,14 @@ def rebalance(cluster):
     return json.loads(cluster.cli("rebalance", "plan", "--json"))
 
 
-def until(what, ask, seconds=60):
+def until(what, ask, seconds=60, pause_s=0.3):
     end = time.monotonic() + seconds
     while True:
         last = ask()
         if last:
             return last
         true(time.monotonic() < end, f"{what}: not after {seconds} s")
-        time.sleep(0.3)
+        time.sleep(pause_s)
 
 
 def leader_or_none(cluster):
@@ -136,8 +138,77 @@ def rebalanced(cluster):
     equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
 
 
+SHARED_OBJECTS, SHARED_BYTES = 80, 6 << 20
+
+
+def repair_is_shared_and_outlives_who_works_at_it(_world):
+    with_cluster(shared, nodes=8, disks=1, gateways=1, voters=3)
+
+
+def workers(cluster, shown=None):
+    return {worker["name"]: worker for worker in (shown or repair(cluster))["workers"]}
+
+
+def stopped_at_work(cluster):
+    """A storage node that holds a lease and stands still, or nothing: one that was just done goes on."""
+    name = next((name for name, w in workers(cluster).items() if w["role"] == "storage-node" and w["extents_under_way"] > 0), None)
+    if name is None:
+        return None
+    os.kill(cluster.process(name)["pid"], signal.SIGSTOP)
+    time.sleep(0.2)  # for a report that is on its way
+    if workers(cluster)[name]["extents_under_way"] > 0:
+        return name
+    os.kill(cluster.process(name)["pid"], signal.SIGCONT)
+    return None
+
+
+def moves_seen(shown):
+    return sum(worker["done_extents"] for worker in shown["workers"])
+
+
+def shared(cluster):
+    s3, body = cluster.s3(), pattern("shared", SHARED_BYTES)
+    equal(s3.make_bucket("bucket").status, 200, "make bucket")
+    for number in range(SHARED_OBJECTS):
+        equal(s3.put("bucket", str(number), b"%8d" % number + body).status, 200, "put")
+    nodes = [process["name"] for process in cluster.state()["processes"] if process["role"] == "storage-node"]
+    cluster.tool("kill", nodes[0])
+    until("the disk is away", lambda: repair(cluster)["disks_away"])
+    until("all others ask for work", lambda: sum(w["takes_extents"] > 1 for w in workers(cluster).values()) == len(nodes))  # and the gateway
+    lost = json.loads(cluster.cli("repair", "run", "--json"))["shards_to_rebuild"]
+    killed = until("a storage node at work", lambda: stopped_at_work(cluster), pause_s=0)
+    cluster.tool("kill", killed)
+    until("its extents have gone to others", lambda: workers(cluster)[killed]["extents_under_way"] == 0, seconds=10)
+    true(workers(cluster)[killed]["failed_extents"] > 0, f"it died with a lease: {workers(cluster)}")
+    until("rebuilt without it", lambda: repair(cluster)["rebuilt_extents"] >= lost)
+    shown = repair(cluster)
+    worked = {name: w for name, w in workers(cluster, shown).items() if w["done_extents"] > 0}
+    true(len(worked) >= 5 and max(w["done_extents"] for w in worked.values()) < lost / 2, f"spread: {worked}")
+    true(any(w["role"] == "gateway" for w in worked.values()), f"the gateway is idle, and works: {worked}")
+    true(sum(w["done_bytes"] for w in worked.values()) >= shown["rebuilt_bytes"] >= lost * SHARED_BYTES // 4, f"bytes: {shown}")
+    has(cluster.cli("repair", "status"), ["Workers", *worked], "repair status")
+    cluster.tool("start", killed)
+    cluster.await_whole()
+
+    leader, leaving = leader_or_none(cluster), next(name for name in nodes[1:] if name != killed)
+    pid, before = cluster.process(leader)["pid"], moves_seen(repair(cluster))
+    cluster.cli("node", "drain", leaving)
+    until("moves have begun", lambda: moves_seen(repair(cluster)) > before, pause_s=0)
+    os.kill(pid, signal.SIGKILL)
+    until("another leader", lambda: leader_or_none(cluster) not in (None, leader))
+    cluster.tool("start", leader)
+    until("all is moved", lambda: rebalance(cluster)["shards_to_move"] == 0)
+    until("all ask the next leader", lambda: sum(w["takes_extents"] > 0 for w in rebalance(cluster)["workers"]) == len(nodes))
+    cluster.await_whole()
+    for name in (leaving, killed, next(name for name in nodes[1:] if name not in (leaving, killed))):
+        cluster.tool("kill", name)  # what is left has no shard to spare: each that was rebuilt or moved there is read
+    for number in range(SHARED_OBJECTS):
+        got = s3.get("bucket", str(number))
+        true(got.status == 200 and got.body == b"%8d" % number + body, f"get {number}: {got.status}")
+
+
 CASES = {case.__name__: case for case in (repair_is_paused_over_a_failover, a_silent_node_is_given_up_by_command,
-                                          rebalancing_is_stopped_and_started)}
+                                          rebalancing_is_stopped_and_started, repair_is_shared_and_outlives_who_works_at_it)}
 
 if __name__ == "__main__":
     if not os.access(BINARY, os.X_OK):

@@ -1,0 +1,97 @@
+#include "server/cluster/cluster_hand.h"
+
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "common/rpc/rpc_schema.h"
+#include "server/cluster/cluster.h"
+#include "upkeep/repair_hand.h"
+
+struct cluster_hand {
+    struct executor *executor;
+    struct repair_hand *hand;
+};
+
+static struct rpc_channel *node_reach(void *data, struct node_id node, struct slice address)
+{
+    struct server *server = data;
+    bool own = server->node != NULL && node_id_equal(node, server->cluster->identity.node);
+    return own ? node_channel(server->node) : cluster_node_reach(server, node, address);
+}
+
+/* One that starts has no counters yet, and counts as busy; so does one with a request under way, however long that is. */
+static uint64_t gateway_served(struct server *server)
+{
+    struct gateway_stats stats = { .active = 1 };
+    uint64_t requests = 0;
+    if (atomic_load(&server->ready)) {
+        gateway_stats(server->s3.gateway, &stats);
+    }
+    for (unsigned operation = 0; stats.active == 0 && operation < S3_OPERATION_COUNT; operation++) {
+        struct gateway_operation_stats counted;
+        gateway_operation_stats(server->s3.gateway, (enum s3_operation)operation, &counted);
+        requests += counted.requests;
+    }
+    return stats.active == 0 ? requests : env_now_ns(server->env);
+}
+
+static uint64_t served(void *data)
+{
+    struct server *server = data;
+    return server->node != NULL ? node_served(server->node) : gateway_served(server);
+}
+
+/* A shard that is not there, or a lease that is over, is no news to the operator. */
+static void on_shard_failed(void *data, struct disk_id disk, const struct rpc_call *call)
+{
+    char id[ID_HEX_BYTES];
+    (void)data;
+    if (call->status != ERRC_NOT_FOUND && call->status != ERRC_CONFLICT && call->status != ERRC_CANCELED) {
+        id_hex(disk.bytes, id);
+        LOG_WARN(log_event("shard_call_failed"), log_text("method", rpc_method_name(call->method)), log_text("disk", id),
+                 log_text("status", errc_text(call->status)), log_error_of(&call->error));
+    }
+}
+
+void cluster_hand_start(struct server *server)
+{
+    struct cluster_hand *hand = mem_zalloc(sizeof(*hand));
+    hand->executor = server->env->vt->executor_create(server->env, "repair", 1);
+    const struct repair_hand_config config = { .executor = hand->executor,
+                                               .role = server->node != NULL ? ROLE_STORAGE_NODE : ROLE_GATEWAY,
+                                               .reach = node_reach,
+                                               .served = served,
+                                               .shard_failed = on_shard_failed,
+                                               .data = server };
+    hand->hand = repair_hand_start(&config);
+    server->cluster->hand = hand;
+}
+
+void cluster_hand_leader(struct server *server, struct node_id voter, struct rpc_channel *channel)
+{
+    char version[IDENTITY_TEXT_BYTES];
+    unsigned level = 0;
+    bool knows = voter_links_program(server, voter, version, &level) && level >= REPAIR_LEVEL;
+    repair_hand_leader(server->cluster->hand->hand, knows ? channel : NULL);
+}
+
+static void stop_there(void *data)
+{
+    repair_hand_stop(data);
+}
+
+void cluster_hand_stop(struct server *server)
+{
+    struct cluster_hand *hand = server->cluster->hand;
+    if (hand != NULL) {
+        wait_run(hand->executor, stop_there, hand->hand);
+    }
+}
+
+void cluster_hand_free(struct cluster_hand *hand)
+{
+    if (hand != NULL) {
+        executor_destroy(hand->executor);
+        repair_hand_free(hand->hand);
+        mem_free(hand);
+    }
+}
