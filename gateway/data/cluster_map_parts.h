@@ -12,7 +12,7 @@
 #include "gateway/data/cluster_map.h"
 #include "gateway/data/map_view.h"
 
-#define CLUSTER_MAP_NODES_MAX 64
+#define CLUSTER_MAP_NODES_MAX 128
 
 /* Nodes are added, and never leave. */
 struct cluster_map_node {

@@ -10,6 +10,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
 #include "tests/sim/lib/cluster_faults.h"
 #include "tests/sim/lib/cluster_leftovers.h"
 #include "tests/sim/lib/cluster_move.h"
@@ -39,7 +40,7 @@
 
 struct totals {
     uint64_t ok, refused, unknown, unreadable, completed, complete_lost, complete_again, packed, unpacked, listed, copied, pruned;
-    uint64_t faults[FAULT_KINDS], moves;
+    uint64_t faults[FAULT_KINDS], moves, fills, fills_refused;
 };
 
 /* Which faults a seed may have: an eighth of the seeds none (there every read must succeed), a third of the others one kind
@@ -149,6 +150,9 @@ static void totals_add(struct totals *totals, const struct workload *w, const st
     totals->refused += w->refused;
     totals->unknown += w->unknown;
     totals->unreadable += w->unreadable;
+    totals->fills += net_sim_answers(w->cluster->net, RPC_NODE_SHARD_FILL, ERRC_OK);
+    totals->fills_refused += net_sim_answers(w->cluster->net, RPC_NODE_SHARD_FILL, ERRC_CONFLICT) +
+                             net_sim_answers(w->cluster->net, RPC_NODE_SHARD_FILL, ERRC_NOT_FOUND);
     totals->moves += moves ? 1 : 0;
     totals->completed += w->completed;
     totals->listed += w->listed;
@@ -161,12 +165,25 @@ static void totals_add(struct totals *totals, const struct workload *w, const st
     }
 }
 
+/* A worker sends its cells in order, one call at a time: only a second one in the same shard makes them come out of order. */
+static unsigned writers_met(const struct cluster_sim *c)
+{
+    uint64_t count = net_sim_answers(c->net, RPC_NODE_SHARD_FILL, ERRC_INVALID);
+    if (count > 0) {
+        (void)fprintf(stderr, "CLUSTER_SEED=%" PRIu64 ": two workers have written into one shard\n", c->seed);
+    }
+    return count > 0;
+}
+
 static uint64_t run(uint64_t seed, struct totals *totals)
 {
     struct cluster_sim *c = mem_zalloc(sizeof(*c));
     struct workload *w = mem_zalloc(sizeof(*w));
     cluster_sim_open(c, seed, 6 + (unsigned)(seed % 2), 1 + (unsigned)(seed % 3));
     versions_begin(c);
+    if (seed % 7 == 0) {
+        cluster_sim_no_leases(c);
+    }
     workload_open(w, c);
     struct cluster_faults faults;
     cluster_faults_open(&faults, c, faults_of(c));
@@ -195,6 +212,7 @@ static uint64_t run(uint64_t seed, struct totals *totals)
     workload_wait(w);
     bad += workload_versions_check(w);
     bad += workload_check(w);
+    bad += writers_met(c);
     uint64_t trace = env_sim_trace(c->sim);
     totals_add(totals, w, &faults, moves);
     cluster_sim_close(c);
@@ -239,6 +257,9 @@ static void a_cluster_keeps_what_it_acknowledged(void **state)
                   totals.faults[FAULT_BLACKOUT], totals.faults[FAULT_DISK_ERROR], totals.faults[FAULT_CLOCK],
                   totals.faults[FAULT_GATEWAY_CRASH], totals.faults[FAULT_GATEWAY_PAUSE],
                   totals.faults[FAULT_WIPE], totals.faults[FAULT_WORKER_CRASH], totals.faults[FAULT_WORKER_AWAY], totals.moves);
+    print_message("workers told to stand still %" PRIu64 "; writes under a lease %" PRIu64 ", refused since it was over %" PRIu64 "\n",
+                  totals.faults[FAULT_HAND_PAUSE], totals.fills, totals.fills_refused);
+    assert_true(count < SEEDS_DEFAULT || totals.fills > 0);
     assert_true(totals.ok > count * OPERATIONS / 2);
     assert_true(count < SEEDS_DEFAULT || (totals.packed > 0 && totals.unpacked > 0 && totals.copied > 0 && totals.pruned > 0));
 }

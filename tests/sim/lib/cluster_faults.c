@@ -8,6 +8,7 @@
 #define NODES_AWAY_MAX 2
 #define PAUSE_MS 5000
 #define PAUSE_LONG_MS 32000 /* the voter closes a session that was silent for 30 s */
+#define HAND_PAUSE_MS 60000 /* at most; mostly some seconds */
 #define AWAY_MS 1500        /* at least: another voter leads by then */
 
 static unsigned below(struct cluster_faults *f, unsigned limit)
@@ -227,6 +228,27 @@ static bool worker_away(struct cluster_faults *f)
     return cluster_sim_worker_depose(f->cluster, ms, below(f, 2) == 0);
 }
 
+static bool hands_trap(struct cluster_faults *f)
+{
+    for (unsigned host = 0; host < f->cluster->host_count; host++) {
+        if (f->cluster->hands[host] != NULL && below(f, 2) == 0) {
+            f->cluster->hands[host]->trapped = true;
+        }
+    }
+    return true;
+}
+
+static void hands_resume(struct cluster_faults *f, bool all)
+{
+    for (unsigned host = 0; host < f->cluster->host_count; host++) {
+        struct hand_sim *h = f->cluster->hands[host];
+        if (h != NULL && (all || (h->stands_still && now_ns(f) - h->still_ns > below(f, HAND_PAUSE_MS) * UINT64_C(1000000)))) {
+            h->trapped = h->trapped && !all;
+            hand_sim_pause(h, false);
+        }
+    }
+}
+
 /* ---- clocks ---- */
 
 /* Up to half a day: certificates, which are not here, allow a day. */
@@ -347,7 +369,7 @@ static void fault_begin(struct cluster_faults *f)
 {
     static bool (*const begin[FAULT_KINDS])(struct cluster_faults *f) = {
         node_crash, voter_crash, partition, disconnect, slow, flip, blackout, disk_error, clock_wrong, gateway_crash, gateway_pause, wipe,
-        worker_crash, worker_away,
+        worker_crash, worker_away, hands_trap,
     };
     unsigned kind = below(f, FAULT_KINDS);
     if ((f->enabled >> kind & 1) != 0 && begin[kind](f)) {
@@ -359,6 +381,7 @@ void cluster_faults_step(struct cluster_faults *f)
 {
     unsigned choice = below(f, 10);
     gateways_resume(f, false);
+    hands_resume(f, false);
     if (choice < 3) {
         fault_begin(f);
     } else if (choice < 5) {
@@ -376,5 +399,6 @@ void cluster_faults_heal(struct cluster_faults *f)
     net_sim_delay(f->cluster->net, 500);
     restart_some(f, true);
     gateways_resume(f, true);
+    hands_resume(f, true);
     gateways_start(f, true);
 }

@@ -10,7 +10,8 @@
  * fail, until the node is started again, or on those of all nodes (writes and syncs: what failed was not acknowledged); a wall
  * clock that is hours off; a power cut of a gateway, after which the same or another one starts; a gateway that stands still
  * for some seconds, or for longer than its session's lease; a power cut of the process with the background workers; one that
- * stands still or is cut off, and is back when another one has its work.
+ * stands still or is cut off, and is back when another one has its work; nodes and gateways that stand still in the middle of
+ * the next repair that they are given, for less or more than its lease.
  */
 #ifndef TESTS_SIM_LIB_CLUSTER_FAULTS_H
 #define TESTS_SIM_LIB_CLUSTER_FAULTS_H
@@ -32,6 +33,7 @@ enum cluster_fault {
     FAULT_WIPE,
     FAULT_WORKER_CRASH,
     FAULT_WORKER_AWAY,
+    FAULT_HAND_PAUSE,
     FAULT_KINDS,
 };
 
@@ -40,7 +42,7 @@ struct cluster_faults {
     unsigned enabled;             /* bits of enum cluster_fault */
     unsigned counts[FAULT_KINDS]; /* that were done */
     uint64_t paused_until_ns[CLUSTER_GATEWAYS_MAX]; /* 0: the gateway runs */
-    bool failing[CLUSTER_NODES_MAX]; /* calls on this node's disk fail: it counts as away until it is started again */
+    bool failing[CLUSTER_SIM_NODES_MAX];            /* calls on this node's disk fail: it counts as away until it is started again */
 };
 
 void cluster_faults_open(struct cluster_faults *f, struct cluster_sim *cluster, unsigned enabled);

@@ -11,7 +11,8 @@
 
 #define LEASE_NS UINT64_C(900000000)
 #define FENCE_NS UINT64_C(2000000000)
-#define NEXT_MS 6000      /* until another one leads and begins to work */
+#define NEXT_MS     2500 /* until another one leads, */
+#define WAITS_MS    3500 /* and from there until it begins to work */
 #define BACK_NS UINT64_C(45000000000)
 #define STEP_MS 100
 #define HOSTS_SPARE 4     /* for what is not a worker */
@@ -36,6 +37,7 @@ static void next_begin(struct cluster_sim *c, unsigned host)
 {
     c->worker = cluster_data_begin(c, host, true);
     c->worker->late_ms = NEXT_MS;
+    c->worker->waits_ms = WAITS_MS;
 }
 
 bool cluster_sim_worker_crash(struct cluster_sim *c)
@@ -66,7 +68,7 @@ static void former_cut(struct cluster_sim *c, bool cut)
 bool cluster_sim_worker_depose(struct cluster_sim *c, unsigned ms, bool stands_still)
 {
     struct data_sim *d = c->worker;
-    bool may = c->former.worker == NULL && d->ready && !d->ending && c->host_count + HOSTS_SPARE < NET_SIM_HOSTS;
+    bool may = c->former.worker == NULL && d->ready && !d->ending && c->host_count + HOSTS_SPARE < PROCESS_SIM_HOSTS;
     if (!may) {
         return false;
     }

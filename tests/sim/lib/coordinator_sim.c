@@ -53,7 +53,7 @@ static void name_make(unsigned host, char target[NAME_BYTES])
 /* So that a heartbeat is no news of where the node is. */
 static void peers_fill(struct cluster *cluster)
 {
-    for (unsigned host = 0; host < NET_SIM_HOSTS; host++) {
+    for (unsigned host = 0; host < PROCESS_SIM_HOSTS; host++) {
         struct cluster_peer *peer = &cluster->nodes.peers[cluster->nodes.count++];
         peer->node = process_sim_node(host);
         peer->current = true;
@@ -123,7 +123,7 @@ void coordinator_sim_poll(struct coordinator_sim *c)
 
 struct meta_node coordinator_sim_node(unsigned host)
 {
-    static char names[NET_SIM_HOSTS][NAME_BYTES];
+    static char names[PROCESS_SIM_HOSTS][NAME_BYTES];
     name_make(host, names[host]);
     return (struct meta_node){ .id = process_sim_node(host), .role = ROLE_STORAGE_NODE, .state = META_NODE_IN,
                                .key_hash = { (uint8_t)(host + 1) }, .address = slice_str(names[host]), .name = slice_str(names[host]) };

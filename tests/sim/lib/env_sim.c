@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TASK_NS_MAX 50000      /* a task takes up to this long, virtually */
+#define TASK_NS_MAX    50000 /* a task takes up to this long, virtually, unless the test says otherwise */
 #define NAME_MAX_BYTES 16
 
 struct sim_executor {
@@ -45,6 +45,7 @@ struct env_sim {
     struct sim_machine first;
     uint64_t state;            /* of the generator */
     uint64_t now_ns;
+    uint64_t task_ns_max;      /* 0: TASK_NS_MAX */
     struct sim_timer **timers; /* a binary heap, the earliest first */
     unsigned timer_count, timer_capacity;
     uint64_t timer_order;
@@ -326,7 +327,7 @@ bool env_sim_step(struct env_sim *sim)
         return sim->timer_count > 0;
     }
     uint64_t chosen = env_sim_random(sim) % ready;
-    sim->now_ns += env_sim_random(sim) % TASK_NS_MAX;
+    sim->now_ns += env_sim_random(sim) % (sim->task_ns_max > 0 ? sim->task_ns_max : TASK_NS_MAX);
     sim->trace = (sim->trace ^ chosen ^ sim->now_ns) * 0x9e3779b97f4a7c15ull;
     list_for_each (node, &sim->busy) {
         struct sim_executor *executor = container_of(node, struct sim_executor, busy);
@@ -336,6 +337,11 @@ bool env_sim_step(struct env_sim *sim)
         }
     }
     UNREACHABLE();
+}
+
+void env_sim_task_time(struct env_sim *sim, uint64_t max_ns)
+{
+    sim->task_ns_max = max_ns;
 }
 
 void env_sim_run_until(struct env_sim *sim, atomic_bool *flag)

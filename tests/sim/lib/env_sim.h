@@ -24,6 +24,8 @@ struct env_sim *env_sim_create(uint64_t seed, uint64_t disk_bytes);
 struct env *env_sim_env(struct env_sim *sim);
 /* Runs one task, or lets time pass to the next timer. False when nothing can happen any more. */
 bool env_sim_step(struct env_sim *sim);
+/* A task takes up to so long, and all machines take turns: less lets them seem to run side by side. 50 us at first. */
+void env_sim_task_time(struct env_sim *sim, uint64_t max_ns);
 void env_sim_run_until(struct env_sim *sim, atomic_bool *flag); /* asserts that it comes to be set */
 void env_sim_run_ms(struct env_sim *sim, uint64_t ms);          /* virtual */
 /* A machine after a power cut at this moment; `seed` decides what survives, and goes on as its seed. */

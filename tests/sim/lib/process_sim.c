@@ -22,6 +22,11 @@ struct node_id process_sim_node(unsigned host)
     return id;
 }
 
+unsigned process_sim_host(struct node_id node)
+{
+    return node.bytes[1] - 1u;
+}
+
 struct disk_id process_sim_disk(unsigned host, unsigned generation)
 {
     struct disk_id id = { { 0xd1, (uint8_t)(host + 1), (uint8_t)generation } };
@@ -180,7 +185,9 @@ struct node_sim *node_sim_open(struct net_sim *net, unsigned host, struct env *e
         .callbacks = { on_disk_state, on_corrupt, n }, .disk_count = 1, .disks = &disk,
     };
     must_open(host, node_open(&config, &n->node, &e), &e);
-    net_sim_serve(net, host, node_channel(n->node));
+    node_permits_init(&n->permits, env, node_channel(n->node));
+    net_sim_name(net, host, ROLE_STORAGE_NODE, process_sim_node(host));
+    net_sim_serve(net, host, &n->permits.channel);
     return n;
 }
 

@@ -1,0 +1,333 @@
+#include "tests/sim/lib/cluster_loss.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "common/cluster/layout.h"
+#include "gateway/data/object_writer.h"
+#include "gateway/data/read_unit.h"
+#include "gateway/data/shard_call.h"
+
+#include <stdio.h>
+
+#define ARENA_BYTES (4u << 20)
+#define DISK_BYTES  (UINT64_C(1) << 40)
+#define PIECE_BYTES (4 * READ_CALL_BYTES_MAX)
+#define SILENT_MS   5000
+#define QUIET_MS    8000
+
+static void on_flag(void *data, enum errc status)
+{
+    ASSERT(status == ERRC_OK);
+    atomic_store((atomic_bool *)data, true);
+}
+
+static void query(struct cluster_sim *c, uint8_t type, struct arena *arena, struct meta_op *op)
+{
+    const struct meta_query asked = { .type = type, .limit = LOSS_EXTENTS_MAX };
+    arena_init(arena, ARENA_BYTES);
+    enum errc rc = cluster_sim_query(c, &asked, arena, op);
+    ASSERT(rc == ERRC_OK);
+}
+
+static void query_end(struct arena *arena, struct meta_op *op)
+{
+    meta_op_release(op);
+    arena_done(arena);
+}
+
+static void map_refresh(struct cluster_sim *c, struct data_sim *d)
+{
+    atomic_bool done = false;
+    cluster_map_refresh(d->map, on_flag, &done);
+    env_sim_run_until(c->sim, &done);
+}
+
+/* ---- groups ---- */
+
+static unsigned groups_read(struct cluster_sim *c, struct layout_group *groups)
+{
+    struct arena arena;
+    struct meta_op op;
+    query(c, META_QRY_CLUSTER, &arena, &op);
+    unsigned count = op.cluster.group_count;
+    for (unsigned i = 0; i < count; i++) {
+        const struct meta_group *from = &op.cluster.groups[i];
+        groups[i] = (struct layout_group){ .id = from->id,
+                                           .epoch = from->epoch,
+                                           .class_k = 4,
+                                           .class_m = 2,
+                                           .count = from->disk_count,
+                                           .primary = from->primary,
+                                           .occupied = UINT64_MAX,
+                                           .taken = true };
+        for (unsigned p = 0; p < from->disk_count; p++) {
+            while (!disk_id_equal(c->disk_ids[groups[i].disks[p]], from->disks[p])) {
+                groups[i].disks[p]++;
+            }
+        }
+    }
+    query_end(&arena, &op);
+    return count;
+}
+
+/* Returns whether the node is one of its primaries; only then does it take extents. */
+static bool group_put(struct cluster_sim *c, const struct layout_group *group, uint32_t id)
+{
+    struct meta_command command = { .type = META_CMD_GROUP_PUT };
+    struct meta_group *put = &command.group_put.group;
+    struct meta_result result;
+    *put = (struct meta_group){
+        .id = id, .epoch = group->epoch, .disk_count = group->count, .class_k = 4, .class_m = 2, .primary = group->primary
+    };
+    for (unsigned p = 0; p < group->count; p++) {
+        put->disks[p] = c->disk_ids[group->disks[p]];
+        put->writable = put->writable || (group->disks[p] == LOSS_NODE && (group->primary >> p & 1) != 0);
+    }
+    cluster_sim_command(c, &command, &result);
+    return put->writable;
+}
+
+/* Returns how many groups the node is a primary of. */
+static unsigned groups_plan(struct cluster_sim *c, enum layout_standing standing)
+{
+    struct layout_disk disks[CLUSTER_SIM_NODES_MAX];
+    struct layout_group *groups = mem_zalloc(LAYOUT_GROUPS_MAX * sizeof(*groups));
+    const struct layout_class class = { 4, 2 };
+    struct layout_report report;
+    unsigned count = groups_read(c, groups);
+    unsigned with = 0;
+    for (unsigned i = 0; i < c->node_count; i++) {
+        disks[i] = (struct layout_disk){ .id = c->disk_ids[i],
+                                         .node = process_sim_node(c->node_hosts[i]),
+                                         .bytes = DISK_BYTES,
+                                         .standing = (uint8_t)(i == LOSS_NODE ? standing : LAYOUT_TAKES) };
+    }
+    enum errc rc = layout_plan(disks, c->node_count, &class, 1, groups, &count, LAYOUT_GROUPS_MAX, &report, NULL);
+    ASSERT(rc == ERRC_OK);
+    for (unsigned i = 0; i < count; i++) {
+        with += groups[i].changed && group_put(c, &groups[i], i + 1);
+    }
+    mem_free(groups);
+    return with;
+}
+
+static void disk_leave(struct cluster_sim *c, enum meta_disk_state state)
+{
+    struct meta_command command = { .type = META_CMD_DISK_PUT };
+    struct meta_result result;
+    command.disk_put.disk = (struct meta_disk){ .id = c->disk_ids[LOSS_NODE],
+                                                .node = process_sim_node(c->node_hosts[LOSS_NODE]),
+                                                .state = (uint8_t)state,
+                                                .bytes = DISK_BYTES,
+                                                .path = slice_str("/d") };
+    repair_worker_pause(c->worker->repair, true);
+    cluster_sim_command(c, &command, &result);
+    (void)groups_plan(c, LAYOUT_LEAVES);
+    map_refresh(c, c->gateways[0]);
+    map_refresh(c, c->worker);
+    repair_worker_pause(c->worker->repair, false);
+}
+
+/* ---- extents ---- */
+
+static void bytes_make(unsigned object, uint8_t *target, uint64_t bytes)
+{
+    for (uint64_t at = 0; at < bytes; at += 8) {
+        store_le64(target + at, (at + 1 + ((uint64_t)object << 32)) * UINT64_C(0x9e3779b97f4a7c15));
+    }
+}
+
+struct put {
+    struct cluster_loss *loss;
+    struct object_writer *writer;
+    struct slice left;
+    char key[16];
+    struct meta_op op;
+    atomic_bool done;
+};
+
+static void on_committed(struct meta_op *op)
+{
+    struct put *put = op->data;
+    ASSERT(op->status == ERRC_OK && op->result.outcome == META_OK);
+    meta_op_release(op);
+    object_writer_keep(put->writer);
+    atomic_store(&put->done, true);
+}
+
+static void on_written(void *data, const struct object_writer_result *result)
+{
+    struct put *put = data;
+    struct cluster_loss *loss = put->loss;
+    struct data_sim *gateway = loss->cluster.gateways[0];
+    struct meta_command command = { .type = META_CMD_OBJECT_PUT };
+    ASSERT(result->status == ERRC_OK && result->extent_count == 1);
+    loss->ids[loss->extent_count++] = result->extents[0].id;
+    command.object_put = (struct meta_object_put){
+        .bucket_id = loss->cluster.bucket,
+        .key = slice_str(put->key),
+        .session = result->session,
+        .map_revision = result->map_revision,
+        .row = { .nonce = loss->extent_count, .mtime_ms = 1000, .size = loss->extent_bytes, .etag = slice_str(put->key) },
+        .body = { .data_kind = result->data_kind, .ref_count = 1, .refs = result->refs },
+        .extent_count = 1,
+        .extents = result->extents,
+    };
+    meta_op_init(&put->op, gateway->process.home, NULL, on_committed, put);
+    meta_propose(&gateway->meta, &put->op, &command);
+}
+
+static void put_push(void *data)
+{
+    struct put *put = data;
+    put->left = slice_skip(put->left, object_writer_push(put->writer, put->left));
+    if (put->left.len == 0) {
+        object_writer_finish(put->writer, slice_str(put->key), on_written);
+    }
+}
+
+void cluster_loss_write(struct cluster_loss *loss)
+{
+    ASSERT(loss->extent_count < LOSS_EXTENTS_MAX);
+    uint8_t *bytes = mem_alloc(loss->extent_bytes);
+    struct data_sim *gateway = loss->cluster.gateways[0];
+    struct put put = { .loss = loss, .left = slice_of(bytes, loss->extent_bytes) };
+    (void)snprintf(put.key, sizeof(put.key), "%u", loss->extent_count);
+    bytes_make(loss->extent_count, bytes, loss->extent_bytes);
+    const struct object_writer_params params = {
+        .executor = gateway->process.home,
+        .length = loss->extent_bytes,
+        .class_k = 4,
+        .class_m = 2,
+        .owner = { .bucket_id = loss->cluster.bucket, .key = slice_str(put.key) },
+        .on_ready = put_push,
+        .data = &put,
+    };
+    put.writer = object_writer_open(&gateway->store, &params);
+    put_push(&put);
+    env_sim_run_until(loss->cluster.sim, &put.done);
+    mem_free(bytes);
+}
+
+void cluster_loss_drop(struct cluster_loss *loss, unsigned extent, unsigned shard)
+{
+    struct cluster_sim *c = &loss->cluster;
+    struct cluster_map_shard where[CODE_SHARDS_MAX];
+    struct arena arena;
+    struct meta_op op;
+    query(c, META_QRY_EXTENT_ROWS, &arena, &op);
+    enum errc rc = cluster_map_locate(c->worker->map, &op.repair.extents[extent], where);
+    ASSERT(rc == ERRC_OK);
+    shard_call_free_shards(&c->worker->store, c->worker->process.home, loss->ids[extent], 1u << shard, where);
+    query_end(&arena, &op);
+    env_sim_run_ms(c->sim, 10);
+}
+
+static void on_read(void *data)
+{
+    (void)data; /* its state is looked at */
+}
+
+static bool piece_reads(struct cluster_sim *c, struct extent extent, uint32_t without, uint64_t first, const uint8_t *expected)
+{
+    uint64_t end = first + PIECE_BYTES < extent.stored_bytes ? first + PIECE_BYTES : extent.stored_bytes;
+    struct read_unit *unit = NULL;
+    extent.missing = without;
+    enum errc rc = read_unit_new(&c->worker->store, c->worker->process.home, &extent, on_read, NULL, &unit);
+    ASSERT(rc == ERRC_OK);
+    read_unit_want_range(unit, first, end - first);
+    read_unit_start(unit);
+    while (unit->state == UNIT_READING) {
+        (void)env_sim_step(c->sim); /* its calls have deadlines */
+    }
+    bool good = unit->state == UNIT_READY;
+    for (unsigned i = 0; i < 6; i++) {
+        good = good && unit->shards[i].state != UNIT_BAD;
+    }
+    for (uint64_t at = first; good && at < end;) {
+        struct geometry_piece piece = geometry_piece_at(&unit->geometry, at, end - at);
+        struct buffer *buffer = NULL;
+        good = memcmp(read_unit_cell(unit, piece.cell, piece.stripe, &buffer).data + piece.offset, expected + at, piece.length) == 0;
+        at += piece.length;
+    }
+    read_unit_free(unit);
+    return good;
+}
+
+/* ---- doors ---- */
+
+struct cluster_loss *cluster_loss_open(uint64_t seed, unsigned nodes, unsigned extents, uint64_t extent_bytes)
+{
+    struct cluster_loss *loss = mem_zalloc(sizeof(*loss));
+    struct cluster_sim *c = &loss->cluster;
+    ASSERT(extent_bytes % 8 == 0);
+    loss->extent_bytes = extent_bytes;
+    cluster_sim_open_bare(c, seed, nodes, 1);
+    loss->groups = groups_plan(c, LAYOUT_TAKES);
+    map_refresh(c, c->gateways[0]);
+    map_refresh(c, c->worker);
+    while (loss->extent_count < extents) {
+        cluster_loss_write(loss);
+    }
+    env_sim_run_ms(c->sim, QUIET_MS);
+    return loss;
+}
+
+void cluster_loss_close(struct cluster_loss *loss)
+{
+    cluster_sim_close(&loss->cluster);
+    mem_free(loss);
+}
+
+void cluster_loss_begin(struct cluster_loss *loss)
+{
+    cluster_sim_node_leave(&loss->cluster, LOSS_NODE);
+    env_sim_run_ms(loss->cluster.sim, SILENT_MS);
+    disk_leave(&loss->cluster, META_DISK_OUT);
+}
+
+void cluster_loss_drain(struct cluster_loss *loss)
+{
+    disk_leave(&loss->cluster, META_DISK_DRAINING);
+}
+
+unsigned cluster_loss_left(struct cluster_loss *loss)
+{
+    struct cluster_sim *c = &loss->cluster;
+    struct arena arena;
+    struct meta_op op;
+    unsigned left = 0;
+    query(c, META_QRY_EXTENT_ROWS, &arena, &op);
+    ASSERT(op.repair.count == loss->extent_count);
+    for (uint32_t i = 0; i < op.repair.count; i++) {
+        struct cluster_map_stand stand = cluster_map_stand(c->worker->map, &op.repair.extents[i]);
+        left += (op.repair.extents[i].missing | stand.lost | stand.leaving) != 0;
+    }
+    query_end(&arena, &op);
+    return left;
+}
+
+unsigned cluster_loss_check(struct cluster_loss *loss)
+{
+    struct arena arena;
+    struct meta_op op;
+    uint8_t *expected = mem_alloc(loss->extent_bytes);
+    struct session_read pin;
+    unsigned bad = 0;
+    session_read_begin(loss->cluster.worker->session, &pin); /* shards may still be moved */
+    query(&loss->cluster, META_QRY_EXTENT_ROWS, &arena, &op);
+    ASSERT(op.repair.count == loss->extent_count);
+    for (uint32_t i = 0; i < op.repair.count; i++) {
+        ASSERT(extent_id_equal(op.repair.extents[i].id, loss->ids[i])); /* ids are given out in their order */
+        bytes_make(i, expected, loss->extent_bytes);
+        for (unsigned pair = 0; pair < 3; pair++) {
+            for (uint64_t first = 0; first < loss->extent_bytes; first += PIECE_BYTES) {
+                bad += !piece_reads(&loss->cluster, op.repair.extents[i], 3u << 2 * pair, first, expected);
+            }
+        }
+    }
+    query_end(&arena, &op);
+    session_read_end(loss->cluster.worker->session, &pin);
+    mem_free(expected);
+    return bad;
+}
