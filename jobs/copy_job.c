@@ -67,8 +67,8 @@ static void copy_begin(struct job_run *run, const struct job_row *row, struct me
     how.source_nonce = row->entry->row.nonce;
     how.bucket_id = target->bucket_id;
     how.key = enc_slice(&copy->key);
-    how.has_below = target->bucket_id == head->source.bucket_id;
-    how.below_seq = head->below_seq;
+    how.has_below = true;
+    how.below_seq = head->target_below_seq != 0 ? head->target_below_seq : head->below_seq;
     how.nonce = job_nonce(run, row);
     how.mtime_ms = env_wall_ms(run->shop->caller.env);
     copy->command = (struct meta_command){ .type = META_CMD_VERSION_COPY, .version_copy = how };

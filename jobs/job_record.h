@@ -88,6 +88,7 @@ struct job_head {
     uint64_t number;        /* likewise: a generation, a time */
     uint64_t rules_ms, day_ms; /* of a scheduled one: the rules' time when it began, and how long a day is */
     uint64_t below_seq;     /* versions from this one on came after it began */
+    uint64_t target_below_seq; /* likewise, of the bucket that it copies to; 0: that is the source's */
     uint64_t total;         /* rows that it will see, roughly; 0: not known */
     uint64_t pieces;        /* of its list */
     uint64_t rate;          /* rows a second at most; 0: as the foreground allows */

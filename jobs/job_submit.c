@@ -48,7 +48,20 @@ static void number_ask(struct job_submit *submit)
     job_call_query(submit->caller, &submit->call, &query, number_answered, submit);
 }
 
-static void bucket_answered(struct meta_op *op)
+static void bucket_ask(struct job_submit *submit, uint64_t bucket_id, void (*done)(struct meta_op *op))
+{
+    const struct meta_command ask = { .type = META_CMD_JOB_STEP, .job_step.bucket_id = bucket_id };
+    job_call_propose(submit->caller, &submit->call, &ask, done, submit);
+}
+
+static void target_answered(struct meta_op *op)
+{
+    struct job_submit *submit = op->data;
+    submit->head.target_below_seq = op->result.seq;
+    (job_call_ok(op) ? number_ask : submit->done)(submit);
+}
+
+static void source_answered(struct meta_op *op)
 {
     struct job_submit *submit = op->data;
     struct job_head *head = &submit->head;
@@ -58,17 +71,20 @@ static void bucket_answered(struct meta_op *op)
     }
     head->below_seq = op->result.seq;
     head->total = head->versions && !head->from_list && head->source.prefix.len == 0 ? op->result.detail : head->total;
-    number_ask(submit);
+    if (head->target.bucket_id != 0 && head->target.bucket_id != head->source.bucket_id) {
+        bucket_ask(submit, head->target.bucket_id, target_answered);
+    } else {
+        number_ask(submit);
+    }
 }
 
 void job_submit_begin(struct job_submit *submit)
 {
     struct job_head *head = &submit->head;
-    const struct meta_command ask = { .type = META_CMD_JOB_STEP, .job_step.bucket_id = head->source.bucket_id };
     head->state = head->from_list ? JOB_PREPARING : JOB_RUNNING;
     head->created_ms = env_wall_ms(submit->caller->env);
     env_random(submit->caller->env, &head->secret, sizeof(head->secret));
-    job_call_propose(submit->caller, &submit->call, &ask, bucket_answered, submit);
+    bucket_ask(submit, head->source.bucket_id, source_answered);
 }
 
 void job_submit_end(struct job_submit *submit)

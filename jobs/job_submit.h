@@ -1,7 +1,7 @@
 /*
  * job_submit - a new job gets its number and its rows.
  *
- *   ASKED (its bucket: what came after now, and how much there is) -> ASKED (the next number) -> WRITTEN; again where another was faster
+ *   ASKED (its buckets: what comes after now, how much there is) -> ASKED (the next number) -> WRITTEN; again where another was faster
  *
  * Thread: the caller's executor.  Memory: the caller's, left alone until done; job_submit_end() then.
  */

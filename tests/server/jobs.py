@@ -286,6 +286,29 @@ def pause_cancel_and_restart(world):
     equal(up.stop(), 0, "end")
 
 
+def with_a_write_meanwhile(up, write, *words):
+    """The job is slow, and stands still for the write."""
+    number = str(ask(up, *words, "--rate", "10")["id"])
+    ask(up, "job", "pause", number)
+    equal(write().status, 200, "put")
+    ask(up, "job", "resume", number)
+    return ask(up, "job", "wait", number)
+
+
+def beside_clients(world):
+    """What they write while a job runs stays."""
+    up = world.up(world.dirs(1))
+    s3 = up.s3()
+    equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
+    names = [f"{number:02}" for number in range(21)]
+    fill(up.s3, "bucket", names)
+    equal(s3.put("other", "19", b"older").status, 200, "put")
+    job = with_a_write_meanwhile(up, lambda: s3.put("other", "20", b"newer"),
+                                 "batch", "copy", "--from", "s3://bucket", "--to", "s3://other")
+    equal((job["changed"], contents(s3, "other")), (1, dict.fromkeys(names, b"x") | {"20": b"newer"}), "a copy to another bucket")
+    equal(up.stop(), 0, "end")
+
+
 def refusals(world):
     up = world.up(world.dirs(1))
     s3 = up.s3()
@@ -363,5 +386,5 @@ def in_cluster(cluster):
 
 if __name__ == "__main__":
     run_cases("jobs", {case.__name__: case for case in (
-        delete_and_tag, lists, copy_rename_and_clone, undo_and_the_past, change_class_and_verify, pause_cancel_and_restart, refusals,
-        killed_in_a_cluster)})
+        delete_and_tag, lists, copy_rename_and_clone, undo_and_the_past, change_class_and_verify, pause_cancel_and_restart,
+        beside_clients, refusals, killed_in_a_cluster)})

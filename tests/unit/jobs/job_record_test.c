@@ -26,7 +26,7 @@ static const uint8_t range_bytes[] = {
 static const uint8_t head_bytes[] = {
     1, 0, 0, 3, 2, 6,               /* version; lease; copy, paused; dry_run and versions */
     5, 1, 's', 1, 'p', 6, 1, 't', 0, 0, 0, 0,
-    1, 'x', 1, 2, 3, 4, 5, 6, 7,    /* text, number ... rate */
+    1, 'x', 1, 2, 3, 4, 9, 5, 6, 7, /* text, number ... rate */
     8, 0, 0, 0, 0, 0, 0, 0, 9, 10, 1, 'w',
     0, 0, 11, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
 };
@@ -42,7 +42,7 @@ static void bytes_are_as_documented(void **state)
     const struct job_head head = {
         .kind = JOB_COPY, .state = JOB_PAUSED, .dry_run = true, .versions = true, .source = { 5, slice_str("s"), slice_str("p") },
         .target = { 6, slice_str("t"), SLICE_EMPTY }, .text = slice_str("x"), .number = 1, .rules_ms = 2, .day_ms = 3, .below_seq = 4,
-        .total = 5, .pieces = 6, .rate = 7, .secret = 8, .created_ms = 9, .ended_ms = 10, .why = slice_str("w"),
+        .target_below_seq = 9, .total = 5, .pieces = 6, .rate = 7, .secret = 8, .created_ms = 9, .ended_ms = 10, .why = slice_str("w"),
     };
     struct enc out = ENC_INIT;
     job_range_encode(&out, &range);
