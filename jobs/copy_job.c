@@ -73,6 +73,7 @@ static void copy_begin(struct job_run *run, const struct job_row *row, struct me
     how.mtime_ms = env_wall_ms(run->shop->caller.env);
     copy->command = (struct meta_command){ .type = META_CMD_VERSION_COPY, .version_copy = how };
     act->ended = ended;
+    act->gone = how.or_null ? bytes_read : NULL;
     job_act_propose(act, &copy->command, proposed);
 }
 
@@ -110,15 +111,18 @@ static bool is_old_enough(const struct job_run *run, const struct meta_row *vers
     return version->seq < run->head.below_seq && (run->head.number == 0 || version->mtime_ms <= run->head.number);
 }
 
-/* Without versions a key that was written over meanwhile has nothing older: the clone has the newer one rather than none. */
+/*
+ * Without versions a key that was written over meanwhile has nothing older: the clone has the newer one rather than none. Also where that
+ * comes behind the reading of the page.
+ */
 static void clone_row(struct job_run *run, const struct job_row *row)
 {
     const struct meta_row *version = &row->entry->row;
-    bool is_all_there_is = version->null_version && row->is_last && run->head.number == 0;
-    if (run->memo[MEMO_SETTLED] == 0 && (is_old_enough(run, version) || is_all_there_is)) {
+    bool may_be_newer = version->null_version && run->head.number == 0;
+    if (run->memo[MEMO_SETTLED] == 0 && (is_old_enough(run, version) || (may_be_newer && row->is_last))) {
         run->memo[MEMO_SETTLED] = 1;
         if (!version->delete_marker) {
-            copy_begin(run, row, (struct meta_version_copy){ .keeps_time = true });
+            copy_begin(run, row, (struct meta_version_copy){ .keeps_time = true, .or_null = may_be_newer });
         }
     }
 }

@@ -202,6 +202,8 @@ static void asked(struct job_act *act)
 {
     if (act->call.op.object.outcome == META_OK) {
         act->bytes->next(act);
+    } else if (act->gone != NULL) {
+        act->gone(act);
     } else {
         job_act_end(act, ROW_CHANGED);
     }

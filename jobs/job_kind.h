@@ -105,6 +105,7 @@ struct job_act {
     struct job_call call;                /* the last answer */
     void *state;                         /* zeroed, as large as was asked for */
     void (*ended)(struct job_act *act, enum job_result result); /* may be set: the last thing, however it ends */
+    job_step *gone;                      /* may be set: runs where job_bytes_ask() would end it */
 
     /* the engine's */
     job_step *next;

@@ -337,6 +337,7 @@ struct meta_version_copy {
     bool has_below;                /* PRECONDITION where the key's current version has below_seq, or a later one */
     bool moves;                    /* within a bucket: the source is deleted, as by a delete without a version */
     bool keeps_time;               /* the source's, where the bucket has no versions */
+    bool or_null;                  /* where the source is gone, its key's null version is taken, and `bytes` are not */
     uint64_t below_seq;
     uint64_t nonce, mtime_ms;
     struct slice bytes;            /* all of a small source; empty: it is referred to */

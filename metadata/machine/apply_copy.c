@@ -15,6 +15,7 @@ struct copy {
     struct stack source, target;
     struct meta_row row;       /* the source's, then the copy's */
     struct body_record body;   /* likewise */
+    struct slice given;        /* the command's bytes, unless they are of another version */
     struct slice inline_bytes;
     struct meta_attributes attributes;
     uint32_t refs;             /* taken so far */
@@ -66,6 +67,10 @@ static enum errc source_find(struct apply *a, struct copy *c)
     bool found = false;
     enum errc rc = stack_load_in(a, cmd->source_bucket, cmd->source_key, &c->source);
     rc = rc == ERRC_OK ? stack_find(a, &c->source, &ref, &found, &c->row) : rc;
+    c->given = found ? cmd->bytes : SLICE_EMPTY;
+    if (rc == ERRC_OK && !found && cmd->or_null) {
+        rc = stack_find(a, &c->source, &(const struct meta_version_ref){ .null_version = true }, &found, &c->row);
+    }
     if (rc == ERRC_OK && (!found || c->row.delete_marker || (cmd->moves && c->row.seq != c->source.current.row.seq))) {
         apply_outcome(a, META_NO_VERSION);
     }
@@ -178,12 +183,12 @@ static enum errc parts_copy(struct apply *a, struct copy *c)
 
 static enum errc data_take(struct apply *a, struct copy *c)
 {
-    if (c->cmd->bytes.len > 0 && (c->cmd->bytes.len != c->row.size || c->body.data_kind == META_DATA_PARTS)) {
+    if (c->given.len > 0 && (c->given.len != c->row.size || c->body.data_kind == META_DATA_PARTS)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
-    if (c->cmd->bytes.len > 0) {
-        c->inline_bytes = c->cmd->bytes;
+    if (c->given.len > 0) {
+        c->inline_bytes = c->given;
         c->body.data_kind = META_DATA_INLINE;
         c->body.ref_count = 0;
         c->body.refs = SLICE_EMPTY;

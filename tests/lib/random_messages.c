@@ -616,6 +616,7 @@ static void version_copy_draw(struct meta_version_copy *to)
     to->has_below = flag();
     to->moves = flag();
     to->keeps_time = flag();
+    to->or_null = flag();
     to->below_seq = number();
     to->nonce = draw();
     to->mtime_ms = number();

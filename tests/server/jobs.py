@@ -9,6 +9,7 @@ import concurrent.futures
 import datetime
 import json
 import os
+import threading
 import time
 import urllib.parse
 
@@ -296,7 +297,7 @@ def with_a_write_meanwhile(up, write, *words):
 
 
 def beside_clients(world):
-    """What they write while a job runs stays."""
+    """What they write while a job runs stays; a key that they write over and over is in each snapshot."""
     up = world.up(world.dirs(1))
     s3 = up.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
@@ -306,6 +307,22 @@ def beside_clients(world):
     job = with_a_write_meanwhile(up, lambda: s3.put("other", "20", b"newer"),
                                  "batch", "copy", "--from", "s3://bucket", "--to", "s3://other")
     equal((job["changed"], contents(s3, "other")), (1, dict.fromkeys(names, b"x") | {"20": b"newer"}), "a copy to another bucket")
+
+    enough = threading.Event()
+
+    def write_over(name):
+        own = up.s3()
+        while not enough.is_set():
+            equal(own.put("bucket", name, b"y").status, 200, "put")
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        writers = pool.map(write_over, names[-8:])
+        try:
+            for number in range(3):
+                ask(up, "bucket", "snapshot", "bucket", f"snapshot-{number}", "--wait")
+        finally:
+            enough.set()
+        list(writers)
+    equal([s3.list_all(f"snapshot-{number}") for number in range(3)], [names] * 3, "keys of the snapshots")
     equal(up.stop(), 0, "end")
 
 

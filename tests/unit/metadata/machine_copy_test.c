@@ -166,6 +166,26 @@ static void what_was_written_since_is_not_covered(void **state)
     fixture_close(&f);
 }
 
+static void the_null_version_stands_in_with_its_own_bytes(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f);
+    fixture_level(&f, 5);
+    uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
+    struct meta_version_copy what = copy_of(b, "k", fixture_put(&f, b, "k", "first"), b, "l");
+    what.bytes = slice_str("first");
+    assert_int_equal(fixture_put(&f, b, "k", "other").outcome, META_OK);
+    assert_int_equal(copy(&f, what).outcome, META_NO_VERSION);
+    what.or_null = true;
+    assert_int_equal(copy(&f, what).outcome, META_OK);
+    assert_true(slice_equal_str(read_at(&f, b, "l", 0).inline_bytes, "other"));
+    assert_int_equal(fixture_delete(&f, b, "k").outcome, META_OK);
+    what.nonce++;
+    assert_int_equal(copy(&f, what).outcome, META_NO_VERSION);
+    fixture_close(&f);
+}
+
 static struct meta_result move(struct fixture *f, uint64_t bucket, struct meta_result version, uint64_t offset, const struct extent *to)
 {
     struct meta_command cmd = { .type = META_CMD_VERSION_MOVE };
@@ -224,6 +244,7 @@ int main(void)
         cmocka_unit_test(a_rename_keeps_the_time_only_without_versions),
         cmocka_unit_test(a_token_is_good_for_one_request),
         cmocka_unit_test(what_was_written_since_is_not_covered),
+        cmocka_unit_test(the_null_version_stands_in_with_its_own_bytes),
         cmocka_unit_test(a_move_changes_one_reference_and_no_copy),
         cmocka_unit_test(inline_bytes_have_no_reference_to_move),
     };

@@ -35,7 +35,7 @@ static const struct {
     { "BUCKET_LOCK", 0xe350038e }, { "DOCUMENT_PUT", 0xd9d0ee7d }, { "VERSION_SET", 0x0c64b7c5 },
     { "OBJECTS_PACK", 0xe348f22f }, { "OBJECTS_UNPACK", 0x52133780 }, { "EXTENT_MOVES", 0x227112cd },
     { "VERSION_ADOPT", 0x7747b388 }, { "JOB_PUT", 0xf7f8ae20 }, { "VERSION_EXPIRE", 0x801bbd71 }, { "meta_jobs_reply", 0xfa4740c9 },
-    { "JOB_STEP", 0x7d2a9e32 }, { "VERSION_COPY", 0x7a7d6975 }, { "VERSION_MOVE", 0xadfd7121 }, { "QUOTA_PUT", 0xaebea59c },
+    { "JOB_STEP", 0x7d2a9e32 }, { "VERSION_COPY", 0xca666505 }, { "VERSION_MOVE", 0xadfd7121 }, { "QUOTA_PUT", 0xaebea59c },
     { "BUCKET_USER", 0xf1127d79 }, { "USAGE_PUT", 0xc2c664f8 }, { "meta_quotas_reply", 0x8bb068ed }, { "meta_usage_reply", 0xb5c3881a },
     { "meta_result", 0x92ff00d7 }, { "meta_query", 0x893ba641 },
     { "meta_object_reply", 0x2321e387 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
