@@ -12,13 +12,19 @@
 
 #define SAMPLES_BYTES 1024 /* of one range, and one line more if it fits */
 
+/* A delete of a key that is still to be done: with its version's id the line would, in a list, destroy what was to get a delete marker. */
+static bool is_of_key(const struct job_head *head, const struct job_row *row, enum job_result result)
+{
+    return head->kind == JOB_DELETE && !head->versions && row->entry->latest && (result != ROW_DONE || head->dry_run);
+}
+
 /* Bucket, key and version as an inventory has them, so that a report is a list for another job. */
 static void line_append(struct enc *out, const struct run *run, const struct job_row *row, enum job_result result)
 {
     const struct meta_row *version = &row->entry->row;
     const struct slice bucket = run->job.head.source.bucket;
     char id[VERSION_ID_TEXT_BYTES] = "";
-    if (version->seq != 0 || version->null_version) {
+    if ((version->seq != 0 || version->null_version) && !is_of_key(&run->job.head, row, result)) {
         version_id_encode(run->job.shop->cipher, version->seq, version->nonce, version->null_version, id);
     }
     enc_format(out, "%.*s,", (int)bucket.len, (const char *)bucket.data);

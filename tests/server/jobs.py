@@ -88,7 +88,8 @@ def delete_and_tag(world):
     names = [f"tmp/{number:04}" for number in range(2 * PAGE + 1)]
     fill(up.s3, "bucket", names + ["tmp", "tmq"])
     dry = ask(up, "batch", "delete", "--from", "s3://bucket/tmp/", "--dry-run")
-    equal((counts(dry), dry["samples"][0], len(s3.list_all("bucket"))), (("done", len(names), {}), "bucket,tmp/0000,null,done", len(names) + 2), "dry run")
+    equal((counts(dry), dry["samples"][0], len(s3.list_all("bucket"))),
+          (("done", len(names), {}), "bucket,tmp/0000,,done", len(names) + 2), "dry run")
     equal(counts(batch(up, "tag", "--from", "s3://bucket/tmp/2", "--tags", "a=1&b=two words")), ("done", 1, {}), "tag")
     equal((tags_of(s3, "bucket", "tmp/2000"), tags_of(s3, "bucket", "tmp/1999")), ({"a": "1", "b": "two words"}, {}), "tags")
     batch(up, "tag", "--from", "s3://bucket/tmp/2", "--tags", "")
@@ -104,11 +105,13 @@ def delete_and_tag(world):
     held = s3.put("locked", "held", b"1",
                   {"x-amz-object-lock-legal-hold": "ON", "content-md5": md5_base64(b"1")}).headers["x-amz-version-id"]
     equal((s3.put("locked", "free", b"1").status, s3.put("locked", "free", b"2").status), (200, 200), "put")
-    equal((counts(batch(up, "delete", "--from", "s3://locked")), len(versions(s3, "locked"))), (("done", 2, {}), 5), "markers")
+    dry = batch(up, "delete", "--from", "s3://locked", "--dry-run", "--report", "s3://reports")
+    planned = list_write(world, "\n".join(report_lines(s3, dry)))
+    equal((counts(batch(up, "delete", "--from", planned)), len(versions(s3, "locked"))), (("done", 2, {}), 5), "markers, by its report")
     job = batch(up, "delete", "--from", "s3://locked", "--all-versions", status=1)
     equal((counts(job), job["samples"], versions(s3, "locked")), (("done", 4, {"locked": 1}), [f"locked,held,{held},locked"], [held]), "all versions")
     has(up.cli("job", "show", str(job["id"]), json_wanted=False)[1], ["1 locked", "s3://locked/", held], "job show")
-    equal([entry["kind"] for entry in ask(up, "job", "list")["jobs"]], ["delete", "tag", "tag", "delete", "delete", "delete"], "job list")
+    equal([entry["kind"] for entry in ask(up, "job", "list")["jobs"]], ["delete", "tag", "tag"] + ["delete"] * 4, "job list")
     clean(up)
     equal(up.stop(), 0, "end")
 
