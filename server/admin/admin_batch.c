@@ -1,7 +1,7 @@
 /*
  * The admin verb that begins a job of an operator's: `cairn batch`, `cairn bucket clone` and `snapshot`.
  *
- * What a kind does not take is refused, not passed over.
+ * What a kind does not take is refused, not passed over; so is a member of another type, for without it a job may reach further.
  */
 #include "common/base/storage_class.h"
 #include "gateway/s3/s3_headers.h"
@@ -40,6 +40,7 @@ static const struct batch_kind {
     { "snapshot", JOB_CLONE, true, " target ", " time " },
 };
 static const char common[] = " kind source report dry_run rate ";
+static const char booleans[] = " dry_run list all_versions ";
 
 /* As the command line has them. */
 static const struct {
@@ -88,6 +89,9 @@ static unsigned members_check(struct batch *b)
     json_t *value;
     json_object_foreach((json_t *)b->body, name, value) {
         known += is_among(common, name);
+        if (is_among(booleans, name) && !json_is_boolean(value)) {
+            return identity_fail(b->e, 400, "\"%s\" is true or false", name);
+        }
     }
     return known == json_object_size(b->body) ? 200 : server_fail(b->e, 400, "the body has a member that no job takes");
 }
@@ -96,8 +100,11 @@ static unsigned members_check(struct batch *b)
 
 static unsigned place_read(struct batch *b, const char *member, struct job_place *ret)
 {
-    const json_t *json = json_object_get(b->body, member);
-    *ret = (struct job_place){ .bucket = member_text(json, "bucket"), .prefix = member_text(json, "prefix") };
+    const char *bucket, *prefix = "";
+    if (json_unpack(json_object_get(b->body, member), "{s:s,s?s!}", "bucket", &bucket, "prefix", &prefix) != 0) {
+        return identity_fail(b->e, 400, "the %s has the text \"bucket\", perhaps the text \"prefix\", and nothing else", member);
+    }
+    *ret = (struct job_place){ .bucket = slice_str(bucket), .prefix = slice_str(prefix) };
     if (!s3_bucket_name_valid(ret->bucket)) {
         return identity_fail(b->e, 400, "the %s is no bucket's name", member);
     }
@@ -136,6 +143,9 @@ static unsigned target_read(struct batch *b)
     unsigned status = head->kind == JOB_CLONE ? place_read(b, "target", &head->target) : place_find(b, "target", &head->target, &bucket);
     bool same = head->target.bucket_id == head->source.bucket_id;
     bool overlap = slice_starts(head->source.prefix, head->target.prefix) || slice_starts(head->target.prefix, head->source.prefix);
+    if (status == 200 && head->kind == JOB_CLONE && head->source.prefix.len + head->target.prefix.len > 0) {
+        return server_fail(b->e, 400, "a clone is of a whole bucket: 'cairn batch copy' copies a prefix");
+    }
     if (status == 200 && head->kind == JOB_RENAME && !same) {
         return server_fail(b->e, 400, "a rename stays within its bucket: copy, then delete");
     }

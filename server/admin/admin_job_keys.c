@@ -27,19 +27,17 @@ static struct enc *row_add(struct rows *rows, enum meta_job_kind kind, uint64_t 
     return &rows->values[rows->count++];
 }
 
-static struct slice text_of(const json_t *json)
+static unsigned entry_read(struct server *server, json_t *json, uint64_t number, struct job_entry *ret, struct error *e)
 {
-    return json_is_string(json) ? slice_of(json_string_value(json), json_string_length(json)) : SLICE_EMPTY;
-}
-
-static unsigned entry_read(struct server *server, const json_t *json, uint64_t number, struct job_entry *ret, struct error *e)
-{
-    struct slice version = text_of(json_object_get(json, "version_id"));
-    *ret = (struct job_entry){ .key = text_of(json_object_get(json, "key")), .has_version = version.len > 0 };
-    if (ret->key.len == 0 || ret->key.len > KEY_BYTES_MAX || !s3_key_valid(ret->key)) {
+    const char *key, *version = "";
+    if (json_unpack(json, "{s:s,s?s!}", "key", &key, "version_id", &version) != 0) {
+        return server_fail(e, 400, "each of \"keys\" has the text \"key\", perhaps the text \"version_id\", and nothing else");
+    }
+    *ret = (struct job_entry){ .key = slice_str(key), .has_version = version[0] != '\0' };
+    if (!s3_key_valid(ret->key)) {
         return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or no key", (unsigned long long)number);
     }
-    if (ret->has_version && version_id_decode(server->admin.version_cipher, version, &ret->version) != ERRC_OK) {
+    if (ret->has_version && version_id_decode(server->admin.version_cipher, slice_str(version), &ret->version) != ERRC_OK) {
         return identity_fail(e, 400, "key number %llu of the list has a version id that this store never gave", (unsigned long long)number);
     }
     return 200;

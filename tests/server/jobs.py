@@ -16,7 +16,7 @@ import urllib.parse
 from cluster import pattern, with_cluster
 from lifecycle import versioned, versions
 from packing import clean, packed
-from s3http import md5_base64
+from s3http import S3, md5_base64
 from scrub import flip
 from server_world import equal, has, run_cases, true
 from voters import leader_of
@@ -354,6 +354,7 @@ def refusals(world):
         ("batch undo --since 3d s3://kept", "younger"),
         ("bucket clone bucket other", "of that name already"),
         ("bucket clone bucket No_Name", "no bucket's name"),
+        ("bucket clone bucket/a new", "whole bucket"),
         ("job show 7", "no such job"),
         ("job wait 7", "no such job"),
         ("job pause x", "usage"),
@@ -361,7 +362,16 @@ def refusals(world):
         code, _, err = up.cli(*words.split())
         true(code != 0, f"cairn {words} is fine")
         has(err, message, f"cairn {words}")
+
+    def post(path, **body):
+        return S3("127.0.0.1", up.admin_port, up.access, up.secret).request("POST", f"/admin/v1/jobs{path}", body=json.dumps(body).encode())
+    for wrong in ({"dry_run": "true"}, {"list": 1}, {"source": {"bucket": "bucket", "Prefix": "a"}},
+                  {"source": {"bucket": "bucket", "prefix": 2024}}, {"source": None}):
+        equal(post("", **{"kind": "delete", "source": {"bucket": "bucket"}} | wrong).status, 400, f"a delete with {wrong}")
     equal(ask(up, "job", "list")["jobs"], [], "jobs")
+    number = json.loads(post("", kind="delete", source={"bucket": "kept"}, list=True).body)["id"]
+    for entry, status in (({"key": "k", "VersionId": "null"}, 400), ({"key": "k", "version_id": None}, 400), ({"key": "k"}, 200)):
+        equal(post("/keys", id=number, before=0, keys=[entry], last=True).status, status, f"a list with {entry}")
     equal(up.stop(), 0, "end")
 
 
