@@ -4,12 +4,14 @@
 
 #define ARENA_BYTES (1u << 20)
 
+/* Lifecycle rules ask no policy when they delete: so none may be put. */
 static void policy_write(struct enc *policy, struct slice name)
 {
     enc_format(policy,
                "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Snapshot\",\"Effect\":\"Deny\",\"Principal\":\"*\","
-               "\"Action\":[\"s3:PutObject*\",\"s3:DeleteObject*\"],\"Resource\":\"arn:aws:s3:::%.*s/*\"}]}",
-               (int)name.len, (const char *)name.data);
+               "\"Action\":[\"s3:PutObject*\",\"s3:DeleteObject*\",\"s3:PutLifecycleConfiguration\"],"
+               "\"Resource\":[\"arn:aws:s3:::%.*s\",\"arn:aws:s3:::%.*s/*\"]}]}",
+               (int)name.len, (const char *)name.data, (int)name.len, (const char *)name.data);
 }
 
 static unsigned create(struct server *server, const struct meta_documents_reply *source, struct slice name, bool read_only,

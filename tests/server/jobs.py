@@ -14,7 +14,7 @@ import time
 import urllib.parse
 
 from cluster import pattern, with_cluster
-from lifecycle import versioned, versions
+from lifecycle import expires, rule, versioned, versions
 from packing import clean, packed
 from s3http import S3, md5_base64
 from scrub import flip
@@ -187,6 +187,9 @@ def copy_rename_and_clone(world):
         equal((tags_of(s3, bucket, prefix + "001"), extents(up, bucket, prefix + "parts")), ({"a": "1"}, before), "tags and extents")
         equal(s3.request("GET", f"/{bucket}/{prefix}parts", "partNumber=3").body, b"end", "a part")
     equal((s3.put(snapshot, "k", b"x").status, s3.delete(snapshot, "old/tiny").status, s3.put("clone", "k", b"x").status), (403, 403, 200), "changes")
+    rules = f"<LifecycleConfiguration>{rule('all', expires(1))}</LifecycleConfiguration>".encode()
+    equal(s3.request("PUT", f"/{snapshot}", "lifecycle=", rules, {"content-md5": md5_base64(rules)}).status, 403, "rules for a snapshot")
+    equal(s3.request("DELETE", f"/{snapshot}", "policy=").status, 204, "the way to delete it")
     equal(up.stop(), 0, "end")
 
 
