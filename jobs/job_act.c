@@ -44,6 +44,7 @@ struct job_act *job_act_begin(struct job_run *job, const struct job_row *row, si
     act->weight = bytes / WEIGHT_BYTES < JOB_ACT_WEIGHT_MAX ? (unsigned)(bytes / WEIGHT_BYTES) + 1 : JOB_ACT_WEIGHT_MAX;
     run->pending++;
     run->weight += act->weight;
+    run->page_bytes += bytes;
     return act;
 }
 

@@ -1,6 +1,6 @@
 /*
- * The next rows of a range: versions of a bucket, its uploads, or the keys of a piece of a list. Each row is read once; what has to be
- * looked up besides is looked up for the whole page, so that the kind decides in order and without waiting.
+ * The next rows of a range: versions of a bucket, its uploads, or the keys of a piece of a list. What has to be looked up besides is
+ * looked up for the whole page, so that the kind decides in order and without waiting.
  */
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
@@ -9,6 +9,7 @@
 #define PAGE_ROWS 1000
 #define ARENA_BYTES (64u << 20) /* with the largest tags and ACLs for every row */
 #define SLOW_ROWS_MIN 10
+#define PAGE_BYTES (1u << 30)   /* read or written: then a page ends early, for only behind one is a range saved, or given back */
 
 void page_free(struct job_page *page)
 {
@@ -36,6 +37,12 @@ static void key_set(struct run *run, struct slice key)
 }
 
 /* ---- reading ---- */
+
+/* A job with a rate has pages of about a second. */
+static uint32_t page_rows(const struct job_head *head)
+{
+    return head->rate == 0 || head->rate > PAGE_ROWS ? PAGE_ROWS : head->rate > SLOW_ROWS_MIN ? (uint32_t)head->rate : SLOW_ROWS_MIN;
+}
 
 static void rows_make(struct job_page *page, uint32_t count)
 {
@@ -75,21 +82,33 @@ static bool piece_take(struct run *run, const struct meta_job *piece)
 {
     struct job_page *page = &run->page;
     struct dec dec = dec_of(piece->value);
-    uint8_t number[sizeof(uint64_t)];
-    page->listed = arena_zalloc(&page->arena, JOB_LIST_PIECE_KEYS_MAX * sizeof(*page->listed));
-    page->entries = arena_zalloc(&page->arena, JOB_LIST_PIECE_KEYS_MAX * sizeof(*page->entries));
-    while (page->count < JOB_LIST_PIECE_KEYS_MAX && job_entry_next(&dec, &page->listed[page->count])) {
-        const struct job_entry *listed = &page->listed[page->count];
-        page->entries[page->count++] = (struct meta_list_entry){
-            .key = listed->key, .latest = !listed->has_version,
-            .row = { .seq = listed->version.seq, .nonce = listed->version.nonce, .null_version = listed->version.null_version },
-        };
+    struct job_entry listed;
+    uint32_t most = page_rows(&run->job.head);
+    page->listed = arena_zalloc(&page->arena, most * sizeof(*page->listed));
+    page->entries = arena_zalloc(&page->arena, most * sizeof(*page->entries));
+    while (job_entry_next(&dec, &listed)) {
+        if (page->piece_keys++ >= run->range.seq && page->count < most) {
+            page->listed[page->count] = listed;
+            page->entries[page->count++] = (struct meta_list_entry){
+                .key = listed.key, .latest = !listed.has_version,
+                .row = { .seq = listed.version.seq, .nonce = listed.version.nonce, .null_version = listed.version.null_version },
+            };
+        }
     }
     rows_make(page, page->count);
-    store_be64(number, piece_next(run));
-    key_set(run, slice_of(number, sizeof(number)));
-    page->more = slice_compare(run->range.key, run->range.last) < 0;
     return dec_done(&dec);
+}
+
+void page_piece_pass(struct run *run)
+{
+    uint8_t number[sizeof(uint64_t)];
+    run->range.seq += run->page.count;
+    if (run->range.seq >= run->page.piece_keys) {
+        store_be64(number, piece_next(run));
+        key_set(run, slice_of(number, sizeof(number)));
+        run->range.seq = 0;
+    }
+    run->page.more = slice_compare(run->range.key, run->range.last) < 0;
 }
 
 /* NULL, or why the job fails. */
@@ -119,12 +138,6 @@ static void page_answered(struct meta_op *op)
     }
     run->pending--;
     run_tick(run);
-}
-
-/* A job with a rate has pages of about a second. */
-static uint32_t page_rows(const struct job_head *head)
-{
-    return head->rate == 0 || head->rate > PAGE_ROWS ? PAGE_ROWS : head->rate > SLOW_ROWS_MIN ? (uint32_t)head->rate : SLOW_ROWS_MIN;
 }
 
 void page_read(struct run *run)
@@ -241,6 +254,11 @@ bool page_work(struct run *run)
 {
     struct job_page *page = &run->page;
     for (; page->at < page->count && !job_is_over(&run->job); page->at++) {
+        if (run->page_bytes >= PAGE_BYTES && page->at >= SLOW_ROWS_MIN) {
+            page->count = page->at;
+            page->more = true;
+            break;
+        }
         if (run->weight >= run->job.shop->pace.window) {
             return false;
         }

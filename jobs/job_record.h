@@ -107,7 +107,7 @@ struct job_range {
     struct slice first;             /* `key` at its beginning */
     struct slice last;              /* empty: no end */
     struct slice key;               /* empty: at the very beginning */
-    uint64_t seq;                   /* of the last version of `key` that is done; 0: all are */
+    uint64_t seq;                   /* of the last version of `key` that is done; 0: all are. Of a list: keys done of the next piece */
     uint8_t upload_id[16];
     uint64_t memo[JOB_MEMO_COUNT];  /* what the kind remembers of `key`'s newer versions */
     uint64_t files;                 /* of the report, so far */

@@ -182,6 +182,9 @@ static bool is_at_end(const struct run *run)
 
 static void page_end(struct run *run)
 {
+    if (run->job.head.from_list) {
+        page_piece_pass(run);
+    }
     run->job.holds = false;
     run->range.done = is_at_end(run);
     if (!run->page.more && !run->range.done) { /* its uploads, from its beginning on */
@@ -330,6 +333,7 @@ static enum run_state run_next(struct run *run)
     case RUN_OPENING:
     case RUN_RESTING:
         run->page_ns = now_ns(run);
+        run->page_bytes = 0;
         page_read(run);
         return RUN_READING;
     case RUN_READING:

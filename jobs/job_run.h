@@ -35,6 +35,7 @@ struct job_page {
     const struct meta_upload *uploads;   /* in the place of entries */
     uint32_t count;
     uint32_t known;                      /* entries: one more than count where that tells whether the last is its key's last */
+    uint32_t piece_keys;                 /* of a list: all of the piece that the entries are of */
     bool more;                           /* of the range's versions, or uploads */
     uint32_t look_at, at;                /* the next one to be looked up; to be worked on */
 };
@@ -72,6 +73,7 @@ struct run {
     bool lease_busy;
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;
+    uint64_t page_bytes;                 /* that the page's acts read or write */
 
     struct job_page page;
     struct job_split split;
@@ -101,6 +103,7 @@ void run_row_write(struct run *run, enum meta_job_action action, struct slice va
 void page_read(struct run *run);
 bool page_look_up(struct run *run); /* these go on as far as the window allows; true: all is begun */
 bool page_work(struct run *run);
+void page_piece_pass(struct run *run); /* the range of a list goes behind the page, which is done */
 void page_free(struct job_page *page);
 
 /* ---- job_split.c ---- */

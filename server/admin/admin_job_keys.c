@@ -43,21 +43,17 @@ static unsigned entry_read(struct server *server, json_t *json, uint64_t number,
     return 200;
 }
 
-/* A job with a rate has pieces of about a second. */
 static unsigned pieces_make(struct server *server, uint64_t job, const json_t *keys, struct rows *rows, struct error *e)
 {
-    uint64_t each = rows->head.rate > 0 && rows->head.rate < JOB_LIST_PIECE_KEYS_MAX ? rows->head.rate : JOB_LIST_PIECE_KEYS_MAX;
-    uint64_t least = json_array_size(keys) / 5 + 1; /* the other pieces are for keys that are long */
     struct enc *piece = NULL;
     uint64_t in_piece = 0;
-    each = each > least ? each : least < JOB_LIST_PIECE_KEYS_MAX ? least : JOB_LIST_PIECE_KEYS_MAX;
     for (size_t i = 0; i < json_array_size(keys); i++, in_piece++) {
         struct job_entry entry;
         unsigned status = entry_read(server, json_array_get(keys, i), ++rows->head.total, &entry, e);
         if (status != 200) {
             return status;
         }
-        if (piece == NULL || in_piece == each || piece->len + ENTRY_BYTES_MAX > META_JOB_BYTES_MAX) {
+        if (piece == NULL || in_piece == JOB_LIST_PIECE_KEYS_MAX || piece->len + ENTRY_BYTES_MAX > META_JOB_BYTES_MAX) {
             if (rows->count == PIECES_MAX || rows->head.pieces == JOB_LIST_PIECES_MAX) {
                 return server_fail(e, 400, rows->count == PIECES_MAX ? "too many keys in one request"
                                    : "the list is too long for one job: split it");

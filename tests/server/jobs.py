@@ -132,6 +132,13 @@ def lists(world):
     job = batch(up, "delete", "--from", list_write(world, f"\ufeffBucket,Key\r\n{lines}\r\n"), status=1)
     equal((counts(job), s3.list_all("bucket")), (("done", len(ODD_KEYS), {"missing": len(many)}), ["stays"]), "delete")
 
+    number = str(ask(up, "batch", "verify", "--from", list_write(world, lines), "--rate", "10")["id"])
+    true(until("it has begun", lambda: ask(up, "job", "show", number)["seen"]) < PAGE / 2, "a list goes faster than its rate")
+    ask(up, "job", "cancel", number)
+    job = batch(up, "verify", "--from", list_write(world, "\n".join(many[:PAGE + 1])), "--bucket", "bucket", "--rate", "900",
+                "--report", "s3://bucket/report", status=1)
+    equal(report_lines(s3, job), [f"bucket,{name},,missing" for name in many[:PAGE + 1]], "a list in pages")
+
     first = s3.put("bucket", "a+b", b"first").headers["x-amz-version-id"]
     second = s3.put("bucket", "a+b", b"second").headers["x-amz-version-id"]
     equal(counts(batch(up, "restore-version", "--from", list_write(world, f"bucket,a%2Bb,{first}"))), ("done", 1, {}), "restore-version")
@@ -243,6 +250,8 @@ def change_class_and_verify(world):
     equal((contents(s3, "bucket"), contents(s3, "clone")), (wanted, wanted), "objects")
     job = batch(up, "verify", "--from", "s3://bucket")
     equal((counts(job), job["bytes"]), (("done", len(wanted), {}), sum(map(len, wanted.values()))), "verify")
+    job = batch(up, "verify", "--from", list_write(world, "bucket,old/parts\n" * 110), "--report", "s3://clone/report")
+    equal((job["done"], len(s3.list_all("clone", job["report"]["prefix"] + "results/"))), (110, 2), "rows and pages of more than 1 GiB")
     clean(up)
     extent = ask(up, "explain", "bucket", "old/large")["extents"][0]
     for shard in extent["shards"][:2]:
