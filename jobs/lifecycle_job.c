@@ -16,6 +16,12 @@ static uint64_t *count_of(struct job_run *run, size_t place, enum lifecycle_coun
     return job_tally(run, place * LIFECYCLE_COUNTS + count);
 }
 
+/* The rules' time at this time of the wall clock. */
+static uint64_t rules_time_ms(const struct job_head *head, uint64_t wall_ms)
+{
+    return head->rules_ms + (wall_ms > head->created_ms ? wall_ms - head->created_ms : 0);
+}
+
 /* The bucket's row, if it still is of this pass's rules. */
 static const struct meta_job *progress_take(struct job_act *act)
 {
@@ -97,6 +103,7 @@ static void removal_ended(struct job_act *act, enum job_result result)
     }
 }
 
+/* A delete marker has the time when it is made, however long its pass has waited: the days of the version below it count from that. */
 static void removal_begin(struct job_run *run, const struct job_row *row, const struct lifecycle_rule *rule,
                           struct meta_version_expire expire)
 {
@@ -106,7 +113,8 @@ static void removal_begin(struct job_run *run, const struct job_row *row, const 
     act->ended = removal_ended;
     command.version_expire.bucket_id = run->head.source.bucket_id;
     command.version_expire.generation = run->head.number;
-    command.version_expire.mtime_ms = run->head.rules_ms;
+    command.version_expire.mtime_ms =
+        expire.what == META_EXPIRE_CURRENT ? rules_time_ms(&run->head, env_wall_ms(run->shop->caller.env)) : run->head.rules_ms;
     job_act_propose(act, &command, job_act_conclude);
 }
 
@@ -192,7 +200,7 @@ static void closing_answered(struct job_act *act)
             *count = (i % LIFECYCLE_COUNTS < LIFECYCLE_LOCKED ? *count : 0) + *job_tally(run, i);
         }
         progress->done = true;
-        progress->ended_ms = head->rules_ms + (head->ended_ms > head->created_ms ? head->ended_ms - head->created_ms : 0);
+        progress->ended_ms = rules_time_ms(head, head->ended_ms);
         lifecycle_progress_encode(&pass->closed, progress);
         run->closing = (struct meta_job_change){ META_ROW_SAVE, { row->kind, row->id, row->generation, enc_slice(&pass->closed) }, 0 };
     }

@@ -9,13 +9,20 @@ static bool is_meant(const struct stack *stack, const struct meta_version_expire
     return stack->exists && stack->current.row.seq == cmd->seq && stack->current.row.nonce == cmd->version_nonce;
 }
 
+/* A worker's clock that has jumped would keep the version below a rule's marker for as long. */
+static uint64_t marker_ms(const struct apply *a, const struct meta_version_expire *cmd)
+{
+    bool is_ahead = a->by_job && cmd->generation != 0 && machine_lock_ms(a->m, cmd->mtime_ms) < cmd->mtime_ms;
+    return is_ahead ? a->m->rule_clock_ms : cmd->mtime_ms;
+}
+
 static enum errc current_expire(struct apply *a, struct stack *stack, const struct meta_version_expire *cmd)
 {
     if (!is_meant(stack, cmd) || stack->current.row.delete_marker) {
         apply_outcome(a, META_PRECONDITION);
         return ERRC_OK;
     }
-    return a->bucket->bucket.versioning != META_VERSIONING_UNSET ? apply_marker_push(a, stack, cmd->nonce, cmd->mtime_ms)
+    return a->bucket->bucket.versioning != META_VERSIONING_UNSET ? apply_marker_push(a, stack, cmd->nonce, marker_ms(a, cmd))
                                                                  : stack_remove_current(a, stack);
 }
 

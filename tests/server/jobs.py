@@ -14,7 +14,7 @@ import time
 import urllib.parse
 
 from cluster import pattern, with_cluster
-from lifecycle import expires, rule, versioned, versions
+from lifecycle import DAY, expires, rule, rules_put, versioned, versions
 from packing import clean, packed
 from s3http import S3, md5_base64
 from scrub import flip
@@ -341,6 +341,23 @@ def beside_clients(world):
     equal(up.stop(), 0, "end")
 
 
+def a_pass_that_waits(world):
+    """Its delete markers are no older than they are: else the versions below them would go too early."""
+    up = world.up(world.dirs(1), *DAY)
+    s3 = up.s3()
+    versioned(s3, "bucket")
+    fill(up.s3, "bucket", [f"{number:02}" for number in range(20)])
+    slow = [str(ask(up, "batch", "verify", "--from", "s3://bucket", "--rate", "1")["id"]) for _ in range(2)]
+    until("the worker is busy", lambda: all(ask(up, "job", "show", number)["seen"] for number in slow))
+    rules_put(s3, "bucket", rule("all", "<Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration>"))
+    until("the pass has begun", lambda: len(ask(up, "job", "list")["jobs"]) == 3)
+    then = moment()
+    ask(up, "job", "cancel", slow[0])
+    until("all has expired", lambda: s3.list_all("bucket") == [])
+    equal(ask(up, "bucket", "clone", "bucket", "past", f"--at={then}", "--wait")["done"], 20, "objects of before the pass's turn")
+    equal(up.stop(), 0, "end")
+
+
 def refusals(world):
     up = world.up(world.dirs(1))
     s3 = up.s3()
@@ -429,4 +446,4 @@ def in_cluster(cluster):
 if __name__ == "__main__":
     run_cases("jobs", {case.__name__: case for case in (
         delete_and_tag, lists, copy_rename_and_clone, undo_and_the_past, change_class_and_verify, pause_cancel_and_restart,
-        beside_clients, refusals, killed_in_a_cluster)})
+        beside_clients, a_pass_that_waits, refusals, killed_in_a_cluster)})
