@@ -68,7 +68,6 @@ struct job_run {
     uint64_t number;                     /* of the job */
     unsigned index;                      /* of the range; 0: the closing */
     struct job_head head;                /* closing: with the counts of all ranges, and the state that it ends in */
-    const struct job_rows *all;          /* closing: its ranges */
     void *state;
 
     /* the kind's to set */
@@ -81,7 +80,6 @@ struct job_run {
     uint64_t memo[JOB_MEMO_COUNT];
     uint64_t *tally;                     /* job_tally(). Closing: the sums of all ranges */
     size_t tally_count;
-    struct enc extra;                    /* 32 KiB at most */
 };
 
 /* That place of the tally, which grows as need be; 6,000 places at most. Valid until the next call. */

@@ -109,13 +109,11 @@ static FIELDS(job_range,
     UINT(job_range, memo[0]),
     UINT(job_range, memo[1]),
     UINT(job_range, memo[2]),
-    UINT(job_range, memo[3]),
     UINT(job_range, files),
     PART(job_range, counts, job_counts),
     BYTES(job_range, samples, JOB_SAMPLES_BYTES_MAX),
-    BYTES(job_range, tally, META_JOB_BYTES_MAX),
-    BYTES(job_range, extra, META_JOB_BYTES_MAX));
-_Static_assert(JOB_MEMO_COUNT == 4, "a row for each");
+    BYTES(job_range, tally, META_JOB_BYTES_MAX));
+_Static_assert(JOB_MEMO_COUNT == 3, "a row for each");
 
 static enum errc row_decode(struct slice bytes, const struct fields *fields, void *ret, size_t size)
 {

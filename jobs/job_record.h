@@ -13,7 +13,7 @@
 #define JOB_SAMPLES_BYTES_MAX 4096
 #define JOB_LIST_PIECES_MAX 16384   /* of META_JOB_BYTES_MAX each */
 #define JOB_LIST_PIECE_KEYS_MAX 1000
-#define JOB_MEMO_COUNT 4
+#define JOB_MEMO_COUNT 3
 
 /* Stored: append only. */
 enum job_kind_number {
@@ -114,7 +114,6 @@ struct job_range {
     struct job_counts counts;
     struct slice samples;
     struct slice tally;             /* the kind's own counts: `uint` each */
-    struct slice extra;             /* the kind's own bytes */
 };
 
 /* Ids of rows. Index 0 is the head. */

@@ -168,7 +168,6 @@ static void range_open(struct run *run)
     run->range.key.data = run->key;
     memcpy(job->memo, run->range.memo, sizeof(job->memo));
     tally_add(job, run->range.tally);
-    enc_raw(&job->extra, run->range.extra.data, run->range.extra.len);
     enc_raw(&run->samples, run->range.samples.data, run->range.samples.len);
     if (run->kind->open != NULL) {
         run->kind->open(job);
@@ -222,7 +221,6 @@ static bool range_save(struct run *run)
     struct job_range range = run->range;
     bool keeps = !range.done && now_ns(run) - run->taken_ns < TURN_NS;
     memcpy(range.memo, run->job.memo, sizeof(range.memo));
-    range.extra = enc_slice(&run->job.extra);
     if (!range_write(run, range, keeps)) {
         job_fail(&run->job, "it has more to remember than fits its record");
         return true;
@@ -279,7 +277,6 @@ static void job_stop(struct run *run)
 static void job_close(struct run *run)
 {
     struct job_run *job = &run->job;
-    job->all = &run->rows;
     job_rows_sum(&run->rows, &job->head.counts, &run->samples);
     for (unsigned i = 0; i < run->rows.range_count; i++) {
         tally_add(job, run->rows.ranges[i].tally);
@@ -404,7 +401,6 @@ static void run_free(struct run *run)
     enc_free(&run->saving);
     enc_free(&run->report);
     enc_free(&run->samples);
-    enc_free(&job->extra);
     mem_free(job->tally);
     mem_free(job->state);
     arena_done(&job->arena);

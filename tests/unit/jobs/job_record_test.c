@@ -19,9 +19,9 @@ static const uint8_t range_bytes[] = {
     2,                              /* at_uploads */
     1, 'a', 1, 'z', 1, 'k', 9,      /* first, last, key, seq */
     1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
-    4, 0, 0, 5, 6,                  /* memo, files */
+    4, 0, 5, 6,                     /* memo, files */
     10, 20, 11, 3, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0,
-    1, 's', 1, 8, 1, 'e',           /* samples, tally, extra */
+    1, 's', 1, 8,                   /* samples, tally */
 };
 static const uint8_t head_bytes[] = {
     1, 0, 0, 3, 2, 6,               /* version; lease; copy, paused; dry_run and versions */
@@ -36,8 +36,8 @@ static void bytes_are_as_documented(void **state)
     (void)state;
     const struct job_range range = {
         .lease = { slice_str("g1"), 7 }, .at_uploads = true, .first = slice_str("a"), .last = slice_str("z"), .key = slice_str("k"),
-        .seq = 9, .upload_id = { 1 }, .memo = { 4, 0, 0, 5 }, .files = 6, .counts = { 10, 20, { [ROW_DONE] = 3, [ROW_LOCKED] = 1 } },
-        .samples = slice_str("s"), .tally = slice_str("\x08"), .extra = slice_str("e"),
+        .seq = 9, .upload_id = { 1 }, .memo = { 4, 0, 5 }, .files = 6, .counts = { 10, 20, { [ROW_DONE] = 3, [ROW_LOCKED] = 1 } },
+        .samples = slice_str("s"), .tally = slice_str("\x08"),
     };
     const struct job_head head = {
         .kind = JOB_COPY, .state = JOB_PAUSED, .dry_run = true, .versions = true, .source = { 5, slice_str("s"), slice_str("p") },
