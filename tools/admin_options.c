@@ -201,7 +201,7 @@ static enum errc row_set(struct words *words, struct admin_options *options, str
 {
     for (const struct admin_own_option *own = words->own; own != NULL && own->name != NULL; own++) {
         if (word_is(words, own->name) && own->value != NULL) {
-            return value_take(words, own->value, e);
+            return *own->value == NULL ? value_take(words, own->value, e) : error_set(e, ERRC_INVALID, "%s is given twice", own->name);
         }
         if (word_is(words, own->name) && words->value == NULL) {
             *own->flag = true;

@@ -366,6 +366,7 @@ def refusals(world):
     for words, message in (
         ("batch shred --from s3://bucket", "no such kind"),
         ("batch delete", "usage"),
+        ("batch delete --from s3://bucket --from s3://other", "twice"),
         ("batch delete --from s3://nope", "no bucket 'nope'"),
         ("batch delete --from bucket/prefix", "s3://BUCKET/PREFIX"),
         ("batch delete --from s3://bucket --to s3://other", "does not take --to"),
