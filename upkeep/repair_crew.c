@@ -9,15 +9,20 @@
 #define TICK_MS       250
 #define AGAIN_MS      1000 /* a worker that was answered and does not ask again within this is gone */
 #define REST_MS_FIRST 2000
-#define REST_MS_MAX   60000
+#define REST_MS_NODES 30000  /* the first of all storage nodes */
+#define REST_MS_MAX   600000 /* far longer than an attempt takes to fail: its disks do nothing else meanwhile */
+
+struct rest {
+    uint64_t until_ns;
+    uint32_t last_ms; /* the next one is twice as long; 0: it is a first one */
+};
 
 struct crew_member {
     struct repair_crew_worker worker; /* its slots: as it said */
     struct rpc_call *ask;             /* that waits for work */
     uint64_t since_ns;                /* when that came, or was answered; 0: it is gone */
     bool serves;                      /* clients, as it said */
-    uint64_t rests_until_ns;
-    uint32_t rest_ms; /* the last one; 0 after a success */
+    struct rest rest;
 };
 
 struct repair_crew {
@@ -28,6 +33,7 @@ struct repair_crew {
     void *data;
     struct crew_member members[REPAIR_CREW_MAX]; /* the first is this process */
     unsigned member_count;
+    struct rest nodes_rest; /* of all storage nodes */
     struct list seeking;
     struct repair_seat *granted[REPAIR_LEASES_MAX];
     uint64_t lease_count;
@@ -55,9 +61,10 @@ static bool member_lives(const struct crew_member *member, uint64_t now_ns)
     return member->ask != NULL || (member->since_ns != 0 && now_ns - member->since_ns < AGAIN_MS * MS_NS);
 }
 
-static unsigned member_slots(const struct crew_member *member, uint64_t now_ns)
+static unsigned member_slots(const struct repair_crew *crew, const struct crew_member *member, uint64_t now_ns)
 {
-    return member_lives(member, now_ns) && now_ns >= member->rests_until_ns ? member->worker.slots : 0;
+    bool rests = now_ns < member->rest.until_ns || (member->worker.role == ROLE_STORAGE_NODE && now_ns < crew->nodes_rest.until_ns);
+    return member_lives(member, now_ns) && !rests ? member->worker.slots : 0;
 }
 
 static struct crew_member *member_find(struct repair_crew *crew, struct node_id node)
@@ -95,12 +102,12 @@ static void member_answer(struct repair_crew *crew, struct crew_member *member, 
 }
 
 /* Several failures at one time are one. */
-static void member_rest(struct repair_crew *crew, struct crew_member *member)
+static void rest_begin(struct rest *rest, uint32_t first_ms, uint64_t now_ns)
 {
-    uint64_t now_ns = now_of(crew);
-    if (now_ns >= member->rests_until_ns) {
-        member->rest_ms = member->rest_ms == 0 ? REST_MS_FIRST : 2 * member->rest_ms < REST_MS_MAX ? 2 * member->rest_ms : REST_MS_MAX;
-        member->rests_until_ns = now_ns + member->rest_ms * MS_NS;
+    if (now_ns >= rest->until_ns) {
+        bool again = rest->last_ms > 0 && now_ns - rest->until_ns < REST_MS_MAX * MS_NS;
+        rest->last_ms = !again ? first_ms : 2 * rest->last_ms < REST_MS_MAX ? 2 * rest->last_ms : REST_MS_MAX;
+        rest->until_ns = now_ns + rest->last_ms * MS_NS;
     }
 }
 
@@ -124,7 +131,7 @@ static struct crew_member *seat_choose(struct repair_crew *crew, const struct re
     bool any = false;
     for (unsigned i = 1; lends && i < crew->member_count; i++) {
         struct crew_member *member = &crew->members[i];
-        unsigned slots = has_failed(seat, member) ? 0 : member_slots(member, now_ns);
+        unsigned slots = has_failed(seat, member) ? 0 : member_slots(crew, member, now_ns);
         any = any || slots > 0;
         if (member->worker.under_way < slots) {
             unsigned cost =
@@ -232,7 +239,7 @@ static enum errc ask_take(struct repair_crew *crew, struct rpc_call *call)
     if (member == NULL) {
         return error_set(&call->error, ERRC_LIMIT, "%d processes work already", REPAIR_CREW_MAX);
     }
-    bool grown = ask.slots > member_slots(member, now_of(crew));
+    bool grown = ask.slots > member_slots(crew, member, now_of(crew));
     member_answer(crew, member, SLICE_EMPTY); /* one that it gave up, or of its life before */
     member->ask = call;
     member->since_ns = now_of(crew);
@@ -374,14 +381,19 @@ void repair_crew_order(struct repair_crew *crew, struct repair_seat *seat, const
 
 void repair_crew_credit(struct repair_crew *crew, struct repair_seat *seat, uint64_t bytes_written)
 {
+    unsigned failed_nodes = 0;
     seat->member->worker.extents++;
     seat->member->worker.bytes_written += bytes_written;
-    seat->member->rest_ms = 0;
+    seat->member->rest.last_ms = 0;
     for (unsigned i = 0; i < seat->failed_count; i++) {
         struct crew_member *member = member_find(crew, seat->failed[i]);
         if (member != NULL) {
-            member_rest(crew, member);
+            rest_begin(&member->rest, REST_MS_FIRST, now_of(crew));
+            failed_nodes += member->worker.role == ROLE_STORAGE_NODE;
         }
+    }
+    if (failed_nodes == REPAIR_WORKER_TRIES) {
+        rest_begin(&crew->nodes_rest, REST_MS_NODES, now_of(crew));
     }
 }
 
@@ -412,7 +424,7 @@ unsigned repair_crew_slots(const struct repair_crew *crew)
     uint64_t now_ns = now_of(crew);
     unsigned slots = 0;
     for (unsigned i = 1; i < crew->member_count; i++) {
-        slots += member_slots(&crew->members[i], now_ns);
+        slots += member_slots(crew, &crew->members[i], now_ns);
     }
     return slots > 0 && crew->config.term(crew->config.data) > 0 ? slots : 0;
 }
@@ -422,7 +434,7 @@ unsigned repair_crew_workers(const struct repair_crew *crew, struct repair_crew_
     bool shared = repair_crew_slots(crew) > 0;
     for (unsigned i = 0; i < crew->member_count; i++) {
         ret_workers[i] = crew->members[i].worker;
-        ret_workers[i].slots = i == 0 ? !shared : shared ? member_slots(&crew->members[i], now_of(crew)) : 0;
+        ret_workers[i].slots = i == 0 ? !shared : shared ? member_slots(crew, &crew->members[i], now_of(crew)) : 0;
     }
     return crew->member_count;
 }

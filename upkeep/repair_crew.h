@@ -79,7 +79,8 @@ void repair_crew_free(struct repair_crew *crew); /* no seat is left, no call com
 void repair_crew_seek(struct repair_crew *crew, struct repair_seat *seat);
 /* Of a seat that another process has: on_ended follows, later. Fills in no_clients, and the addresses of named nodes. */
 void repair_crew_order(struct repair_crew *crew, struct repair_seat *seat, const struct repair_order *order);
-/* The attempt has copied so much, and all. Those who failed at this extent before rest for a while: it was not the extent's fault. */
+/* The attempt has copied so much, and all. Those who failed at this extent before rest for a while: it was not the extent's fault. Where
+ * they were all storage nodes, every storage node does: they may not reach one another, and to try each in turn would take all the time. */
 void repair_crew_credit(struct repair_crew *crew, struct repair_seat *seat, uint64_t bytes_written);
 /* The attempt has failed; this worker does not get the seat again. */
 void repair_crew_debit(struct repair_seat *seat);

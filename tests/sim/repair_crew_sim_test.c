@@ -209,12 +209,14 @@ static void a_worker_that_stood_still_writes_nothing(void **state)
     }
 }
 
-/* A firewall lets gateways and voters through to storage nodes, and nobody else; the only gateway is busy. */
+/* A firewall lets gateways and voters through to storage nodes, and nobody else; the only gateway is busy. The leader alone would take
+ * 33 s. Two attempts that wait for their time-outs take 80. */
 static void the_leader_does_what_no_worker_can(void **state)
 {
     (void)state;
-    struct cluster_loss *loss = loss_open(1, 20, EXTENT_BYTES);
+    struct cluster_loss *loss = loss_open(1, EXTENTS, EXTENT_BYTES);
     struct cluster_sim *c = &loss->cluster;
+    net_sim_rate(c->net, 10 * EXTENT_BYTES);
     for (unsigned from = 0; from < NODES; from++) {
         for (unsigned to = 0; to < NODES; to++) {
             net_sim_cut(c->net, c->node_hosts[from], c->node_hosts[to], from != to);
@@ -222,10 +224,11 @@ static void the_leader_does_what_no_worker_can(void **state)
     }
     data_sim_enter(c->gateways[0]);
     cluster_loss_begin(loss);
-    whole_await(loss, 5 * WHOLE_S);
-    assert_int_equal(worker_at(c, c->worker->process.host).extents, 20);
+    whole_await(loss, 2 * WHOLE_S);
+    assert_int_equal(worker_at(c, c->worker->process.host).extents, EXTENTS);
     assert_int_equal(worker_at(c, c->gateway_hosts[0]).extents, 0);
     data_sim_leave(c->gateways[0]);
+    net_sim_rate(c->net, 0);
     loss_close(loss);
 }
 

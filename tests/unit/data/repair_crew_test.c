@@ -306,9 +306,28 @@ static void two_fail_and_the_leader_does_it(void **state)
     assert_int_equal(seek(0), LEADER);
     assert_int_equal(repair_crew_slots(crew), 3); /* it may be the extent's fault */
     repair_crew_credit(crew, &seats[0].seat, 1);
-    assert_int_equal(repair_crew_slots(crew), 1); /* it was theirs */
-    run_for(2100);
-    assert_int_equal(repair_crew_slots(crew), 3);
+    workers[0].peer.role = ROLE_GATEWAY;
+    comes(0, 2);
+    assert_int_equal(repair_crew_slots(crew), 2); /* it was theirs, and may be that of all storage nodes */
+    run_for(30100);
+    assert_int_equal(repair_crew_slots(crew), 5);
+}
+
+static void who_fails_again_rests_longer(void **state)
+{
+    (void)state;
+    comes(6, 1);
+    for (unsigned seat = 0; seat < 2; seat++) {
+        assert_int_equal(seek(seat), 6);
+        fails(seat);
+        assert_int_equal(seek(seat), LEADER);
+        repair_crew_credit(crew, &seats[seat].seat, 1);
+        repair_crew_leave(crew, &seats[seat].seat);
+        run_for((2000u << seat) - 500);
+        assert_int_equal(repair_crew_slots(crew), 0);
+        run_for(1000);
+        assert_int_equal(repair_crew_slots(crew), 1);
+    }
 }
 
 static void a_copy_is_carried_by_one_of_its_ends(void **state)
@@ -396,6 +415,7 @@ int main(void)
         TEST(a_lease_lasts_while_it_is_reported),
         TEST(no_lease_lasts_for_ever),
         TEST(two_fail_and_the_leader_does_it),
+        TEST(who_fails_again_rests_longer),
         TEST(a_copy_is_carried_by_one_of_its_ends),
         TEST(a_busy_target_does_not_decode),
         TEST(a_disk_that_is_kept_busy_gets_less),
