@@ -66,6 +66,20 @@ static void objects_blank(json_t *json)
     }
 }
 
+/* All but the series of access keys. */
+static void metrics_write(FILE *file, struct slice text)
+{
+    static const char of_key[] = "{scope=\"key\"";
+    while (text.len > 0) {
+        const uint8_t *end = memchr(text.data, '\n', text.len);
+        size_t len = end != NULL ? (size_t)(end - text.data) + 1 : text.len;
+        if (memmem(text.data, len, of_key, strlen(of_key)) == NULL) {
+            (void)fwrite(text.data, 1, len, file);
+        }
+        text = slice_skip(text, len);
+    }
+}
+
 /* JSON is written with line breaks, a log as the lines that it is. */
 static void answer_write(FILE *file, const char *name, const struct enc *answer)
 {
@@ -78,6 +92,8 @@ static void answer_write(FILE *file, const char *name, const struct enc *answer)
         objects_blank(json);
         (void)json_dumpf(json, file, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)fputc('\n', file);
+    } else if (strcmp(name, "metrics.txt") == 0) {
+        metrics_write(file, enc_slice(answer));
     } else {
         (void)fwrite(answer->data, 1, answer->len, file);
     }

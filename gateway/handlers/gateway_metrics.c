@@ -114,14 +114,19 @@ static void write_latency(struct enc *out, enum s3_operation operation, const st
     enc_format(out, "cairn_s3_request_seconds_count{operation=\"%s\"} %" PRIu64 "\n", label, sum);
 }
 
-static void write_limits(struct gateway *gateway, struct enc *out)
+static void write_quota_refusals(struct gateway *gateway, struct enc *out)
 {
     metric_text_family(out, "cairn_s3_quota_refused_total", "counter", "Writes answered with QuotaExceeded, by whose quota it was.");
     for (uint8_t scope = META_QUOTA_BUCKET; scope <= META_QUOTA_USER; scope++) {
         enc_format(out, "cairn_s3_quota_refused_total{scope=\"%s\"} %" PRIu64 "\n", quota_scope_text(scope),
                    atomic_load(&gateway->quota_refused[scope]));
     }
+}
+
+void gateway_metrics_write_named(struct gateway *gateway, struct enc *out)
+{
     rate_meters_write(gateway->rates, out);
+    bucket_meters_write(gateway->meters, out);
 }
 
 void gateway_metrics_write(struct gateway *gateway, struct enc *out)
@@ -148,8 +153,7 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
                "# HELP cairn_s3_ignored_headers_total Unknown x-amz- headers of reads; a write that has one is refused.\n"
                "# TYPE cairn_s3_ignored_headers_total counter\ncairn_s3_ignored_headers_total %" PRIu64 "\n",
                stats.ignored_headers);
-    write_limits(gateway, out);
-    bucket_meters_write(gateway->meters, out);
+    write_quota_refusals(gateway, out);
     enc_format(out, "# HELP cairn_s3_requests_total Requests by operation and class of status.\n"
                     "# TYPE cairn_s3_requests_total counter\n");
     struct gateway_operation_stats by[S3_OPERATION_COUNT];

@@ -119,5 +119,7 @@ void gateway_stats(struct gateway *gateway, struct gateway_stats *ret_stats);
 
 /* Appends the counters above in Prometheus text (names begin with cairn_s3_). */
 void gateway_metrics_write(struct gateway *gateway, struct enc *out);
+/* Those of rates and of metrics configurations: their labels name accounts, access keys and buckets. */
+void gateway_metrics_write_named(struct gateway *gateway, struct enc *out);
 
 #endif

@@ -404,12 +404,13 @@ unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, jso
 
 static void metrics(struct server *server, struct admin_call *call)
 {
-    if (server->options.metrics_auth && !admin_authenticate(server, call)) {
+    bool is_root = admin_authenticate(server, call);
+    if (server->options.metrics_auth && !is_root) {
         admin_call_fail(call, 403, ACCESS_DENIED);
         return;
     }
     struct enc text = ENC_INIT;
-    server_metrics_write(server, &text);
+    server_metrics_write(server, is_root, &text);
     admin_call_reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", enc_slice(&text));
     enc_free(&text);
 }

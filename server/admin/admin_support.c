@@ -72,6 +72,7 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     texts_set(json, "start_without", options->start_without, options->start_without_count);
     (void)json_object_set_new(json, "threads", json_integer(options->threads));
     (void)json_object_set_new(json, "metrics_auth", json_boolean(options->metrics_auth));
+    (void)json_object_set_new(json, "metrics_names", json_boolean(options->metrics_names));
     texts_set(json, "dirs", options->dirs, options->dir_count);
     text_set(json, "config", options->config);
     *ret_json = json;

@@ -36,6 +36,7 @@ struct quota_watch {
     bool has_accounts;        /* now */
     pthread_mutex_t lock;
     struct enc text;          /* under it */
+    size_t nameless_bytes;    /* likewise: with which it begins */
 };
 
 static const struct meta_quota *look_quotas(const struct look *look, size_t *ret_count)
@@ -115,12 +116,13 @@ static void gauge_write(const struct quota_watch *watch, const struct gauge *gau
     }
 }
 
-static void text_make(const struct quota_watch *watch, struct enc *out)
+/* Returns where the series begin that have names. */
+static size_t text_make(const struct quota_watch *watch, struct enc *out)
 {
     size_t count, by_state[QUOTA_FULL + 1] = { 0 };
     const struct meta_quota *quotas = look_quotas(&watch->now, &count);
     if (count == 0) {
-        return;
+        return 0;
     }
     for (size_t i = 0; i < count; i++) {
         by_state[quota_state_of(&quotas[i])]++;
@@ -129,16 +131,18 @@ static void text_make(const struct quota_watch *watch, struct enc *out)
     for (unsigned state = QUOTA_OK; state <= QUOTA_FULL; state++) {
         enc_format(out, "cairn_quotas{state=\"%s\"} %zu\n", quota_state_text((enum quota_state)state), by_state[state]);
     }
+    size_t nameless_bytes = out->len;
     for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++) {
         gauge_write(watch, &gauges[i], out);
     }
+    return nameless_bytes;
 }
 
-void quota_watch_write(struct quota_watch *watch, struct enc *out)
+void quota_watch_write(struct quota_watch *watch, bool names, struct enc *out)
 {
     if (watch != NULL) {
         (void)pthread_mutex_lock(&watch->lock);
-        enc_raw(out, watch->text.data, watch->text.len);
+        enc_raw(out, watch->text.data, names ? watch->text.len : watch->nameless_bytes);
         (void)pthread_mutex_unlock(&watch->lock);
     }
 }
@@ -148,10 +152,11 @@ void quota_watch_write(struct quota_watch *watch, struct enc *out)
 static void look_take(struct quota_watch *watch)
 {
     struct enc text = ENC_INIT;
-    text_make(watch, &text);
+    size_t nameless_bytes = text_make(watch, &text);
     (void)pthread_mutex_lock(&watch->lock);
     enc_free(&watch->text);
     watch->text = text;
+    watch->nameless_bytes = nameless_bytes;
     (void)pthread_mutex_unlock(&watch->lock);
     changes_log(watch);
     const struct look older = watch->last;

@@ -17,7 +17,8 @@ struct quota_watch;
 
 struct quota_watch *quota_watch_start(struct server *server); /* NULL where the process is no voter */
 void quota_watch_stop(struct quota_watch *watch);             /* waits, and frees; NULL is fine */
-/* Prometheus text, as of the last look; nothing where there are no quotas, or another voter leads. NULL is fine. */
-void quota_watch_write(struct quota_watch *watch, struct enc *out);
+/* Prometheus text, as of the last look; nothing where there are no quotas, or another voter leads. NULL is fine.
+ * names: with the series of each quota; else only how many there are. */
+void quota_watch_write(struct quota_watch *watch, bool names, struct enc *out);
 
 #endif

@@ -196,8 +196,9 @@ static void front_write(struct server *server, struct enc *text)
     single(text, "cairn_http_timeouts_total", "counter", "Head, body and write deadlines that passed.", stats.timeouts);
 }
 
-void server_metrics_write(struct server *server, struct enc *text)
+void server_metrics_write(struct server *server, bool for_root, struct enc *text)
 {
+    bool names = for_root || server->options.metrics_names;
     struct server_poll_view *view = mem_zalloc(sizeof(*view));
     background_view(atomic_load(&server->background), view);
     family(text, "cairn_build_info", "gauge", "Version of the program.");
@@ -206,13 +207,16 @@ void server_metrics_write(struct server *server, struct enc *text)
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);
     }
+    if (server->s3.gateway != NULL && names) {
+        gateway_metrics_write_named(server->s3.gateway, text);
+    }
     front_write(server, text);
     if (server->voter != NULL) {
         disks_write(server, view, text);
         metadata_write(server, text);
         stored_write(view, text);
         fsck_write(server, text);
-        quota_watch_write(server->admin.quotas, text);
+        quota_watch_write(server->admin.quotas, names, text);
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",

@@ -89,6 +89,8 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .help = "append a line to this file for each change over the admin port", .otherwise = "none",
       .more = "It says when, from where, what, with which status.", .example = "/var/lib/cairn/audit.log" },
     { "metrics-auth", NULL, OPTION_SWITCH, .commands = ADMIN_PORT, TO(metrics_auth), .help = "want signed requests for /metrics too" },
+    { "metrics-names", NULL, OPTION_SWITCH, .commands = ADMIN_PORT, TO(metrics_names),
+      .help = "name buckets, users and access keys in /metrics to callers without the root keys too" },
     { "address", "ADDR:PORT", OPTION_PATH, OPTION_COMMAND_LINE, SERVER_ALL, TO(minio.address),
       .help = "what MinIO calls --s3-listen, which wins; a name is looked up. The admin port is then the next one, unless --admin-listen "
               "says otherwise",

@@ -80,6 +80,7 @@ struct server_options {
     unsigned threads;                /* S3 loops; 0: one per core */
     const char *audit_log;           /* a file; NULL: none */
     bool metrics_auth;               /* /metrics wants a signature too */
+    bool metrics_names;              /* without one it names buckets, users and access keys all the same */
     bool has_small_classes;          /* --small-classes: for measurements, not shown by --help */
     uint32_t inline_bytes_max;       /* objects up to here ride in the metadata record */
     uint32_t copies_bytes_max;       /* objects up to here are 1+m whole copies */

@@ -174,7 +174,7 @@ bool minio_metrics_of_cluster(struct server *server, struct enc *text)
     disks_write(server, text);
     usage_write(server, text);
     requests_write(server, text);
-    server_metrics_write(server, text);
+    server_metrics_write(server, !server->options.minio.metrics_are_public, text);
     return true;
 }
 

@@ -6,10 +6,11 @@
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import json
+import os
 import re
+import tarfile
 import threading
 import time
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import pattern, with_cluster
@@ -62,6 +63,14 @@ def sample(metrics, line):
     return float(found.group(1)) if found else None
 
 
+def signed_metrics(port, access, secret):
+    return S3("127.0.0.1", port, access, secret).request("GET", "/metrics").body.decode()
+
+
+def metrics_of(up):
+    return signed_metrics(up.admin_port, up.access, up.secret)
+
+
 # ---- one server ----
 
 def the_verbs(world):
@@ -94,7 +103,7 @@ def the_verbs(world):
     has(text(up, "rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in a second", "rate set")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1))
-    equal(sample(up.http("/metrics")[1], 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
+    equal(sample(metrics_of(up), 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
     equal(refused_by(up.s3().put("photos", "more", b"x")), "bucket", "after a restart")
     verb(up, "quota", "remove", "bucket", "photos")
     verb(up, "rate", "remove", "account", "root")
@@ -116,7 +125,7 @@ def lists_have_pages(world):
     equal([quota["name"] for quota in verb(up, "quota", "list")["quotas"]], names, "quota list")
     has(text(up, "quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
     has(text(up, "status"), ["many-0019 is full", "and 990 more"], "status")
-    within(10, "all are watched", lambda: sample(up.http("/metrics")[1], 'cairn_quotas{state="full"}') == 1010)
+    within(10, "all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
         body = json.dumps({"scope": "bucket", "name": names[0], "max_bytes": limit}).encode()
         equal(S3(**admin).request("POST", "/admin/v1/quotas", body=body).status, 400, f"a limit of {limit!r}")
@@ -175,7 +184,7 @@ def soft_limits_warn(world):
     ann.timeout = 5
     time.sleep(max(0, known - time.monotonic()))
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
-    metrics = up.http("/metrics")[1]
+    metrics = metrics_of(up)
     equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}')
            for name in ("used_bytes", "soft_limit_bytes", "limit_bytes", "used_objects", "limit_objects")],
           [101, 100, 8 * MIB, 2, None], "metrics")
@@ -183,6 +192,39 @@ def soft_limits_warn(world):
     equal(ann.delete("bucket", "more").status, 204, "delete")
     within(10, "the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
     equal(up.log.count("quota_soft_limit_passed"), 1, "warnings")
+
+
+def names_are_not_for_everybody(world):
+    up = world.up(world.dirs(1))
+    ann = user(up, "ann-herself")
+    filled(ann, "her-bucket", 1)
+    document = b"<MetricsConfiguration><Id>her-filter</Id></MetricsConfiguration>"
+    equal(ann.request("PUT", "/her-bucket", "metrics=&id=her-filter", document).status, 204, "metrics configuration")
+    verb(up, "quota", "set", "user", "ann-herself", "--size", "1GB")
+    verb(up, "rate", "set", "key", ann.access, "--requests", "9k")
+    names = ["ann-herself", "her-bucket", "her-filter", ann.access]
+
+    def named(metrics):
+        return [name for name in names if name in metrics]
+
+    def restarted(*args, **env):
+        equal(up.stop(), 0, "stop")
+        again = world.up(world.dirs(1), *args, env=env)
+        equal(again.s3(ann.access, ann.secret).get("her-bucket", "first").status, 200, "get")
+        within(10, "all are named to the root keys", lambda: named(metrics_of(again)) == names)
+        return again
+    up = restarted(MINIO_PROMETHEUS_AUTH_TYPE="public")
+    s3 = up.s3()
+    for path, metrics in (("unsigned", up.http("/metrics")[1]), ("signed by her", signed_metrics(up.admin_port, ann.access, ann.secret)),
+                          ("public", s3.raw(b"GET /minio/v2/metrics/cluster HTTP/1.1\r\nHost: h\r\n\r\n").body.decode())):
+        equal((named(metrics), sample(metrics, 'cairn_quotas{state="ok"}')), ([], 1), path)
+    up = restarted("--metrics-names")
+    equal(named(up.http("/metrics")[1]), names, "--metrics-names")
+    bundle = os.path.join(world.base, "bundle.tar.gz")
+    text(up, "support", "bundle", "--output", bundle)
+    with tarfile.open(bundle) as files:
+        [metrics] = [files.extractfile(file).read().decode() for file in files if file.name.endswith("/metrics.txt")]
+    equal(named(metrics), names[:-1], "a support bundle has no key")
 
 
 # ---- two gateways ----
@@ -200,8 +242,8 @@ def cluster_user(cluster, name):
 
 def gateway_metrics(cluster, gateway):
     admin = [process for process in cluster.state()["processes"] if process["role"] == "gateway"][gateway]["admin"]
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{admin}/metrics", timeout=20) as answer:
-        return answer.read().decode()
+    root = cluster.s3(gateway)
+    return signed_metrics(int(admin.rpartition(":")[2]), root.access, root.secret)
 
 
 def race(cluster, keys, write):
@@ -323,7 +365,8 @@ def at_two_gateways(_world):
     with_cluster(all_of_them, nodes=3, disks=1, gateways=2)
 
 
-CASES = {case.__name__: case for case in (the_verbs, lists_have_pages, accounts_and_users, soft_limits_warn, at_two_gateways)}
+CASES = {case.__name__: case for case in (the_verbs, lists_have_pages, accounts_and_users, soft_limits_warn, names_are_not_for_everybody,
+                                          at_two_gateways)}
 
 if __name__ == "__main__":
     run_cases("quotas", CASES)
