@@ -130,8 +130,9 @@ def run(server, counter):
         mc("admin", "user", "add", "m", "mc-alice", "alice-secret-1")
         for _ in range(2):  # another secret key, and a script that says it again
             mc("admin", "user", "add", "m", "mc-alice", "alice-secret-2")
-        with open(server.log_path, encoding="utf-8", errors="replace") as file:
-            equal(file.read().count("path=/admin/v1/keys/delete "), 0, "keys that went meanwhile")
+        for path in [process["log"] for process in server.processes()] if server.balanced else [server.log_path]:
+            with open(path, encoding="utf-8", errors="replace") as file:
+                equal(file.read().count("path=/admin/v1/keys/delete "), 0, "keys that went meanwhile")
         with open(os.path.join(server.base, "policy.json"), "w", encoding="utf-8") as file:
             statement = {"Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::mc-verbs*"]}
             json.dump({"Version": "2012-10-17", "Statement": [statement]}, file)
