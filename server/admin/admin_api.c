@@ -143,9 +143,25 @@ struct admin_job {
     struct admin_answer answer;
 };
 
+/* Texts quote names as they came, or cut off: what is not UTF-8 then is said in ASCII. */
+static json_t *error_text_json(const char *text)
+{
+    json_t *json = json_string(text);
+    if (json != NULL) {
+        return json;
+    }
+    char *ascii = mem_strndup(text, strlen(text));
+    for (size_t i = 0; ascii[i] != '\0'; i++) {
+        ascii[i] = (unsigned char)ascii[i] < 0x80 ? ascii[i] : '?';
+    }
+    json = json_string(ascii);
+    mem_free(ascii);
+    return json;
+}
+
 struct admin_answer admin_answer_error(unsigned status, const char *text)
 {
-    json_t *json = json_pack("{s:s}", "error", text);
+    json_t *json = json_pack("{s:o}", "error", error_text_json(text));
     char *answer = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
     return (struct admin_answer){ status, answer != NULL ? answer : strdup("{\"error\":\"internal error\"}") };

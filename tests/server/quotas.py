@@ -97,7 +97,7 @@ def the_verbs(world):
             (1, "quota assign photos nobody", "no user"), (2, "rate set account root", "name a limit"),
             (2, "rate set account root --requests 0", "'none'"), (2, "rate set account root --bytes-in 10", "1024 bytes at least"),
             (1, "rate set key NOKEY --requests 1", "no access key"), (1, "rate set account bob --requests 1", "in the account 'root'"),
-            (1, "rate remove account root", "has no rate")):
+            (1, "rate remove account root", "has no rate"), (1, "quota show user x" + "é" * 40, "no user 'x")):
         has(text(up, *words.split(), status=status), said, words)
     verb(up, "rate", "set", "account", "000000000000", "--bytes-in", "1MiB")
     has(text(up, "rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in a second", "rate set")
