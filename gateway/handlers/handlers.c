@@ -44,6 +44,11 @@ struct gateway *gateway_create(const struct gateway_config *config)
     return gateway;
 }
 
+void gateway_rates_lift(struct gateway *gateway)
+{
+    rate_meters_lift(gateway->rates);
+}
+
 void gateway_destroy(struct gateway *gateway)
 {
     if (gateway == NULL) {

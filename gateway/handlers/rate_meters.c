@@ -22,7 +22,7 @@ struct meter {
 };
 
 struct rate_meters {
-    atomic_bool any;
+    atomic_bool any, lifted;
     pthread_mutex_t lock;
     struct enc setting;                 /* that the list borrows */
     struct rate_list list;
@@ -136,7 +136,12 @@ enum errc rate_meters_set(struct rate_meters *meters, struct slice setting, uint
 
 bool rate_meters_any(const struct rate_meters *meters)
 {
-    return atomic_load_explicit(&meters->any, memory_order_relaxed);
+    return atomic_load_explicit(&meters->any, memory_order_relaxed) && !atomic_load_explicit(&meters->lifted, memory_order_relaxed);
+}
+
+void rate_meters_lift(struct rate_meters *meters)
+{
+    atomic_store(&meters->lifted, true);
 }
 
 /* ---- callers ---- */

@@ -40,6 +40,8 @@ void rate_meters_destroy(struct rate_meters *meters);
 /* The value of the setting, copied; meters of those who stay go on. After an error of rate_list_decode() all is as it was. */
 MUST_CHECK enum errc rate_meters_set(struct rate_meters *meters, struct slice setting, uint64_t now_ns);
 bool rate_meters_any(const struct rate_meters *meters);
+/* rate_meters_any() is false from now on, whatever is set. */
+void rate_meters_lift(struct rate_meters *meters);
 
 /* A request, or the first bytes of a transfer that has `amount` (above 0) to go; may be refused. */
 struct rate_verdict rate_meters_begin(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount,

@@ -8,7 +8,7 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S UINT64_C(1000000000)
-#define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there */
+#define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there, and rates are */
 #define RETRY_AFTER_S_MAX 3600
 
 static struct rate_caller caller_of(const struct request *r)
@@ -83,7 +83,7 @@ static bool is_paid(struct request *r, void (*next)(void *data), void *data)
 {
     struct request_rate *rate = &r->rate;
     uint64_t now = rate->paid_ns != 0 ? now_ns(r) : 0;
-    if (now >= rate->paid_ns || request_gone(r)) {
+    if (now >= rate->paid_ns || request_gone(r) || !rate_meters_any(r->gateway->rates)) {
         rate->paid_ns = 0;
         return true;
     }

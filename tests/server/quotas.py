@@ -227,6 +227,18 @@ def names_are_not_for_everybody(world):
     equal(named(metrics), names[:-1], "a support bundle has no key")
 
 
+def a_stop_lets_slowed_transfers_end(world):
+    up = world.up(world.dirs(1))
+    filled(up.s3(), "bucket", MIB)
+    verb(up, "rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
+    within(5, "the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
+    with ThreadPoolExecutor(2) as pool:
+        get, put = pool.submit(up.s3().get, "bucket", "first"), pool.submit(up.s3().put, "bucket", "second", bytes(MIB))
+        within(5, "both are under way", lambda: sample(metrics_of(up), "cairn_s3_requests_active") == 2)
+        equal(up.stop(), 0, "stop")
+        equal((len(get.result().body), put.result().status), (MIB, 200), "answers")
+
+
 # ---- two gateways ----
 
 def client(cluster, gateway, keys):
@@ -366,7 +378,7 @@ def at_two_gateways(_world):
 
 
 CASES = {case.__name__: case for case in (the_verbs, lists_have_pages, accounts_and_users, soft_limits_warn, names_are_not_for_everybody,
-                                          at_two_gateways)}
+                                          a_stop_lets_slowed_transfers_end, at_two_gateways)}
 
 if __name__ == "__main__":
     run_cases("quotas", CASES)
