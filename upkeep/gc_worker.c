@@ -32,7 +32,7 @@ struct gc_worker {
     unsigned item_count;
     uint64_t done_seqs[PAGE_ITEMS];
     uint64_t expand_seq;
-    uint64_t freed;
+    _Atomic uint64_t freed;
     bool last_page;
 };
 
@@ -102,7 +102,7 @@ static void round_report(void *data)
             worker->done_seqs[count++] = worker->items[i].seq;
         }
     }
-    worker->freed += count;
+    atomic_fetch_add(&worker->freed, count);
     if (count == 0) {
         page_end(worker);
         return;
@@ -242,5 +242,5 @@ void gc_worker_stop(struct gc_worker *worker, void (*done)(void *data), void *da
 
 uint64_t gc_worker_freed(const struct gc_worker *worker)
 {
-    return worker->freed;
+    return atomic_load(&worker->freed);
 }

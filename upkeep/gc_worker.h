@@ -25,6 +25,6 @@ struct gc_worker *gc_worker_start(const struct gc_worker_config *config);
 void gc_worker_kick(struct gc_worker *worker);            /* on the executor: look now */
 /* done on the executor; the worker is freed before. */
 void gc_worker_stop(struct gc_worker *worker, void (*done)(void *data), void *data);
-uint64_t gc_worker_freed(const struct gc_worker *worker); /* extents, since the start */
+uint64_t gc_worker_freed(const struct gc_worker *worker); /* extents, since the start. Any thread */
 
 #endif

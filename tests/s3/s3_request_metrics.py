@@ -1,5 +1,6 @@
 """What metrics configurations count, as /metrics of all gateways together says it."""
 import re
+import urllib.request
 
 from document_cases import delete, put
 from s3_configuration_ids import TAG, metrics
@@ -13,10 +14,10 @@ def counted(world, bucket, name):
     """{kind, status, received_bytes or sent_bytes: number} of what is not 0; None where no gateway has that configuration."""
     server = world.server
     admins = [process["admin"] for process in server.of_role("gateway")] if server.balanced else [f"127.0.0.1:{server.admin_port}"]
-    found = {}
+    found, opener = {}, urllib.request.build_opener(urllib.request.ProxyHandler({}))
     for admin in admins:
-        host, _, port = admin.rpartition(":")
-        text = S3(host, int(port), server.access, server.secret).request("GET", "/metrics").body.decode()
+        with opener.open(f"http://{admin}/metrics", timeout=20) as answer:
+            text = answer.read().decode()
         line = rf'^cairn_bucket_(\w+)_total{{bucket="{bucket}",id="{name}"(?:,\w+="(\w+)")?}} (\d+)$'
         for family, label, number in re.findall(line, text, re.MULTILINE):
             found[label or family] = found.get(label or family, 0) + int(number)
