@@ -2,9 +2,11 @@
 
 #include "common/base/amount_text.h"
 #include "common/base/assert.h"
+#include "tools/admin.h"
 #include "tools/admin_run.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 static enum errc limit_add(const struct limit_option *limit, const char *text, json_t *limits, struct error *e)
@@ -23,8 +25,8 @@ static enum errc limit_add(const struct limit_option *limit, const char *text, j
     return ERRC_OK;
 }
 
-enum errc limit_options_parse(int argc, char **argv, const struct limit_option *limits, struct admin_options *ret_options,
-                              json_t **ret_limits, struct error *e)
+static enum errc options_parse(int argc, char **argv, const struct limit_option *limits, struct admin_options *ret_options,
+                               json_t **ret_limits, struct error *e)
 {
     const char *texts[LIMIT_OPTIONS_MAX] = { NULL };
     struct admin_own_option own[LIMIT_OPTIONS_MAX + 1] = { { NULL, NULL, NULL } };
@@ -44,6 +46,23 @@ enum errc limit_options_parse(int argc, char **argv, const struct limit_option *
     }
     *ret_limits = given;
     return ERRC_OK;
+}
+
+int limit_verb_run(int argc, char **argv, const struct limit_option *rows, const char *help,
+                   int (*run)(const struct admin_options *options, json_t *limits))
+{
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    json_t *limits;
+    if (options_parse(argc, argv, rows, &options, &limits, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("%s%s", help, admin_common_help);
+    }
+    int status = options.help ? 0 : run(&options, limits);
+    json_decref(limits);
+    return status;
 }
 
 json_t *limit_options_body(const struct admin_options *options, json_t *limits)

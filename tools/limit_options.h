@@ -16,9 +16,9 @@ struct limit_option {
     uint64_t least;
 };
 
-/* admin_options_parse(), and *ret_limits (gives): a member for each of these that was given. */
-MUST_CHECK enum errc limit_options_parse(int argc, char **argv, const struct limit_option *limits, struct admin_options *ret_options,
-                                         json_t **ret_limits, struct error *e);
+/* Reads the command line; prints the help, or calls run() with a member for each of these options that was given. The exit status. */
+int limit_verb_run(int argc, char **argv, const struct limit_option *rows, const char *help,
+                   int (*run)(const struct admin_options *options, json_t *limits));
 /* The limits with "scope" and "name", the verb's second and third argument. Gives; NULL as admin_body_text(). */
 json_t *limit_options_body(const struct admin_options *options, json_t *limits);
 

@@ -60,16 +60,5 @@ static int verb_run(const struct admin_options *options, json_t *limits)
 
 int admin_rate_run(int argc, char **argv)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    json_t *limits;
-    if (limit_options_parse(argc, argv, limit_rows, &options, &limits, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-    }
-    int status = options.help ? 0 : verb_run(&options, limits);
-    json_decref(limits);
-    return status;
+    return limit_verb_run(argc, argv, limit_rows, help, verb_run);
 }
