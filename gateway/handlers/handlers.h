@@ -120,7 +120,7 @@ void gateway_rates_lift(struct gateway *gateway);
 
 /* Appends the counters above in Prometheus text (names begin with cairn_s3_). */
 void gateway_metrics_write(struct gateway *gateway, struct enc *out);
-/* Those of rates and of metrics configurations: their labels name accounts, access keys and buckets. */
+/* Those of rates: their labels name accounts and access keys. */
 void gateway_metrics_write_named(struct gateway *gateway, struct enc *out);
 
 #endif

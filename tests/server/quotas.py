@@ -198,11 +198,10 @@ def names_are_not_for_everybody(world):
     up = world.up(world.dirs(1))
     ann = user(up, "ann-herself")
     filled(ann, "her-bucket", 1)
-    document = b"<MetricsConfiguration><Id>her-filter</Id></MetricsConfiguration>"
-    equal(ann.request("PUT", "/her-bucket", "metrics=&id=her-filter", document).status, 204, "metrics configuration")
+    verb(up, "quota", "set", "bucket", "her-bucket", "--size", "1GB")
     verb(up, "quota", "set", "user", "ann-herself", "--size", "1GB")
     verb(up, "rate", "set", "key", ann.access, "--requests", "9k")
-    names = ["ann-herself", "her-bucket", "her-filter", ann.access]
+    names = ["ann-herself", "her-bucket", ann.access]
 
     def named(metrics):
         return [name for name in names if name in metrics]
@@ -217,7 +216,7 @@ def names_are_not_for_everybody(world):
     s3 = up.s3()
     for path, metrics in (("unsigned", up.http("/metrics")[1]), ("signed by her", signed_metrics(up.admin_port, ann.access, ann.secret)),
                           ("public", s3.raw(b"GET /minio/v2/metrics/cluster HTTP/1.1\r\nHost: h\r\n\r\n").body.decode())):
-        equal((named(metrics), sample(metrics, 'cairn_quotas{state="ok"}')), ([], 1), path)
+        equal((named(metrics), sample(metrics, 'cairn_quotas{state="ok"}')), ([], 2), path)
     up = restarted("--metrics-names")
     equal(named(up.http("/metrics")[1]), names, "--metrics-names")
     bundle = os.path.join(world.base, "bundle.tar.gz")

@@ -100,7 +100,7 @@ static void metrics_of_an_access_point(void **state)
     expect("GET", "/bucket?metrics&id=a", NULL, NULL, 200, text);
     expect("GET", "/bucket?metrics", NULL, NULL, 200, "<AccessPointArn>");
     expect("PUT", "/bucket/k", NULL, "x", 200, NULL);
-    gateway_metrics_write_named(world.gateway, &metrics);
+    gateway_metrics_write(world.gateway, &metrics);
     assert_false(enc_has(&metrics, "id=\"a\""));
     enc_free(&metrics);
     expect("DELETE", "/bucket?metrics&id=a", NULL, NULL, 204, NULL);
