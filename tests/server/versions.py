@@ -21,7 +21,7 @@ import time
 import urllib.request
 
 from cluster import BINARY, pattern, with_cluster
-from past_program import build, program_of
+from past_program import build, program_of, source_of
 from s3http import Broken, md5_base64
 from server_world import ROOT, equal, has, run_cases, true
 from voters import leader_of, metadata_list, until_true, voters_of
@@ -38,10 +38,10 @@ def releases():
     found = []
     for path in glob.glob(os.path.join(ROOT, "tests", "golden", "*", "manifest.json")):
         with open(path, encoding="utf-8") as file:
-            program = program_of(json.load(file)["commit"])
-        level = level_of_source(program.partition("/build/release/cairn")[0])
+            commit = json.load(file)["commit"]
+        level = level_of_source(source_of(commit))
         if level < level_ours():
-            found.append((level, program))
+            found.append((level, program_of(commit)))
     true(found, "there is no golden set of an earlier release")
     return [(program, level) for level, program in sorted(found)]
 

@@ -1,8 +1,11 @@
 """The program of an earlier commit, built from the repository's history into build/previous/COMMIT."""
+import contextlib
+import fcntl
 import os
 import re
 import shutil
 import subprocess
+from collections.abc import Iterator
 
 from counter import Skip
 
@@ -22,13 +25,33 @@ def build(folder: str, preset: str, target: str) -> str:
     return os.path.join(folder, "build", preset, target)
 
 
+@contextlib.contextmanager
+def alone(commit: str) -> Iterator[None]:
+    """Suites that run side by side ask for the same programs."""
+    os.makedirs(FOLDER, exist_ok=True)
+    with open(os.path.join(FOLDER, commit[:7] + ".lock"), "w", encoding="utf-8") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+
+
+def source_of(commit: str) -> str:
+    folder = os.path.join(FOLDER, commit[:7])
+    with alone(commit):
+        if not os.path.exists(folder):
+            source_take(commit, folder)
+    return folder
+
+
+def source_take(commit: str, folder: str) -> None:
+    history = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=False) if shutil.which("git") else None
+    if history is None or history.returncode != 0:
+        raise Skip(f"the history of the repository is not here: no commit {commit} to build an earlier program from")
+    os.makedirs(folder + ".new")
+    subprocess.run(["tar", "-x", "-C", folder + ".new"], input=history.stdout, check=True)
+    os.rename(folder + ".new", folder)
+
+
 def program_of(commit: str) -> str:
-    folder = os.path.join(FOLDER, commit)
-    if not os.path.exists(folder):
-        history = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=False) if shutil.which("git") else None
-        if history is None or history.returncode != 0:
-            raise Skip(f"the history of the repository is not here: no commit {commit} to build an earlier program from")
-        os.makedirs(folder + ".new")
-        subprocess.run(["tar", "-x", "-C", folder + ".new"], input=history.stdout, check=True)
-        os.rename(folder + ".new", folder)
-    return build(folder, "release", "cairn")
+    folder = source_of(commit)
+    with alone(commit):
+        return build(folder, "release", "cairn")
