@@ -73,10 +73,10 @@ static enum errc run_begin(struct admin_options *options, json_t **ret_json, str
     return rc;
 }
 
-/* Asks until the run has ended. Gives. */
+/* Asks until the run has ended, or a later one: the server begins some by itself, also between two questions. Gives. */
 static enum errc run_await(const struct admin_options *options, json_t **json, struct error *e)
 {
-    long long run = format_number(*json, "run");
+    long long started_ms = format_number(*json, "started_ms");
     bool bar = isatty(2) != 0 && !options->json;
     while (strcmp(format_text(*json, "state"), "running") == 0) {
         if (bar) {
@@ -89,7 +89,7 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
         if (rc != ERRC_OK) {
             return rc;
         }
-        if (format_number(*json, "run") != run) {
+        if (format_number(*json, "started_ms") < started_ms) {
             return error_set(e, ERRC_IO, "the server that ran it was started anew, or another voter leads: run fsck again");
         }
     }

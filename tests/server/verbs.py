@@ -9,6 +9,7 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import base64
 import concurrent.futures
 import hashlib
+import concurrent.futures
 import json
 import os
 import re
@@ -39,6 +40,7 @@ def cluster_ask(cluster, *words, code=0):
     done = subprocess.run([BINARY, *words, "--admin", cluster.shown["admin"], "--json"], env=dict(os.environ, **cluster.keys),
                           capture_output=True, text=True, timeout=120, check=False)
     equal(done.returncode, code, f"cairn {words}: {done.stdout[-2000:]} {done.stderr}")
+    true(done.stdout != "", f"cairn {words} printed no JSON: {done.stderr}")
     return json.loads(done.stdout)
 
 
@@ -176,6 +178,17 @@ def fsck_runs_by_itself(world):
     shutil.rmtree(dirs[2])
     until("a run that misses a disk", lambda: found()["cairn_fsck_findings"] > 0)
     has(up.log, ["event=fsck_found", "disk_unreachable"], "a run that misses a disk")
+
+
+def fsck_follows_a_later_run(world):
+    """Another run begins while the verb sleeps between two questions."""
+    up = world.up(world.dirs(3))
+    with concurrent.futures.ThreadPoolExecutor(10) as pool:
+        runs = []
+        for _ in range(10):
+            runs.append(pool.submit(ask, up, "fsck"))
+            time.sleep(0.05)
+    equal([run.result()["clean"] for run in runs], [True] * 10, "fsck")
 
 
 def verbs_refuse(world):
@@ -567,7 +580,8 @@ def of_a_cluster(cluster):
 
 
 CASES = {case.__name__: case for case in (durability_counts, fsck_is_clean_while_writes_go_on,
-                                             fsck_finds_lost_shards_and_an_absent_disk, fsck_runs_by_itself, verbs_refuse,
+                                             fsck_finds_lost_shards_and_an_absent_disk, fsck_runs_by_itself,
+                                             fsck_follows_a_later_run, verbs_refuse,
                                              a_server_ends_in_the_midst_of_fsck, one_of_several_addresses_is_silent,
                                              trace_shows_requests, support_bundle,
                                              trace_and_bundle_of_a_cluster, buckets_are_shown, buckets_of_a_cluster,
