@@ -39,7 +39,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .more = "In a cluster the voter that leads does it." },
     { "lifecycle-day", "DURATION", OPTION_DURATION, .commands = SERVER_ALL | SERVER_METADATA, TO(lifecycle_day_s), .least = "1s",
       .most = "24h", .initial = "24h", .help = "how long a day of lifecycle rules is: shorter ones are for tests, and delete objects soon",
-      .more = "In a cluster the voter that leads applies the rules: give all voters the same." },
+      .more = "In a cluster the voter that leads begins the passes: give all voters the same." },
     { "cost-per-gib-month", "PRICE", OPTION_PRICE, .commands = SERVER_ALL | SERVER_METADATA, TO(cost_per_gib_month),
       .help = "what 'cairn usage' charges for a GiB that is stored for a month, in any currency", .otherwise = "no costs are shown",
       .more = "In a cluster the voter that leads answers: give all voters the same.", .example = "0.02" },
