@@ -94,6 +94,7 @@ bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMAN
 	@tools/install.sh build bench
 	@tools/build.sh release cairn bench_limits bench_echo
 	@tools/bench/bench_peers.py
+	@tools/bench/cluster_peers.py
 
 bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
 	@tools/bench/tail.py

@@ -38,7 +38,7 @@ VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfi
 
 Workload = collections.namedtuple("Workload", "name verb arguments")
 # Workloads that follow one another on one bucket: what the PUTs leave, the others use. once: preparing takes too long for more rounds.
-Group = collections.namedtuple("Group", "workloads versioned once", defaults=(False, False))
+Group = collections.namedtuple("Group", "workloads versioned once opaque", defaults=(False, False, False))
 
 
 def of_size(size, connections, objects):
@@ -55,6 +55,7 @@ GROUPS = [
     Group(of_size("64KiB", 16, 400)),
     Group(of_size("1MiB", 4, 100)),
     Group(of_size("10MiB", 4, 16)),
+    Group([Workload(f"PUT {size}, opaque ETags", "put", ["--obj.size", size, "--concurrent", "4"]) for size in ("1MiB", "10MiB")], opaque=True),
     Group([Workload("GET 128KiB of 64MiB", "get", ["--obj.size", "64MiB", "--range-size", "128KiB", "--objects", "8", "--concurrent", "16"]),
            *of_size("64MiB", 4, 8)]),
     Group([Workload("multipart, 8 parts of 8MiB", "multipart-put",
@@ -73,7 +74,7 @@ def disk_bytes(folder):
 
 
 @contextlib.contextmanager
-def serving(kind, data, versioned=False):
+def serving(kind, data, versioned=False, opaque=False):
     """A server on empty directories, with a bucket."""
     server, folder = kind(), os.path.join(data, kind.name)
     os.makedirs(folder)
@@ -85,6 +86,8 @@ def serving(kind, data, versioned=False):
             answers.append(s3.request("PUT", f"/{warp.BUCKET}", "versioning", body=VERSIONED))
         if any(answer.status != 200 for answer in answers):
             raise SystemExit(f"{kind.name}: no bucket: {answers}")
+        if opaque:
+            server.opaque_etags(warp.BUCKET)
         yield server, folder
     finally:
         server.stop()
@@ -95,7 +98,7 @@ def serving(kind, data, versioned=False):
 def measure(server, folder, workload, seconds):
     """{figure: value}"""
     before = disk_bytes(folder) if workload.verb == "put" else 0
-    with Watch(server.pid) as watch:
+    with Watch(*server.pids) as watch:
         result = warp.run(server, workload.verb, workload.arguments, seconds)
     cpu = watch.cpu_seconds(result.start, result.end)
     figures = {"objects/s": result.objects / result.seconds, "p50 ms": result.percentile(50) * 1e3, "p99 ms": result.percentile(99) * 1e3,
@@ -135,26 +138,23 @@ def syncs_per_write(kind, data, seconds):
     calls = os.path.join(data, "strace")
     with serving(kind, data) as (server, _):
         with subprocess.Popen(["strace", "-fqq", "-e", "trace=fsync,fdatasync,sync_file_range,syncfs,openat", "-o", calls, "-p",
-                               str(server.pid)]) as tracer:
+                               str(server.pids[0])]) as tracer:
             result = warp.run(server, "put", ["--obj.size", "4KiB", "--concurrent", "16"], seconds)
             tracer.terminate()
     with open(calls, encoding="ascii", errors="replace") as f:
         return sum(SYNCS.search(line) is not None for line in f) / result.objects
 
 
-def compare(options, least):
-    peers = [peer for peer in PEERS if options.peer is None or peer.name in options.peer]
-    kinds = [Cairn, *peers]
-    warp.install()
-    versions = {kind.name: kind().install() for kind in kinds}
-    seen = collections.defaultdict(lambda: collections.defaultdict(list))
+def take_turns(kinds: list, groups: list[Group], options: argparse.Namespace) -> tuple[dict, list[str]]:
+    """{workload: {server: the figures of each round}}, and what took too long."""
+    seen: dict = collections.defaultdict(lambda: collections.defaultdict(list))
     cut = []
-    for group in GROUPS:
+    for group in groups:
         if not any(options.only in workload.name for workload in group.workloads):
             continue
         for _ in range(1 if group.once else options.rounds):
             for kind in kinds:
-                with serving(kind, options.data, group.versioned) as (server, folder):
+                with serving(kind, options.data, group.versioned, group.opaque) as (server, folder):
                     for workload in group.workloads:
                         try:
                             figures = measure(server, folder, workload, options.seconds)
@@ -163,6 +163,15 @@ def compare(options, least):
                             break
                         seen[workload.name][kind.name].append(figures)
                         print(workload.name, kind.name, {name: round(value, 3) for name, value in figures.items()}, flush=True)
+    return seen, cut
+
+
+def compare(options, least):
+    peers = [peer for peer in PEERS if options.peer is None or peer.name in options.peer]
+    kinds = [Cairn, *peers]
+    warp.install()
+    versions = {kind.name: kind().install() for kind in kinds}
+    seen, cut = take_turns(kinds, GROUPS, options)
     if options.only in AT_REST:
         for name, times in disk_bytes_at_rest(kinds, options.data, 10 * options.seconds).items():
             seen[AT_REST][name].append({"disk bytes per byte": times, "failed": 0})

@@ -11,7 +11,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
 import gomod  # noqa: E402
-from server import Server, free_ports  # noqa: E402
+from server import Server, binary, free_ports  # noqa: E402
 
 START_SECONDS = 60
 
@@ -25,8 +25,12 @@ class Cairn:
 
     def start(self, folder):
         self.server = Server([os.path.join(folder, f"disk{i}") for i in range(1, 7)]).start()
-        self.access, self.secret, self.port, self.pid = (self.server.access, self.server.secret, self.server.port,
-                                                         self.server.process.pid)
+        self.access, self.secret, self.port = self.server.access, self.server.secret, self.server.port
+        self.pids, self.admin = [self.server.process.pid], f"127.0.0.1:{self.server.admin_port}"
+
+    def opaque_etags(self, bucket: str) -> None:
+        subprocess.run([binary(), "bucket", "etag", bucket, "opaque", "--admin", self.admin], check=True, stdout=subprocess.DEVNULL,
+                       env=dict(os.environ, CAIRN_ACCESS_KEY=self.access, CAIRN_SECRET_KEY=self.secret))
 
     def stop(self):
         self.server.remove()
@@ -47,7 +51,7 @@ class Peer:
         command, env = self.command(folder)
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(command, env=dict(os.environ, **env), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.pid = self.process.pid
+        self.pids = [self.process.pid]
         deadline = time.monotonic() + START_SECONDS
         while not self.answers():
             if self.process.poll() is not None or time.monotonic() > deadline:
@@ -55,6 +59,9 @@ class Peer:
                 with open(self.log, encoding="utf-8", errors="replace") as log:
                     raise SystemExit(f"{self.name} did not start:\n{log.read()[-2000:]}")
             time.sleep(0.1)
+
+    def opaque_etags(self, bucket: str) -> None:
+        """It goes on as it is installed."""
 
     def answers(self):
         """Any answer of S3's front but that it is still starting."""

@@ -8,10 +8,14 @@ AT_REST = "4KiB, left alone"
 FIGURES = ["objects/s", "MiB/s", "p50 ms", "p99 ms", "CPU s per 1,000", "CPU s per GiB", "peak MiB", "disk bytes per byte"]
 # Cairn's figure as a multiple of MinIO's: at least this for rates, at most this for what is used.
 TARGETS = [("PUT 4KiB", "objects/s", 8), ("GET 4KiB", "objects/s", 4), ("STAT 4KiB", "objects/s", 4), ("PUT 1MiB", "objects/s", 4),
-           ("PUT 10MiB", "objects/s", 2.5), ("GET 10MiB", "objects/s", 1.3), ("DELETE 4KiB", "objects/s", 6),
+           ("PUT 10MiB", "objects/s", 4), ("PUT 1MiB, opaque ETags", "objects/s", 4), ("PUT 10MiB, opaque ETags", "objects/s", 4),
+           ("GET 10MiB", "objects/s", 1.3), ("DELETE 4KiB", "objects/s", 6),
            ("LIST 100,000 keys", "objects/s", 8), ("PUT 4KiB", "CPU s per 1,000", 1 / 10), ("GET 4KiB", "CPU s per 1,000", 1 / 10),
-           ("LIST 100,000 keys", "CPU s per 1,000", 1 / 30), ("PUT 10MiB", "CPU s per GiB", 1 / 4), ("GET 10MiB", "CPU s per GiB", 0.6),
+           ("LIST 100,000 keys", "CPU s per 1,000", 1 / 30), ("PUT 1MiB", "CPU s per GiB", 1 / 2), ("PUT 10MiB", "CPU s per GiB", 1 / 2),
+           ("PUT 1MiB, opaque ETags", "CPU s per GiB", 1 / 4), ("PUT 10MiB, opaque ETags", "CPU s per GiB", 1 / 4),
+           ("GET 10MiB", "CPU s per GiB", 0.6),
            (AT_REST, "disk bytes per byte", 1 / 5)]
+TARGETS_HEAD = ["| beside | workload | figure | times the other's | target | reached |", "|---|---|---|---|---|---|"]
 HARDWARE_SHARE = 0.7
 BEHIND = 1.5  # at most so many times slower than one that does not sync; never slower than one that does
 
@@ -69,7 +73,7 @@ def slowest_row(seen, peer, target):
 
 
 def targets_table(seen, syncs, least):
-    lines = ["| beside | workload | figure | times the other's | target | reached |", "|---|---|---|---|---|---|"]
+    lines = list(TARGETS_HEAD)
     for peer in syncs:
         if peer == "minio":
             lines += minio_rows(seen, least)

@@ -1,4 +1,4 @@
-"""What a running process uses: CPU time between two moments, and its highest memory since the watch began."""
+"""What running processes use together: CPU time between two moments, and their highest memory since the watch began."""
 import os
 import threading
 import time
@@ -8,18 +8,17 @@ LOOK_SECONDS = 0.05
 
 
 class Watch:
-    def __init__(self, pid):
-        self.pid, self.seen, self.over = pid, [], threading.Event()
-        with open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as f:
-            f.write("5")  # forgets the highest memory so far
+    def __init__(self, *pids):
+        self.pids, self.seen, self.over = pids, [], threading.Event()
+        for pid in pids:
+            with open(f"/proc/{pid}/clear_refs", "w", encoding="ascii") as f:
+                f.write("5")  # forgets the highest memory so far
         self.thread = threading.Thread(target=self.look)
         self.thread.start()
 
     def look(self):
         while True:
-            with open(f"/proc/{self.pid}/stat", encoding="ascii", errors="replace") as f:
-                fields = f.read().rsplit(")", 1)[1].split()
-            self.seen.append((time.time(), (int(fields[11]) + int(fields[12])) / TICKS))
+            self.seen.append((time.time(), sum(map(process_seconds, self.pids))))
             if self.over.wait(LOOK_SECONDS):
                 return
 
@@ -35,8 +34,18 @@ class Watch:
         return inside[-1] - inside[0] if inside else 0
 
     def peak_bytes(self):
-        with open(f"/proc/{self.pid}/status", encoding="ascii", errors="replace") as f:
-            return next(int(line.split()[1]) << 10 for line in f if line.startswith("VmHWM"))
+        return sum(map(peak_bytes, self.pids))
+
+
+def process_seconds(pid: int) -> float:
+    with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as f:
+        fields = f.read().rsplit(")", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / TICKS
+
+
+def peak_bytes(pid: int) -> int:
+    with open(f"/proc/{pid}/status", encoding="ascii", errors="replace") as f:
+        return next(int(line.split()[1]) << 10 for line in f if line.startswith("VmHWM"))
 
 
 def thread_seconds(pid):
