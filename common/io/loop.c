@@ -5,10 +5,14 @@
 #include "common/base/mem.h"
 #include "common/io/timer_heap.h"
 
+#include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 #include <uv.h>
 
 #define LOOP_BATCHES_MAX 64 /* of posted tasks, before sockets have their turn again */
@@ -16,14 +20,17 @@
 struct loop {
     struct executor executor;
     uv_loop_t uv;
-    uv_async_t async;     /* wakes the loop for posts of other threads */
+    int bell;             /* an eventfd that wakes the loop. With libuv's own the woken thread spins until the waker has gone on */
+    uv_poll_t bell_poll;
+    atomic_uint ringing;  /* posts that have left the lock and still touch us */
     uv_prepare_t prepare; /* runs posted tasks before the loop sleeps */
     uv_timer_t alarm;     /* the first of timers */
     uint64_t alarm_ns;    /* deadline it is set for, 0: not running */
     struct timer_heap timers; /* the loop thread's */
-    pthread_mutex_t lock; /* guards head and tail */
+    pthread_mutex_t lock; /* guards head, tail and may_sleep */
     struct task *head;
     struct task **tail;
+    bool may_sleep;       /* it has found no task, and nobody has rung since */
     atomic_bool stopping;
     bool has_thread;
     pthread_t thread;
@@ -52,20 +59,37 @@ static struct loop *loop_of(struct executor *executor)
     return container_of(executor, struct loop, executor);
 }
 
+static void bell_ring(struct loop *self)
+{
+    (void)eventfd_write(self->bell, 1); /* fails only where it has rung 2^64 times */
+}
+
+static void on_bell(uv_poll_t *poll, int status, int events)
+{
+    const struct loop *self = poll->data;
+    eventfd_t rings;
+    (void)status;
+    (void)events;
+    (void)eventfd_read(self->bell, &rings); /* the next round's prepare runs the tasks */
+}
+
 static void loop_post(struct executor *executor, struct task *task)
 {
     struct loop *self = loop_of(executor);
     task->next = NULL;
     (void)pthread_mutex_lock(&self->lock);
-    bool was_empty = self->head == NULL;
     *self->tail = task;
     self->tail = &task->next;
-    /* Under the lock: after it the task may run and end the loop. On the loop's thread no wake-up is needed:
-     * posts are run before the loop sleeps. */
-    if (was_empty && !loop_is_current(self)) {
-        (void)uv_async_send(&self->async);
+    bool rings = self->may_sleep && !loop_is_current(self); /* posts are run before the loop sleeps */
+    self->may_sleep = false;
+    if (rings) {
+        (void)atomic_fetch_add(&self->ringing, 1); /* from here on the task may run and end us */
     }
     (void)pthread_mutex_unlock(&self->lock);
+    if (rings) { /* without the lock, which the woken thread would only run into */
+        bell_ring(self);
+        (void)atomic_fetch_sub(&self->ringing, 1);
+    }
 }
 
 static struct task *loop_take(struct loop *self)
@@ -74,6 +98,7 @@ static struct task *loop_take(struct loop *self)
     struct task *batch = self->head;
     self->head = NULL;
     self->tail = &self->head;
+    self->may_sleep = batch == NULL;
     (void)pthread_mutex_unlock(&self->lock);
     return batch;
 }
@@ -122,15 +147,10 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct loop *self = prepare->data;
     if (!loop_drain(self)) {
-        (void)uv_async_send(&self->async);
+        bell_ring(self);
     } else if (atomic_load(&self->stopping)) {
         uv_stop(&self->uv);
     }
-}
-
-static void on_async(uv_async_t *async)
-{
-    (void)async; /* the next round's prepare runs the tasks */
 }
 
 static void loop_timer_stop(struct executor *executor, struct timer *timer)
@@ -170,8 +190,10 @@ enum errc loop_create(struct env *env, const char *name, struct loop **ret_loop,
         mem_free(self);
         return error_set_sys(e, -failed, "cannot create an event loop");
     }
-    failed = uv_async_init(&self->uv, &self->async, on_async);
+    self->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    failed = self->bell < 0 ? -errno : uv_poll_init(&self->uv, &self->bell_poll, self->bell);
     if (failed != 0) {
+        (void)close(self->bell);
         (void)uv_loop_close(&self->uv);
         mem_free(self);
         return error_set_sys(e, -failed, "cannot create an event loop");
@@ -182,7 +204,8 @@ enum errc loop_create(struct env *env, const char *name, struct loop **ret_loop,
     (void)snprintf(self->name, sizeof(self->name), "%s", name);
     (void)uv_prepare_init(&self->uv, &self->prepare);
     (void)uv_timer_init(&self->uv, &self->alarm);
-    self->async.data = self->prepare.data = self->alarm.data = self;
+    self->bell_poll.data = self->prepare.data = self->alarm.data = self;
+    (void)uv_poll_start(&self->bell_poll, UV_READABLE, on_bell);
     (void)uv_prepare_start(&self->prepare, on_prepare);
     (void)signal(SIGPIPE, SIG_IGN); /* a client that left is an error of its write, not the end of us */
     *ret_loop = self;
@@ -224,7 +247,7 @@ enum errc loop_start(struct loop *self, struct error *e)
 void loop_stop(struct loop *self)
 {
     atomic_store(&self->stopping, true);
-    (void)uv_async_send(&self->async);
+    bell_ring(self);
 }
 
 static void close_handle(uv_handle_t *handle, void *data)
@@ -260,6 +283,10 @@ void loop_destroy(struct loop *self)
     current = NULL;
     int failed = uv_loop_close(&self->uv);
     ASSERT(failed == 0);
+    while (atomic_load(&self->ringing) > 0) {
+        (void)sched_yield();
+    }
+    (void)close(self->bell);
     (void)pthread_mutex_destroy(&self->lock);
     timer_heap_done(&self->timers);
     mem_free(self);
