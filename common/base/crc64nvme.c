@@ -69,8 +69,11 @@ uint64_t crc64nvme_update_table(uint64_t crc, const void *data, size_t len)
 #include <immintrin.h>
 
 #define CRC64_STEP_BYTES 128
+#define CRC64_WIDE_BYTES 256
 
 /* x^(D+63) for the low half, x^(D-1) for the high one, modulo the polynomial, reflected. */
+#define CRC64_K2048_LOW 0x37ccd3e14069cabcull
+#define CRC64_K2048_HIGH 0xa043808c0f782663ull
 #define CRC64_K1024_LOW 0xa1ca681e733f9c40ull
 #define CRC64_K1024_HIGH 0x5f852fb61e8d92dcull
 #define CRC64_K128_LOW 0xeadc41fd2ba3d420ull
@@ -130,6 +133,34 @@ __attribute__((target("pclmul,sse2"))) static uint64_t crc64_state_clmul(uint64_
     return crc64_state_table(crc64_state_table(0, rest, sizeof(rest)), at, len);
 }
 
+#define CRC64_WIDE __attribute__((target("avx512f,vpclmulqdq")))
+
+CRC64_WIDE __attribute__((always_inline)) static inline __m512i crc64_fold_wide(__m512i acc, __m512i k, const uint8_t *next)
+{
+    return _mm512_clmulepi64_epi128(acc, k, 0x00) ^ _mm512_clmulepi64_epi128(acc, k, 0x11) ^ _mm512_loadu_si512(next);
+}
+
+/* Folds `steps` times CRC64_WIDE_BYTES into so many bytes that have the same checksum from a state of 0. */
+CRC64_WIDE static void crc64_fold_steps(uint64_t state, const uint8_t *at, size_t steps, uint8_t ret_bytes[CRC64_WIDE_BYTES])
+{
+    const __m512i far = _mm512_broadcast_i32x4(_mm_set_epi64x((long long)CRC64_K2048_HIGH, (long long)CRC64_K2048_LOW));
+    __m512i a = _mm512_loadu_si512(at) ^ _mm512_maskz_set1_epi64(1, (long long)state);
+    __m512i b = _mm512_loadu_si512(at + 64);
+    __m512i c = _mm512_loadu_si512(at + 128);
+    __m512i d = _mm512_loadu_si512(at + 192);
+    while (--steps > 0) {
+        at += CRC64_WIDE_BYTES;
+        a = crc64_fold_wide(a, far, at);
+        b = crc64_fold_wide(b, far, at + 64);
+        c = crc64_fold_wide(c, far, at + 128);
+        d = crc64_fold_wide(d, far, at + 192);
+    }
+    _mm512_storeu_si512(ret_bytes, a);
+    _mm512_storeu_si512(ret_bytes + 64, b);
+    _mm512_storeu_si512(ret_bytes + 128, c);
+    _mm512_storeu_si512(ret_bytes + 192, d);
+}
+
 static bool crc64_has_clmul(void)
 {
     return __builtin_cpu_supports("pclmul") != 0;
@@ -140,6 +171,13 @@ uint64_t crc64nvme_update(uint64_t crc, const void *data, size_t len)
 {
     crc64_table_ready();
 #if defined(__x86_64__)
+    if (len >= 4 * CRC64_WIDE_BYTES && __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("vpclmulqdq")) {
+        uint8_t folded[CRC64_WIDE_BYTES];
+        crc64_fold_steps(~crc, data, len / CRC64_WIDE_BYTES, folded);
+        crc = ~crc64_state_clmul(0, folded, sizeof(folded));
+        data = (const uint8_t *)data + len - len % CRC64_WIDE_BYTES;
+        len %= CRC64_WIDE_BYTES;
+    }
     if (len >= CRC64_STEP_BYTES && crc64_has_clmul()) {
         return ~crc64_state_clmul(~crc, data, len);
     }
