@@ -1,6 +1,6 @@
 # Cairn. One library target per module; the layers are checked by tools/check/check_layers.py.
 cmake_minimum_required(VERSION 3.25)
-project(cairn VERSION 0.4.0 LANGUAGES C)
+project(cairn VERSION 0.5.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -40,7 +40,7 @@ function(cairn_module name)
     endif()
 endfunction()
 
-cairn_module(cairn_base FOLDERS common/base LINK OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH Threads::Threads)
+cairn_module(cairn_base FOLDERS common/base LINK OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH ipsec_mb Threads::Threads)
 cairn_module(cairn_io FOLDERS common/io LINK cairn_base PkgConfig::UV OpenSSL::SSL PkgConfig::ROCKSDB)
 cairn_module(cairn_rpc FOLDERS common/rpc common/messages LINK cairn_io cairn_base)
 cairn_module(cairn_http FOLDERS common/http LINK cairn_io PkgConfig::H2O PkgConfig::UV OpenSSL::SSL)

@@ -18,3 +18,10 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
 # Linked from its archive: Debian 12 itself has an older libraft, and the package is to install without a second source.
 find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBDIR} REQUIRED)
 set_property(TARGET PkgConfig::RAFT PROPERTY INTERFACE_LINK_LIBRARIES ${RAFT_ARCHIVE})
+# AES-GCM by VAES (common/base/aead.h). It exists for this kind of processor only.
+add_library(ipsec_mb INTERFACE)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    find_library(IPSEC_MB IPSec_MB REQUIRED)
+    target_link_libraries(ipsec_mb INTERFACE ${IPSEC_MB})
+    set_source_files_properties(common/base/aead.c PROPERTIES COMPILE_DEFINITIONS CAIRN_IPSEC_MB)
+endif()

@@ -46,6 +46,8 @@ enough() { # enough VERSION LEAST
 is_there() { # a line of the list
     package=$1
     command=$(option command "$@")
+    arch=$(option arch "$@")
+    if [ -n "$arch" ] && [ "$arch" != "$(dpkg --print-architecture 2>/dev/null)" ]; then return 0; fi
     if [ -n "$command" ] && command -v "$command" >/dev/null 2>&1; then return 0; fi
     enough "$(installed_version "$package")" "$(option least "$@")"
 }

@@ -12,27 +12,52 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define RECORD_BYTES 16384u            /* plain text of one TLS record */
-#define RECORD_ROOM (RECORD_BYTES + 512u) /* what it may need encrypted */
 #define GATHER_BYTES 4096u             /* smaller parts share a record, copied */
 #define SENDS_MAX 8                    /* blocks in a row, before other streams of the loop have their turn */
 
-/* ---- between OpenSSL and our blocks ---- */
+/* ---- blocks ---- */
+
+/* Where cipher text goes on; *ret_room bytes are free there. */
+static uint8_t *output_end(struct tls_stream *self, size_t *ret_room)
+{
+    if (self->output == NULL) {
+        self->output = buffer_new(TLS_BLOCK_BYTES);
+    }
+    *ret_room = self->output->capacity - self->output->len;
+    return self->output->data + self->output->len;
+}
+
+static void input_drop(struct tls_stream *self)
+{
+    buffer_unref(self->input);
+    self->input = NULL;
+    self->input_at = 0;
+    self->plain = SLICE_EMPTY;
+    self->starved = false;
+}
+
+/* An idle stream holds no block. */
+static void input_settle(struct tls_stream *self)
+{
+    if (self->input != NULL && self->input_at == self->input->len && self->plain.len == 0) {
+        input_drop(self);
+    }
+}
+
+/* ---- between OpenSSL's handshake and our blocks ---- */
 
 static int bio_write(BIO *bio, const char *data, int len)
 {
     struct tls_stream *self = BIO_get_data(bio);
     BIO_clear_retry_flags(bio);
-    if (self->output == NULL) {
-        self->output = buffer_new(TLS_BLOCK_BYTES);
-    }
-    size_t room = self->output->capacity - self->output->len;
+    size_t room;
+    uint8_t *end = output_end(self, &room);
     size_t taken = (size_t)len < room ? (size_t)len : room;
     if (taken == 0) {
         BIO_set_retry_write(bio);
         return -1;
     }
-    memcpy(self->output->data + self->output->len, data, taken);
+    memcpy(end, data, taken);
     self->output->len += taken;
     return (int)taken;
 }
@@ -49,10 +74,7 @@ static int bio_read(BIO *bio, char *target, int len)
     size_t taken = (size_t)len < left ? (size_t)len : left;
     memcpy(target, self->input->data + self->input_at, taken);
     self->input_at += taken;
-    if (self->input_at == self->input->len) {
-        buffer_unref(self->input);
-        self->input = NULL;
-    }
+    input_settle(self);
     return (int)taken;
 }
 
@@ -112,6 +134,7 @@ struct tls_stream *stream_create(struct loop *loop, struct tls_context *context,
     BIO_set_data(bio, self);
     BIO_set_init(bio, 1);
     SSL_set_bio(self->ssl, bio, bio);
+    tls_records_await(&self->records, self->ssl);
     if (server) {
         SSL_set_accept_state(self->ssl);
     } else {
@@ -129,6 +152,7 @@ void stream_release(struct tls_stream *self)
         return;
     }
     SSL_free(self->ssl);
+    tls_records_done(&self->records);
     buffer_unref(self->input);
     buffer_unref(self->output);
     mem_free(self);
@@ -247,11 +271,11 @@ static struct slice write_rest(struct tls_write *write)
 
 /* Takes the plain text of the next record. Writes that end in it move to `ended`. Small parts are copied to
  * `gathered`; a large one is used where it lies. */
-static struct slice record_take(struct tls_stream *self, uint8_t gathered[RECORD_BYTES], struct list *ended)
+static struct slice record_take(struct tls_stream *self, uint8_t gathered[TLS_RECORD_BYTES], struct list *ended)
 {
     size_t len = 0;
     struct tls_write *write;
-    while (len < RECORD_BYTES && (write = write_first(self)) != NULL) {
+    while (len < TLS_RECORD_BYTES && (write = write_first(self)) != NULL) {
         struct slice rest = write_rest(write);
         if (rest.len == 0) {
             list_remove(&write->link);
@@ -261,7 +285,7 @@ static struct slice record_take(struct tls_stream *self, uint8_t gathered[RECORD
         if (rest.len >= GATHER_BYTES && len > 0) {
             break;
         }
-        size_t taken = rest.len < RECORD_BYTES - len ? rest.len : RECORD_BYTES - len;
+        size_t taken = rest.len < TLS_RECORD_BYTES - len ? rest.len : TLS_RECORD_BYTES - len;
         write->started = true;
         write->offset += taken;
         self->plain_bytes -= taken;
@@ -274,25 +298,23 @@ static struct slice record_take(struct tls_stream *self, uint8_t gathered[RECORD
     return slice_of(gathered, len);
 }
 
-/* Encrypts one record. False when nothing is left to encrypt or something failed. */
+/* Encrypts one record. False when nothing is left to encrypt. */
 static bool stream_encrypt(struct tls_stream *self)
 {
-    uint8_t gathered[RECORD_BYTES];
+    uint8_t gathered[TLS_RECORD_BYTES];
     struct list ended;
     list_init(&ended);
     struct slice record = record_take(self, gathered, &ended);
-    size_t written = 0;
-    bool ok = record.len == 0 || (SSL_write_ex(self->ssl, record.data, record.len, &written) == 1 &&
-                                  written == record.len);
+    if (record.len > 0) {
+        size_t room;
+        uint8_t *end = output_end(self, &room);
+        self->output->len += tls_record_seal(&self->records, record, end);
+    }
     while (!list_empty(&ended)) {
         struct tls_write *write = container_of(list_pop(&ended), struct tls_write, link);
-        write->done(write, ok ? ERRC_OK : ERRC_IO);
+        write->done(write, ERRC_OK);
     }
-    if (!ok) {
-        ERR_clear_error();
-        stream_fail(self, ERRC_IO, 0, "cannot encrypt");
-    }
-    return ok && record.len > 0;
+    return record.len > 0;
 }
 
 static bool can_send(const struct tls_stream *self)
@@ -305,9 +327,10 @@ static void drained(struct tls_stream *self)
 {
     if (!self->shut) {
         self->shut = true;
-        if (SSL_is_init_finished(self->ssl)) {
-            (void)SSL_shutdown(self->ssl);
-            ERR_clear_error();
+        if (tls_records_begun(&self->records)) {
+            size_t room;
+            uint8_t *end = output_end(self, &room);
+            self->output->len += tls_record_close(&self->records, end);
         }
         stream_flush(self);
     } else if (self->shutdown_request.data == NULL && self->state == STREAM_DRAINING) {
@@ -327,9 +350,9 @@ static void stream_flush(struct tls_stream *self)
         return;
     }
     self->flushing = true;
-    bool plain = self->state != STREAM_HANDSHAKE && SSL_is_init_finished(self->ssl);
+    bool plain = tls_records_begun(&self->records);
     for (unsigned i = 0; can_send(self); i++) {
-        while (plain && (self->output == NULL || self->output->capacity - self->output->len >= RECORD_ROOM) &&
+        while (plain && (self->output == NULL || self->output->capacity - self->output->len >= TLS_RECORD_ROOM) &&
                stream_encrypt(self)) {
         }
         if (!can_send(self) || self->flying != NULL || self->output == NULL || self->output->len == 0) {
@@ -403,19 +426,19 @@ void tls_stream_finish(struct tls_stream *self)
 }
 
 /* OpenSSL refused what the peer sent (or sent an alert itself). */
-static void tls_failed(struct tls_stream *self, enum errc code, const char *what)
+static void handshake_failed(struct tls_stream *self)
 {
     long verified = SSL_get_verify_result(self->ssl);
     if (verified != X509_V_OK) {
         ERR_clear_error();
-        (void)error_set(&self->reason, code, "%s: %s", what, X509_verify_cert_error_string(verified));
+        (void)error_set(&self->reason, ERRC_DENIED, "TLS handshake failed: %s", X509_verify_cert_error_string(verified));
     } else {
         char reason[128] = "";
         unsigned long failed = ERR_get_error();
         const char *text = ERR_reason_error_string(failed);
         (void)snprintf(reason, sizeof(reason), "%s", text != NULL ? text : "no reason given");
         ERR_clear_error();
-        (void)error_set(&self->reason, code, "%s: %s", what, reason);
+        (void)error_set(&self->reason, ERRC_DENIED, "TLS handshake failed: %s", reason);
     }
     drain_begin(self);
 }
@@ -425,38 +448,58 @@ static void stream_handshake(struct tls_stream *self)
     ERR_clear_error();
     int done = SSL_do_handshake(self->ssl);
     if (done == 1) {
+        tls_records_begin(&self->records, self->ssl);
         self->state = STREAM_OPEN;
         self->events->opened(self->data);
     } else {
         int why = SSL_get_error(self->ssl, done);
         if (why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE) {
-            tls_failed(self, ERRC_DENIED, "TLS handshake failed");
+            handshake_failed(self);
         }
     }
-    turn_post(self); /* our part of the handshake is to be sent */
+}
+
+/* The next record's data, as self->plain. False: it has not come, or the stream ends. */
+static bool record_open(struct tls_stream *self, uint8_t *target, size_t room)
+{
+    struct tls_record record;
+    enum errc rc = tls_record_open(&self->records, self->input->data + self->input_at, self->input->len - self->input_at, target, room,
+                                   &record, &self->reason);
+    self->starved = rc == ERRC_WOULD_BLOCK;
+    if (rc == ERRC_OK) {
+        self->input_at += record.wire_bytes;
+        self->plain = record.plain;
+    } else if (rc == ERRC_IO) {
+        stream_fail(self, rc, 0, "closed by the peer");
+    } else if (rc != ERRC_WOULD_BLOCK) {
+        tls_records_done(&self->records); /* nothing more is sent, so that who writes now knows that it was not */
+        drain_begin(self);
+    }
+    return rc == ERRC_OK;
 }
 
 /* One piece of plain text. False when there is none now. */
 static bool stream_read_one(struct tls_stream *self)
 {
     size_t room = 0;
-    size_t len = 0;
+    if (self->input == NULL || self->starved) {
+        return false;
+    }
     uint8_t *target = self->events->target(self->data, &room);
     ASSERT(room > 0);
-    ERR_clear_error();
-    if (SSL_read_ex(self->ssl, target, room, &len) == 1) {
+    if (self->plain.len == 0 && !record_open(self, target, room)) {
+        return false;
+    }
+    size_t len = self->plain.len < room ? self->plain.len : room;
+    if (self->plain.data != target) {
+        memcpy(target, self->plain.data, len);
+    }
+    self->plain = slice_skip(self->plain, len);
+    input_settle(self);
+    if (len > 0) {
         self->events->received(self->data, len);
-        return true;
     }
-    int why = SSL_get_error(self->ssl, 0);
-    if (why == SSL_ERROR_ZERO_RETURN) {
-        stream_fail(self, ERRC_IO, 0, "closed by the peer");
-    } else if (why == SSL_ERROR_WANT_WRITE) {
-        turn_post(self);
-    } else if (why != SSL_ERROR_WANT_READ) {
-        tls_failed(self, ERRC_CORRUPT, "TLS failed");
-    }
-    return false;
+    return true;
 }
 
 static void stream_read(struct tls_stream *self)
@@ -472,22 +515,32 @@ static void stream_read(struct tls_stream *self)
     }
     self->reading = false;
     if (self->state == STREAM_DRAINING) {
-        buffer_unref(self->input);
-        self->input = NULL;
+        input_drop(self);
     }
     if (self->input_ended && !self->paused && self->state != STREAM_DRAINING) {
         stream_fail(self, ERRC_IO, 0, "closed by the peer");
     }
 }
 
+static bool input_is_wanted(const struct tls_stream *self)
+{
+    return self->input == NULL || self->starved;
+}
+
+/* The beginning of a record moves to the front of its block, so that each read has nearly all of it. */
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
 {
     struct tls_stream *self = handle->data;
     (void)suggested;
-    ASSERT(self->input == NULL);
-    self->input = buffer_new(TLS_BLOCK_BYTES);
+    ASSERT(input_is_wanted(self));
+    if (self->input == NULL) {
+        self->input = buffer_new(TLS_BLOCK_BYTES);
+    }
+    struct buffer *input = self->input;
+    input->len -= self->input_at;
+    memmove(input->data, input->data + self->input_at, self->input_at > 0 ? input->len : 0);
     self->input_at = 0;
-    *ret = uv_buf_init((char *)self->input->data, (unsigned)self->input->capacity);
+    *ret = uv_buf_init((char *)input->data + input->len, (unsigned)(input->capacity - input->len));
 }
 
 static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
@@ -495,8 +548,7 @@ static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
     struct tls_stream *self = tcp->data;
     (void)block;
     if (len <= 0) {
-        buffer_unref(self->input);
-        self->input = NULL;
+        input_settle(self);
     }
     if (len == UV_EOF) {
         (void)uv_read_stop(tcp);
@@ -508,9 +560,13 @@ static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
     } else if (len < 0) {
         stream_fail(self, ERRC_IO, (int)len, "connection lost");
     } else if (len > 0) {
-        self->input->len = (size_t)len;
+        self->input->len += (size_t)len;
+        self->starved = false;
+        if (self->state == STREAM_HANDSHAKE) {
+            turn_post(self); /* our part of it is to be sent */
+        }
         stream_read(self);
-        if (self->input != NULL) {
+        if (!input_is_wanted(self)) {
             (void)uv_read_stop(tcp); /* paused; the rest waits */
         }
     }
@@ -518,7 +574,7 @@ static void on_bytes(uv_stream_t *tcp, ssize_t len, const uv_buf_t *block)
 
 static void reading_start(struct tls_stream *self)
 {
-    if (!self->input_ended && self->input == NULL && can_send(self)) {
+    if (!self->input_ended && input_is_wanted(self) && can_send(self)) {
         (void)uv_read_start((uv_stream_t *)&self->tcp, on_alloc, on_bytes);
     }
 }

@@ -24,7 +24,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TLS_BLOCK_BYTES (128u << 10)
+#define TLS_BLOCK_BYTES (256u << 10)
 #define TLS_ADDRESS_BYTES 64      /* "[v6 address]:port" and a terminator */
 #define TLS_LINGER_MS 1000        /* for the peer to read our last words */
 #define TLS_USER_TIMEOUT_MS 60000 /* a peer that acknowledges nothing for so long is gone */

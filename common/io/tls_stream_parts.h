@@ -5,6 +5,7 @@
 #define COMMON_IO_TLS_STREAM_PARTS_H
 
 #include "common/base/buffer.h"
+#include "common/io/tls_record.h"
 #include "common/io/tls_stream.h"
 
 #include <openssl/ssl.h>
@@ -23,11 +24,14 @@ struct tls_stream {
     enum stream_state state;
     struct error reason; /* why it ends */
     uv_tcp_t tcp;
-    SSL *ssl;
+    SSL *ssl;                   /* does the handshake */
+    struct tls_records records; /* and these the rest */
     char address[TLS_ADDRESS_BYTES];
 
-    struct buffer *input; /* cipher text that OpenSSL has not taken; NULL when there is none */
-    size_t input_at;
+    struct buffer *input; /* what has come and is not handed on; NULL when there is none */
+    size_t input_at;      /* cipher text begins here */
+    struct slice plain;   /* before that: what is left of a record that was opened in place */
+    bool starved;         /* what `input` has is no whole record */
     bool paused;
     bool reading; /* inside stream_read() */
     bool input_ended;

@@ -22,14 +22,25 @@ static struct sockaddr_in loopback(const char *address)
     return in;
 }
 
-int raw_connect(const char *address)
+/* -1: nobody listens. */
+static int connect_try(const char *address)
 {
     struct sockaddr_in in = loopback(address);
     struct timeval limit = { 30, 0 };
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     ASSERT(fd >= 0);
-    ASSERT(connect(fd, (struct sockaddr *)&in, sizeof(in)) == 0);
+    if (connect(fd, (struct sockaddr *)&in, sizeof(in)) != 0) {
+        (void)close(fd);
+        return -1;
+    }
     ASSERT(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) == 0);
+    return fd;
+}
+
+int raw_connect(const char *address)
+{
+    int fd = connect_try(address);
+    ASSERT(fd >= 0);
     return fd;
 }
 
@@ -173,10 +184,15 @@ static void pair_open(struct raw_proxy *proxy)
 {
     int client = accept(proxy->listener, NULL, NULL);
     ASSERT(client >= 0);
+    int server = connect_try(proxy->target);
+    if (server < 0) {
+        (void)close(client);
+        return;
+    }
     for (unsigned i = 0; i < RAW_PROXY_PAIRS; i++) {
         if (proxy->pairs[i][0] < 0) {
             proxy->pairs[i][0] = client;
-            proxy->pairs[i][1] = raw_connect(proxy->target);
+            proxy->pairs[i][1] = server;
             (void)atomic_fetch_add(&proxy->accepted, 1);
             return;
         }

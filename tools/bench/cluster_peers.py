@@ -98,14 +98,17 @@ def report(options: argparse.Namespace, seen: dict) -> None:
     source = document.source("make bench-peers", options.data)
     page = ["# A cluster beside MinIO's: all figures", "", source, "",
             f"The client is minio/warp {warp.VERSION}, which signs bodies in chunks, with 16 connections for 4 KiB and 4 for 10 MiB, to one",
-            f"address. {options.rounds} rounds of {options.seconds} s. Each cell is the median (least to most), and in bold Cairn's as a multiple of it.",
-            "", *peers_report.figures_table(seen)]
-    rows = [peers_report.target_row("minio", workload, figure, peers_report.ratios(seen[workload]["cairn"], seen[workload]["minio"], figure),
-                                    target) for workload, figure, target in TARGETS if workload in seen]
-    document.replace(["## A cluster beside MinIO's", "", f"{source} All figures: {document.write_raw('clusters', page, options.output)}.", "",
-                      "Six nodes of one disk each, 4+2, on one machine. Cairn has three voters, a gateway, and TLS between all of them; MinIO",
-                      f"{Minio.version} has no TLS. CPU time is that of all processes.", "", *peers_report.TARGETS_HEAD, *rows],
-                     options.output)
+            f"address. {options.rounds} rounds of {options.seconds} s.",
+            "Each cell is the median (least to most), and in bold Cairn's as a multiple of it.", "", *peers_report.figures_table(seen)]
+    link = document.write_raw("clusters", page, options.output)
+    lines = ["## A cluster beside MinIO's", "", f"{source} All figures: {link}.", "",
+             "Six nodes of one disk each, 4+2, on one machine. Cairn has three voters, a gateway, and TLS between all of them; MinIO",
+             f"{Minio.version} has no TLS. CPU time is that of all processes.", "", *peers_report.TARGETS_HEAD]
+    for workload, figure, target in TARGETS:
+        if workload in seen:
+            times = peers_report.ratios(seen[workload]["cairn"], seen[workload]["minio"], figure)
+            lines.append(peers_report.target_row("minio", workload, figure, times, target))
+    document.replace(lines, options.output)
 
 
 def main() -> None:

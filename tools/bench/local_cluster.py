@@ -15,11 +15,12 @@ MIB = 1 << 20
 
 
 class Cluster:
-    """words: options of `deploy/local-cluster up`; below: where its folder is made; program: another than this commit's."""
+    """words: options of `deploy/local-cluster up`; below: where its folder is made; program: another than this commit's;
+    environment: more variables for its processes."""
 
-    def __init__(self, *words, below=None, program=None):
+    def __init__(self, *words, below=None, program=None, environment=None):
         self.folder = os.path.join(tempfile.mkdtemp(prefix="cairn-bench-", dir=below), "cluster")
-        self.program = program or binary()
+        self.variables = dict(os.environ, **(environment or {}), CAIRN_BINARY=program or binary())
         self.shown = json.loads(self.tool("up", "--json", *words))
         self.url = self.shown["gateways"][0]
         self.environment = dict(os.environ, CAIRN_ACCESS_KEY=self.shown["access_key"],
@@ -27,7 +28,7 @@ class Cluster:
 
     def tool(self, *words):
         return subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), *words, "--dir", self.folder], check=True,
-                              env=dict(os.environ, CAIRN_BINARY=self.program), capture_output=True, text=True).stdout
+                              env=self.variables, capture_output=True, text=True).stdout
 
     def __enter__(self):
         return self

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -53,6 +54,26 @@ static void await_calls(unsigned count)
         (void)usleep(10000);
     }
     assert_int_equal(atomic_load(&world.calls), count);
+}
+
+static uint64_t process_cpu_ms(void)
+{
+    struct timespec used;
+    assert_int_equal(clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used), 0);
+    return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
+}
+
+static void a_handshake_that_waits_uses_no_processor(void **state)
+{
+    (void)state;
+    open_with(NULL, NULL);
+    int silent = raw_connect(world.address);
+    (void)usleep(100000);
+    uint64_t before_ms = process_cpu_ms();
+    (void)usleep(500000);
+    assert_in_range(process_cpu_ms() - before_ms, 0, 50);
+    (void)close(silent);
+    close_all();
 }
 
 static void one_call(void **state)
@@ -493,6 +514,7 @@ static void idle_connections_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_handshake_that_waits_uses_no_processor),
         cmocka_unit_test(one_call),       cmocka_unit_test(many_calls),           cmocka_unit_test(too_large),
         cmocka_unit_test(backpressure),   cmocka_unit_test(slow_reader),          cmocka_unit_test(server_total),
         cmocka_unit_test(client_queue),   cmocka_unit_test(small_before_bulk),    cmocka_unit_test(graceful_stop),

@@ -1,0 +1,191 @@
+#include "common/base/aead.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+
+#include <limits.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <pthread.h>
+#include <string.h>
+
+#ifdef CAIRN_IPSEC_MB
+#include <intel-ipsec-mb.h>
+#endif
+#ifdef __aarch64__
+#include <sys/auxv.h>
+#endif
+
+struct aead {
+#ifdef CAIRN_IPSEC_MB
+    _Alignas(64) struct gcm_key_data key;
+    struct gcm_context_data message;
+#endif
+    EVP_CIPHER_CTX *evp; /* NULL: it is intel-ipsec-mb's */
+    enum aead_way way;
+};
+
+/* ---- intel-ipsec-mb ---- */
+
+#ifdef CAIRN_IPSEC_MB
+static IMB_MGR *manager; /* a table of functions, only read once it is made; NULL: they are no faster than OpenSSL's here */
+static pthread_once_t manager_once = PTHREAD_ONCE_INIT;
+
+static void manager_create(void)
+{
+    if ((imb_get_feature_flags() & IMB_CPUFLAGS_AVX512_T2) == IMB_CPUFLAGS_AVX512_T2) {
+        manager = alloc_mb_mgr(0);
+        ASSERT(manager != NULL);
+        init_mb_mgr_auto(manager, NULL);
+        ASSERT(imb_get_errno(manager) == 0); /* its test of itself */
+    }
+}
+
+static bool has_vaes(void)
+{
+    (void)pthread_once(&manager_once, manager_create);
+    return manager != NULL;
+}
+
+static void vaes_key(struct aead *aead, const uint8_t *key)
+{
+    IMB_AES128_GCM_PRE(manager, key, &aead->key);
+}
+
+static void vaes_begin(struct aead *aead, const uint8_t *nonce, struct slice associated)
+{
+    IMB_AES128_GCM_INIT(manager, &aead->key, &aead->message, nonce, associated.data, associated.len);
+}
+
+static void vaes_update(struct aead *aead, struct slice bytes, uint8_t *target)
+{
+    if (aead->way == AEAD_SEAL) {
+        IMB_AES128_GCM_ENC_UPDATE(manager, &aead->key, &aead->message, target, bytes.data, bytes.len);
+    } else {
+        IMB_AES128_GCM_DEC_UPDATE(manager, &aead->key, &aead->message, target, bytes.data, bytes.len);
+    }
+}
+
+static void vaes_end(struct aead *aead, uint8_t *ret_tag)
+{
+    if (aead->way == AEAD_SEAL) {
+        IMB_AES128_GCM_ENC_FINALIZE(manager, &aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
+    } else {
+        IMB_AES128_GCM_DEC_FINALIZE(manager, &aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
+    }
+}
+#else
+#define has_vaes() false
+#define vaes_key(...) UNREACHABLE()
+#define vaes_begin(...) UNREACHABLE()
+#define vaes_update(...) UNREACHABLE()
+#define vaes_end(...) UNREACHABLE()
+#endif
+
+/* ---- which ---- */
+
+size_t aead_key_bytes(enum aead_kind kind)
+{
+    return kind == AEAD_AES_128_GCM ? 16 : 32;
+}
+
+enum aead_kind aead_fastest(void)
+{
+#if defined(__x86_64__)
+    return __builtin_cpu_supports("aes") ? AEAD_AES_128_GCM : AEAD_CHACHA20_POLY1305;
+#elif defined(__aarch64__)
+    return (getauxval(AT_HWCAP) & HWCAP_AES) != 0 ? AEAD_AES_128_GCM : AEAD_CHACHA20_POLY1305;
+#else
+    return AEAD_AES_128_GCM;
+#endif
+}
+
+const char *aead_fastest_name(void)
+{
+    return has_vaes() ? "AES-128-GCM (VAES)" : aead_fastest() == AEAD_AES_128_GCM ? "AES-128-GCM" : "ChaCha20-Poly1305";
+}
+
+/* ---- doors: OpenSSL fails for lack of memory only ---- */
+
+struct aead *aead_new(enum aead_kind kind, enum aead_way way, const uint8_t *key)
+{
+    struct aead *aead = mem_aligned(_Alignof(struct aead), sizeof(*aead));
+    aead->way = way;
+    aead->evp = NULL;
+    if (kind == AEAD_AES_128_GCM && has_vaes()) {
+        vaes_key(aead, key);
+        return aead;
+    }
+    aead->evp = EVP_CIPHER_CTX_new();
+    ASSERT(aead->evp != NULL);
+    const EVP_CIPHER *cipher = kind == AEAD_AES_128_GCM ? EVP_aes_128_gcm() : EVP_chacha20_poly1305();
+    int done = EVP_CipherInit_ex(aead->evp, cipher, NULL, key, NULL, way == AEAD_SEAL);
+    ASSERT(done == 1);
+    return aead;
+}
+
+void aead_free(struct aead *aead)
+{
+    if (aead != NULL) {
+        EVP_CIPHER_CTX_free(aead->evp);
+        mem_wipe(aead, sizeof(*aead));
+        mem_free(aead);
+    }
+}
+
+/* target: NULL for associated bytes */
+static void evp_update(struct aead *aead, struct slice bytes, uint8_t *target)
+{
+    int len = 0;
+    ASSERT(bytes.len <= INT_MAX);
+    int done = EVP_CipherUpdate(aead->evp, target, &len, bytes.data, (int)bytes.len);
+    ASSERT(done == 1 && (size_t)len == bytes.len);
+}
+
+void aead_begin(struct aead *aead, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated)
+{
+    if (aead->evp == NULL) {
+        vaes_begin(aead, nonce, associated);
+        return;
+    }
+    int done = EVP_CipherInit_ex(aead->evp, NULL, NULL, NULL, nonce, -1);
+    ASSERT(done == 1);
+    if (associated.len > 0) {
+        evp_update(aead, associated, NULL);
+    }
+}
+
+void aead_update(struct aead *aead, struct slice bytes, uint8_t *target)
+{
+    if (bytes.len > 0 && aead->evp == NULL) {
+        vaes_update(aead, bytes, target);
+    } else if (bytes.len > 0) {
+        evp_update(aead, bytes, target);
+    }
+}
+
+void aead_seal_end(struct aead *aead, uint8_t ret_tag[AEAD_TAG_BYTES])
+{
+    int len = 0;
+    ASSERT(aead->way == AEAD_SEAL);
+    if (aead->evp == NULL) {
+        vaes_end(aead, ret_tag);
+        return;
+    }
+    bool done = EVP_CipherFinal_ex(aead->evp, ret_tag, &len) == 1 &&
+                EVP_CIPHER_CTX_ctrl(aead->evp, EVP_CTRL_AEAD_GET_TAG, AEAD_TAG_BYTES, ret_tag) == 1;
+    ASSERT(done);
+}
+
+bool aead_open_end(struct aead *aead, const uint8_t tag[AEAD_TAG_BYTES])
+{
+    uint8_t own[AEAD_TAG_BYTES];
+    int len = 0;
+    ASSERT(aead->way == AEAD_OPEN);
+    if (aead->evp == NULL) {
+        vaes_end(aead, own);
+        return CRYPTO_memcmp(own, tag, AEAD_TAG_BYTES) == 0;
+    }
+    memcpy(own, tag, AEAD_TAG_BYTES);
+    return EVP_CIPHER_CTX_ctrl(aead->evp, EVP_CTRL_AEAD_SET_TAG, AEAD_TAG_BYTES, own) == 1 && EVP_CipherFinal_ex(aead->evp, own, &len) == 1;
+}

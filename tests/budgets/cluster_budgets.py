@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""What a large PUT and GET cost all processes of a cluster together, in copies and in calls to the system.
+
+    tests/budgets/cluster_budgets.py
+
+How many reads a socket takes is the scheduler's choice, so these are bounds of the design, not measured figures with a margin.
+"""
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib"), os.path.join(ROOT, "tools", "bench")]
+
+from counter import Counter, Skip, equal, true  # noqa: E402
+from local_cluster import Cluster  # noqa: E402
+from meters import Calls, Memory, threads  # noqa: E402
+from run_budgets import LIBRARY  # noqa: E402
+from s3http import S3  # noqa: E402
+
+MIB = 32
+BODY = os.urandom(MIB << 20)
+WIRE = {"PUT": 1.5, "GET": 1}  # bytes between gateway and storage nodes for each of the object, at 4+2
+INTO_CELLS = {"PUT": 1, "GET": 0}  # copies
+RESTS = 1 / 3  # of the bytes on the wire: a read of 64 KiB or more may end in a record of 16 KiB, which is moved to the front
+CALLS_A_MIB = 32  # of the gateway's loops to the nodes, for each on the wire; one for each record would be 64
+
+
+def sender(s3, verb):
+    if verb == "PUT":
+        return lambda: equal(s3.put("budgets", "k", BODY).status, 200, "PUT")
+    return lambda: true(s3.get("budgets", "k").body == BODY, "GET")
+
+
+def copies(memory, cluster, s3, verb):
+    names = {thread: name for process in cluster.shown["processes"] for thread, name in threads(process["pid"]).items()}
+    found = []
+    for _ in range(3):
+        before = memory.read(names)
+        sender(s3, verb)()
+        found.append(sum(count for (what, _), count in (memory.read(names) - before).items() if what == "copied") / len(BODY))
+    print(f"{verb}: each byte is copied {min(found):.2f} times")
+    true(min(found) <= INTO_CELLS[verb] + RESTS * WIRE[verb], f"each byte is copied {min(found):.2f} times")
+
+
+def calls(meter, cluster, s3, verb):
+    if not shutil.which(meter.needs):
+        raise Skip(f"{meter.needs} is not installed")
+    gateway = next(process["pid"] for process in cluster.shown["processes"] if process["role"] == "gateway")
+    found = min(sum(count for (_, who), count in counts.items() if who.startswith("rpc-nodes"))
+                for counts in meter.each(gateway, sender(s3, verb), 3)) / (MIB * WIRE[verb])
+    print(f"{verb}: {found:.1f} calls for each MiB")
+    true(0 < found <= CALLS_A_MIB, f"{found:.1f} calls for each MiB")
+
+
+def main():
+    counter = Counter("cluster budgets")
+    subprocess.run([os.path.join(ROOT, "tools", "build.sh"), "release", "cairn", "budget_counters"], check=True)
+    with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
+        memory = Memory(folder, LIBRARY)
+        with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", environment=memory.server["env"]) as cluster:
+            s3 = S3("127.0.0.1", int(cluster.url.rpartition(":")[2]), cluster.shown["access_key"], cluster.shown["secret_key"])
+            equal(s3.make_bucket("budgets").status, 200, "make bucket")
+            for verb in WIRE:
+                counter.case(f"{verb}: copies", copies, memory, cluster, s3, verb)
+                counter.case(f"{verb}: calls", calls, Calls(folder), cluster, s3, verb)
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()
