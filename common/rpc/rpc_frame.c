@@ -103,6 +103,21 @@ enum errc rpc_frame_header_decode(const uint8_t bytes[RPC_HEADER_BYTES], uint16_
 
 /* ---- writing ---- */
 
+static uint32_t payloads_sum(uint32_t crc, const struct rpc_frame_header *header, struct buffer *const *payloads)
+{
+    for (unsigned i = 0; rpc_frame_sums_payloads(header->version) && i < header->payload_count; i++) {
+        crc = crc32c_update(crc, payloads[i]->data, payloads[i]->len);
+    }
+    return crc;
+}
+
+struct rpc_frame_header rpc_frame_header_for(struct rpc_frame_header header, uint16_t version, struct buffer *const *payloads)
+{
+    header.version = version;
+    header.body_crc = payloads_sum(header.body_crc, &header, payloads);
+    return header;
+}
+
 enum errc rpc_frame_prefix(struct rpc_frame_header *header, const struct rpc_frame_parts *parts, struct enc *prefix,
                            struct error *e)
 {
@@ -127,10 +142,7 @@ enum errc rpc_frame_prefix(struct rpc_frame_header *header, const struct rpc_fra
     enc_raw(prefix, parts->text.data, header->text_bytes);
     uint32_t crc = crc32c_update(0, prefix->data + start + RPC_HEADER_BYTES, prefix->len - start - RPC_HEADER_BYTES);
     crc = crc32c_update(crc, parts->head.data, parts->head.len);
-    for (unsigned i = 0; i < parts->payload_count; i++) {
-        crc = crc32c_update(crc, parts->payloads[i]->data, parts->payloads[i]->len);
-    }
-    header->body_crc = crc;
+    header->body_crc = payloads_sum(crc, header, parts->payloads);
     rpc_frame_header_encode(header, prefix->data + start);
     return ERRC_OK;
 }

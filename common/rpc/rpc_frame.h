@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #define RPC_PROTOCOL_MIN 1u /* versions of the protocol that this program speaks */
-#define RPC_PROTOCOL_MAX 1u
+#define RPC_PROTOCOL_MAX 2u
 #define RPC_HEADER_BYTES 48u
 #define RPC_HEAD_BYTES_MAX (4u << 20)
 #define RPC_PAYLOAD_BYTES_MAX (4u << 20) /* of all payloads of a frame together */
@@ -40,12 +40,18 @@ struct rpc_frame_header {
     uint16_t payload_count;
     uint16_t text_bytes;  /* the story of a status other than OK */
     uint32_t deadline_ms; /* what is left of a request's time; 0: no deadline */
-    uint32_t body_crc;    /* CRC32C of all that follows the header */
+    uint32_t body_crc;    /* CRC32C of what follows the header: rpc_frame_sums_payloads() */
 };
 
 static inline uint64_t rpc_frame_body_bytes(const struct rpc_frame_header *header)
 {
     return (uint64_t)header->payload_count * 4 + header->text_bytes + header->head_bytes + header->payload_bytes;
+}
+
+/* Payloads are cells, which have checksums of their own: only version 1 sums them once more. */
+static inline bool rpc_frame_sums_payloads(uint16_t version)
+{
+    return version == 1;
 }
 
 void rpc_frame_header_encode(const struct rpc_frame_header *header, uint8_t ret_bytes[RPC_HEADER_BYTES]);
@@ -68,6 +74,9 @@ struct rpc_frame_parts {
  * payloads follow it on the wire. INVALID if the parts are beyond the limits; `prefix` is then unchanged. */
 MUST_CHECK enum errc rpc_frame_prefix(struct rpc_frame_header *header, const struct rpc_frame_parts *parts,
                                       struct enc *prefix, struct error *e);
+
+/* A header that rpc_frame_prefix() has completed for RPC_PROTOCOL_MAX, as a connection of that version wants it. */
+struct rpc_frame_header rpc_frame_header_for(struct rpc_frame_header header, uint16_t version, struct buffer *const *payloads);
 
 /* ---- HELLO ---- */
 

@@ -264,11 +264,11 @@ void link_send(struct link *self, struct client_call *call)
     self->call_bytes += call->bytes;
     call->sent_ns = env_now_ns(self->client->config.env);
     call->writing = true;
-    call->header.version = self->reader.version;
+    struct rpc_frame_header header = rpc_frame_header_for(call->header, self->reader.version, call->payloads);
     if (call->call->deadline_ns != 0) {
         uint32_t left_ms = client_left_ms(self->client, call->call->deadline_ns);
-        call->header.deadline_ms = left_ms > 0 ? left_ms : 1; /* 0 is for none; its timer is about to run */
+        header.deadline_ms = left_ms > 0 ? left_ms : 1; /* 0 is for none; its timer is about to run */
     }
-    rpc_frame_header_encode(&call->header, call->prefix.data);
+    rpc_frame_header_encode(&header, call->prefix.data);
     tls_stream_write(self->stream, &call->write);
 }

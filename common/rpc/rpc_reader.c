@@ -188,7 +188,7 @@ enum rpc_read_event rpc_reader_received(struct rpc_reader *reader, size_t len, s
     size_t size;
     const uint8_t *memory = part(reader, &size);
     ASSERT(len <= size - reader->have);
-    if (reader->stage != STAGE_HEADER) {
+    if (reader->stage != STAGE_HEADER && (reader->stage != STAGE_PAYLOADS || rpc_frame_sums_payloads(reader->frame.header.version))) {
         reader->crc = crc32c_update(reader->crc, memory + reader->have, len);
     }
     reader->have += len;

@@ -163,6 +163,32 @@ static void every_flip_is_seen(void **state)
     enc_free(&enc);
 }
 
+/* The budget of checksums: from version 2 on cells are not summed a second time. A peer of version 1 gets the frame that it knows. */
+static void payloads_are_summed_in_version_1_only(void **state)
+{
+    (void)state;
+    struct buffer *payloads[2] = { payload_of(20, 1), payload_of(11, 2) };
+    struct rpc_frame_header header = { .version = 2, .kind = RPC_FRAME_REQUEST, .call_id = 5, .method = 0x0206 };
+    struct rpc_frame_parts parts = { SLICE_EMPTY, slice_str("the head"), payloads, 2 };
+    struct enc enc = frame_of(&header, &parts);
+    struct enc old = small_frame();
+    for (size_t at = 0; at < enc.len; at++) {
+        struct rpc_reader reader;
+        rpc_reader_init(&reader, 2);
+        enc.data[at] ^= 1;
+        assert_int_equal(feed(&reader, enc_slice(&enc), SIZE_MAX, false), at < enc.len - 31 ? RPC_READ_FAILED : RPC_READ_FRAME);
+        enc.data[at] ^= 1;
+        rpc_reader_done(&reader);
+    }
+    header = rpc_frame_header_for(header, 1, payloads);
+    rpc_frame_header_encode(&header, enc.data);
+    assert_true(slice_equal(enc_slice(&enc), enc_slice(&old)));
+    buffer_unref(payloads[0]);
+    buffer_unref(payloads[1]);
+    enc_free(&enc);
+    enc_free(&old);
+}
+
 static enum errc decode(const struct rpc_frame_header *header, struct error *e)
 {
     uint8_t bytes[RPC_HEADER_BYTES];
@@ -283,6 +309,7 @@ static void hellos(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(payloads_are_summed_in_version_1_only),
         cmocka_unit_test(frames_round_trip),        cmocka_unit_test(no_cut_is_a_frame),
         cmocka_unit_test(every_flip_is_seen),       cmocka_unit_test(limits_hold),
         cmocka_unit_test(payload_table_is_checked), cmocka_unit_test(versions),

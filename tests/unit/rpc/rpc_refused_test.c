@@ -427,9 +427,12 @@ static void programs_below_the_clusters_level(void **state)
 static void wrong_frames(void **state)
 {
     (void)state;
-    struct rpc_frame_header header = { .version = 1, .kind = RPC_FRAME_REQUEST, .method = RPC_NODE_SHARD_STAT };
+    struct rpc_frame_header header = { .version = RPC_PROTOCOL_MAX, .kind = RPC_FRAME_REQUEST, .method = RPC_NODE_SHARD_STAT };
     struct enc good = raw_frame(&header, slice_str("e"));
     refused_bytes(false, enc_slice(&good), ERRC_INVALID, "out of place"); /* before HELLO */
+    enc_free(&good);
+    header.version = 1;
+    good = raw_frame(&header, slice_str("e"));
     uint8_t *last = &good.data[good.len - 1];
     *last ^= 1;
     refused_bytes(true, enc_slice(&good), ERRC_CORRUPT, "body");
