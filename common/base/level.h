@@ -10,6 +10,8 @@
 #define COMMON_BASE_LEVEL_H
 
 #define LEVEL_FIRST 1u /* of metadata that have no record of one */
+#define LEVEL_READS 6u   /* followers answer queries */
+#define LEVEL_RECORDS 6u /* programs from here on have TLS records of their own, and frames of version 2 */
 
 unsigned level_ours(void);
 

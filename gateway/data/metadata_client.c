@@ -9,6 +9,7 @@
 
 #define KIND_COMMAND 0
 #define KIND_RENEW 0xff
+#define LONG_ROWS 100 /* a page of so many costs more than a question for a read index */
 
 void metadata_client_init(struct metadata_client *client, struct rpc_channel *channel, struct env *env,
                           uint64_t timeout_ms)
@@ -16,6 +17,7 @@ void metadata_client_init(struct metadata_client *client, struct rpc_channel *ch
     client->channel = channel;
     client->failover = NULL;
     client->env = env;
+    client->reads = METADATA_READS_LEADER;
     client->timeout_ms = timeout_ms;
     atomic_init(&client->index_seen, 0);
 }
@@ -158,6 +160,7 @@ static void op_on_reply(struct rpc_call *call)
     op->done(op);
 }
 
+/* META_READ becomes META_QUERY wherever it goes to the leader. */
 static void op_start(struct metadata_client *client, struct meta_op *op, uint16_t method)
 {
     ASSERT(op->done != NULL);
@@ -165,7 +168,8 @@ static void op_start(struct metadata_client *client, struct meta_op *op, uint16_
     op->client = client;
     memset(&op->call, 0, sizeof(op->call));
     error_clear(&op->error);
-    op->call.method = method;
+    op->is_read = method == RPC_META_READ;
+    op->call.method = op->is_read ? RPC_META_QUERY : method;
     op->call.head = enc_slice(&op->head);
     op->call.deadline_ns = op->deadline_ns;
     if (op->deadline_ns == 0 && client->timeout_ms > 0) {
@@ -214,12 +218,23 @@ void meta_propose(struct metadata_client *client, struct meta_op *op, const stru
     op_start(client, op, RPC_META_PROPOSE);
 }
 
-void meta_query(struct metadata_client *client, struct meta_op *op, const struct meta_query *query)
+static void query_start(struct metadata_client *client, struct meta_op *op, const struct meta_query *query, uint16_t method)
 {
     enc_reset(&op->head);
     meta_query_encode(&op->head, query);
     op->kind = query->type;
-    op_start(client, op, RPC_META_QUERY);
+    op->is_long = (query->type == META_QRY_LIST || query->type == META_QRY_LIST_VERSIONS) && query->limit >= LONG_ROWS;
+    op_start(client, op, method);
+}
+
+void meta_query(struct metadata_client *client, struct meta_op *op, const struct meta_query *query)
+{
+    query_start(client, op, query, RPC_META_QUERY);
+}
+
+void meta_read(struct metadata_client *client, struct meta_op *op, const struct meta_query *query)
+{
+    query_start(client, op, query, client->reads == METADATA_READS_LEADER ? RPC_META_QUERY : RPC_META_READ);
 }
 
 void meta_session_renew(struct metadata_client *client, struct meta_op *op, uint64_t session, uint64_t oldest)

@@ -19,9 +19,23 @@
 
 #define METADATA_VOTERS_MAX 9
 
+/* What becomes known of a voter while calls run; any thread may change it. */
+struct metadata_reach {
+    atomic_bool reads;              /* its program answers META_READ */
+    atomic_bool is_near;            /* in this process's zone */
+};
+
 struct metadata_voter {
     struct node_id node;
     struct rpc_channel *channel;    /* borrowed until the client is done */
+    const struct metadata_reach *reach; /* likewise; NULL: it is asked only as the leader */
+};
+
+/* Who answers meta_read(). */
+enum metadata_reads {
+    METADATA_READS_LEADER,
+    METADATA_READS_AUTO,            /* voters of this zone if there are some; the leader while little is asked, else all in turn */
+    METADATA_READS_SPREAD,          /* all in turn */
 };
 
 struct metadata_failover;
@@ -30,6 +44,7 @@ struct metadata_client {
     struct rpc_channel *channel;
     struct metadata_failover *failover; /* NULL: one channel, every call is tried once */
     struct env *env;
+    enum metadata_reads reads;      /* LEADER; may be set before the first call */
     uint64_t timeout_ms;            /* deadline of calls whose op gives none; 0: none */
     _Atomic uint64_t index_seen;    /* highest log index of any answer: lower bound of the applied state */
 };
@@ -81,6 +96,7 @@ struct meta_op {
     uint16_t rounds;
     uint16_t place;                 /* of its name, + 1; 0: none */
     uint8_t voter;
+    bool is_read, is_long;          /* of meta_read(); a page of a listing */
     bool hinted, unknown;
     uint8_t kind;                   /* enum meta_query_type; 0: command; 0xff: renew */
 };
@@ -104,6 +120,8 @@ void meta_op_init(struct meta_op *op, struct executor *executor, struct arena *a
                   void (*done)(struct meta_op *op), void *data);
 void meta_propose(struct metadata_client *client, struct meta_op *op, const struct meta_command *command);
 void meta_query(struct metadata_client *client, struct meta_op *op, const struct meta_query *query);
+/* As linearizable, for what S3 clients ask: a follower may answer, which takes a round trip more and spares the leader. */
+void meta_read(struct metadata_client *client, struct meta_op *op, const struct meta_query *query);
 /* META_SESSION_RENEW: head and reply are two u64 each (session, oldest index that one of its reads needs or may come to
  * need; reply: the oldest index that any live session needs, the index that is applied now). */
 void meta_session_renew(struct metadata_client *client, struct meta_op *op, uint64_t session, uint64_t oldest);

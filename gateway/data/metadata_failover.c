@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/base/spin_lock.h"
+#include "common/rpc/rpc_schema.h"
 
 #include <string.h>
 
@@ -13,6 +14,8 @@
 #define PAUSE_MS 25             /* after a round of all voters; doubles */
 #define PAUSE_MS_MAX 400
 #define SILENT_ROUNDS 8         /* one in so many asks silent voters too */
+#define BUSY_READS 16           /* under way; with fewer the leader's answer is the sooner and the cheaper one */
+#define SHUNNED_MS 5000         /* a follower that did not answer */
 #define PLACES (FAILOVER_LANES * META_REQUESTS_KEPT)
 
 struct metadata_failover {
@@ -21,6 +24,9 @@ struct metadata_failover {
     struct spin_lock lock;                  /* guards what follows */
     unsigned voter_count, leader;
     struct metadata_voter voters[METADATA_VOTERS_MAX];
+    uint64_t shunned_ns[METADATA_VOTERS_MAX]; /* gets no read before this, and then one to try it; 0: it answers */
+    unsigned reads;                         /* under way */
+    unsigned reader;                        /* whose turn it was last */
     void (*on_unknown)(void *data, const struct meta_leader *leader);
     void *on_unknown_data;
     uint64_t counter;                       /* of names */
@@ -56,6 +62,7 @@ void failover_voters(struct metadata_failover *failover, const struct metadata_v
     struct node_id leader = failover->voters[failover->leader].node;
     failover->leader = 0;
     for (unsigned i = 0; i < count; i++) {
+        failover->shunned_ns[i] = node_id_equal(voters[i].node, failover->voters[i].node) ? failover->shunned_ns[i] : 0;
         failover->voters[i] = voters[i];
         failover->leader = node_id_equal(voters[i].node, leader) ? i : failover->leader;
     }
@@ -99,6 +106,36 @@ static void name_give(struct metadata_failover *failover, struct meta_op *op)
     }
 }
 
+/* ---- reads: under the lock ---- */
+
+/* Bits of those that may get a read now: of this zone, if `near`. */
+static unsigned readers(const struct metadata_failover *failover, uint64_t now_ns, bool near)
+{
+    unsigned bits = 0;
+    for (unsigned i = 0; i < failover->voter_count; i++) {
+        const struct metadata_reach *reach = failover->voters[i].reach;
+        bool answers = i == failover->leader || (reach != NULL && atomic_load(&reach->reads) && now_ns >= failover->shunned_ns[i]);
+        bits |= answers && (!near || (reach != NULL && atomic_load(&reach->is_near))) ? 1u << i : 0;
+    }
+    return bits;
+}
+
+static unsigned reader_choose(struct metadata_failover *failover, const struct meta_op *op, uint64_t now_ns)
+{
+    bool is_auto = op->client->reads == METADATA_READS_AUTO;
+    unsigned bits = is_auto ? readers(failover, now_ns, true) : 0;
+    bits = bits != 0 ? bits : readers(failover, now_ns, false);
+    if (is_auto && (bits >> failover->leader & 1) != 0 && failover->reads <= BUSY_READS && !op->is_long) {
+        return failover->leader;
+    }
+    do {
+        failover->reader = (failover->reader + 1) % failover->voter_count;
+    } while ((bits >> failover->reader & 1) == 0);
+    uint64_t *shunned_ns = &failover->shunned_ns[failover->reader];
+    *shunned_ns = *shunned_ns > 0 ? now_ns + SHUNNED_MS * NS_PER_MS : 0;
+    return failover->reader;
+}
+
 /* ---- attempts ---- */
 
 /* Of two times, of which 0 is none. */
@@ -132,8 +169,11 @@ void failover_begin(struct metadata_failover *failover, struct meta_op *op)
     op->rounds = 0;
     op->hinted = false;
     op->unknown = false;
+    uint64_t now_ns = op->is_read ? env_now_ns(failover->env) : 0;
     spin_lock_take(&failover->lock);
-    op->voter = (uint8_t)failover->leader;
+    failover->reads += op->is_read ? 1 : 0;
+    op->voter = (uint8_t)(op->is_read ? reader_choose(failover, op, now_ns) : failover->leader);
+    op->call.method = op->voter != failover->leader ? RPC_META_READ : op->call.method;
     spin_lock_give(&failover->lock);
     attempt(failover, op);
 }
@@ -235,11 +275,39 @@ static void end(struct metadata_failover *failover, struct meta_op *op)
         (void)error_set(&op->call.error, ERRC_TIMEOUT, "the voters do not take it, and one may have done it");
     }
     name_give(failover, op);
+    if (op->is_read) {
+        spin_lock_take(&failover->lock);
+        failover->reads--;
+        spin_lock_give(&failover->lock);
+    }
+}
+
+/* A read at a follower has ended. True: it goes to the leader now. */
+static bool read_again(struct metadata_failover *failover, struct meta_op *op)
+{
+    uint64_t now_ns = op->call.status != ERRC_OK ? env_now_ns(failover->env) : 0;
+    bool again = op->call.status != ERRC_OK && (op->until_ns == 0 || now_ns < op->until_ns);
+    spin_lock_take(&failover->lock);
+    failover->shunned_ns[op->voter] = op->call.status != ERRC_OK ? now_ns + SHUNNED_MS * NS_PER_MS : 0;
+    op->voter = (uint8_t)failover->leader;
+    spin_lock_give(&failover->lock);
+    if (!again) {
+        end(failover, op);
+        return false;
+    }
+    op->tried = 0; /* it may be the one that leads by now */
+    op->call.method = RPC_META_QUERY;
+    call_reset(op);
+    attempt(failover, op);
+    return true;
 }
 
 bool failover_again(struct metadata_failover *failover, struct meta_op *op)
 {
     unsigned voter = op->voter;
+    if (op->call.method == RPC_META_READ) {
+        return read_again(failover, op);
+    }
     if (!worth_repeating(op)) {
         spin_lock_take(&failover->lock);
         failover->leader = op->voter < failover->voter_count ? op->voter : failover->leader;

@@ -7,6 +7,9 @@
  *                                    -> UNAVAILABLE, or no answer in time: the next voter; after all of them a pause
  *                                    -> the op's deadline comes first: done with that status
  *
+ * A read (meta_read) may first go to a follower instead. Unless that answers, it goes on as above, and the follower is left
+ * alone for a while.
+ *
  * Commands carry a name (struct meta_request), so one that may have been done is done once. A name's number is
  * (a counter, place) with one of META_REQUESTS_KEPT places for each command under way: the service keeps the result of a
  * name until the same place comes again, which is after its command has ended here. More commands than places under

@@ -152,6 +152,11 @@ static void on_refuse(struct task *task)
     voter_refuse(call->service_data, call);
 }
 
+static void on_read(struct task *task)
+{
+    voter_on_read(container_of(task, struct rpc_call, task));
+}
+
 static void on_leader(struct task *task)
 {
     struct rpc_call *call = container_of(task, struct rpc_call, task);
@@ -180,6 +185,25 @@ static void to_executor(struct voter *voter, struct rpc_call *call, void (*run)(
     executor_post(voter->executor, &call->task);
 }
 
+static void query_begin(struct voter *voter, struct rpc_call *call)
+{
+    struct error e = ERROR_INIT;
+    if (call->method == RPC_META_READ && !lease_holds(voter)) {
+        to_executor(voter, call, on_read);
+        return;
+    }
+    enum errc rc = query_run(voter, call, true, &e);
+    if (rc == ERRC_CANCELED) {
+        to_executor(voter, call, on_refuse);
+    } else if (rc != ERRC_WOULD_BLOCK && !query_is_worth_waiting(rc)) {
+        query_finish(call, rc, &e);
+    } else {
+        voter_reads_begin(voter);
+        call->task.run = on_query;
+        executor_post(voter->query_pool, &call->task);
+    }
+}
+
 static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct voter *voter = container_of(channel, struct voter, channel);
@@ -194,22 +218,13 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
         to_executor(voter, call, on_propose);
         return;
     }
-    case RPC_META_QUERY: {
-        struct error e = ERROR_INIT;
-        enum errc rc = query_run(voter, call, true, &e);
-        if (rc == ERRC_CANCELED) {
-            to_executor(voter, call, on_refuse);
-            return;
-        }
-        if (rc != ERRC_WOULD_BLOCK && !query_is_worth_waiting(rc)) {
-            query_finish(call, rc, &e);
-            return;
-        }
-        voter_reads_begin(voter);
-        call->task.run = on_query;
-        executor_post(voter->query_pool, &call->task);
+    case RPC_META_QUERY:
+    case RPC_META_READ:
+        query_begin(voter, call);
         return;
-    }
+    case RPC_RAFT_READ_INDEX:
+        voter_on_read_index(call);
+        return;
     case RPC_META_SESSION_RENEW:
         to_executor(voter, call, on_renew);
         return;
@@ -347,6 +362,8 @@ void voter_status(struct voter *voter, struct voter_status *ret_status)
     spin_lock_take(&voter->shown.lock);
     *ret_status = voter->shown.status;
     spin_lock_give(&voter->shown.lock);
+    ret_status->follower_reads = atomic_load(&voter->reads.answered);
+    ret_status->read_indexes = atomic_load(&voter->reads.asked);
 }
 
 void voter_sizes(struct voter *voter, struct kv_sizes *ret_sizes)

@@ -119,6 +119,7 @@ struct voter_status {
     unsigned level;            /* the cluster's, as applied here (common/base/level.h); 0: not known yet */
     uint64_t log_bytes;        /* since the last checkpoint */
     uint64_t checkpoint_index;
+    uint64_t follower_reads, read_indexes; /* queries that it has answered for the leader; questions to it for them */
     unsigned replicas_wanted, replicas_behind; /* mirrors of this voter and, where it leads, the other voters */
     unsigned mirror_count;
     struct voter_mirror_status mirrors[VOTER_DIRS_MAX];

@@ -85,11 +85,14 @@ static void next_apply(struct voter *voter)
     ASSERT(entry != NULL);
     ASSERT(index <= voter->log.durable_index); /* nobody hears of it before it is on every live mirror */
     size_t *ends = mem_alloc((entry->call_count + 1u) * sizeof(*ends));
+    voter_read_applying(voter);
     if (entry_apply(voter, index, entry, &results, ends, &e) != ERRC_OK) {
         voter_die(voter, e.text); /* fails the entry's calls, too */
+        voter_read_applied(voter);
     } else {
         uint8_t type = entry->type;
         voter->applied.index = index;
+        voter_read_applied(voter);
         voter_compare_note(voter);
         if (type == RAFT_CORE_CHANGE) {
             voter_change_applied(voter, index);

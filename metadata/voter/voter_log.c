@@ -351,10 +351,12 @@ void voter_advance(struct voter *voter)
     if (voter->fetch.install_wanted != 0 && voter_idle(voter) && !voter->closing.begun) {
         voter_install(voter);
     }
+    voter_read_commit(voter);
     if (voter->log.phase == PHASE_IDLE && !voter->life.dead) {
         write_begin(voter);
     }
     voter_apply(voter);
+    voter_read_answer(voter);
     if (voter->log.phase == PHASE_IDLE && !voter->life.dead && voter->dirs.fence_wanted) {
         fence_begin(voter); /* applying made a mirror leave, or changed the members */
     }

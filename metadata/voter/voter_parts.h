@@ -18,6 +18,7 @@
 
 #include <stdatomic.h>
 
+struct read_batch;
 struct voter_send;
 struct voter_store;
 
@@ -157,6 +158,20 @@ struct voter_lead {
     uint64_t yield_by_ns;
     void (*yield_done)(void *data); /* of a hand-over that has begun */
     void *yield_data;
+};
+
+/* Queries that this voter answers for the leader, and what it tells others who do. Written by voter_read.c. */
+struct voter_reads {
+    struct spin_lock lock;         /* guards the next three, which any thread reads */
+    uint64_t index, term;          /* of the last entry that is applied whole */
+    bool is_applying;              /* the one behind it */
+
+    struct read_batch *gathering;  /* NULL: no query waits for the next question */
+    struct read_batch *waiting;    /* have their index; oldest first */
+    bool is_asking;
+    struct task task;              /* asks */
+    bool is_posted;
+    _Atomic uint64_t answered, asked; /* queries; questions to the leader */
 };
 
 /* Commands that wait for an entry. Written by voter_queue.c. */

@@ -195,6 +195,8 @@ static void append_hold(struct voter *voter, const struct core_message *named)
         message.index = index - 1;
         message.index_term = index == named->index + 1 ? named->index_term : window_term(&voter->window, index - 1);
         message.entry_count = 0;
+        /* No follower's state is newer than the leader's: a query here would not see what one there has seen. */
+        message.commit = named->commit < voter->applied.index ? named->commit : voter->applied.index;
         message.entries = entries;
         for (; index < end && message.entry_count < RAFT_MESSAGE_ENTRIES_MAX; index++) {
             const struct voter_entry *entry = window_at(&voter->window, index);
@@ -435,6 +437,17 @@ static enum errc receive(struct voter *voter, const struct core_message *message
         from += part.entry_count;
     } while (from < message->entry_count);
     return ERRC_OK;
+}
+
+/* As the heartbeat that the leader might have sent instead. */
+void voter_commit_hear(struct voter *voter, uint64_t index)
+{
+    struct error e = ERROR_INIT;
+    const struct core_message heartbeat = { .kind = CORE_APPEND, .from = voter->lead.leader_id, .to = voter->dirs.state.raft_id,
+                                            .term = voter->lead.term, .index = index, .index_term = voter->lead.term, .commit = index };
+    if (receive(voter, &heartbeat, &e) != ERRC_OK) {
+        voter_die(voter, e.text);
+    }
 }
 
 static uint64_t unwritten_bytes(const struct voter *voter)

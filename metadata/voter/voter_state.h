@@ -36,6 +36,7 @@ struct voter {
     struct voter_queue queue;
     struct voter_raft raft;
     struct voter_lead lead;
+    struct voter_reads reads;
     struct voter_window window;    /* entries that are not applied; with peers also older ones */
     struct voter_log log;
     struct voter_applied applied;
@@ -121,6 +122,7 @@ void voter_change_applied(struct voter *voter, uint64_t index);  /* a change of 
 void voter_change_settle(struct voter *voter);
 void voter_messages_flush(struct voter *voter); /* those that wait, once they may be sent */
 void voter_on_message(struct rpc_call *call);   /* RAFT_MESSAGE, on the voter's executor */
+void voter_commit_hear(struct voter *voter, uint64_t index); /* the leader has applied this entry of its term, which is here */
 const struct voter_peer *voter_peer_find(struct voter *voter, uint64_t id); /* NULL: nothing was sent to it yet */
 void voter_peers_forget(struct voter *voter);   /* what they took from this leader: it begins to lead */
 /* The member's name; NULL: it is none. It points into `members`. */
@@ -143,6 +145,14 @@ void voter_hand_over_look(struct voter *voter); /* is it done? */
 bool voter_peer_answers(struct voter *voter, uint64_t id); /* another member has lately taken what this leader sent */
 /* Does it, and has it nearly all that is committed? */
 bool voter_peer_is_current(struct voter *voter, uint64_t id, uint64_t match_index);
+
+/* voter_read.c */
+void voter_on_read(struct rpc_call *call);       /* META_READ, on the executor of a voter without the lease */
+void voter_on_read_index(struct rpc_call *call); /* RAFT_READ_INDEX, on any thread */
+void voter_read_applying(struct voter *voter);   /* before an entry */
+void voter_read_applied(struct voter *voter);    /* after it, whatever came of it */
+void voter_read_commit(struct voter *voter);     /* what the leader has named is committed */
+void voter_read_answer(struct voter *voter);     /* those whose index is applied */
 
 /* voter_compare.c */
 void voter_compare_begin(struct voter *voter);

@@ -47,6 +47,8 @@ class ChaosCluster(local_cluster.Cluster):
 
     def new_process(self, role, number, options, taken):
         process = super().new_process(role, number, options, taken)
+        if role == "gateway" and number == 1:  # the others ask followers only under load, and for pages
+            process["options"] = ["--metadata-reads", "spread"]
         self.links.place(process)
         return process
 

@@ -21,6 +21,8 @@ struct sim_executor {
     struct task *head, *tail;
     unsigned timers;           /* armed */
     unsigned threads;
+    char name[NAME_MAX_BYTES];
+    bool paused;
     struct fiber_sim *fiber;   /* NULL: its tasks do not wait */
 };
 
@@ -280,6 +282,7 @@ static struct executor *sim_executor_create(struct env *env, const char *name, u
     executor->executor.vt = &executor_sim_vt;
     executor->executor.env = env;
     executor->threads = threads;
+    memcpy(executor->name, name, strlen(name));
     list_append(&sim_of(env)->executors, &executor->link);
     return &executor->executor;
 }
@@ -295,7 +298,7 @@ static bool executor_ready(const struct sim_executor *executor)
 {
     bool waits = executor->fiber != NULL && fiber_sim_busy(executor->fiber);
     bool has = waits ? fiber_sim_ready(executor->fiber) : executor->head != NULL;
-    return has && !machine_of(executor->executor.env)->paused;
+    return has && !executor->paused && !machine_of(executor->executor.env)->paused;
 }
 
 /* How many executors have something to run; those that have no task at all leave the list. */
@@ -704,6 +707,16 @@ bool env_sim_machine_flip(struct env *env, const char *folder)
 void env_sim_machine_wall(struct env *env, int64_t offset_ms)
 {
     machine_of(env)->wall_offset_ms = offset_ms;
+}
+
+void env_sim_executors_pause(struct env *env, const char *name, bool paused)
+{
+    list_for_each(node, &sim_of(env)->executors) {
+        struct sim_executor *executor = container_of(node, struct sim_executor, link);
+        if (executor->executor.env == env && strcmp(executor->name, name) == 0) {
+            executor->paused = paused;
+        }
+    }
 }
 
 void env_sim_machine_pause(struct env *env, bool paused)

@@ -49,6 +49,7 @@ bool env_sim_machine_flip(struct env *env, const char *folder);
 void env_sim_machine_wall(struct env *env, int64_t offset_ms);
 /* SIGSTOP: nothing of it runs, while time passes and calls to it wait. False: it goes on. */
 void env_sim_machine_pause(struct env *env, bool paused);
+void env_sim_executors_pause(struct env *env, const char *name, bool paused); /* only those of that name: a disk that hangs */
 /* From now on one in four of these calls on files below a folder "segments" fails with that errno (0: none does); with ENV_SIM_LOGS on
  * the logs of voters instead. What a failed sync should have written no later one writes; of a failed write some is written. */
 enum env_sim_calls { ENV_SIM_WRITES = 1, ENV_SIM_SYNCS = 2, ENV_SIM_READS = 4, ENV_SIM_LOGS = 8 };

@@ -158,5 +158,5 @@ void client_copy(struct task *task)
     c->began = ++c->workload->event;
     session_read_begin(c->gateway->session, &c->copy->pin);
     meta_op_init(&c->op, c->gateway->process.home, &c->arena, on_source, c);
-    meta_query(&c->gateway->meta, &c->op, &query);
+    meta_read(&c->gateway->meta, &c->op, &query);
 }

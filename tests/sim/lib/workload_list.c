@@ -65,7 +65,7 @@ static void page_ask(struct workload_client *c)
     arena_done(&c->arena);
     arena_init(&c->arena, WORKLOAD_ARENA_BYTES);
     meta_op_init(&c->op, c->gateway->process.home, &c->arena, on_page, c);
-    meta_query(&c->gateway->meta, &c->op, &query);
+    meta_read(&c->gateway->meta, &c->op, &query);
 }
 
 void client_list(struct task *task)

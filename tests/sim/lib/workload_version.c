@@ -66,7 +66,7 @@ void client_prune(struct task *task)
     const struct meta_query query = { .type = META_QRY_LIST_VERSIONS, .bucket_id = c->workload->cluster->bucket,
                                       .prefix = slice_str(c->name), .limit = 100 };
     meta_op_init(&c->op, c->gateway->process.home, &c->arena, on_versions, c);
-    meta_query(&c->gateway->meta, &c->op, &query);
+    meta_read(&c->gateway->meta, &c->op, &query);
 }
 
 /* ---- the check ---- */

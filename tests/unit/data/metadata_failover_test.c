@@ -24,6 +24,7 @@
 enum mode {
     LEADS,
     FOLLOWS,     /* names `hint` as the leader, if that is a voter */
+    READS,       /* likewise, but answers META_READ */
     DOWN,        /* no connection */
     SILENT,      /* takes the call and never answers */
     DOES_SILENT, /* does it, and never answers */
@@ -37,6 +38,7 @@ struct voter {
     enum mode mode;
     unsigned hint;
     unsigned calls;
+    struct metadata_reach reach;
 };
 
 static struct {
@@ -57,7 +59,7 @@ static void serve(struct rpc_call *call)
 {
     struct error e = ERROR_INIT;
     enc_reset(&call->reply);
-    if (call->method == RPC_META_QUERY) {
+    if (call->method == RPC_META_QUERY || call->method == RPC_META_READ) {
         assert_int_equal(machine_query(w.f.machine, call->head, false, &call->reply, &e), ERRC_OK);
     } else {
         assert_int_equal(machine_apply(w.f.machine, ++w.f.index, 0, call->head, &call->reply, &e), ERRC_OK);
@@ -91,7 +93,8 @@ static void call_run(struct task *task)
     struct rpc_call *call = container_of(task, struct rpc_call, task);
     struct voter *voter = call->service_data;
     voter->calls++;
-    switch (voter->mode) {
+    switch (voter->mode == READS ? call->method == RPC_META_READ ? LEADS : FOLLOWS : voter->mode) {
+    case READS:
     case LEADS:
         serve(call);
         rpc_call_finish(call, ERRC_OK);
@@ -153,7 +156,7 @@ static void world_open(void)
     struct metadata_voter voters[VOTERS];
     for (unsigned i = 0; i < VOTERS; i++) {
         w.voters[i] = (struct voter){ .channel.vt = &vt, .mode = FOLLOWS, .hint = 99 };
-        voters[i] = (struct metadata_voter){ node_at(i), &w.voters[i].channel };
+        voters[i] = (struct metadata_voter){ node_at(i), &w.voters[i].channel, &w.voters[i].reach };
     }
     metadata_client_init(&w.client, &w.voters[0].channel, &w.env.env, 10000);
     metadata_client_voters(&w.client, voters, VOTERS, on_unknown, NULL);
@@ -437,7 +440,7 @@ static void leaders_that_are_not_listed_are_told_of(void **state)
     assert_int_equal(op.status, ERRC_OK);
     assert_int_equal(w.unknown_leaders, 1);
     meta_op_release(&op);
-    const struct metadata_voter one = { node_at(1), &w.voters[1].channel };
+    const struct metadata_voter one = { node_at(1), &w.voters[1].channel, NULL };
     metadata_client_voters(&w.client, &one, 1, NULL, NULL);
     (void)session_ask(&op, &done);
     assert_int_equal(op.status, ERRC_OK);
@@ -482,6 +485,88 @@ static void many_at_once(void **state)
     mem_free(done);
 }
 
+/* ---- reads ---- */
+
+static void readers_open(enum metadata_reads reads)
+{
+    world_open();
+    w.client.reads = reads;
+    for (unsigned i = 0; i < VOTERS; i++) {
+        w.voters[i].mode = i == 0 ? LEADS : READS;
+        atomic_store(&w.voters[i].reach.reads, true);
+    }
+}
+
+/* So many at once, all answered; each voter gets as many calls as is said. */
+static void reads_expect(unsigned count, uint8_t type, unsigned first, unsigned second, unsigned third)
+{
+    const struct meta_query query = { .type = type, .name = slice_str("name"), .bucket_id = 1, .limit = 1000 };
+    const unsigned wanted[VOTERS] = { first, second, third };
+    struct meta_op *ops = mem_zalloc(count * sizeof(*ops));
+    bool *done = mem_zalloc(count * sizeof(*done));
+    struct arena arena;
+    arena_init(&arena, 1u << 20);
+    for (unsigned i = 0; i < count; i++) {
+        meta_op_init(&ops[i], &w.env.executor.executor, &arena, on_done, &done[i]);
+        meta_read(&w.client, &ops[i], &query);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        (void)op_wait(&ops[i]);
+        assert_int_equal(ops[i].status, ERRC_OK);
+        meta_op_release(&ops[i]);
+    }
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_int_equal(w.voters[i].calls, wanted[i]);
+        w.voters[i].calls = 0;
+    }
+    arena_done(&arena);
+    mem_free(ops);
+    mem_free(done);
+}
+
+static void reads_are_spread_under_load_and_pages_always(void **state)
+{
+    (void)state;
+    readers_open(METADATA_READS_AUTO);
+    reads_expect(16, META_QRY_SETTING, 16, 0, 0);
+    reads_expect(16 + 30, META_QRY_SETTING, 16 + 10, 10, 10);
+    reads_expect(3, META_QRY_LIST, 1, 1, 1);
+    atomic_store(&w.voters[2].reach.reads, false); /* an older program */
+    reads_expect(4, META_QRY_LIST, 2, 2, 0);
+    w.client.reads = METADATA_READS_LEADER;
+    reads_expect(40, META_QRY_LIST, 40, 0, 0);
+    world_close();
+}
+
+static void reads_stay_in_their_zone_while_somebody_answers_there(void **state)
+{
+    (void)state;
+    readers_open(METADATA_READS_AUTO);
+    atomic_store(&w.voters[2].reach.is_near, true);
+    reads_expect(1, META_QRY_SETTING, 0, 0, 1);
+    reads_expect(40, META_QRY_SETTING, 0, 0, 40);
+    w.voters[2].mode = DOWN;
+    reads_expect(1, META_QRY_SETTING, 1, 0, 1);
+    reads_expect(1, META_QRY_SETTING, 1, 0, 0);
+    world_close();
+}
+
+static void a_follower_that_fails_is_tried_by_one_read_in_five_seconds(void **state)
+{
+    (void)state;
+    readers_open(METADATA_READS_SPREAD);
+    w.voters[1].mode = SILENT;
+    reads_expect(3, META_QRY_SETTING, 1 + 1, 1, 1);
+    reads_expect(10, META_QRY_SETTING, 5, 0, 5);
+    w.env.now_ns += UINT64_C(5000000000);
+    reads_expect(11, META_QRY_SETTING, 5 + 1, 1, 5);
+    w.voters[1].mode = READS;
+    w.env.now_ns += UINT64_C(5000000000);
+    reads_expect(3, META_QRY_SETTING, 1, 1, 1);
+    reads_expect(9, META_QRY_SETTING, 3, 3, 3);
+    world_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -496,6 +581,9 @@ int main(void)
         cmocka_unit_test(a_refusal_says_nothing_of_an_attempt_on_its_way),
         cmocka_unit_test(leaders_that_are_not_listed_are_told_of),
         cmocka_unit_test(many_at_once),
+        cmocka_unit_test(reads_are_spread_under_load_and_pages_always),
+        cmocka_unit_test(reads_stay_in_their_zone_while_somebody_answers_there),
+        cmocka_unit_test(a_follower_that_fails_is_tried_by_one_read_in_five_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,271 @@
+/*
+ * Queries that a follower or stand-by answers (proof: metadata/README.md, "Linearizable reads").
+ *
+ *   a batch: GATHERING -> (the one before it has its index) ASKED -> WAITING for that index to be applied -> answered
+ *
+ * One question to the leader is under way at a time, and all queries that came before it was sent share its answer. What takes too long or
+ * fails is refused, and the gateway asks the leader. Thread: the voter's executor, but where it says otherwise.
+ */
+#include "common/base/level.h"
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
+#include "metadata/voter/voter_state.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+
+struct read_batch {
+    struct voter *voter;
+    struct read_batch *next;     /* of those that wait */
+    struct rpc_call ask;
+    struct rpc_call *calls, **calls_end;
+    struct timer patience;
+    uint64_t index, term;        /* of the entry that the leader had applied last */
+};
+
+/* ---- at the leader ---- */
+
+void voter_read_applying(struct voter *voter)
+{
+    spin_lock_take(&voter->reads.lock);
+    voter->reads.is_applying = true;
+    spin_lock_give(&voter->reads.lock);
+}
+
+void voter_read_applied(struct voter *voter)
+{
+    struct voter_reads *reads = &voter->reads;
+    spin_lock_take(&reads->lock);
+    reads->is_applying = false;
+    if (voter->applied.index > reads->index) { /* a start in place applies old entries again */
+        reads->index = voter->applied.index;
+        reads->term = window_term(&voter->window, reads->index);
+    }
+    spin_lock_give(&reads->lock);
+}
+
+static void on_index_again(struct task *task)
+{
+    voter_on_read_index(container_of(task, struct rpc_call, task));
+}
+
+/* Any thread. A query here may have seen a part of the entry that is being applied: then the answer waits for its end. */
+void voter_on_read_index(struct rpc_call *call)
+{
+    struct voter *voter = call->service_data;
+    struct voter_reads *reads = &voter->reads;
+    if (!voter_leads(voter)) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
+        return;
+    }
+    spin_lock_take(&reads->lock);
+    bool is_applying = reads->is_applying;
+    uint64_t index = reads->index;
+    uint64_t term = reads->term;
+    spin_lock_give(&reads->lock);
+    if (is_applying) {
+        call->task.run = on_index_again;
+        executor_post(voter->executor, &call->task);
+        return;
+    }
+    enc_u64(&call->reply, index);
+    enc_u64(&call->reply, term);
+    rpc_call_finish(call, ERRC_OK);
+}
+
+/* ---- answers ---- */
+
+/* A query that needs the disk, with the state that was new enough for it. The query pool's. */
+struct slow_read {
+    struct task task;
+    struct voter *voter;
+    struct voter_store *store;
+    struct rpc_call *call;
+};
+
+/* Whatever is wrong here, the leader knows better. */
+static void read_finish(struct voter *voter, struct rpc_call *call, enum errc rc)
+{
+    if (rc != ERRC_OK) {
+        enc_reset(&call->reply);
+        rc = error_set(&call->error, ERRC_UNAVAILABLE, "this voter can't answer: %s", errc_text(rc));
+    } else {
+        (void)atomic_fetch_add_explicit(&voter->reads.answered, 1, memory_order_relaxed);
+    }
+    rpc_call_finish(call, rc);
+}
+
+static void on_slow_read(struct task *task)
+{
+    struct slow_read *read = container_of(task, struct slow_read, task);
+    struct error e = ERROR_INIT;
+    enum errc rc = machine_query(read->store->machine, read->call->head, false, &read->call->reply, &e);
+    voter_store_release(read->store);
+    read_finish(read->voter, read->call, rc);
+    voter_reads_end(read->voter);
+    mem_free(read);
+}
+
+static void read_answer(struct voter *voter, struct rpc_call *call)
+{
+    struct error e = ERROR_INIT;
+    enum errc rc = machine_query(voter->stores.now->machine, call->head, true, &call->reply, &e);
+    if (rc != ERRC_WOULD_BLOCK) {
+        read_finish(voter, call, rc);
+        return;
+    }
+    struct slow_read *read = mem_alloc(sizeof(*read));
+    *read = (struct slow_read){ .task.run = on_slow_read, .voter = voter, .store = voter_store_acquire(voter), .call = call };
+    voter_reads_begin(voter);
+    executor_post(voter->query_pool, &read->task);
+}
+
+/* ---- batches ---- */
+
+static bool can_answer(const struct voter *voter)
+{
+    return !voter->life.dead && !voter->closing.begun && voter->raft.core != NULL && voter->stores.now != NULL;
+}
+
+static void calls_end(struct read_batch *batch, void (*end)(struct voter *voter, struct rpc_call *call))
+{
+    while (batch->calls != NULL) {
+        struct rpc_call *call = batch->calls;
+        batch->calls = call->next;
+        end(batch->voter, call);
+    }
+}
+
+static void batch_end(struct read_batch *batch, void (*end)(struct voter *voter, struct rpc_call *call))
+{
+    struct voter *voter = batch->voter;
+    calls_end(batch, end);
+    timer_stop(voter->executor, &batch->patience);
+    mem_free(batch);
+    voter_reads_end(voter);
+}
+
+static void on_patience(struct task *task)
+{
+    struct read_batch *batch = container_of(container_of(task, struct timer, task), struct read_batch, patience);
+    struct voter *voter = batch->voter;
+    calls_end(batch, voter_refuse);
+    if (batch == voter->reads.gathering) {
+        voter->reads.gathering = NULL;
+        batch_end(batch, voter_refuse);
+    }
+    voter_read_answer(voter);
+}
+
+/* NULL: no other voter is known to lead. */
+static struct rpc_channel *leader_channel(struct voter *voter)
+{
+    struct raft_core_members members;
+    bool follows = voter->peers != NULL && can_answer(voter) && !voter->lead.leading && voter->lead.leader_id != 0;
+    const char *node = follows ? voter_member_node(voter, voter->lead.leader_id, &members) : NULL;
+    return node != NULL ? voter->peers->channel(voter->peers_data, node) : NULL;
+}
+
+static void on_index(struct rpc_call *call);
+
+static void gathered_ask(struct voter *voter)
+{
+    struct voter_reads *reads = &voter->reads;
+    struct read_batch *batch = reads->gathering;
+    if (batch == NULL || reads->is_asking) {
+        return;
+    }
+    reads->gathering = NULL;
+    struct rpc_channel *leader = voter_level(voter) >= LEVEL_READS ? leader_channel(voter) : NULL;
+    if (leader == NULL) {
+        batch_end(batch, voter_refuse);
+        return;
+    }
+    reads->is_asking = true;
+    (void)atomic_fetch_add_explicit(&reads->asked, 1, memory_order_relaxed);
+    batch->ask.method = RPC_RAFT_READ_INDEX;
+    /* As raft's messages: a deadline that passes ends the connection that it shares with them. */
+    batch->ask.deadline_ns = env_now_ns(voter->env) + 2 * voter->election_ms * NS_PER_MS;
+    batch->ask.reply_to = voter->executor;
+    batch->ask.done = on_index;
+    rpc_call_start(leader, &batch->ask);
+}
+
+static void on_index(struct rpc_call *call)
+{
+    struct read_batch *batch = container_of(call, struct read_batch, ask);
+    struct voter *voter = batch->voter;
+    struct dec dec = dec_of(enc_slice(&call->reply));
+    batch->index = dec_u64(&dec);
+    batch->term = dec_u64(&dec);
+    bool is_told = call->status == ERRC_OK && dec_done(&dec);
+    rpc_call_release(call);
+    voter->reads.is_asking = false;
+    gathered_ask(voter);
+    if (!is_told) {
+        batch_end(batch, voter_refuse);
+        return;
+    }
+    struct read_batch **end = &voter->reads.waiting;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = batch;
+    voter_read_answer(voter);
+    if (voter->reads.waiting != NULL) {
+        voter_advance(voter);
+    }
+}
+
+static void on_gathered(struct task *task)
+{
+    struct voter *voter = container_of(task, struct voter, reads.task);
+    voter->reads.is_posted = false;
+    gathered_ask(voter);
+    voter_reads_end(voter);
+}
+
+void voter_on_read(struct rpc_call *call)
+{
+    struct voter *voter = call->service_data;
+    struct voter_reads *reads = &voter->reads;
+    if (reads->gathering == NULL) {
+        struct read_batch *batch = mem_zalloc(sizeof(*batch));
+        batch->voter = voter;
+        batch->calls_end = &batch->calls;
+        batch->patience.task.run = on_patience;
+        timer_start(voter->executor, &batch->patience, voter->election_ms / 2);
+        voter_reads_begin(voter);
+        reads->gathering = batch;
+    }
+    call->next = NULL;
+    *reads->gathering->calls_end = call;
+    reads->gathering->calls_end = &call->next;
+    if (!reads->is_asking && !reads->is_posted) { /* behind the queries that have come with this one */
+        reads->is_posted = true;
+        reads->task.run = on_gathered;
+        voter_reads_begin(voter);
+        executor_post(voter->executor, &reads->task);
+    }
+}
+
+/* Else a read behind a write would wait for the leader's next heartbeat, which says the same. */
+void voter_read_commit(struct voter *voter)
+{
+    for (const struct read_batch *batch = voter->reads.waiting; batch != NULL && can_answer(voter); batch = batch->next) {
+        bool is_here = batch->index < voter->window.next && window_term(&voter->window, batch->index) == batch->term;
+        if (batch->index > voter->raft.commit_index && is_here && batch->term == voter->lead.term && voter->lead.leader_id != 0 &&
+            !voter->lead.leading) {
+            voter_commit_hear(voter, batch->index);
+        }
+    }
+}
+
+void voter_read_answer(struct voter *voter)
+{
+    struct read_batch *batch;
+    while ((batch = voter->reads.waiting) != NULL && (batch->calls == NULL || !can_answer(voter) || batch->index <= voter->applied.index)) {
+        voter->reads.waiting = batch->next;
+        batch_end(batch, can_answer(voter) ? read_answer : voter_refuse);
+    }
+}
