@@ -43,7 +43,7 @@ static const struct command commands[] = {
     { "trace", "show requests as they end", admin_trace_run },
     { "support", "write a file for somebody who is to help", admin_support_run },
     { "disk", "list disks; replace a lost one; add, drain and remove those of a cluster", admin_disk_run },
-    { "bucket", "list and show buckets; give one another code; clone one, take a snapshot", admin_bucket_run },
+    { "bucket", "list and show buckets; give one another code or opaque ETags; clone one, take a snapshot", admin_bucket_run },
     { "class", "list, make, remove storage classes with an erasure code of their own", admin_class_run },
     { "lifecycle", "show what lifecycle rules have done and will do; wake those that sleep", admin_lifecycle_run },
     { "batch", "delete, copy, tag, rename, verify or bring back many objects at once", admin_batch_run },

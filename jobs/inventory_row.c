@@ -4,6 +4,7 @@
 #include "common/base/base64.h"
 #include "common/base/checksum.h"
 #include "gateway/access/acl.h"
+#include "gateway/s3/s3_etag.h"
 
 #define ACL_ARENA_BYTES (64u << 10)
 #define TIME_MS_MAX UINT64_C(253402300799999) /* the end of the year 9999: rules may count further, a file's reader does not */
@@ -86,7 +87,7 @@ static void object_fill(struct inventory_row *row, const struct inventory_source
     values[INVENTORY_SIZE] = number_of(version->size);
     values[INVENTORY_ETAG] = text_of(version->etag);
     values[INVENTORY_CLASS] = version->storage_class.len > 0 ? text_of(version->storage_class) : word_of("STANDARD");
-    values[INVENTORY_IS_MULTIPART] = number_of(version->etag.len > 0 && memchr(version->etag.data, '-', version->etag.len) != NULL);
+    values[INVENTORY_IS_MULTIPART] = number_of(s3_etag_is_of_parts(version->etag));
     values[INVENTORY_ENCRYPTION] = word_of("NOT-SSE");
     values[INVENTORY_BUCKET_KEY] = word_of("DISABLED");
     values[INVENTORY_OWNER] = text_of(owner);

@@ -56,6 +56,8 @@ computing() {
 
 serving() {
     suite budgets tests/budgets/run_budgets.py
+    suite cluster_budgets tests/budgets/cluster_budgets.py
+    suite reads tests/server/reads.py
     suite s3 tests/s3/run_s3.py
     suite clients tests/clients/run_clients.py
     suite start_rules tests/server/start_rules.py

@@ -150,6 +150,22 @@ static void format_quota_warnings(const json_t *json)
     }
 }
 
+static void format_links(const json_t *links)
+{
+    const json_t *older = json_object_get(links, "older");
+    size_t index;
+    json_t *name;
+    if (!json_is_object(links)) {
+        return;
+    }
+    (void)printf("Links         TLS 1.3 in %s, %s at the leader; reads by %s\n", format_text(links, "tls"), format_text(links, "cipher"),
+                 format_flag(links, "follower_reads") ? "all voters" : "the leader alone");
+    json_array_foreach(older, index, name) {
+        (void)printf("%s%s", index == 0 ? "              the slower way of an older release with " : ", ", json_string_value(name));
+    }
+    (void)printf("%s", json_array_size(older) > 0 ? "\n" : "");
+}
+
 void format_status(const json_t *json)
 {
     char amount[AMOUNT_BYTES];
@@ -171,6 +187,7 @@ void format_status(const json_t *json)
     (void)printf("%s\n", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, amount));
     (void)printf("Metadata      %lld mirrors, %lld behind\n", format_number(json, "metadata_replicas"),
                  format_number(json, "metadata_replicas_behind"));
+    format_links(json_object_get(json, "links"));
     size_t index;
     json_t *clock;
     json_array_foreach(json_object_get(json, "clocks_off"), index, clock) {

@@ -132,7 +132,7 @@ static void format_bucket(const json_t *json)
     static const char *const documents[] = { "encryption", "lifecycle", "cors", "website" };
     static const char *const rows[][2] = { { "bucket", "name" }, { "owner", "owner" }, { "owner's canonical id", "owner_id" },
                                            { "created", "created" }, { "code", "erasure" }, { "storage class", "default_storage_class" },
-                                           { "versioning", "versioning" } };
+                                           { "ETags", "etag" }, { "versioning", "versioning" } };
     char amount[FORMAT_AMOUNT_BYTES];
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         (void)printf("%-20s  %s\n", rows[i][0], format_text(json, rows[i][1]));
@@ -153,12 +153,18 @@ static void format_bucket(const json_t *json)
     defaults_print(json);
 }
 
-/* ---- class ---- */
+/* ---- class, etag ---- */
 
 static void format_class(const json_t *json)
 {
     (void)printf("What is written into '%s' without a storage class is %s from now on; what is there stays as it is.\n",
                  format_text(json, "bucket"), format_text(json, "erasure"));
+}
+
+static void format_etag(const json_t *json)
+{
+    (void)printf("What is uploaded into '%s' from now on has %s; what is there stays as it is.\n", format_text(json, "bucket"),
+                 strcmp(format_text(json, "etag"), "md5") == 0 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
 }
 
 int admin_bucket_run(int argc, char **argv)
@@ -175,12 +181,15 @@ int admin_bucket_run(int argc, char **argv)
         (void)printf("Usage: cairn bucket list [OPTION]...\n"
                      "   or: cairn bucket show BUCKET [OPTION]...\n"
                      "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
+                     "   or: cairn bucket etag BUCKET md5|opaque [OPTION]...\n"
                      "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
                      "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
                      "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
                      "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
                      "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
                      "       ('cairn class list'; STANDARD: the code of new buckets)\n"
+                     "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their CPU\n"
+                     "       time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
                      "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
                      "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'\n"
                      "snapshot  a clone with a policy that refuses all changes, named BUCKET-DATE-TIME unless NEW is given\n%s", admin_common_help);
@@ -205,5 +214,10 @@ int admin_bucket_run(int argc, char **argv)
         return admin_post_print(&options, "/admin/v1/buckets/class",
                                 json_pack("{s:s,s:s}", "bucket", options.arguments[1], "class", options.arguments[2]), format_class);
     }
-    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS | clone BUCKET NEW | snapshot BUCKET [NEW]");
+    if (strcmp(verb, "etag") == 0 && options.argument_count == 3) {
+        return admin_post_print(&options, "/admin/v1/buckets/etag",
+                                json_pack("{s:s,s:s}", "bucket", options.arguments[1], "etag", options.arguments[2]), format_etag);
+    }
+    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS | etag BUCKET md5|opaque | clone BUCKET NEW | "
+                            "snapshot BUCKET [NEW]");
 }

@@ -422,30 +422,27 @@ static const struct {
     [META_CMD_IDENTITY_PUT] = { identity_put_says, &identity_put_more_fields },
 };
 
-/* ---- values that level 4 was the first to know ---- */
+/* ---- values that level 4 or 6 was the first to know ---- */
 
 static bool lock_is_newer(const struct meta_bucket_lock *lock)
 {
     return lock->event_days > 0 || lock->event_years > 0;
 }
 
-static bool documents_are_newer(uint32_t count, const struct meta_document *documents)
+static bool has_document(const struct meta_command *in, enum meta_document_kind kind)
 {
-    bool newer = false;
-    for (uint32_t i = 0; i < count; i++) {
-        newer = newer || documents[i].kind >= META_DOC_DEFAULT_CLASS;
+    bool has = in->type == META_CMD_DOCUMENT_PUT && in->document_put.document.kind == kind;
+    for (uint32_t i = 0; in->type == META_CMD_BUCKET_CREATE && i < in->bucket_create.document_count; i++) {
+        has = has || in->bucket_create.documents[i].kind == kind;
     }
-    return newer;
+    return has;
 }
 
 static bool says_level_4(const struct meta_command *in)
 {
     switch (in->type) {
-    case META_CMD_BUCKET_CREATE:
-        return lock_is_newer(&in->bucket_create.bucket.lock) ||
-               documents_are_newer(in->bucket_create.document_count, in->bucket_create.documents);
+    case META_CMD_BUCKET_CREATE: return lock_is_newer(&in->bucket_create.bucket.lock);
     case META_CMD_BUCKET_LOCK: return lock_is_newer(&in->bucket_lock.lock);
-    case META_CMD_DOCUMENT_PUT: return documents_are_newer(1, &in->document_put.document);
     case META_CMD_VERSION_SET: return in->version_set.attributes.event_hold != META_HOLD_UNSET;
     case META_CMD_UPLOAD_CREATE: return in->upload_create.attributes.event_hold != META_HOLD_UNSET;
     case META_CMD_OBJECT_PUT:
@@ -453,6 +450,13 @@ static bool says_level_4(const struct meta_command *in)
     case META_CMD_VERSION_ADOPT: return in->object_put.attributes.event_hold != META_HOLD_UNSET;
     default: return false;
     }
+}
+
+/* META_COMMAND_LEVEL_... */
+static uint16_t level_bits(const struct meta_command *in)
+{
+    return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
+           (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0);
 }
 
 /* ---- the whole ---- */
@@ -467,7 +471,7 @@ void meta_command_encode(struct enc *enc, const struct meta_command *in)
         enc_raw(enc, in->request.client, META_CLIENT_BYTES);
         enc_uint(enc, in->request.number);
     }
-    enc_u16(enc, (uint16_t)(in->type | (more ? META_COMMAND_MORE : 0) | (says_level_4(in) ? META_COMMAND_LEVEL_4 : 0)));
+    enc_u16(enc, (uint16_t)(in->type | (more ? META_COMMAND_MORE : 0) | level_bits(in)));
     if (more) {
         enc_u64(enc, in->leader_ms);
     }
@@ -482,7 +486,8 @@ struct command_head {
     uint8_t version;
     struct meta_request request;
     uint16_t type;
-    bool more, level_4; /* META_COMMAND_... */
+    bool more;
+    uint16_t level_bits;
 };
 
 static struct command_head head_decode(struct dec *dec)
@@ -495,8 +500,8 @@ static struct command_head head_decode(struct dec *dec)
     }
     uint16_t type = dec_u16(dec);
     head.more = (type & META_COMMAND_MORE) != 0;
-    head.level_4 = (type & META_COMMAND_LEVEL_4) != 0;
-    head.type = type & (uint16_t)~(META_COMMAND_MORE | META_COMMAND_LEVEL_4);
+    head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6);
+    head.type = type & (uint16_t)~(META_COMMAND_MORE | head.level_bits);
     return head;
 }
 
@@ -505,7 +510,7 @@ unsigned meta_command_level(struct slice bytes)
     struct dec dec = dec_of(bytes);
     struct command_head head = head_decode(&dec);
     unsigned level = head.type < COMMANDS_END ? commands[head.type].level : LEVEL_FIRST;
-    unsigned said = head.level_4 ? 4 : head.more ? 2 : LEVEL_FIRST;
+    unsigned said = (head.level_bits & META_COMMAND_LEVEL_6) != 0 ? 6 : head.level_bits != 0 ? 4 : head.more ? 2 : LEVEL_FIRST;
     return said > level ? said : level;
 }
 
@@ -541,5 +546,5 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
         return ERRC_CORRUPT; /* it says that it is of level 1, whose voters could not read it; or of level 2, which adds nothing to it */
     }
     enum errc rc = fields_decode_end(&in);
-    return rc == ERRC_OK && head.level_4 != says_level_4(ret) ? ERRC_CORRUPT : rc;
+    return rc == ERRC_OK && head.level_bits != level_bits(ret) ? ERRC_CORRUPT : rc;
 }

@@ -75,6 +75,7 @@ enum meta_document_kind {
     META_DOC_INVENTORY,
     META_DOC_TIERING,
     META_DOC_DEFAULT_CLASS,        /* from level 4 on. There is one where new objects are INTELLIGENT_TIERING unless they say otherwise */
+    META_DOC_OPAQUE_ETAGS,         /* from level 6 on. There is one, empty, where uploads get ETags that are no MD5 */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -264,6 +265,7 @@ enum meta_command_type {
 #define META_COMMAND_NAMED 2       /* likewise: one whose request has a name */
 #define META_COMMAND_MORE 0x4000   /* bit of an encoded type: leader_ms (u64) follows it, and the fields of level 2 are there */
 #define META_COMMAND_LEVEL_4 0x2000 /* likewise: some field has a value that level 4 was the first to know */
+#define META_COMMAND_LEVEL_6 0x1000 /* likewise */
 
 /* Objects of these commands that say more than level 1 knew are encoded as a type of their own (META_COMMAND_MORE). */
 struct meta_bucket_create {

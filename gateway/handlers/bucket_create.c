@@ -4,7 +4,7 @@
  *   READING (document) -> PROPOSED -> (by a user) HIS NAME PROPOSED -> answered
  *                            | (there already, and his) may he change its ACL? -> ACL PROPOSED -> answered
  *
- * What the bucket begins with besides its record (ACL, ownership, public access block) is part of the one command.
+ * What the bucket begins with besides its record (ACL, ownership, public access block, kind of ETags) is part of the one command.
  */
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/bucket_head.h"
@@ -15,12 +15,13 @@
 #define NAMESPACE_HEADER "x-amz-bucket-namespace"
 #define LOCK_HEADER "x-amz-bucket-object-lock-enabled"
 #define OWNERSHIP_HEADER "x-amz-object-ownership"
-#define DOCUMENTS_MAX 4
+#define DOCUMENTS_MAX 5
 #define ROOTS_BUCKET "minio" /* its keys are the paths of health checks and of MinIO's admin API (server/minio/minio_door.h) */
 
 struct create_state {
     struct meta_document documents[DOCUMENTS_MAX];
     uint32_t document_count;
+    struct meta_command command;
     struct slice acl; /* empty: private */
     struct s3_create_bucket_request wanted;
     struct access_document document;
@@ -118,7 +119,13 @@ static void create_done(struct request *r, uint64_t bucket_id)
 
 static void create_decided(struct request *r)
 {
+    struct create_state *state = r->state;
     const struct request_call *call = r->calls;
+    if (request_call_unheard(call) && state->command.bucket_create.document_count > state->document_count) {
+        state->command.bucket_create.document_count--; /* below level 6 all ETags are MD5 */
+        (void)request_propose(r, &state->command, create_decided); /* found again as r->calls */
+        return;
+    }
     if (request_call_failed(r, call)) {
         return;
     }
@@ -202,8 +209,11 @@ static void create_propose(struct request *r)
         s3_result_tagging(&text, wanted->tags, wanted->tag_count);
         document_add(r, state, META_DOC_TAGGING, &text);
     }
-    command.bucket_create.document_count = state->document_count;
+    ASSERT(state->document_count < DOCUMENTS_MAX);
+    state->documents[state->document_count] = (struct meta_document){ .kind = META_DOC_OPAQUE_ETAGS };
+    command.bucket_create.document_count = state->document_count + (config->buckets_opaque ? 1 : 0);
     command.bucket_create.documents = state->documents;
+    state->command = command;
     (void)request_propose(r, &command, create_decided); /* found again as r->calls */
 }
 

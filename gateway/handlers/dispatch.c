@@ -9,6 +9,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/handlers/cors.h"
+#include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/operations.h"
@@ -213,7 +214,7 @@ static void region_header(struct request *r)
 static void bucket_looked_up(struct request *r)
 {
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    if (!foresight_is_whole(r) || request_call_failed(r, call)) {
         return;
     }
     if (call->op.buckets.count == 0) {
@@ -233,6 +234,7 @@ void request_bucket(struct request *r, request_step *next)
 {
     struct meta_query query = { .type = META_QRY_BUCKET, .bucket = r->s3.bucket };
     r->access_next = next;
+    foresight_ask(r, bucket_looked_up);
     (void)request_query(r, &query, bucket_looked_up); /* found again as r->calls */
 }
 

@@ -3,8 +3,10 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/access/acl.h"
+#include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/request_end.h"
+#include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_range.h"
 #include "gateway/s3/s3_time.h"
 
@@ -81,28 +83,46 @@ static void call_done(struct meta_op *op)
     call->next(r);
 }
 
-static struct request_call *call_new(struct request *r, enum overload_kind kind, request_step *next)
+static void call_again(struct task *task)
 {
-    struct request_call *call = request_zalloc(r, sizeof(*call));
+    call_done(&container_of(task, struct request_call, again)->op);
+}
+
+static void call_begin(struct request *r, struct request_call *call, request_step *next)
+{
     call->request = r;
     call->next = next;
     call->older = r->calls;
     call->pending = true;
+    call->asked_ns = 0;
+    r->calls = call;
+    request_hold(r);
+}
+
+static struct request_call *call_new(struct request *r, enum overload_kind kind, request_step *next)
+{
+    struct request_call *call = request_zalloc(r, sizeof(*call));
+    call_begin(r, call, next);
     if (!r->asked[kind]) {
         r->asked[kind] = true;
         call->asked_ns = env_now_ns(r->gateway->config.env);
         overload_asked(request_overload(r), kind);
     }
-    r->calls = call;
     meta_op_init(&call->op, r->executor, &r->scratch, call_done, call);
-    request_hold(r);
     return call;
 }
 
 struct request_call *request_query(struct request *r, const struct meta_query *query, request_step *next)
 {
-    struct request_call *call = call_new(r, OVERLOAD_QUERIES, next);
-    meta_query(request_store(r)->meta, &call->op, query);
+    struct request_call *call = foresight_take(r, query);
+    if (call != NULL) {
+        call_begin(r, call, next);
+        call->again.run = call_again;
+        executor_post(r->executor, &call->again);
+        return call;
+    }
+    call = call_new(r, OVERLOAD_QUERIES, next);
+    meta_read(request_store(r)->meta, &call->op, query);
     return call;
 }
 
@@ -272,6 +292,17 @@ struct s3_owner request_owner(struct request *r, struct slice canonical_id)
                                                   : account_name(&r->gateway->config.accounts, id, &r->scratch) };
     }
     return r->owner;
+}
+
+bool request_wants_opaque_etag(const struct request *r)
+{
+    return (r->bucket.documents & META_DOC_BIT(META_DOC_OPAQUE_ETAGS)) != 0;
+}
+
+void request_opaque_etag(const struct request *r, uint8_t ret_bytes[MD5_BYTES])
+{
+    env_random(r->gateway->config.env, ret_bytes, MD5_BYTES);
+    s3_etag_make_opaque(ret_bytes);
 }
 
 struct slice request_version_text(struct request *r, const struct meta_row *row)

@@ -49,7 +49,9 @@ struct request_call {
     struct request *request;
     request_step *next;
     struct request_call *older;
+    struct task again;             /* hands out an answer that was here before it was asked for */
     bool pending;
+    bool is_foreseen;              /* and not handed out yet: foresight.h */
     uint64_t asked_ns;             /* 0: not the request's first of its kind */
 };
 
@@ -201,6 +203,10 @@ void request_fail_outcome(struct request *r, enum meta_outcome outcome);
 
 /* Who this canonical id is; empty: the owner of r->bucket. */
 struct s3_owner request_owner(struct request *r, struct slice canonical_id);
+
+/* r->bucket's writes need no MD5 for their ETag (gateway/s3/s3_etag.h); the bytes of a new one in its place. */
+bool request_wants_opaque_etag(const struct request *r);
+void request_opaque_etag(const struct request *r, uint8_t ret_bytes[MD5_BYTES]);
 
 /* The public version id of a row, as text of the scratch arena. */
 struct slice request_version_text(struct request *r, const struct meta_row *row);

@@ -60,6 +60,7 @@ struct gateway_config {
     bool any_region;
     bool accepts_signature_v2;
     bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access blocked */
+    bool buckets_opaque;                  /* new ones have opaque ETags */
     bool refuse_unsigned_without_tls;
     struct slice account;                 /* 12 digits; empty: "000000000000" */
     struct slice display_name;            /* of the owner; empty: "root" */

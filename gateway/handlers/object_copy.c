@@ -7,7 +7,7 @@
  *          +---------- the source changed in between (at most 3 times) -------+
  *
  * Extents are shared where they are in the copy's code. The ETag of a single-part source is its MD5 and carries over; any other
- * source is read once, to know it.
+ * source is read once, to know it, unless the copy's bucket has opaque ETags.
  */
 #include "gateway/handlers/copy_source.h"
 #include "gateway/handlers/expiration_header.h"
@@ -18,7 +18,6 @@
 #include "gateway/handlers/write_class.h"
 
 #include "common/base/assert.h"
-#include "common/base/hex.h"
 #include "gateway/s3/s3_multipart.h"
 
 #define COPY_TRIES_MAX 3
@@ -141,12 +140,6 @@ static void copy_hashed(struct request *r)
     }
 }
 
-static bool etag_is_md5(struct slice etag)
-{
-    uint8_t md5[MD5_BYTES];
-    return etag.len == 2 * MD5_BYTES && hex_decode((const char *)etag.data, etag.len, md5);
-}
-
 static void copy_fits(struct request *r)
 {
     struct copy_state *state = r->state;
@@ -160,13 +153,16 @@ static void copy_fits(struct request *r)
         copy_source_rewrite(r, &state->source, kind, &state->upload, NULL, 0, copy_hashed);
         return;
     }
-    bool carries = stored.kind == kind && stored.type == CHECKSUM_FULL_OBJECT && etag_is_md5(reply->row.etag);
-    if (!carries) {
+    bool is_md5 = s3_etag_is_md5(reply->row.etag);
+    if (stored.kind != kind || stored.type != CHECKSUM_FULL_OBJECT || !(is_md5 || request_wants_opaque_etag(r))) {
         copy_source_hash(r, &state->source, kind, copy_hashed);
         return;
     }
-    memcpy(state->etag, reply->row.etag.data, reply->row.etag.len);
-    state->etag[reply->row.etag.len] = '\0';
+    uint8_t etag[MD5_BYTES];
+    if (!s3_etag_single_parse(reply->row.etag, etag)) { /* of parts */
+        request_opaque_etag(r, etag);
+    }
+    s3_etag_single(etag, state->etag);
     state->checksum = stored;
     command_make(r);
     copy_commit(r);

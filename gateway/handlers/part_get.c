@@ -9,7 +9,7 @@
 #include "gateway/handlers/upload_target.h"
 
 #include "common/base/assert.h"
-#include "common/base/hex.h"
+#include "gateway/s3/s3_etag.h"
 
 struct part_state {
     uint8_t upload_id[UPLOAD_ID_BYTES];
@@ -45,9 +45,9 @@ static void part_start(struct request *r)
     static const struct meta_body nothing;
     const struct part_state *state = r->state;
     const struct meta_object_reply *reply = &state->reply;
-    char etag[2 * MD5_BYTES + 1];
+    char etag[S3_ETAG_BYTES];
     ASSERT(reply->body.checksum.value.len == MD5_BYTES);
-    hex_encode(reply->body.checksum.value.data, MD5_BYTES, etag);
+    s3_etag_single(reply->body.checksum.value.data, etag);
     request_header_etag(r, slice_str(etag));
     request_header_str(r, "Accept-Ranges", "bytes");
     request_header_str(r, "x-amz-multipart-upload-status", reply->row.seq == 0 ? "IN_PROGRESS" : "COMPLETED");

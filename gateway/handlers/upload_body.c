@@ -127,8 +127,9 @@ enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_max, enum ch
     }
     if (code == S3_ERROR_NONE) {
         kind_choose(&r->body, kind_default);
+        r->body.is_opaque = request_wants_opaque_etag(r) && !r->body.has_md5;
     }
-    if (code == S3_ERROR_NONE && r->body.slack_bytes == 0 && r->body.length >= MD5_FEED_BYTES_MIN &&
+    if (code == S3_ERROR_NONE && !r->body.is_opaque && r->body.slack_bytes == 0 && r->body.length >= MD5_FEED_BYTES_MIN &&
         r->body.length > request_store(r)->config.inline_bytes_max) {
         r->body.md5_feed = md5_feed_new(r->executor, on_hashed, r);
     }
@@ -234,10 +235,10 @@ static enum s3_error trailer_take(struct request *r)
     return S3_ERROR_NONE;
 }
 
-/* Of every body the MD5 is known, and of some the SHA-256: no second sum is made for these. */
+/* Of most bodies the MD5 is known, and of some the SHA-256: no second sum is made for these. */
 static bool has_sum(const struct upload_body *body, enum checksum_kind kind)
 {
-    return kind != CHECKSUM_NONE && kind != CHECKSUM_MD5 && !(kind == CHECKSUM_SHA256 && body->hashes_sha);
+    return kind != CHECKSUM_NONE && !(kind == CHECKSUM_MD5 && !body->is_opaque) && !(kind == CHECKSUM_SHA256 && body->hashes_sha);
 }
 
 static struct checksum_value sum_final(const struct upload_body *body, enum checksum_kind kind, struct checksum *sum)
@@ -299,7 +300,9 @@ static enum s3_error body_compare(struct request *r)
     if (code != S3_ERROR_NONE) {
         return code;
     }
-    if (body->md5_feed != NULL) {
+    if (body->is_opaque) {
+        request_opaque_etag(r, body->md5);
+    } else if (body->md5_feed != NULL) {
         md5_feed_final(body->md5_feed, body->md5);
     } else {
         md5_stream_final(&body->md5_stream, body->md5);
@@ -340,7 +343,7 @@ static enum s3_error payload_take(struct request *r, struct slice payload)
                        NULL);
     }
     body->seen_bytes += payload.len;
-    if (body->md5_feed == NULL) {
+    if (body->md5_feed == NULL && !body->is_opaque) {
         md5_stream_update(&body->md5_stream, payload);
     }
     if (body->hashes_sha) {

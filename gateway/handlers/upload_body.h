@@ -44,6 +44,7 @@ struct upload_body {
     bool length_known;
     bool is_document;                   /* collected in memory */
     bool has_md5;
+    bool is_opaque;                     /* no MD5 is made for its ETag */
     bool has_body;
     uint8_t wanted_md5[MD5_BYTES];
     struct s3_checksum_request wanted;
@@ -52,7 +53,7 @@ struct upload_body {
 
     /* after run without an error */
     uint64_t seen_bytes;
-    uint8_t md5[MD5_BYTES];
+    uint8_t md5[MD5_BYTES];             /* is_opaque: the bytes that stand for it */
     struct checksum_value checksum;     /* kind NONE when none was computed */
     struct checksum_value also;         /* kind NONE when `also_kind` was NONE or equal to `kind` */
     struct slice document;              /* is_document: the bytes, until the request ends */

@@ -17,7 +17,6 @@
 
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
-#include "common/base/hex.h"
 
 #include <stdio.h>
 
@@ -236,28 +235,22 @@ static void complete_again(struct request *r)
     size_t count = state->wanted.part_count;
     struct s3_stored_part *listed = request_zalloc(r, (count + 1) * sizeof(*listed));
     const struct s3_stored_part **parts = request_zalloc(r, (count + 1) * sizeof(*parts));
-    struct digest digest;
-    uint8_t md5[MD5_BYTES];
-    char hex[2 * MD5_BYTES + 1];
+    struct s3_etag_fold etag;
     bool good = count > 0;
-    digest_init(&digest, DIGEST_MD5);
+    s3_etag_fold_init(&etag);
     for (size_t i = 0; i < count && good; i++) {
         const struct s3_complete_part *part = &state->wanted.parts[i];
-        good = part->etag.len == 2 * MD5_BYTES &&
-               hex_decode((const char *)part->etag.data, part->etag.len, listed[i].md5);
-        digest_update(&digest, listed[i].md5, MD5_BYTES);
+        good = s3_etag_single_parse(part->etag, listed[i].md5);
+        s3_etag_fold_part(&etag, listed[i].md5);
         listed[i].number = part->number;
         listed[i].checksum = part->checksum;
         parts[i] = &listed[i];
     }
-    digest_final(&digest, md5);
-    digest_done(&digest);
+    s3_etag_fold_final(&etag, state->completed.etag);
     if (!good) {
         request_fail_outcome(r, META_NO_UPLOAD);
         return;
     }
-    hex_encode(md5, sizeof(md5), hex);
-    (void)snprintf(state->completed.etag, sizeof(state->completed.etag), "%s-%u", hex, (unsigned)count); /* it fits */
     state->repeated = true;
     parts_list(r, parts);
     complete_commit(r);

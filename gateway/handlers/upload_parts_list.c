@@ -4,7 +4,6 @@
 #include "gateway/handlers/upload_target.h"
 
 #include "common/base/assert.h"
-#include "common/base/hex.h"
 
 struct parts_state {
     uint8_t upload_id[UPLOAD_ID_BYTES];
@@ -15,9 +14,9 @@ struct parts_state {
 
 static void part_entry(struct request *r, const struct meta_part *part, bool show_checksum, struct s3_part_entry *ret)
 {
-    char *etag = request_zalloc(r, 2 * MD5_BYTES + 1);
+    char *etag = request_zalloc(r, S3_ETAG_BYTES);
     ASSERT(part->etag_md5.len == MD5_BYTES);
-    hex_encode(part->etag_md5.data, MD5_BYTES, etag);
+    s3_etag_single(part->etag_md5.data, etag);
     *ret = (struct s3_part_entry){
         .number = part->number,
         .modified_ms = part->mtime_ms,

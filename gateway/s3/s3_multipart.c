@@ -1,7 +1,6 @@
 #include "gateway/s3/s3_multipart.h"
 
 #include "common/base/digest.h"
-#include "common/base/hex.h"
 
 #include <stdio.h>
 
@@ -27,11 +26,6 @@ enum s3_error s3_part_number_read(const struct s3_request *request, uint32_t *re
                                 value);
     }
     return S3_ERROR_NONE;
-}
-
-void s3_etag_single(const uint8_t md5[MD5_BYTES], char text[S3_ETAG_BYTES])
-{
-    hex_encode(md5, MD5_BYTES, text);
 }
 
 /* No algorithm has more than one type that it cannot be used with. */
@@ -162,23 +156,19 @@ static enum s3_error complete_find(struct complete_run *run, uint32_t index, uin
 
 static void complete_combine(const struct complete_run *run, const uint32_t *indexes, struct s3_completed *ret)
 {
-    uint8_t md5[MD5_BYTES];
-    struct digest digest;
+    struct s3_etag_fold etag;
     struct checksum_fold fold;
     enum checksum_kind kind = run->rules->checksum_kind;
     bool is_known = kind != CHECKSUM_NONE;
-    digest_init(&digest, DIGEST_MD5);
+    s3_etag_fold_init(&etag);
     for (size_t i = 0; i < run->request->part_count; i++) {
         const struct s3_stored_part *part = &run->stored[indexes[i]];
-        digest_update(&digest, part->md5, MD5_BYTES);
+        s3_etag_fold_part(&etag, part->md5);
         ret->bytes += part->bytes;
         is_known = is_known && part->checksum.kind == kind;
     }
-    digest_final(&digest, md5);
-    digest_done(&digest);
+    s3_etag_fold_final(&etag, ret->etag);
     ret->part_count = (uint32_t)run->request->part_count;
-    hex_encode(md5, MD5_BYTES, ret->etag);
-    (void)snprintf(ret->etag + 2 * MD5_BYTES, S3_ETAG_BYTES - 2 * MD5_BYTES, "-%u", ret->part_count);
     if (!is_known) {
         return;
     }

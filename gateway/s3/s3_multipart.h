@@ -3,6 +3,7 @@
 #define GATEWAY_S3_MULTIPART_H
 
 #include "common/base/checksum.h"
+#include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_headers.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_xml_read.h"
@@ -12,12 +13,11 @@
 #define S3_PART_BYTES_MIN (5ull << 20) /* but for the last */
 #define S3_PART_BYTES_MAX (5ull << 30)
 #define S3_PUT_BYTES_MAX (5ull << 30)
-#define S3_ETAG_BYTES 40 /* 32 digits, "-10000", terminator */
 
 struct s3_stored_part {
     uint32_t number; /* 1..10000 */
     uint64_t bytes;
-    uint8_t md5[MD5_BYTES];
+    uint8_t md5[MD5_BYTES]; /* or opaque bytes: s3_etag.h */
     struct checksum_value checksum; /* of the upload's algorithm; NONE if there is none */
 };
 
@@ -57,7 +57,5 @@ MUST_CHECK enum s3_error s3_complete_check(const struct s3_complete_request *req
 MUST_CHECK enum s3_error s3_multipart_rules_make(const struct s3_checksum_request *wanted,
                                                  struct s3_multipart_rules *ret,
                                                  struct s3_error_info *err);
-
-void s3_etag_single(const uint8_t md5[MD5_BYTES], char text[S3_ETAG_BYTES]);
 
 #endif

@@ -66,6 +66,7 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/buckets", admin_buckets, BY_LEADER },
     { "GET", "/admin/v1/buckets/show", admin_bucket_show, BY_LEADER },
     { "POST", "/admin/v1/buckets/class", admin_bucket_class, BY_LEADER },
+    { "POST", "/admin/v1/buckets/etag", admin_bucket_etag, BY_LEADER },
     { "GET", "/admin/v1/lifecycle", admin_lifecycle, BY_LEADER },
     { "GET", "/admin/v1/lifecycle/preview", admin_lifecycle_preview, BY_LEADER },
     { "POST", "/admin/v1/lifecycle/start", admin_lifecycle_start, BY_LEADER },

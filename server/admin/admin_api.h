@@ -89,6 +89,7 @@ unsigned node_verb_scrub(const struct admin_query *query, json_t **ret_json, str
 /* admin_bucket.c */
 unsigned admin_buckets(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_bucket_show(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, struct error *e);
 /* admin_class.c */
 unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_class_set(const struct admin_query *query, json_t **ret_json, struct error *e);

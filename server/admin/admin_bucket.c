@@ -1,8 +1,9 @@
 /*
- * Admin verbs that show buckets: the record, and what the documents say about who else may come in.
+ * Admin verbs that show buckets: the record, and what the documents say about who else may come in; and the one that sets their ETags.
  *
  * Cost: a question for each page, and two more for each bucket that has a policy or grants. No object is looked at.
  */
+#include "common/io/log.h"
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_access.h"
 #include "gateway/handlers/access_check.h"
@@ -267,6 +268,8 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     (void)json_object_set_new(json, "default_event_hold", event_hold_json(&bucket->lock));
     bool is_tiering = (bucket->documents & META_DOC_BIT(META_DOC_DEFAULT_CLASS)) != 0;
     (void)json_object_set_new(json, "default_storage_class", json_string(is_tiering ? "INTELLIGENT_TIERING" : "STANDARD"));
+    bool is_opaque = (bucket->documents & META_DOC_BIT(META_DOC_OPAQUE_ETAGS)) != 0;
+    (void)json_object_set_new(json, "etag", json_string(is_opaque ? "opaque" : "md5"));
     doors_set(json, &doors);
     bucket_access_unref(doors.access);
     documents_set(json, bucket->documents);
@@ -313,4 +316,33 @@ static json_t *bucket_show(const struct admin_query *query, const struct identit
 unsigned admin_bucket_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     return identity_show_run(query, bucket_show, ret_json, e);
+}
+
+/* ---- etag ---- */
+
+unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    const char *name = "";
+    const char *kind = "";
+    struct meta_command command = { .type = META_CMD_DOCUMENT_PUT, .document_put.document.kind = META_DOC_OPAQUE_ETAGS };
+    uint8_t outcome = META_NO_BUCKET;
+    if (json_unpack(query->body, "{s:s,s:s}", "bucket", &name, "etag", &kind) != 0 ||
+        (strcmp(kind, "md5") != 0 && strcmp(kind, "opaque") != 0)) {
+        return server_fail(e, 400, "the ETags of a bucket are 'md5' or 'opaque'");
+    }
+    command.document_put.remove = strcmp(kind, "md5") == 0;
+    enum errc rc = lifecycle_bucket_find(server, slice_str(name), &command.document_put.bucket_id, e);
+    if (rc == ERRC_OK && command.document_put.bucket_id != 0) {
+        rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    }
+    if (rc == ERRC_UNSUPPORTED) {
+        return server_fail(e, 409, "opaque ETags need level 6: upgrade every process of the cluster, and see 'cairn status'");
+    }
+    if (rc != ERRC_OK || outcome != META_OK) {
+        return rc != ERRC_OK ? 503 : bucket_unknown(slice_str(name), e);
+    }
+    LOG_INFO(log_event("bucket_etag_set"), log_text("bucket", name), log_text("etag", kind));
+    *ret_json = json_pack("{s:s,s:s}", "bucket", name, "etag", kind);
+    return 200;
 }

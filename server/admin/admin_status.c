@@ -5,6 +5,7 @@
 #include "server/admin/quota_rows.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_level.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_node.h"
@@ -78,8 +79,8 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     return json;
 }
 
-/* Asks the node and the map, and joins them. Gives the clocks, perhaps NULL. */
-static enum errc disks_json(struct server *server, json_t *disks, json_t **ret_clocks, struct error *e)
+/* Asks the node and the map, and joins them. status: gets what else the map tells; NULL: nobody asks. */
+static enum errc disks_json(struct server *server, json_t *disks, json_t *status, struct error *e)
 {
     struct arena arena;
     struct meta_op op;
@@ -108,7 +109,11 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t **ret_c
                 (void)json_array_append_new(disks, disk_json(server, &op.cluster, disk, entry_of(server, reply, disk->id)));
             }
         }
-        *ret_clocks = rc == ERRC_OK ? cluster_clocks_json(server, &op.cluster) : NULL;
+        if (rc == ERRC_OK && status != NULL) {
+            json_t *clocks = cluster_clocks_json(server, &op.cluster);
+            (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
+            (void)json_object_set_new(status, "links", server->cluster != NULL ? cluster_links_json(server, &op.cluster) : json_null());
+        }
         meta_op_release(&op);
     }
     rpc_call_release(&call);
@@ -125,10 +130,7 @@ unsigned admin_disks(const struct admin_query *query, json_t **ret_json, struct 
     json_t *disks = json_array();
     (void)json_object_set_new(json, "disks", disks);
     *ret_json = json;
-    json_t *clocks = NULL; /* of the status only */
-    enum errc rc = disks_json(query->server, disks, &clocks, e);
-    json_decref(clocks);
-    return rc == ERRC_OK ? 200 : 503;
+    return disks_json(query->server, disks, NULL, e) == ERRC_OK ? 200 : 503;
 }
 
 json_t *strength_json(const struct strength *strength)
@@ -241,9 +243,7 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
     arena_done(&arena);
     (void)json_object_set_new(json, "disks", disks);
     if (rc == ERRC_OK) {
-        json_t *clocks = NULL;
-        rc = disks_json(server, disks, &clocks, e);
-        (void)json_object_set_new(json, "clocks_off", clocks != NULL ? clocks : json_array());
+        rc = disks_json(server, disks, json, e);
         (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
     }

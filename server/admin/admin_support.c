@@ -65,6 +65,8 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     text_set(json, "signature_v2", options->signature_v2);
     text_set(json, "minio_admin", options->minio_admin);
     text_set(json, "bucket_defaults", server_bucket_defaults(options));
+    text_set(json, "bucket_etag", (options->command & SERVER_FRONT) != 0 ? options->bucket_etag : NULL);
+    text_set(json, "metadata_reads", options->command == SERVER_GATEWAY ? options->metadata_reads : NULL);
     texts_set(json, "domains", options->domains, options->domain_count);
     texts_set(json, "website_domains", options->website_domains, options->website_domain_count);
     text_set(json, "tls_cert", options->tls_cert);

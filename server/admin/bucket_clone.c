@@ -58,7 +58,8 @@ static unsigned user_pass(struct server *server, struct arena *arena, uint64_t s
 unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct slice name, bool read_only, uint64_t *ret_id, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = source_id,
-                                      .from = META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) };
+                                      .from = META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) |
+                                              META_DOC_BIT(META_DOC_OPAQUE_ETAGS) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);

@@ -294,8 +294,9 @@ static enum errc identity_check(struct server *server, struct error *e)
                          cluster_role_name(identity->role), cluster_role_name(role));
     }
     const struct server_options *options = &server->options;
-    if ((options->zone[0] != '\0' && strcmp(options->zone, identity->zone) != 0) ||
-        (options->rack[0] != '\0' && strcmp(options->rack, identity->rack) != 0)) {
+    bool has_moved = (options->zone[0] != '\0' && strcmp(options->zone, identity->zone) != 0) ||
+                     (options->rack[0] != '\0' && strcmp(options->rack, identity->rack) != 0);
+    if (has_moved && role == ROLE_STORAGE_NODE) { /* the others are where each start says */
         return error_set(e, ERRC_INVALID, "'%s' joined in zone '%s', rack '%s': this version can't move it", options->data,
                          identity->zone, identity->rack);
     }

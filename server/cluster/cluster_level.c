@@ -1,5 +1,6 @@
 #include "server/cluster/cluster_level.h"
 
+#include "common/base/aead.h"
 #include "common/base/level.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
@@ -43,6 +44,20 @@ void cluster_program_json(struct server *server, struct node_id node, json_t *js
     const struct program program = program_of(server, node);
     (void)json_object_set_new(json, "version", json_string(program.version));
     (void)json_object_set_new(json, "level", program.level > 0 ? json_integer((json_int_t)program.level) : json_null());
+}
+
+json_t *cluster_links_json(struct server *server, const struct meta_cluster_reply *map)
+{
+    json_t *older = json_array();
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        const struct meta_node *node = &map->nodes[i];
+        unsigned level = node->state != META_NODE_REMOVED_FOR_EVER ? program_of(server, node->id).level : 0;
+        if (level > 0 && level < LEVEL_RECORDS) {
+            (void)json_array_append_new(older, json_stringn((const char *)node->name.data, node->name.len));
+        }
+    }
+    return json_pack("{s:s,s:s,s:o,s:b}", "tls", "user space", "cipher", aead_fastest_name(), "older", older, "follower_reads",
+                     voter_level(server->voter) >= LEVEL_READS);
 }
 
 static enum errc level_put(struct server *server, unsigned level, struct error *e)

@@ -174,7 +174,7 @@ enum errc cluster_member_change(struct server *server, const struct member_reque
     struct metadata_voter voters[CLUSTER_VOTERS_MAX + 1];
     unsigned count = voter_links_list(server, voters);
     enum errc rc = ERRC_UNAVAILABLE;
-    voters[count++] = (struct metadata_voter){ server->node_id, voter_channel(server->voter) };
+    voters[count++] = (struct metadata_voter){ server->node_id, voter_channel(server->voter), NULL };
     for (unsigned i = 0; i < count && (rc == ERRC_UNAVAILABLE || rc == ERRC_TIMEOUT); i++) {
         error_clear(e);
         if (voter_leads(server->voter) && i + 1 < count) {

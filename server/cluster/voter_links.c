@@ -1,5 +1,6 @@
 #include "server/cluster/voter_links.h"
 
+#include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -32,6 +33,7 @@ static void on_hello(void *data, const struct rpc_hello *hello)
     struct voter_link *link = data;
     (void)pthread_mutex_lock(&link->cluster->guard);
     link->level = hello->level;
+    atomic_store(&link->reach.reads, hello->level >= LEVEL_READS);
     (void)snprintf(link->version, sizeof(link->version), "%s", hello->program);
     (void)pthread_mutex_unlock(&link->cluster->guard);
 }
@@ -81,7 +83,8 @@ static unsigned list_fill(struct cluster *cluster, struct metadata_voter *voters
     unsigned count = 0;
     for (unsigned i = 0; i < cluster->links.count && count < CLUSTER_VOTERS_MAX; i++) {
         if (cluster->links.of[i].current) {
-            voters[count++] = (struct metadata_voter){ cluster->links.of[i].node, rpc_client_channel(cluster->links.of[i].client) };
+            const struct voter_link *link = &cluster->links.of[i];
+            voters[count++] = (struct metadata_voter){ link->node, rpc_client_channel(link->client), &link->reach };
         }
     }
     return count;
@@ -104,7 +107,7 @@ void voter_links_follow(struct server *server)
     struct metadata_voter voters[CLUSTER_VOTERS_MAX + 1];
     unsigned count = 0;
     if (server->voter != NULL) {
-        voters[count++] = (struct metadata_voter){ server->node_id, voter_channel(server->voter) };
+        voters[count++] = (struct metadata_voter){ server->node_id, voter_channel(server->voter), NULL };
     }
     count += voter_links_list(server, voters + count);
     count = count < METADATA_VOTERS_MAX ? count : METADATA_VOTERS_MAX;
@@ -234,6 +237,19 @@ void voter_links_add(struct server *server, const struct cluster_voter *voters, 
     voters_change(server, voters, count, false);
 }
 
+static void zones_note(struct server *server, const struct meta_cluster_reply *map)
+{
+    struct cluster *cluster = server->cluster;
+    (void)pthread_mutex_lock(&cluster->guard);
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        struct voter_link *link = link_find(cluster, map->nodes[i].id, NULL);
+        if (link != NULL) {
+            atomic_store(&link->reach.is_near, map->nodes[i].zone.len > 0 && slice_equal_str(map->nodes[i].zone, server->options.zone));
+        }
+    }
+    (void)pthread_mutex_unlock(&cluster->guard);
+}
+
 void voter_links_map(struct server *server, const struct meta_cluster_reply *map, bool all)
 {
     struct cluster_voter voters[CLUSTER_VOTERS_MAX];
@@ -248,6 +264,7 @@ void voter_links_map(struct server *server, const struct meta_cluster_reply *map
     } else {
         voter_links_add(server, voters, count);
     }
+    zones_note(server, map);
 }
 
 void voter_links_read(struct server *server)

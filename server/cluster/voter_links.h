@@ -26,6 +26,7 @@ struct voter_link {
     uint16_t level;
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
     bool current;
+    struct metadata_reach reach;
     struct rpc_client *client;
 };
 

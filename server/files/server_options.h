@@ -70,6 +70,8 @@ struct server_options {
     const char *signature_v2;        /* "on" or "off" */
     const char *minio_admin;         /* likewise */
     const char *bucket_defaults;     /* "classic" or "aws" */
+    const char *bucket_etag;         /* "md5" or "opaque" */
+    const char *metadata_reads;      /* "auto", "leader" or "spread" */
     const char *domains[SERVER_DOMAINS_MAX];
     unsigned domain_count;
     const char *website_domains[SERVER_DOMAINS_MAX];

@@ -134,6 +134,9 @@ static enum errc step_voter_client(struct server *server, struct error *e)
         return error_set(e, ERRC_CORRUPT, "'%s/identity' names no voter but itself", server->options.data);
     }
     metadata_client_init(&server->meta, voters[0].channel, server->env, CALL_TIMEOUT_MS);
+    const char *reads = server->options.command == SERVER_GATEWAY ? server->options.metadata_reads : "leader";
+    server->meta.reads = strcmp(reads, "auto") == 0 ? METADATA_READS_AUTO : strcmp(reads, "spread") == 0 ? METADATA_READS_SPREAD
+                                                                                                         : METADATA_READS_LEADER;
     voter_links_follow(server);
     return ERRC_OK;
 }
@@ -190,7 +193,8 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     struct meta_node *node = &command.node_put.node;
     struct meta_op op;
     *node = (struct meta_node){ .id = identity->node, .role = ROLE_METADATA, .state = META_NODE_IN,
-                                .address = slice_str(identity->address), .name = slice_str(identity->name) };
+                                .address = slice_str(identity->address), .name = slice_str(identity->name),
+                                .zone = slice_str(server->options.zone) };
     enum errc rc = certificate_public_key_hash(server->cluster->certificate_pem, node->key_hash, e);
     if (rc != ERRC_OK) {
         return rc;

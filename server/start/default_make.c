@@ -85,10 +85,15 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
 static enum errc bucket_make(struct server *server, const struct default_bucket *bucket, struct error *e)
 {
     struct enc texts[DOCUMENTS_MAX] = { ENC_INIT, ENC_INIT };
-    struct meta_document documents[DOCUMENTS_MAX];
+    struct meta_document documents[DOCUMENTS_MAX + 1];
     char *policy = policy_make(bucket);
     uint32_t count = documents_make(server, policy, texts, documents);
-    enum errc rc = bucket_propose(server, bucket, documents, count, e);
+    bool is_opaque = strcmp(server->options.bucket_etag, "opaque") == 0;
+    documents[count] = (struct meta_document){ .kind = META_DOC_OPAQUE_ETAGS };
+    enum errc rc = bucket_propose(server, bucket, documents, count + (is_opaque ? 1 : 0), e);
+    if (is_opaque && (rc == ERRC_UNSUPPORTED || rc == ERRC_FORMAT)) { /* below level 6 all ETags are MD5 */
+        rc = bucket_propose(server, bucket, documents, count, e);
+    }
     for (size_t i = 0; i < DOCUMENTS_MAX; i++) {
         enc_free(&texts[i]);
     }

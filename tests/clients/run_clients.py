@@ -25,7 +25,7 @@ from server import Server  # noqa: E402
 ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3_defaults", "boto3_newest", "botocore_current",
          "awscli", "awscli_current", "awscli_features", "js", "s3cmd", "rclone", "rclone_current", "restic", "git_annex", "delta",
          "duckdb", "pyspark", "litestream", "opentofu", "tofu_aws", "mc", "minio_go", "minio_js", "docker_registry", "fog", "libs3",
-         "ansible"]
+         "ansible", "opaque_etags"]
 
 
 def main():

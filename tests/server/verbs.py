@@ -286,7 +286,7 @@ def buckets_check(s3, verb, defaults):
            "grants": [{"grantee": "owner", "permission": "FULL_CONTROL"}],
            "policy": "none", "public_access_block": NO_BLOCK, "account_public_access_block": NO_BLOCK, "encryption": False,
            "lifecycle": False, "lifecycle_rules": None, "cors": False, "website": False, "tags": [], "bucket_defaults": defaults,
-           "quotas": [], "quota_user": None},
+           "quotas": [], "quota_user": None, "etag": "md5"},
           "a new bucket")
     equal((shown["objects"], shown["bytes"]), (1, 5), "counters")
     shown = verb("bucket", "show", "locked")

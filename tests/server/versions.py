@@ -241,13 +241,28 @@ def limits_wait(upgrade, new_leads):
         cluster.shown["admin"] = admins
 
 
+def level_6_waits(upgrade, new_leads):
+    """The status names who speaks in the old way; ETags stay MD5, and the leader answers all reads."""
+    cluster = upgrade.cluster
+    if not new_leads:
+        return
+    admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the route
+    older = sorted({process["name"] for process in cluster.state()["processes"]} - set(upgrade.upgraded))
+    until_true("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
+    has(cluster.cli("status"), ["reads by the leader alone", "the slower way of an older release with"], "status")
+    has(cluster.cli("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
+    cluster.shown["admin"] = admins
+
+
 def from_previous(cluster, old, level):
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
         if level < 4:
             level_4_waits(upgrade, new_leads)
-        jobs_wait(upgrade, new_leads)
-        limits_wait(upgrade, new_leads)
+        if level < 5:
+            jobs_wait(upgrade, new_leads)
+            limits_wait(upgrade, new_leads)
+        level_6_waits(upgrade, new_leads)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())

@@ -110,6 +110,40 @@ static void only_what_cannot_fit_is_refused_unread(void **state)
     assert_int_equal(put("/bucket/k", MIB), STORED);
 }
 
+static unsigned trips_before_body;
+
+static void trips_note(void)
+{
+    trips_before_body = world.trips;
+}
+
+static void put_expect_trips(const char *target, const char *headers, unsigned questions)
+{
+    struct exchange x;
+    unsigned trips = world.trips, asked = world.questions;
+    world.body_before = trips_note;
+    call_bytes(&x, "PUT", target, headers, slice_of(bytes, 2 * MIB));
+    assert_int_equal(x.status, 200);
+    assert_int_equal(trips_before_body - trips, 1);
+    assert_int_equal(world.questions - asked, questions);
+    exchange_free(&x);
+}
+
+/* The budget of round trips. */
+static void an_upload_waits_for_the_metadata_once_before_its_body(void **state)
+{
+    (void)state;
+    char part[128];
+    (void)upload_begin(part);
+    put_expect_trips("/bucket/plain", NULL, 1);
+    quota_put(100 * MIB, META_QUOTA_NONE);
+    rounds(2);
+    put_expect_trips("/bucket/k", "x-amz-storage-class: STANDARD_IA\nIf-None-Match: *\n", 4); /* bucket, class, row, quotas */
+    put_expect_trips(part, NULL, 4);                                                           /* bucket, upload, class, quotas */
+    expect("PUT", "/bucket/k", "If-None-Match: *\n", "x", 412, "PreconditionFailed");
+    expect("PUT", "/nothing/k", "If-None-Match: *\n", "x", 404, "NoSuchBucket");
+}
+
 static void versions_free_nothing_but_the_null_version(void **state)
 {
     (void)state;
@@ -241,7 +275,7 @@ int main(void)
         TEST(what_the_commit_refuses_leaves_no_shard), TEST(only_what_cannot_fit_is_refused_unread),
         TEST(versions_free_nothing_but_the_null_version), TEST(a_part_may_replace_itself), TEST(nothing_is_asked_where_there_are_no_quotas),
         TEST(transfers_are_slowed_and_whole), TEST(small_objects_are_paid_by_who_comes_next), TEST(clients_leave_while_they_are_slowed),
-        TEST(wants_are_told_only_while_there_are_some),
+        TEST(wants_are_told_only_while_there_are_some), TEST(an_upload_waits_for_the_metadata_once_before_its_body),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

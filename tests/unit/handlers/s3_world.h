@@ -79,6 +79,8 @@ struct world {
     void (*body_before)(void);  /* likewise before the next piece of a body */
     void (*query_before)(void); /* likewise before the next question that is not about an object */
     unsigned questions;         /* that have come, of all kinds */
+    unsigned trips;             /* of them, those that were not sent together with the one before */
+    uint64_t asked_ns;          /* the last one; the clock stands still within a task */
     struct metadata_client meta;
     struct session *session;
     struct cluster_map *map;
@@ -263,6 +265,10 @@ static void channel_call(struct rpc_channel *channel, struct rpc_call *call)
     (void)channel;
     enum errc rc = ERRC_OK;
     world.questions += call->method == RPC_META_QUERY;
+    if (call->method == RPC_META_QUERY) {
+        world.trips += world.asked_ns != world.env.now_ns;
+        world.asked_ns = world.env.now_ns;
+    }
     if (call->method == RPC_META_PROPOSE) {
         if (world.meta_fail != ERRC_OK && is_object_command(call->head)) {
             enum errc fail = world.meta_fail;
