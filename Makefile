@@ -87,8 +87,9 @@ planted: ## which defects, put in on purpose, the tests find, and how; fails if 
 bench: build ## measure, and write docs/PERFORMANCE.md
 	@tools/bench/run_bench.py
 
-bench-growth: build ## one bucket at 10 thousand to 10 million objects: the section "Growth" of docs/PERFORMANCE.md (half an hour)
+bench-growth: build ## one bucket at 10 thousand to 10 million objects: the sections "Growth" and "Cost of a PUT" of docs/PERFORMANCE.md (half an hour)
 	@tools/bench/growth.py
+	@tools/bench/put_cost.py
 
 bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMANCE.md (about 40 minutes)
 	@tools/install.sh build bench

@@ -1,6 +1,6 @@
 /*
- * kv_rocksdb - the ordered map over RocksDB's C API. Its batches: kv_rocksdb_batch.c; what older programs deleted by range:
- * kv_rocksdb_ranges.c.
+ * kv_rocksdb - the ordered map over RocksDB's C API. Its batches: kv_rocksdb_batch.c; deleted keys in the way of walks:
+ * kv_rocksdb_deletions.c; what older programs deleted by range: kv_rocksdb_ranges.c.
  *
  * One column family, no write-ahead log: a batch is in the map after write() and on the disk after the
  * next flush, which is a prefix of the batches because memtables are flushed in order and a batch never
@@ -13,6 +13,8 @@
 #include "common/base/mem.h"
 
 #include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define BLOOM_BITS_PER_KEY 10
@@ -24,13 +26,11 @@
 #define BLOB_GC_AGE_CUTOFF "0.5"    /* while they do: out of the older half of the files, */
 #define BLOB_GC_FORCE_RATIO 0.3     /* by compactions of their own where the oldest are garbage to this part */
 #define TABLE_BYTES (32ull << 20)    /* of one table; the first level that is merged holds as much */
-#define LEVEL0_FILES_COMPACT 12     /* with blobs apart a flushed memtable is a table of 1 MiB: few are not worth */
-#define LEVEL0_FILES_SLOWDOWN 30    /* rewriting the next level */
+#define LEVEL0_FILES_SLOWDOWN 30
 #define LEVEL0_FILES_STOP 48
 #define LOG_LEVEL_NOTHING 6         /* above all of RocksDB's, also above that of the lines that begin a log */
-#define DELETION_WINDOW 4096        /* of so many consecutive entries of a table, */
-#define DELETION_TRIGGER 2048       /* so many deletions ask for its compaction */
-#define DELETIONS_PASSED_MAX 8192   /* by one iterator, before the memtable they are in is flushed */
+#define DELETION_WINDOW 131072      /* of so many consecutive entries of a table, so many deletions ask for its compaction: */
+#define DELETION_TRIGGER 65536      /* more than a memtable of small objects and their packing has */
 #define OPEN_FILES_MAX 512          /* table files held open by one map */
 #define CACHE_BYTES_MIN (1u << 20)
 #define MEMTABLE_BYTES_MIN (64u << 10)
@@ -43,6 +43,7 @@ struct kv_iterator {
     uint64_t deletions_before; /* that this thread had passed */
     rocksdb_readoptions_t *read;
     struct enc bounds; /* first, then end: RocksDB borrows the upper bound */
+    size_t first_bytes;
 };
 
 static bool text_starts(const char *text, const char *prefix)
@@ -155,36 +156,21 @@ static enum errc rocks_get(struct kv *kv, struct slice key, bool cached_only, st
     return rc;
 }
 
-static uint64_t rocks_property(struct rocks *rocks, const char *name)
+uint64_t rocks_property(struct rocks *rocks, const char *name)
 {
     uint64_t value = 0;
     return rocksdb_property_int(rocks->db, name, &value) == 0 ? value : 0;
 }
 
-/* Deleted keys that iterators of this thread walked over. */
-static uint64_t deletions_passed(void)
+/* RocksDB tells this one as text only. */
+uint64_t rocks_level_files(struct rocks *rocks, unsigned level)
 {
-    rocksdb_perfcontext_t *context = rocksdb_perfcontext_create(); /* a handle of the thread's own */
-    uint64_t count = rocksdb_perfcontext_metric(context, rocksdb_internal_delete_skipped_count);
-    rocksdb_perfcontext_destroy(context);
+    char name[48];
+    (void)snprintf(name, sizeof(name), "rocksdb.num-files-at-level%u", level);
+    char *text = rocksdb_property_value(rocks->db, name);
+    uint64_t count = text != NULL ? strtoull(text, NULL, 10) : 0;
+    rocksdb_free(text);
     return count;
-}
-
-/*
- * Deletions leave by compactions, which their tables ask for; those in the memtable stay until it is full, and without further writes
- * for ever. So the reader who finds too many has it flushed, behind his back, unless flushes or compactions are behind already: then
- * RocksDB would let him wait for them.
- */
-static void rocks_deletions_flush(struct rocks *rocks)
-{
-    char *text = NULL;
-    if (rocks_property(rocks, "rocksdb.num-deletes-active-mem-table") < DELETIONS_PASSED_MAX ||
-        rocks_property(rocks, "rocksdb.num-immutable-mem-table") > 0 ||
-        rocks_property(rocks, "rocksdb.num-files-at-level0") > LEVEL0_FILES_COMPACT) {
-        return;
-    }
-    rocksdb_flush(rocks->db, rocks->flush_later, &text);
-    (void)rocks_check(text, NULL, "flush"); /* a failure is met again by the next write */
 }
 
 static struct kv_iterator *rocks_iterate(struct kv *kv, struct slice first, struct slice end)
@@ -192,12 +178,13 @@ static struct kv_iterator *rocks_iterate(struct kv *kv, struct slice first, stru
     struct rocks *rocks = rocks_of(kv);
     struct kv_iterator *it = mem_zalloc(sizeof(*it));
     it->rocks = rocks;
-    it->deletions_before = deletions_passed();
+    it->deletions_before = rocks_deletions_passed();
     it->read = rocksdb_readoptions_create();
     rocksdb_readoptions_set_verify_checksums(it->read, 1);
     /* A walk that looks for range deletions ends at an unreadable first block of a table, as if nothing came behind it, and says OK. */
     rocksdb_readoptions_set_ignore_range_deletions(it->read, !rocks->has_ranges);
     enc_raw(&it->bounds, first.data, first.len);
+    it->first_bytes = first.len;
     enc_raw(&it->bounds, end.data, end.len);
     if (first.len > 0) {
         rocksdb_readoptions_set_iterate_lower_bound(it->read, (const char *)it->bounds.data, first.len);
@@ -257,9 +244,9 @@ static void rocks_iterator_destroy(struct kv_iterator *it)
         return;
     }
     rocksdb_iter_destroy(it->impl);
-    if (deletions_passed() - it->deletions_before >= DELETIONS_PASSED_MAX) {
-        rocks_deletions_flush(it->rocks);
-    }
+    struct slice bounds = enc_slice(&it->bounds);
+    rocks_deletions_note(it->rocks, rocks_deletions_passed() - it->deletions_before, slice_of(bounds.data, it->first_bytes),
+                         slice_skip(bounds, it->first_bytes));
     rocksdb_readoptions_destroy(it->read);
     enc_free(&it->bounds);
     mem_free(it);
@@ -298,7 +285,11 @@ static enum errc rocks_flush(struct kv *kv, struct error *e)
     char *text = NULL;
     rocks_blob_tune(rocks);
     rocksdb_flush(rocks->db, rocks->flush, &text);
-    return rocks_check(text, e, "flush");
+    enum errc rc = rocks_check(text, e, "flush");
+    if (rc == ERRC_OK) {
+        rocks_bottom_make(rocks);
+    }
+    return rc;
 }
 
 /* log_size_for_flush 0: the memtable is flushed first, so that nothing is left to a log we do not write. */
@@ -307,6 +298,7 @@ static enum errc rocks_checkpoint(struct kv *kv, const char *path, struct error 
     struct rocks *rocks = rocks_of(kv);
     char *text = NULL;
     rocks_blob_tune(rocks);
+    rocks_bottom_make(rocks);
     rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(rocks->db, &text);
     enum errc rc = rocks_check(text, e, "checkpoint");
     if (rc != ERRC_OK) {
@@ -323,7 +315,7 @@ static void rocks_sizes(struct kv *kv, struct kv_sizes *ret_sizes)
     *ret_sizes = (struct kv_sizes){
         .disk_bytes = rocks_property(rocks, "rocksdb.total-sst-files-size") + rocks_property(rocks, "rocksdb.total-blob-file-size"),
         .compact_bytes = rocks_property(rocks, "rocksdb.estimate-pending-compaction-bytes"),
-        .flushed_files = rocks_property(rocks, "rocksdb.num-files-at-level0"),
+        .flushed_files = rocks_level_files(rocks, 0),
     };
 }
 

@@ -10,6 +10,8 @@
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 
+#define LEVEL0_FILES_COMPACT 12 /* with blobs apart a flushed memtable is a table of 1 MiB: few are not worth rewriting the next level */
+
 struct rocks {
     struct kv kv;
     rocksdb_t *db;
@@ -22,6 +24,7 @@ struct rocks {
     bool has_blobs;
     bool has_ranges;     /* range deletions of 0.1.0, for which there was no room to compact them away */
     _Atomic bool blob_gc; /* under way */
+    _Atomic uint64_t deletions_passed; /* by walks, since one last asked for a compaction */
 };
 
 static inline struct rocks *rocks_of(struct kv *kv)
@@ -31,6 +34,16 @@ static inline struct rocks *rocks_of(struct kv *kv)
 
 /* Consumes RocksDB's error text, which may be NULL: then OK. */
 enum errc rocks_check(char *text, struct error *e, const char *what);
+
+uint64_t rocks_property(struct rocks *rocks, const char *name); /* 0 where RocksDB does not say */
+uint64_t rocks_level_files(struct rocks *rocks, unsigned level);
+
+/* ---- kv_rocksdb_deletions.c ---- */
+
+uint64_t rocks_deletions_passed(void); /* by all walks of this thread so far */
+/* A walk between these keys (empty: no bound) has stepped over so many. */
+void rocks_deletions_note(struct rocks *rocks, uint64_t passed, struct slice first, struct slice end);
+void rocks_bottom_make(struct rocks *rocks); /* may block, for as long as a compaction of a small map takes */
 
 /* ---- kv_rocksdb_batch.c: see common/base/kv.h ---- */
 

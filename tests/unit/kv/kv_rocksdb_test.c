@@ -651,10 +651,9 @@ static void a_get_reads_blocks_whatever_the_table(void **state)
 
 #define DELETED_KEYS 10000u
 
-/* They would stay in the memtable, and every later reader would walk over them, until somebody writes more. */
-static void a_reader_has_deletions_cleaned_up(void **state)
+/* They would stay, in the memtable or in a table that no compaction is worth, and every later reader would walk over them. */
+static void deletions_are_cleaned_up(bool flushed)
 {
-    (void)state;
     struct fixture f = { .kv = NULL };
     char key[32];
     fixture_init(&f);
@@ -672,16 +671,30 @@ static void a_reader_has_deletions_cleaned_up(void **state)
     }
     assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
     f.kv->vt->batch_destroy(batch);
-    assert_true(disk_bytes(f.kv) > 0);
-    struct kv_iterator *it = f.kv->vt->iterate(f.kv, SLICE_EMPTY, SLICE_EMPTY);
-    f.kv->vt->iterator_seek(it, SLICE_EMPTY);
-    assert_false(f.kv->vt->iterator_valid(it));
-    f.kv->vt->iterator_destroy(it);
+    if (flushed) {
+        assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
+        struct kv_sizes sizes;
+        usleep(300000);
+        f.kv->vt->sizes(f.kv, &sizes);
+        assert_int_equal(sizes.flushed_files, 1);
+    }
+    assert_true(disk_bytes(f.kv) > 0); /* nothing is compacted for nobody */
     for (unsigned i = 0; i < 300 && disk_bytes(f.kv) > 0; i++) {
+        struct kv_iterator *it = f.kv->vt->iterate(f.kv, SLICE_EMPTY, SLICE_EMPTY);
+        f.kv->vt->iterator_seek(it, SLICE_EMPTY);
+        assert_false(f.kv->vt->iterator_valid(it));
+        f.kv->vt->iterator_destroy(it);
         usleep(100000);
     }
     assert_int_equal(disk_bytes(f.kv), 0);
     fixture_done(&f);
+}
+
+static void a_reader_has_deletions_cleaned_up(void **state)
+{
+    (void)state;
+    deletions_are_cleaned_up(false);
+    deletions_are_cleaned_up(true);
 }
 
 int main(void)
