@@ -65,11 +65,23 @@ void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, cons
 
 /* ---- taking and giving ---- */
 
+void rebuild_load_serving(struct rebuild_load *load, bool serving)
+{
+    load->serving = serving;
+}
+
+static uint16_t window_within(const struct rebuild_load *load, unsigned window)
+{
+    unsigned most = load->serving ? REBUILD_WINDOW_SERVING : REBUILD_WINDOW_MAX;
+    return (uint16_t)(window < 1 ? 1 : window < most ? window : most);
+}
+
 static bool has_room(const struct rebuild_claim *claim, struct claim_place place)
 {
     const struct load_row *disk = &claim->load->disks.rows[place.disk];
     const struct load_row *node = &claim->load->nodes.rows[place.node];
-    return disk->under_way < (claim->urgent ? REBUILD_WINDOW_MAX : disk->window) && node->under_way < node->window;
+    unsigned window = claim->urgent ? REBUILD_WINDOW_MAX : window_within(claim->load, disk->window);
+    return disk->under_way < window && node->under_way < node->window;
 }
 
 static bool all_have_room(const struct rebuild_claim *claim, const struct claim_place *places, uint32_t shards)
@@ -141,11 +153,8 @@ static void windows_move(struct rebuild_load *load, const struct claim_place *pl
 {
     for (; shards != 0; shards &= shards - 1) {
         struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
-        if (slow && disk->window > 1) {
-            disk->window--;
-        } else if (!slow && disk->window < REBUILD_WINDOW_MAX) {
-            disk->window++;
-        }
+        unsigned window = window_within(load, disk->window);
+        disk->window = window_within(load, slow ? window - 1 : window + 1);
     }
 }
 

@@ -3,7 +3,8 @@
  *
  * A disk bears as many at a time as its window says. That grows by one with each that its disks served promptly, and shrinks by one
  * with each that they kept waiting, down to a single one: where clients need the disks, repair is as mild as if it went extent by
- * extent. An extent that can't lose another shard has the widest window whatever happened.
+ * extent. While clients are served it stays narrow however prompt they are: a small request notices a few calls ahead of it in a
+ * node's port long before those count as slow. An extent that can't lose another shard has the widest window whatever happened.
  * No clock, no calls. Thread: its owner's.
  */
 #ifndef UPKEEP_REBUILD_LOAD_H
@@ -14,7 +15,8 @@
 
 #define REBUILD_WINDOW_FIRST    4
 #define REBUILD_WINDOW_MAX      16                   /* shards that are read or written on one disk at a time */
-#define REBUILD_NODE_SHARDS_MAX 48                   /* the same of all disks of a node */
+#define REBUILD_WINDOW_SERVING  3                    /* the same while clients are served: docs/SCALING.md, "Repair" */
+#define REBUILD_NODE_SHARDS_MAX 48                   /* on all disks of a node */
 #define REBUILD_LOAD_IDS_MAX    (2 * NODE_DISKS_MAX) /* those beyond share the count of another one */
 
 struct load_table {
@@ -27,6 +29,7 @@ struct load_table {
 
 struct rebuild_load { /* begins as zeros */
     struct load_table disks, nodes;
+    bool serving;
 };
 
 struct claim_place {
@@ -44,6 +47,9 @@ struct rebuild_claim {
     bool urgent;
     uint32_t read; /* while it is taken: the sources that it counts on */
 };
+
+/* Whether clients are served, from now on. What is under way goes on. */
+void rebuild_load_serving(struct rebuild_load *load, bool serving);
 
 void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, const struct extent *extent, const struct rebuild_plan *plan,
                         struct rebuild_claim *ret);

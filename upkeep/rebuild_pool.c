@@ -177,6 +177,7 @@ static void job_fetch(struct pool_job *job)
 static void jobs_begin(struct rebuild_pool *pool)
 {
     unsigned most = list_empty(&pool->waiting) ? 0 : begun_max(pool);
+    rebuild_load_serving(&pool->load, pool->crew != NULL && repair_crew_serves_clients(pool->crew));
     for (struct list *node = pool->waiting.next; node != &pool->waiting && pool->begun_count < most;) {
         struct pool_job *job = container_of(node, struct pool_job, node);
         node = node->next;

@@ -356,7 +356,7 @@ static void addresses_fill(const struct repair_crew *crew, struct repair_place *
     }
 }
 
-static bool clients_are_served(const struct repair_crew *crew)
+bool repair_crew_serves_clients(const struct repair_crew *crew)
 {
     bool served = false;
     for (unsigned i = 1; i < crew->member_count && !served; i++) {
@@ -372,7 +372,7 @@ void repair_crew_order(struct repair_crew *crew, struct repair_seat *seat, const
     ASSERT(seat->state == SEAT_GRANTED && seat->member != &crew->members[0]);
     addresses_fill(crew, whole.sources, whole.source_count, addresses[0]);
     addresses_fill(crew, whole.places, whole.place_count, addresses[1]);
-    whole.no_clients = !clients_are_served(crew);
+    whole.no_clients = !repair_crew_serves_clients(crew);
     repair_order_encode(&seat->order, &whole);
     seat->state = SEAT_ORDERED;
     seat->heard_ns = now_of(crew);

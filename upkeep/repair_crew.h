@@ -87,6 +87,8 @@ void repair_crew_debit(struct repair_seat *seat);
 /* In any state: its lease is over. It may seek again. */
 void repair_crew_leave(struct repair_crew *crew, struct repair_seat *seat);
 
+/* Some worker has said that it does. */
+bool repair_crew_serves_clients(const struct repair_crew *crew);
 /* Extents that other processes take at a time, all together. */
 unsigned repair_crew_slots(const struct repair_crew *crew);
 /* This process first; returns how many. */

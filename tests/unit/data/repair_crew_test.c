@@ -395,6 +395,20 @@ static void a_disk_that_is_kept_busy_gets_less(void **state)
     assert_int_equal(borne(1u << 5 | 1u << 4), REBUILD_WINDOW_MAX); /* none to spare */
 }
 
+static void beside_clients_a_prompt_disk_gets_little(void **state)
+{
+    (void)state;
+    judged(100, false);
+    rebuild_load_serving(&load, true);
+    assert_int_equal(borne(0), REBUILD_WINDOW_SERVING);
+    assert_int_equal(borne(1u << 5 | 1u << 4), REBUILD_WINDOW_MAX); /* none to spare */
+    judged(1, true);
+    assert_int_equal(borne(0), REBUILD_WINDOW_SERVING - 1);
+    rebuild_load_serving(&load, false);
+    judged(100, false);
+    assert_int_equal(borne(0), REBUILD_WINDOW_MAX);
+}
+
 static void sources_take_turns(void **state)
 {
     (void)state;
@@ -419,6 +433,7 @@ int main(void)
         TEST(a_copy_is_carried_by_one_of_its_ends),
         TEST(a_busy_target_does_not_decode),
         TEST(a_disk_that_is_kept_busy_gets_less),
+        TEST(beside_clients_a_prompt_disk_gets_little),
         TEST(sources_take_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
