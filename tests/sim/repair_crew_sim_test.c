@@ -44,7 +44,7 @@ static uint64_t lent(const struct cluster_sim *c)
 
 static struct cluster_loss *loss_open(uint64_t seed, unsigned extents, uint64_t extent_bytes)
 {
-    struct cluster_loss *loss = cluster_loss_open(seed, NODES, extents, extent_bytes);
+    struct cluster_loss *loss = cluster_loss_open(seed, NODES, 1, extents, extent_bytes);
     net_sim_rate(loss->cluster.net, PORT_BYTES);
     return loss;
 }
@@ -255,7 +255,7 @@ static void what_a_worker_finds_lost_is_repaired_too(void **state)
 static void who_serves_clients_takes_less(void **state)
 {
     (void)state;
-    struct cluster_loss *loss = cluster_loss_open(1, NODES, 20, EXTENT_BYTES);
+    struct cluster_loss *loss = cluster_loss_open(1, NODES, 1, 20, EXTENT_BYTES);
     struct cluster_sim *c = &loss->cluster;
     assert_int_equal(worker_at(c, c->node_hosts[LOSS_NODE]).slots, 4);
     assert_int_equal(worker_at(c, c->gateway_hosts[0]).slots, 2);
@@ -273,7 +273,7 @@ static void who_serves_clients_takes_less(void **state)
 /* Through ports in which the reads of one extent take 100 ms. */
 static unsigned narrow_ms(bool clients)
 {
-    struct cluster_loss *loss = cluster_loss_open(1, NODES, 60, EXTENT_BYTES);
+    struct cluster_loss *loss = cluster_loss_open(1, NODES, 1, 60, EXTENT_BYTES);
     struct cluster_sim *c = &loss->cluster;
     unsigned ms = 0;
     net_sim_rate(c->net, 10 * EXTENT_BYTES);

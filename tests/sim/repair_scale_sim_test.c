@@ -53,7 +53,7 @@ static double seconds_now(struct cluster_sim *c)
 
 static struct timing timed(unsigned nodes, enum job job, unsigned extents)
 {
-    struct cluster_loss *loss = cluster_loss_open(nodes, nodes, extents, K * SHARD_BYTES);
+    struct cluster_loss *loss = cluster_loss_open(nodes, nodes, 1, extents, K * SHARD_BYTES);
     struct cluster_sim *c = &loss->cluster;
     env_sim_task_time(c->sim, TASK_NS);
     net_sim_rate(c->net, PORT_BYTES);

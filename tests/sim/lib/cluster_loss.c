@@ -3,16 +3,15 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/cluster/layout.h"
-#include "gateway/data/object_writer.h"
 #include "gateway/data/read_unit.h"
 #include "gateway/data/shard_call.h"
-
-#include <stdio.h>
+#include "tests/sim/lib/object_sim.h"
 
 #define ARENA_BYTES (4u << 20)
 #define DISK_BYTES  (UINT64_C(1) << 40)
 #define PIECE_BYTES (4 * READ_CALL_BYTES_MAX)
 #define SILENT_MS   5000
+#define HEARD_MS    1000
 #define QUIET_MS    8000
 
 static void on_flag(void *data, enum errc status)
@@ -21,12 +20,17 @@ static void on_flag(void *data, enum errc status)
     atomic_store((atomic_bool *)data, true);
 }
 
-static void query(struct cluster_sim *c, uint8_t type, struct arena *arena, struct meta_op *op)
+static void query_after(struct cluster_sim *c, uint8_t type, struct extent_id after, struct arena *arena, struct meta_op *op)
 {
-    const struct meta_query asked = { .type = type, .limit = LOSS_EXTENTS_MAX };
+    const struct meta_query asked = { .type = type, .extent = after, .limit = LOSS_EXTENTS_MAX };
     arena_init(arena, ARENA_BYTES);
     enum errc rc = cluster_sim_query(c, &asked, arena, op);
     ASSERT(rc == ERRC_OK);
+}
+
+static void query(struct cluster_sim *c, uint8_t type, struct arena *arena, struct meta_op *op)
+{
+    query_after(c, type, (struct extent_id){ { 0 } }, arena, op);
 }
 
 static void query_end(struct arena *arena, struct meta_op *op)
@@ -35,11 +39,13 @@ static void query_end(struct arena *arena, struct meta_op *op)
     arena_done(arena);
 }
 
-static void map_refresh(struct cluster_sim *c, struct data_sim *d)
+static void maps_refresh(struct cluster_sim *c)
 {
-    atomic_bool done = false;
-    cluster_map_refresh(d->map, on_flag, &done);
-    env_sim_run_until(c->sim, &done);
+    for (unsigned i = 0; i <= c->gateway_count; i++) {
+        atomic_bool done = false;
+        cluster_map_refresh((i < c->gateway_count ? c->gateways[i] : c->worker)->map, on_flag, &done);
+        env_sim_run_until(c->sim, &done);
+    }
 }
 
 /* ---- groups ---- */
@@ -70,9 +76,11 @@ static unsigned groups_read(struct cluster_sim *c, struct layout_group *groups)
     return count;
 }
 
-/* Returns whether the node is one of its primaries; only then does it take extents. */
-static bool group_put(struct cluster_sim *c, const struct layout_group *group, uint32_t id)
+/* Returns whether it takes extents: only if the node is one of its primaries, or was. */
+static bool group_put(struct cluster_loss *loss, const struct layout_group *group, uint32_t id)
 {
+    struct cluster_sim *c = &loss->cluster;
+    bool *takes = &loss->takes[id - 1];
     struct meta_command command = { .type = META_CMD_GROUP_PUT };
     struct meta_group *put = &command.group_put.group;
     struct meta_result result;
@@ -81,15 +89,17 @@ static bool group_put(struct cluster_sim *c, const struct layout_group *group, u
     };
     for (unsigned p = 0; p < group->count; p++) {
         put->disks[p] = c->disk_ids[group->disks[p]];
-        put->writable = put->writable || (group->disks[p] == LOSS_NODE && (group->primary >> p & 1) != 0);
+        *takes = *takes || (group->disks[p] == LOSS_NODE && (group->primary >> p & 1) != 0);
     }
+    put->writable = *takes;
     cluster_sim_command(c, &command, &result);
     return put->writable;
 }
 
-/* Returns how many groups the node is a primary of. */
-static unsigned groups_plan(struct cluster_sim *c, enum layout_standing standing)
+/* Returns how many of the groups that have changed take extents. */
+static unsigned groups_plan(struct cluster_loss *loss, enum layout_standing standing)
 {
+    struct cluster_sim *c = &loss->cluster;
     struct layout_disk disks[CLUSTER_SIM_NODES_MAX];
     struct layout_group *groups = mem_zalloc(LAYOUT_GROUPS_MAX * sizeof(*groups));
     const struct layout_class class = { 4, 2 };
@@ -105,108 +115,57 @@ static unsigned groups_plan(struct cluster_sim *c, enum layout_standing standing
     enum errc rc = layout_plan(disks, c->node_count, &class, 1, groups, &count, LAYOUT_GROUPS_MAX, &report, NULL);
     ASSERT(rc == ERRC_OK);
     for (unsigned i = 0; i < count; i++) {
-        with += groups[i].changed && group_put(c, &groups[i], i + 1);
+        with += groups[i].changed && group_put(loss, &groups[i], i + 1);
     }
     mem_free(groups);
     return with;
 }
 
-static void disk_leave(struct cluster_sim *c, enum meta_disk_state state)
+static void disk_put(struct cluster_sim *c, unsigned node, enum meta_disk_state state)
 {
     struct meta_command command = { .type = META_CMD_DISK_PUT };
     struct meta_result result;
-    command.disk_put.disk = (struct meta_disk){ .id = c->disk_ids[LOSS_NODE],
-                                                .node = process_sim_node(c->node_hosts[LOSS_NODE]),
+    command.disk_put.disk = (struct meta_disk){ .id = c->disk_ids[node],
+                                                .node = process_sim_node(c->node_hosts[node]),
                                                 .state = (uint8_t)state,
                                                 .bytes = DISK_BYTES,
                                                 .path = slice_str("/d") };
-    repair_worker_pause(c->worker->repair, true);
     cluster_sim_command(c, &command, &result);
-    (void)groups_plan(c, LAYOUT_LEAVES);
-    map_refresh(c, c->gateways[0]);
-    map_refresh(c, c->worker);
+}
+
+static void disk_leave(struct cluster_loss *loss, enum meta_disk_state state)
+{
+    struct cluster_sim *c = &loss->cluster;
+    repair_worker_pause(c->worker->repair, true);
+    disk_put(c, LOSS_NODE, state);
+    (void)groups_plan(loss, LAYOUT_LEAVES);
+    maps_refresh(c);
     repair_worker_pause(c->worker->repair, false);
 }
 
 /* ---- extents ---- */
 
-static void bytes_make(unsigned object, uint8_t *target, uint64_t bytes)
-{
-    for (uint64_t at = 0; at < bytes; at += 8) {
-        store_le64(target + at, (at + 1 + ((uint64_t)object << 32)) * UINT64_C(0x9e3779b97f4a7c15));
-    }
-}
-
 struct put {
-    struct cluster_loss *loss;
-    struct object_writer *writer;
-    struct slice left;
-    char key[16];
-    struct meta_op op;
+    struct object_sim op;
     atomic_bool done;
 };
 
-static void on_committed(struct meta_op *op)
+static void on_put(struct object_sim *op)
 {
-    struct put *put = op->data;
-    ASSERT(op->status == ERRC_OK && op->result.outcome == META_OK);
-    meta_op_release(op);
-    object_writer_keep(put->writer);
-    atomic_store(&put->done, true);
-}
-
-static void on_written(void *data, const struct object_writer_result *result)
-{
-    struct put *put = data;
-    struct cluster_loss *loss = put->loss;
-    struct data_sim *gateway = loss->cluster.gateways[0];
-    struct meta_command command = { .type = META_CMD_OBJECT_PUT };
-    ASSERT(result->status == ERRC_OK && result->extent_count == 1);
-    loss->ids[loss->extent_count++] = result->extents[0].id;
-    command.object_put = (struct meta_object_put){
-        .bucket_id = loss->cluster.bucket,
-        .key = slice_str(put->key),
-        .session = result->session,
-        .map_revision = result->map_revision,
-        .row = { .nonce = loss->extent_count, .mtime_ms = 1000, .size = loss->extent_bytes, .etag = slice_str(put->key) },
-        .body = { .data_kind = result->data_kind, .ref_count = 1, .refs = result->refs },
-        .extent_count = 1,
-        .extents = result->extents,
-    };
-    meta_op_init(&put->op, gateway->process.home, NULL, on_committed, put);
-    meta_propose(&gateway->meta, &put->op, &command);
-}
-
-static void put_push(void *data)
-{
-    struct put *put = data;
-    put->left = slice_skip(put->left, object_writer_push(put->writer, put->left));
-    if (put->left.len == 0) {
-        object_writer_finish(put->writer, slice_str(put->key), on_written);
-    }
+    atomic_store(&container_of(op, struct put, op)->done, true);
 }
 
 void cluster_loss_write(struct cluster_loss *loss)
 {
     ASSERT(loss->extent_count < LOSS_EXTENTS_MAX);
-    uint8_t *bytes = mem_alloc(loss->extent_bytes);
-    struct data_sim *gateway = loss->cluster.gateways[0];
-    struct put put = { .loss = loss, .left = slice_of(bytes, loss->extent_bytes) };
-    (void)snprintf(put.key, sizeof(put.key), "%u", loss->extent_count);
-    bytes_make(loss->extent_count, bytes, loss->extent_bytes);
-    const struct object_writer_params params = {
-        .executor = gateway->process.home,
-        .length = loss->extent_bytes,
-        .class_k = 4,
-        .class_m = 2,
-        .owner = { .bucket_id = loss->cluster.bucket, .key = slice_str(put.key) },
-        .on_ready = put_push,
-        .data = &put,
-    };
-    put.writer = object_writer_open(&gateway->store, &params);
-    put_push(&put);
+    struct put put = { .op = { .gateway = loss->cluster.gateways[0],
+                               .bucket = loss->cluster.bucket,
+                               .number = loss->extent_count,
+                               .bytes = loss->extent_bytes,
+                               .done = on_put } };
+    object_sim_put(&put.op);
     env_sim_run_until(loss->cluster.sim, &put.done);
-    mem_free(bytes);
+    loss->ids[loss->extent_count++] = put.op.extent;
 }
 
 void cluster_loss_drop(struct cluster_loss *loss, unsigned extent, unsigned shard)
@@ -256,16 +215,14 @@ static bool piece_reads(struct cluster_sim *c, struct extent extent, uint32_t wi
 
 /* ---- doors ---- */
 
-struct cluster_loss *cluster_loss_open(uint64_t seed, unsigned nodes, unsigned extents, uint64_t extent_bytes)
+struct cluster_loss *cluster_loss_open(uint64_t seed, unsigned nodes, unsigned gateways, unsigned extents, uint64_t extent_bytes)
 {
     struct cluster_loss *loss = mem_zalloc(sizeof(*loss));
     struct cluster_sim *c = &loss->cluster;
-    ASSERT(extent_bytes % 8 == 0);
     loss->extent_bytes = extent_bytes;
-    cluster_sim_open_bare(c, seed, nodes, 1);
-    loss->groups = groups_plan(c, LAYOUT_TAKES);
-    map_refresh(c, c->gateways[0]);
-    map_refresh(c, c->worker);
+    cluster_sim_open_bare(c, seed, nodes, gateways);
+    loss->groups = groups_plan(loss, LAYOUT_TAKES);
+    maps_refresh(c);
     while (loss->extent_count < extents) {
         cluster_loss_write(loss);
     }
@@ -279,31 +236,58 @@ void cluster_loss_close(struct cluster_loss *loss)
     mem_free(loss);
 }
 
-void cluster_loss_begin(struct cluster_loss *loss)
+void cluster_loss_silence(struct cluster_loss *loss)
 {
     cluster_sim_node_leave(&loss->cluster, LOSS_NODE);
     env_sim_run_ms(loss->cluster.sim, SILENT_MS);
-    disk_leave(&loss->cluster, META_DISK_OUT);
+}
+
+void cluster_loss_replace(struct cluster_loss *loss)
+{
+    struct cluster_sim *c = &loss->cluster;
+    unsigned node = cluster_sim_node_join(c);
+    disk_put(c, node, META_DISK_IN);
+    maps_refresh(c);
+    env_sim_run_ms(c->sim, HEARD_MS);
+    ASSERT(c->nodes[node]->online);
+}
+
+void cluster_loss_give_up(struct cluster_loss *loss)
+{
+    disk_leave(loss, META_DISK_OUT);
+}
+
+void cluster_loss_begin(struct cluster_loss *loss)
+{
+    cluster_loss_silence(loss);
+    cluster_loss_give_up(loss);
 }
 
 void cluster_loss_drain(struct cluster_loss *loss)
 {
-    disk_leave(&loss->cluster, META_DISK_DRAINING);
+    disk_leave(loss, META_DISK_DRAINING);
 }
 
 unsigned cluster_loss_left(struct cluster_loss *loss)
 {
     struct cluster_sim *c = &loss->cluster;
-    struct arena arena;
-    struct meta_op op;
+    struct extent_id after = { { 0 } };
+    unsigned seen = 0;
     unsigned left = 0;
-    query(c, META_QRY_EXTENT_ROWS, &arena, &op);
-    ASSERT(op.repair.count == loss->extent_count);
-    for (uint32_t i = 0; i < op.repair.count; i++) {
-        struct cluster_map_stand stand = cluster_map_stand(c->worker->map, &op.repair.extents[i]);
-        left += (op.repair.extents[i].missing | stand.lost | stand.leaving) != 0;
+    for (bool more = true; more;) {
+        struct arena arena;
+        struct meta_op op;
+        query_after(c, META_QRY_EXTENT_ROWS, after, &arena, &op);
+        for (uint32_t i = 0; i < op.repair.count; i++) {
+            struct cluster_map_stand stand = cluster_map_stand(c->worker->map, &op.repair.extents[i]);
+            left += (op.repair.extents[i].missing | stand.lost | stand.leaving) != 0;
+            after = op.repair.extents[i].id;
+        }
+        seen += op.repair.count;
+        more = op.repair.count == LOSS_EXTENTS_MAX;
+        query_end(&arena, &op);
     }
-    query_end(&arena, &op);
+    ASSERT(seen >= loss->extent_count);
     return left;
 }
 
@@ -316,10 +300,10 @@ unsigned cluster_loss_check(struct cluster_loss *loss)
     unsigned bad = 0;
     session_read_begin(loss->cluster.worker->session, &pin); /* shards may still be moved */
     query(&loss->cluster, META_QRY_EXTENT_ROWS, &arena, &op);
-    ASSERT(op.repair.count == loss->extent_count);
-    for (uint32_t i = 0; i < op.repair.count; i++) {
+    ASSERT(op.repair.count >= loss->extent_count);
+    for (uint32_t i = 0; i < loss->extent_count; i++) {
         ASSERT(extent_id_equal(op.repair.extents[i].id, loss->ids[i])); /* ids are given out in their order */
-        bytes_make(i, expected, loss->extent_bytes);
+        object_sim_content(i, expected, loss->extent_bytes);
         for (unsigned pair = 0; pair < 3; pair++) {
             for (uint64_t first = 0; first < loss->extent_bytes; first += PIECE_BYTES) {
                 bad += !piece_reads(&loss->cluster, op.repair.extents[i], 3u << 2 * pair, first, expected);

@@ -7,6 +7,7 @@
 #ifndef TESTS_SIM_LIB_CLUSTER_LOSS_H
 #define TESTS_SIM_LIB_CLUSTER_LOSS_H
 
+#include "common/cluster/layout.h"
 #include "tests/sim/lib/cluster_sim.h"
 
 #define LOSS_NODE        0
@@ -17,22 +18,28 @@ struct cluster_loss {
     unsigned extent_count;
     uint64_t extent_bytes;
     struct extent_id ids[LOSS_EXTENTS_MAX];
-    unsigned groups; /* that the node is a primary of */
+    unsigned groups;               /* that the node is a primary of */
+    bool takes[LAYOUT_GROUPS_MAX]; /* those; also when it is gone, no other gets new extents */
 };
 
 /* Gives. All is written, and clients have been quiet for long enough that every process takes work. */
-struct cluster_loss *cluster_loss_open(uint64_t seed, unsigned nodes, unsigned extents, uint64_t extent_bytes);
+struct cluster_loss *cluster_loss_open(uint64_t seed, unsigned nodes, unsigned gateways, unsigned extents, uint64_t extent_bytes);
 void cluster_loss_close(struct cluster_loss *loss);
 void cluster_loss_write(struct cluster_loss *loss); /* one more extent */
 /* That shard of that extent is freed, and nobody is told. */
 void cluster_loss_drop(struct cluster_loss *loss, unsigned extent, unsigned shard);
-/* The node is gone, and was silent for some seconds. It is given up, the groups are planned anew, and repair is told. */
-void cluster_loss_begin(struct cluster_loss *loss);
+/* The node is gone, and is silent for some seconds. */
+void cluster_loss_silence(struct cluster_loss *loss);
+/* An empty node joins; the next plan gives it its places. */
+void cluster_loss_replace(struct cluster_loss *loss);
+/* The silent node is given up, the groups are planned anew, and repair is told. */
+void cluster_loss_give_up(struct cluster_loss *loss);
+void cluster_loss_begin(struct cluster_loss *loss); /* silence, then give up */
 /* The node runs on, but is to be emptied. */
 void cluster_loss_drain(struct cluster_loss *loss);
-/* Extents that have a shard on the node, or are not at full strength. */
+/* Extents, whoever wrote them, that have a shard on the node, or are not at full strength. */
 unsigned cluster_loss_left(struct cluster_loss *loss);
-/* Reads each extent three times, each time without two other shards. Returns how many reads failed or were wrong. */
+/* Reads each of `ids` three times, each time without two other shards. Returns how many reads failed or were wrong. */
 unsigned cluster_loss_check(struct cluster_loss *loss);
 
 #endif
