@@ -152,11 +152,6 @@ static void on_refuse(struct task *task)
     voter_refuse(call->service_data, call);
 }
 
-static void on_read(struct task *task)
-{
-    voter_on_read(container_of(task, struct rpc_call, task));
-}
-
 static void on_leader(struct task *task)
 {
     struct rpc_call *call = container_of(task, struct rpc_call, task);
@@ -189,7 +184,7 @@ static void query_begin(struct voter *voter, struct rpc_call *call)
 {
     struct error e = ERROR_INIT;
     if (call->method == RPC_META_READ && !lease_holds(voter)) {
-        to_executor(voter, call, on_read);
+        voter_on_read(call);
         return;
     }
     enum errc rc = query_run(voter, call, true, &e);

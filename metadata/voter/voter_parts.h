@@ -162,15 +162,14 @@ struct voter_lead {
 
 /* Queries that this voter answers for the leader, and what it tells others who do. Written by voter_read.c. */
 struct voter_reads {
-    struct spin_lock lock;         /* guards the next three, which any thread reads */
+    struct spin_lock lock;         /* guards the next five */
     uint64_t index, term;          /* of the last entry that is applied whole */
     bool is_applying;              /* the one behind it */
+    struct rpc_call *gathered;     /* queries that wait for the next question */
+    bool is_busy;                  /* one is under way, or `task` is about to ask it */
 
-    struct read_batch *gathering;  /* NULL: no query waits for the next question */
+    struct task task;
     struct read_batch *waiting;    /* have their index; oldest first */
-    bool is_asking;
-    struct task task;              /* asks */
-    bool is_posted;
     _Atomic uint64_t answered, asked; /* queries; questions to the leader */
 };
 

@@ -1,7 +1,7 @@
 /*
  * Queries that a follower or stand-by answers (proof: metadata/README.md, "Linearizable reads").
  *
- *   a batch: GATHERING -> (the one before it has its index) ASKED -> WAITING for that index to be applied -> answered
+ *   queries gather -> (the batch before has its index) a batch: ASKED -> WAITING for that index to be applied -> answered
  *
  * One question to the leader is under way at a time, and all queries that came before it was sent share its answer. What takes too long or
  * fails is refused, and the gateway asks the leader. Thread: the voter's executor, but where it says otherwise.
@@ -18,9 +18,9 @@ struct read_batch {
     struct voter *voter;
     struct read_batch *next;     /* of those that wait */
     struct rpc_call ask;
-    struct rpc_call *calls, **calls_end;
+    struct rpc_call *calls;
     struct timer patience;
-    uint64_t index, term;        /* of the entry that the leader had applied last */
+    uint64_t index, term;        /* of the entry that the leader had applied last; 0: it has not said */
 };
 
 /* ---- at the leader ---- */
@@ -127,32 +127,44 @@ static bool can_answer(const struct voter *voter)
     return !voter->life.dead && !voter->closing.begun && voter->raft.core != NULL && voter->stores.now != NULL;
 }
 
-static void calls_end(struct read_batch *batch, void (*end)(struct voter *voter, struct rpc_call *call))
+static void calls_end(struct voter *voter, struct rpc_call **calls, void (*end)(struct voter *voter, struct rpc_call *call))
 {
-    while (batch->calls != NULL) {
-        struct rpc_call *call = batch->calls;
-        batch->calls = call->next;
-        end(batch->voter, call);
+    while (*calls != NULL) {
+        struct rpc_call *call = *calls;
+        *calls = call->next;
+        end(voter, call);
     }
 }
 
 static void batch_end(struct read_batch *batch, void (*end)(struct voter *voter, struct rpc_call *call))
 {
     struct voter *voter = batch->voter;
-    calls_end(batch, end);
+    calls_end(voter, &batch->calls, end);
     timer_stop(voter->executor, &batch->patience);
     mem_free(batch);
     voter_reads_end(voter);
+}
+
+/* may_rest: where there are none, the next one is to wake this executor. */
+static struct rpc_call *gathered_take(struct voter_reads *reads, bool may_rest)
+{
+    spin_lock_take(&reads->lock);
+    struct rpc_call *calls = reads->gathered;
+    reads->gathered = NULL;
+    reads->is_busy = calls != NULL || !may_rest;
+    spin_lock_give(&reads->lock);
+    return calls;
 }
 
 static void on_patience(struct task *task)
 {
     struct read_batch *batch = container_of(container_of(task, struct timer, task), struct read_batch, patience);
     struct voter *voter = batch->voter;
-    calls_end(batch, voter_refuse);
-    if (batch == voter->reads.gathering) {
-        voter->reads.gathering = NULL;
-        batch_end(batch, voter_refuse);
+    calls_end(voter, &batch->calls, voter_refuse);
+    if (batch->index == 0) { /* the leader is silent: nor do those wait that have come since */
+        struct rpc_call *later = gathered_take(&voter->reads, false);
+        calls_end(voter, &later, voter_refuse);
+        timer_start(voter->executor, &batch->patience, voter->election_ms / 10);
     }
     voter_read_answer(voter);
 }
@@ -170,19 +182,21 @@ static void on_index(struct rpc_call *call);
 
 static void gathered_ask(struct voter *voter)
 {
-    struct voter_reads *reads = &voter->reads;
-    struct read_batch *batch = reads->gathering;
-    if (batch == NULL || reads->is_asking) {
-        return;
-    }
-    reads->gathering = NULL;
     struct rpc_channel *leader = voter_level(voter) >= LEVEL_READS ? leader_channel(voter) : NULL;
-    if (leader == NULL) {
-        batch_end(batch, voter_refuse);
+    struct rpc_call *calls;
+    while ((calls = gathered_take(&voter->reads, true)) != NULL && leader == NULL) {
+        calls_end(voter, &calls, voter_refuse);
+    }
+    if (calls == NULL) {
         return;
     }
-    reads->is_asking = true;
-    (void)atomic_fetch_add_explicit(&reads->asked, 1, memory_order_relaxed);
+    struct read_batch *batch = mem_zalloc(sizeof(*batch));
+    batch->voter = voter;
+    batch->calls = calls;
+    batch->patience.task.run = on_patience;
+    timer_start(voter->executor, &batch->patience, voter->election_ms / 2);
+    voter_reads_begin(voter);
+    (void)atomic_fetch_add_explicit(&voter->reads.asked, 1, memory_order_relaxed);
     batch->ask.method = RPC_RAFT_READ_INDEX;
     /* As raft's messages: a deadline that passes ends the connection that it shares with them. */
     batch->ask.deadline_ns = env_now_ns(voter->env) + 2 * voter->election_ms * NS_PER_MS;
@@ -198,9 +212,8 @@ static void on_index(struct rpc_call *call)
     struct dec dec = dec_of(enc_slice(&call->reply));
     batch->index = dec_u64(&dec);
     batch->term = dec_u64(&dec);
-    bool is_told = call->status == ERRC_OK && dec_done(&dec);
+    bool is_told = call->status == ERRC_OK && dec_done(&dec) && batch->index > 0;
     rpc_call_release(call);
-    voter->reads.is_asking = false;
     gathered_ask(voter);
     if (!is_told) {
         batch_end(batch, voter_refuse);
@@ -220,31 +233,24 @@ static void on_index(struct rpc_call *call)
 static void on_gathered(struct task *task)
 {
     struct voter *voter = container_of(task, struct voter, reads.task);
-    voter->reads.is_posted = false;
     gathered_ask(voter);
     voter_reads_end(voter);
 }
 
+/* Any thread. While a question is under way the executor is not woken: its answer does that. */
 void voter_on_read(struct rpc_call *call)
 {
     struct voter *voter = call->service_data;
     struct voter_reads *reads = &voter->reads;
-    if (reads->gathering == NULL) {
-        struct read_batch *batch = mem_zalloc(sizeof(*batch));
-        batch->voter = voter;
-        batch->calls_end = &batch->calls;
-        batch->patience.task.run = on_patience;
-        timer_start(voter->executor, &batch->patience, voter->election_ms / 2);
+    spin_lock_take(&reads->lock);
+    bool wakes = !reads->is_busy;
+    call->next = reads->gathered;
+    reads->gathered = call;
+    reads->is_busy = true;
+    spin_lock_give(&reads->lock);
+    if (wakes) {
         voter_reads_begin(voter);
-        reads->gathering = batch;
-    }
-    call->next = NULL;
-    *reads->gathering->calls_end = call;
-    reads->gathering->calls_end = &call->next;
-    if (!reads->is_asking && !reads->is_posted) { /* behind the queries that have come with this one */
-        reads->is_posted = true;
         reads->task.run = on_gathered;
-        voter_reads_begin(voter);
         executor_post(voter->executor, &reads->task);
     }
 }

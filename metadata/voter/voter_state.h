@@ -147,7 +147,7 @@ bool voter_peer_answers(struct voter *voter, uint64_t id); /* another member has
 bool voter_peer_is_current(struct voter *voter, uint64_t id, uint64_t match_index);
 
 /* voter_read.c */
-void voter_on_read(struct rpc_call *call);       /* META_READ, on the executor of a voter without the lease */
+void voter_on_read(struct rpc_call *call);       /* META_READ at a voter without the lease, on any thread */
 void voter_on_read_index(struct rpc_call *call); /* RAFT_READ_INDEX, on any thread */
 void voter_read_applying(struct voter *voter);   /* before an entry */
 void voter_read_applied(struct voter *voter);    /* after it, whatever came of it */
