@@ -3,8 +3,9 @@
 
     tools/bench/scaling.py [--seconds N] [--rounds N] [--dry]
 
-Clusters of deploy/local-cluster, each with six disks and 4+2, take turns. Client and cluster share the processors, so rates say
-nothing here: what is counted is the CPU time of each thread. That of packing and freeing small objects, which comes later, is in it;
+Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load.
+Client and cluster share the processors, so rates say nothing here:
+what is counted is the CPU time of each thread. That of packing and freeing small objects, which comes later, is in it;
 what idle processes use, and the scrub, are not. Writes the costs to docs/performance/scaling.md, and what follows from them to the section
 "Measured" of docs/SCALING.md, whose other sections quote it: look them over. --dry: prints only.
 """
@@ -33,8 +34,8 @@ SETTLE_SECONDS = 60
 SCRUB = "disk-care"  # the thread that scrubs at its own pace
 
 WORDS = {  # the objects are those of all gateways; each has its part of them, in a bucket of its own
-    PUT: ("put", "4KiB", 9000, 24), GET: ("get", "4KiB", 9000, 24), LIST: ("list", "4KiB", 9000, 24), DELETE: ("delete", "4KiB", 9000, 24),
-    PUT_LARGE: ("put", "10MiB", 48, 8), GET_LARGE: ("get", "10MiB", 48, 8)}
+    PUT: ("put", "4KiB", 9000, 24), GET: ("get", "4KiB", 9000, 256), LIST: ("list", "4KiB", 9000, 24),
+    DELETE: ("delete", "4KiB", 9000, 24), PUT_LARGE: ("put", "10MiB", 48, 8), GET_LARGE: ("get", "10MiB", 48, 8)}
 SMALL, LARGE = (PUT, GET, LIST, DELETE), (PUT_LARGE, GET_LARGE)
 CLUSTERS = (  # what is measured on each, in this order
     {Shape(gateways=1): SMALL + LARGE, Shape(gateways=2): (PUT, GET) + LARGE, Shape(gateways=3): (PUT, GET) + LARGE},
@@ -99,7 +100,7 @@ def round_of(figures, seconds):
     for cluster_loads in CLUSTERS:
         first, gateways = next(iter(cluster_loads)), max(shape.gateways for shape in cluster_loads)
         with Cluster("--voters", str(first.voters), "--nodes", str(first.nodes), "--disks", str(DISKS // first.nodes),
-                     "--gateways", str(gateways), "--erasure", "4+2") as cluster:
+                     "--gateways", str(gateways), "--erasure", "4+2", environment={"CAIRN_METADATA_READS": "spread"}) as cluster:
             meter = Meter(cluster)
             for shape, loads in cluster_loads.items():
                 for load in loads:

@@ -5,6 +5,7 @@ figures[shape, load] has, for each round, what one request (of large objects: on
 """
 import collections
 import statistics
+from collections.abc import Iterator
 
 PUT, GET, LIST, DELETE = "PUT of 4 KiB", "GET of 4 KiB", "page of 1,000 keys", "DELETE of 4 KiB"
 PUT_LARGE, GET_LARGE = "GiB of PUTs of 10 MiB", "GiB of GETs of 10 MiB"
@@ -17,12 +18,12 @@ COSTS = (  # role, how it is called, what varies, loads
     ("gateway", "all gateways", [Shape(gateways=n) for n in (1, 2, 3)], (PUT, GET, PUT_LARGE, GET_LARGE)),
     ("storage-node", "all storage nodes", [Shape(nodes=n) for n in (1, 2, 3)], (PUT_LARGE, GET_LARGE)),
     ("leader", "the voter that leads", [Shape(voters=n) for n in (1, 3, 5)], (PUT, GET, LIST, DELETE)),
-    ("metadata", "each other voter", [Shape(voters=n) for n in (1, 3, 5)], (PUT, DELETE)))
+    ("metadata", "each other voter", [Shape(voters=n) for n in (1, 3, 5)], (PUT, GET, LIST, DELETE)))
 
 # Threads of which a process has only so many, however many cores there are. A gateway has two loops for each core beside them, for S3 and
 # to storage nodes.
-THREADS = {"gateway": {"rpc-out": 1}, "leader": {"rpc-in": 1, "rpc-out": 1, "meta": 1, "meta-log": 1, "meta-read": 2},
-           "storage-node": {"rpc-in": 1}}
+OF_A_VOTER = {"rpc-in": 1, "rpc-out": 1, "meta": 1, "meta-log": 1, "meta-read": 2}
+THREADS = {"gateway": {"rpc-out": 1}, "leader": OF_A_VOTER, "metadata": OF_A_VOTER, "storage-node": {"rpc-in": 1}}
 FULL = 0.7  # of a core or thread that is planned with; beyond it requests wait long for one another
 MIXES = (  # requests or GiB in a second
     ("small objects", {GET: 5000, PUT: 1000, DELETE: 500, LIST: 10}),
@@ -40,7 +41,7 @@ def cpu(used, role):
 
 def fullest(used, role):
     """Seconds and name of the thread that is full first."""
-    return max((used[role, name] / count, name) for name, count in THREADS[role].items())
+    return max((used.get((role, name), 0) / count, name) for name, count in THREADS[role].items())
 
 
 def typical(figures, load):
@@ -83,6 +84,18 @@ def bound_rows(figures):
                (f"{received / (1 << 30):.2f} GiB |" if large(load) else f"{received / (1 << 10):.0f} KiB |"))
 
 
+def read_rows(figures: dict) -> Iterator[str]:
+    """What fills the first thread of any voter, as a multiple of what fills that of a voter alone, round by round."""
+    for load in (GET, LIST):
+        for voters in (3, 5):
+            rounds = list(zip(figures[Shape(voters=1), load], figures[Shape(voters=voters), load]))
+            cells = []
+            for role in ("leader", "metadata"):
+                times = [fullest(alone, "leader")[0] / fullest(used, role)[0] for alone, used in rounds]
+                cells.append(f"{statistics.median(times):.1f} ({min(times):.1f} to {max(times):.1f}), `{fullest(rounds[0][1], role)[1]}`")
+            yield f"| {load} | {voters} | " + " | ".join(cells) + " |"
+
+
 def mix_rows(figures):
     for name, rates in MIXES:
         of_loads = [[rate / bound for bound in bounds(figures, load)] for load, rate in rates.items()]
@@ -111,6 +124,8 @@ def section(figures, source, link):
             "a request or GiB takes: entries of the voters' log, and bytes that the gateway receives from all sides.", "",
             "| | a core of a gateway | a gateway | a storage node | the leader (thread) | entries | received |",
             "|---|---|---|---|---|---|---|", *bound_rows(figures), "",
+            "**Reads.** How many fill the voters, as a multiple of what fills one that is alone; the thread that is full first.", "",
+            "| | voters | by the leader | by each other |", "|---|---|---|---|", *read_rows(figures), "",
             f"**Loads.** What each wants in a second, with cores and threads that are {FULL:.0%} busy.", example(figures), "",
             "| load in a second | cores of gateways | gateways | storage nodes | the leader is busy | can grow, times |",
             "|---|---|---|---|---|---|", *mix_rows(figures)]
