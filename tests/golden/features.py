@@ -129,6 +129,14 @@ def delete_gone(s3):
     equal(s3.request("DELETE", "/golden-gone").status, 204, "delete bucket")
 
 
+def put_level_6(s3, cli):
+    """Returns the ETags of an object, and of one in parts."""
+    equal(s3.make_bucket("golden-opaque").status, 200, "make bucket")
+    cli("bucket", "etag", "golden-opaque", "opaque")
+    equal((s3.put("golden-opaque", "one", b"opaque").status, s3.multipart_put("golden-opaque", "parts", [b"part"]).status), (200, 200), "put")
+    return {key: s3.stat("golden-opaque", key).headers["etag"] for key in ("one", "parts")}
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -137,6 +145,7 @@ def put_features(s3, cli):
     equal(s3.put("golden-documents", "reduced", pattern("reduced", 90000), {"x-amz-storage-class": "REDUCED_REDUNDANCY"}).status, 200,
           "put of a storage class")
     said["jobs"] = put_level_5(s3, cli)
+    said["opaque"] = put_level_6(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -193,6 +202,12 @@ def level_5_is_there(s3):
     equal(s3.put("golden-jobs", "one more", b"x").code, "QuotaExceeded", "a write beyond the quota")
 
 
+def level_6_is_there(s3, etags):
+    equal({key: s3.stat("golden-opaque", key).headers["etag"] for key in etags}, etags, "opaque ETags")
+    equal(s3.get("golden-opaque", "parts").body, b"part", "an object of an opaque part")
+    true(s3.put("golden-opaque", "new", b"x").headers["etag"].endswith('-0"'), "the ETag of a new object is no MD5")
+
+
 def jobs_go_on(s3, cli, said):
     """cli(*words): a verb's JSON."""
     if "jobs" in said.get("features", ()):
@@ -203,7 +218,7 @@ def jobs_go_on(s3, cli, said):
 
 
 def feature_buckets(said):
-    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs") if name in said]
+    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque") if name in said]
 
 
 def features_are_there(s3, said):
@@ -213,6 +228,8 @@ def features_are_there(s3, said):
         level_4_is_there(s3, said["held"])
     if "jobs" in said:
         level_5_is_there(s3)
+    if "opaque" in said:
+        level_6_is_there(s3, said["opaque"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")
