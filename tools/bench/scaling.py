@@ -3,11 +3,11 @@
 
     tools/bench/scaling.py [--seconds N] [--rounds N] [--dry]
 
-Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load.
-Client and cluster share the processors, so rates say nothing here:
-what is counted is the CPU time of each thread. That of packing and freeing small objects, which comes later, is in it;
-what idle processes use, and the scrub, are not. Writes the costs to docs/performance/scaling.md, and what follows from them to the section
-"Measured" of docs/SCALING.md, whose other sections quote it: look them over. --dry: prints only.
+Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load. Client and
+cluster share the processors, so rates say nothing here: what is counted is the CPU time of each thread. That of packing and freeing small
+objects, which comes later, is in it; what idle processes use, and the scrub, are not. Writes the costs to docs/performance/scaling.md,
+and what follows from them to the section "Measured" of docs/SCALING.md, whose other sections quote it: look them over. --dry: prints
+only.
 """
 import argparse
 import collections
