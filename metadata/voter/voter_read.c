@@ -54,15 +54,16 @@ void voter_on_read_index(struct rpc_call *call)
 {
     struct voter *voter = call->service_data;
     struct voter_reads *reads = &voter->reads;
-    if (!voter_leads(voter)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
-        return;
-    }
+    bool led = voter_leads(voter); /* before: the index is behind its barrier. After: it has not died in the midst of an entry */
     spin_lock_take(&reads->lock);
     bool is_applying = reads->is_applying;
     uint64_t index = reads->index;
     uint64_t term = reads->term;
     spin_lock_give(&reads->lock);
+    if (!led || !voter_leads(voter)) {
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
+        return;
+    }
     if (is_applying) {
         call->task.run = on_index_again;
         executor_post(voter->executor, &call->task);
