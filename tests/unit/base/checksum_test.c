@@ -64,7 +64,7 @@ static void checksums_have_their_check_values(void **state)
 static void crc64_folding_equals_the_table_at_every_length(void **state)
 {
     (void)state;
-    uint8_t data[700];
+    uint8_t data[1600]; /* registers of 512 bits begin at 1,024 */
     uint32_t seed = 1;
     for (size_t i = 0; i < sizeof(data); i++) {
         seed = seed * 1664525u + 1013904223u;
