@@ -9,7 +9,6 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import base64
 import concurrent.futures
 import hashlib
-import concurrent.futures
 import json
 import os
 import re
