@@ -163,8 +163,9 @@ static void format_class(const json_t *json)
 
 static void format_etag(const json_t *json)
 {
+    bool is_md5 = strcmp(format_text(json, "etag"), "md5") == 0;
     (void)printf("What is uploaded into '%s' from now on has %s; what is there stays as it is.\n", format_text(json, "bucket"),
-                 strcmp(format_text(json, "etag"), "md5") == 0 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
+                 is_md5 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
 }
 
 int admin_bucket_run(int argc, char **argv)
@@ -188,8 +189,8 @@ int admin_bucket_run(int argc, char **argv)
                      "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
                      "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
                      "       ('cairn class list'; STANDARD: the code of new buckets)\n"
-                     "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their CPU\n"
-                     "       time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
+                     "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their\n"
+                     "       CPU time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
                      "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
                      "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'\n"
                      "snapshot  a clone with a policy that refuses all changes, named BUCKET-DATE-TIME unless NEW is given\n%s", admin_common_help);

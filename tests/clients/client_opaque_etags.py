@@ -47,7 +47,8 @@ def multipart(s3):
     etags = [s3.request("PUT", "/opaque/parts", f"partNumber={number}&uploadId={upload}", PART, headers).headers["etag"]
              for number, headers in ((1, {}), (2, {"content-md5": md5_base64(PART)}))]
     equal((parts_of(etags[0]), etags[1]), (0, md5_etag(PART)), "ETags of parts")
-    equal([etag.replace("&quot;", '"') for etag in s3.request("GET", "/opaque/parts", f"uploadId={upload}").values("ETag")], etags, "listed")
+    shown = s3.request("GET", "/opaque/parts", f"uploadId={upload}").values("ETag")
+    equal([etag.replace("&quot;", '"') for etag in shown], etags, "listed")
 
     def complete(listed):
         parts = "".join(f"<Part><PartNumber>{i + 1}</PartNumber><ETag>{etag}</ETag></Part>" for i, etag in enumerate(listed))
@@ -68,7 +69,8 @@ def the_verb(server, s3):
     equal(server.cli("bucket", "show", "changes")["etag"], "opaque", "a new bucket")
     before = s3.put("changes", "before", PART).headers["etag"]
     equal(server.cli("bucket", "etag", "changes", "md5"), {"bucket": "changes", "etag": "md5"}, "the verb")
-    equal((s3.put("changes", "after", PART).headers["etag"], s3.stat("changes", "before").headers["etag"]), (md5_etag(PART), before), "ETags")
+    equal(s3.put("changes", "after", PART).headers["etag"], md5_etag(PART), "the ETag of a new object")
+    equal(s3.stat("changes", "before").headers["etag"], before, "that of one from before")
     equal(copy_etag(s3, "changes/before", "changes"), md5_etag(PART), "a copy into a bucket with MD5")
     equal(copy_etag(s3, "changes/before", "opaque"), before, "a copy into one without")
     equal(parts_of(copy_etag(s3, "opaque/parts", "opaque")), 0, "a copy of parts")
