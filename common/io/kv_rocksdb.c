@@ -44,6 +44,7 @@ struct kv_iterator {
     rocksdb_readoptions_t *read;
     struct enc bounds; /* first, then end: RocksDB borrows the upper bound */
     size_t first_bytes;
+    bool went_back;
 };
 
 static bool text_starts(const char *text, const char *prefix)
@@ -204,6 +205,7 @@ static void rocks_iterator_seek(struct kv_iterator *it, struct slice key)
 
 static void rocks_iterator_seek_for_prev(struct kv_iterator *it, struct slice key)
 {
+    it->went_back = true;
     rocksdb_iter_seek_for_prev(it->impl, (const char *)key.data, key.len);
 }
 
@@ -243,10 +245,11 @@ static void rocks_iterator_destroy(struct kv_iterator *it)
     if (it == NULL) {
         return;
     }
-    rocksdb_iter_destroy(it->impl);
+    /* What it passed lies before the key where it stands: the bounds of a listing reach far beyond its page. */
     struct slice bounds = enc_slice(&it->bounds);
-    rocks_deletions_note(it->rocks, rocks_deletions_passed() - it->deletions_before, slice_of(bounds.data, it->first_bytes),
-                         slice_skip(bounds, it->first_bytes));
+    struct slice end = !it->went_back && rocks_iterator_valid(it) ? rocks_iterator_key(it) : slice_skip(bounds, it->first_bytes);
+    rocks_deletions_note(it->rocks, rocks_deletions_passed() - it->deletions_before, slice_of(bounds.data, it->first_bytes), end);
+    rocksdb_iter_destroy(it->impl);
     rocksdb_readoptions_destroy(it->read);
     enc_free(&it->bounds);
     mem_free(it);
