@@ -97,8 +97,8 @@ class MinioCluster(Minio):
 def report(options: argparse.Namespace, seen: dict) -> None:
     source = document.source("make bench-peers", options.data)
     page = ["# A cluster beside MinIO's: all figures", "", source, "",
-            f"The client is minio/warp {warp.VERSION}, which signs bodies in chunks, with 16 connections for 4 KiB and 4 for 10 MiB, to one",
-            f"address. {options.rounds} rounds of {options.seconds} s.",
+            f"The client is minio/warp {warp.VERSION}, which signs bodies in chunks, with 16 connections for 4 KiB and 4 for 10 MiB,",
+            f"to one address. {options.rounds} rounds of {options.seconds} s.",
             "Each cell is the median (least to most), and in bold Cairn's as a multiple of it.", "", *peers_report.figures_table(seen)]
     link = document.write_raw("clusters", page, options.output)
     lines = ["## A cluster beside MinIO's", "", f"{source} All figures: {link}.", "",
