@@ -337,6 +337,7 @@ unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, s
         rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
     }
     if (rc == ERRC_UNSUPPORTED) {
+        error_clear(e);
         return server_fail(e, 409, "opaque ETags need level 6: upgrade every process of the cluster, and see 'cairn status'");
     }
     if (rc != ERRC_OK || outcome != META_OK) {
