@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos brokers large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -73,6 +73,10 @@ durability: build ## kill -9, lost disks, full disks, flipped bits, failed syste
 
 soak: build ## the long run of the same: ROUNDS=200 kills
 	@tests/durability/run_durability.py --kill-rounds $(ROUNDS) --long
+
+brokers: install build ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQL, MQTT and Lambda's emulator, through faults (10 minutes)
+	@tools/install.sh brokers
+	@tests/events/run_brokers.py
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)

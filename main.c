@@ -8,6 +8,7 @@
 #include "tools/admin.h"
 #include "tools/bench/bench.h"
 #include "tools/inventory_verb.h"
+#include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
 #include "tools/usage_verb.h"
@@ -50,6 +51,9 @@ static const struct command commands[] = {
     { "inventory", "list the inventory configurations of buckets, and how their jobs went", admin_inventory_run },
     { "usage", "show what buckets, accounts and prefixes have stored over time, and what it costs", admin_usage_run },
     { "job", "list, show, pause, resume, cancel, wait for long work", admin_job_run },
+    { "changes", "print what has changed in a bucket since a reader last looked", admin_changes_run },
+    { "target", "add, list, test, remove the places that events of buckets go to", admin_target_run },
+    { "journal", "show what waits for the readers of changes; say how much is kept for them", admin_journal_run },
     { "user", "list, make, disable, delete those who use S3 with keys of their own", admin_user_run },
     { "key", "list, make, disable, delete access keys of users", admin_key_run },
     { "policy", "say what users may do", admin_policy_run },

@@ -18,6 +18,15 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
 # Linked from its archive: Debian 12 itself has an older libraft, and the package is to install without a second source.
 find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBDIR} REQUIRED)
 set_property(TARGET PkgConfig::RAFT PROPERTY INTERFACE_LINK_LIBRARIES ${RAFT_ARCHIVE})
+# Clients of brokers: their headers only. Each library is loaded when a target needs it (journal/targets/library.h).
+pkg_check_modules(RDKAFKA REQUIRED rdkafka>=2.0)
+pkg_check_modules(NATS REQUIRED libnats>=3.4)
+pkg_check_modules(RABBITMQ REQUIRED librabbitmq>=0.11)
+pkg_check_modules(HIREDIS REQUIRED hiredis)
+pkg_check_modules(PQ REQUIRED libpq)
+pkg_check_modules(MOSQUITTO REQUIRED libmosquitto>=2.0)
+add_library(target_headers INTERFACE)
+target_include_directories(target_headers SYSTEM INTERFACE ${PQ_INCLUDE_DIRS})
 # AES-GCM by VAES (common/base/aead.h). It exists for this kind of processor only.
 add_library(ipsec_mb INTERFACE)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

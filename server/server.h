@@ -101,6 +101,7 @@ struct server {
     struct data_store store;
     _Atomic(struct server_background *) background; /* gc, repair, orphan sweep: server_background.h */
     _Atomic(struct server_jobs *) jobs;             /* server_jobs.h */
+    _Atomic(struct server_journal *) journal;       /* server_journal.h */
 
     struct principal *root;            /* whose keys `credentials` has */
     struct users_directory *identities; /* of a gateway */

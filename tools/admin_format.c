@@ -1,6 +1,7 @@
 #include "tools/admin_format.h"
 
 #include "common/base/mem.h"
+#include "tools/journal_verb.h"
 #include "tools/limit_format.h"
 
 #include <stdbool.h>
@@ -166,6 +167,18 @@ static void format_links(const json_t *links)
     (void)printf("%s", json_array_size(older) > 0 ? "\n" : "");
 }
 
+void format_key(const char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        unsigned char byte = (unsigned char)text[i];
+        if (byte < ' ' || byte == 0x7f) {
+            (void)printf("\\x%02x", byte);
+        } else {
+            (void)putchar(byte);
+        }
+    }
+}
+
 void format_status(const json_t *json)
 {
     char amount[AMOUNT_BYTES];
@@ -197,6 +210,7 @@ void format_status(const json_t *json)
     }
     format_lifecycle(json);
     format_quota_warnings(json);
+    format_journal_status(json);
     (void)printf("Disks\n");
     format_disks(json);
 }

@@ -50,7 +50,8 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
     const char *text = json_string_value(json_object_get(json, "error"));
     enum errc rc;
     if (text != NULL) {
-        rc = error_set(e, status == 403 ? ERRC_DENIED : status == 404 ? ERRC_NOT_FOUND : ERRC_IO, "%s", text);
+        rc = error_set(e, status == 403 ? ERRC_DENIED : status == 404 ? ERRC_NOT_FOUND : status == 410 ? ERRC_CONFLICT : ERRC_IO,
+                       "%s", text);
     } else if (status == 403) {
         rc = error_set(e, ERRC_DENIED, "the server refused the keys (status 403)");
     } else if (status == 404) {
@@ -112,7 +113,7 @@ static enum errc request_one(const struct admin_options *options, const char *ad
     struct enc answer = ENC_INIT;
     enum errc rc = request_text(options, admin, method, target, body, &answer, e);
     json_error_t where;
-    json_t *json = rc == ERRC_OK ? json_loadb((const char *)answer.data, answer.len, 0, &where) : NULL;
+    json_t *json = rc == ERRC_OK ? json_loadb((const char *)answer.data, answer.len, JSON_ALLOW_NUL, &where) : NULL;
     if (rc == ERRC_OK && json == NULL) {
         rc = error_set(e, ERRC_CORRUPT, "%s answered with something else than JSON: is it an admin port?", admin);
     }

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 #define ADMIN_TEXT_BYTES 256
-#define ADMIN_ARGUMENTS_MAX 8
+#define ADMIN_ARGUMENTS_MAX 20
 #define ADMIN_ADDRESSES_MAX 16
 
 struct admin_options {

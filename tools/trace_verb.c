@@ -42,17 +42,9 @@ static void time_print(long long ms)
     (void)printf("%s.%03lldZ", text, ms % 1000);
 }
 
-/* Control bytes of a key would do things to the terminal. */
 static void text_print(const char *text)
 {
-    for (; *text != '\0'; text++) {
-        unsigned char byte = (unsigned char)*text;
-        if (byte < ' ' || byte == 0x7f) {
-            (void)printf("\\x%02x", byte);
-        } else {
-            (void)putchar(byte);
-        }
-    }
+    format_key(text, strlen(text));
 }
 
 /* What may be of any length comes last: columns stay columns. */

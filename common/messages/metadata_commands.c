@@ -282,6 +282,38 @@ static FIELDS(upload_abort,
     BYTES(meta_upload_abort, key, KEY_BYTES_MAX),
     RAW(meta_upload_abort, upload_id));
 
+/* ---- journals ---- */
+
+static FIELDS(meta_origin,
+    IMPLIED(meta_origin, given),
+    U8(meta_origin, way, 0, META_WAY_COPY),
+    BYTES(meta_origin, principal, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_origin, address, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_origin, request_id, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_origin, host_id, META_ORIGIN_BYTES_MAX));
+static FIELDS(reader_put,
+    UINT(meta_reader_put, bucket_id),
+    U8(meta_reader_put, kind, META_READER_FEED, META_READER_TARGET),
+    U8(meta_reader_put, action, 0, META_READER_REMOVE),
+    BYTES_IN(meta_reader_put, name, 1, META_READER_NAME_BYTES_MAX),
+    UINT(meta_reader_put, id),
+    UINT(meta_reader_put, cursor),
+    UINT(meta_reader_put, dropped),
+    BOOL(meta_reader_put, greeted));
+static FIELDS(meta_subscription,
+    BYTES_IN(meta_subscription, target, 1, META_READER_NAME_BYTES_MAX),
+    BYTES(meta_subscription, filter, META_FILTER_BYTES_MAX));
+static FIELDS(notification_put,
+    UINT(meta_notification_put, bucket_id),
+    BYTES(meta_notification_put, document, META_DOCUMENT_BYTES_MAX),
+    BOOL(meta_notification_put, greets),
+    ARRAY(meta_notification_put, count, subscriptions, META_SUBSCRIPTIONS_MAX, meta_subscription));
+static FIELDS(journal_trim,
+    UINT(meta_journal_trim, bucket_id),
+    UINT(meta_journal_trim, keep_bytes),
+    UINT(meta_journal_trim, keep_ms),
+    UINT(meta_journal_trim, watch_ms));
+
 /* ---- sessions, extents, garbage ---- */
 
 static FIELDS(session_open,
@@ -422,7 +454,7 @@ static const struct {
     [META_CMD_IDENTITY_PUT] = { identity_put_says, &identity_put_more_fields },
 };
 
-/* ---- values that level 4 or 6 was the first to know ---- */
+/* ---- values that level 4, 6 or 7 was the first to know ---- */
 
 static bool lock_is_newer(const struct meta_bucket_lock *lock)
 {
@@ -452,11 +484,22 @@ static bool says_level_4(const struct meta_command *in)
     }
 }
 
-/* META_COMMAND_LEVEL_... */
+static bool says_level_7(const struct meta_command *in)
+{
+    bool says = has_document(in, META_DOC_NOTIFICATION) || has_document(in, META_DOC_JOURNAL) ||
+                (in->type == META_CMD_JOB_PUT && in->job_put.job.kind == META_JOB_DUTY);
+    for (uint32_t i = 0; in->type == META_CMD_JOB_STEP && i < in->job_step.count; i++) {
+        says = says || in->job_step.changes[i].job.kind == META_JOB_DUTY;
+    }
+    return says;
+}
+
+/* META_COMMAND_LEVEL_..., META_COMMAND_ORIGIN */
 static uint16_t level_bits(const struct meta_command *in)
 {
     return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
-           (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0);
+           (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0) | (says_level_7(in) ? META_COMMAND_LEVEL_7 : 0) |
+           (in->origin.given ? META_COMMAND_ORIGIN : 0);
 }
 
 /* ---- the whole ---- */
@@ -472,8 +515,11 @@ void meta_command_encode(struct enc *enc, const struct meta_command *in)
         enc_uint(enc, in->request.number);
     }
     enc_u16(enc, (uint16_t)(in->type | (more ? META_COMMAND_MORE : 0) | level_bits(in)));
-    if (more) {
+    if (more || in->origin.given) {
         enc_u64(enc, in->leader_ms);
+    }
+    if (in->origin.given) {
+        fields_encode(enc, &meta_origin_fields, &in->origin);
     }
     fields_encode(enc, commands[in->type].fields, &in->bucket_create); /* where every member of the union is */
     if (adds) {
@@ -486,7 +532,7 @@ struct command_head {
     uint8_t version;
     struct meta_request request;
     uint16_t type;
-    bool more;
+    bool more, has_time;
     uint16_t level_bits;
 };
 
@@ -500,7 +546,8 @@ static struct command_head head_decode(struct dec *dec)
     }
     uint16_t type = dec_u16(dec);
     head.more = (type & META_COMMAND_MORE) != 0;
-    head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6);
+    head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN);
+    head.has_time = head.more || (type & META_COMMAND_ORIGIN) != 0;
     head.type = type & (uint16_t)~(META_COMMAND_MORE | head.level_bits);
     return head;
 }
@@ -511,6 +558,7 @@ unsigned meta_command_level(struct slice bytes)
     struct command_head head = head_decode(&dec);
     unsigned level = head.type < COMMANDS_END ? commands[head.type].level : LEVEL_FIRST;
     unsigned said = (head.level_bits & META_COMMAND_LEVEL_6) != 0 ? 6 : head.level_bits != 0 ? 4 : head.more ? 2 : LEVEL_FIRST;
+    said = (head.level_bits & (META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN)) != 0 ? META_JOURNAL_LEVEL : said;
     return said > level ? said : level;
 }
 
@@ -518,7 +566,7 @@ void meta_command_stamp(uint8_t *command, size_t len, uint64_t leader_ms)
 {
     struct dec dec = dec_of(slice_of(command, len));
     struct command_head head = head_decode(&dec);
-    if (!dec.failed && head.more && dec_left(&dec) >= sizeof(leader_ms)) {
+    if (!dec.failed && head.has_time && dec_left(&dec) >= sizeof(leader_ms)) {
         store_le64(command + (len - dec_left(&dec)), leader_ms);
     }
 }
@@ -530,7 +578,10 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
     struct command_head head = head_decode(&in.dec);
     ret->request = head.request;
     ret->type = head.type;
-    ret->leader_ms = head.more ? dec_u64(&in.dec) : 0;
+    ret->leader_ms = head.has_time ? dec_u64(&in.dec) : 0;
+    if ((head.level_bits & META_COMMAND_ORIGIN) != 0) {
+        fields_decode_step(&in, &meta_origin_fields, &ret->origin);
+    }
     if (in.dec.failed) {
         return ERRC_CORRUPT;
     }

@@ -25,6 +25,7 @@ enum meta_job_kind {
     META_JOB_HEAD,     /* a job that has ended */
     META_JOB_RANGE,    /* the head of a job that lives, or a part of it that one worker has at a time */
     META_JOB_LIST,     /* a piece of the list of keys that a job is to work on */
+    META_JOB_DUTY,     /* who delivers to a target, and how that goes (journal/duty.h). From level 7 on */
     META_JOB_KIND_COUNT,
 };
 #define META_RULES_MOVE 2

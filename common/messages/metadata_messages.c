@@ -146,6 +146,64 @@ FIELDS(meta_job,
     UINT(meta_job, generation),
     BYTES(meta_job, value, META_JOB_BYTES_MAX));
 
+static bool journal_is_bounded(const void *journal)
+{
+    return ((const struct meta_journal *)journal)->readers <= META_READERS_MAX;
+}
+
+FIELDS(meta_journal,
+    UINT(meta_journal, bucket_id),
+    BYTES(meta_journal, bucket, BUCKET_NAME_BYTES_MAX),
+    BOOL(meta_journal, records),
+    UINT(meta_journal, readers),
+    UINT(meta_journal, readers_made),
+    UINT(meta_journal, written),
+    UINT(meta_journal, trimmed),
+    UINT(meta_journal, bytes),
+    UINT(meta_journal, begun),
+    UINT(meta_journal, begun_ms),
+    UINT(meta_journal, floor),
+    UINT(meta_journal, floor_ms),
+    UINT(meta_journal, last),
+    UINT(meta_journal, last_ms),
+    CHECK(journal_is_bounded));
+
+FIELDS(meta_reader,
+    U8(meta_reader, kind, 0, META_READER_TARGET),
+    BYTES(meta_reader, name, META_READER_NAME_BYTES_MAX),
+    UINT(meta_reader, id),
+    FLAGS,
+    FLAG(meta_reader, closed),
+    FLAG(meta_reader, greets),
+    UINT(meta_reader, cursor),
+    UINT(meta_reader, passed),
+    UINT(meta_reader, until),
+    UINT(meta_reader, until_number),
+    UINT(meta_reader, dropped),
+    UINT(meta_reader, seen_ms));
+
+FIELDS(meta_change,
+    UINT(meta_change, sequence),
+    UINT(meta_change, number),
+    UINT(meta_change, time_ms),
+    U8(meta_change, what, 1, META_CHANGE_END - 1),
+    U8(meta_change, cause, 0, META_CAUSE_END - 1),
+    FLAGS,
+    FLAG(meta_change, versioned),
+    FLAG(meta_change, null_version),
+    FLAG(meta_change, delete_marker),
+    UINT(meta_change, part_number),
+    BYTES(meta_change, key, KEY_BYTES_MAX),
+    UINT(meta_change, version_seq),
+    U64(meta_change, version_nonce),
+    UINT(meta_change, size),
+    BYTES(meta_change, etag, BYTES_ANY),
+    BYTES(meta_change, detail, BYTES_ANY),
+    BYTES(meta_change, principal, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_change, address, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_change, request_id, META_ORIGIN_BYTES_MAX),
+    BYTES(meta_change, host_id, META_ORIGIN_BYTES_MAX));
+
 static FIELDS(meta_amount,
     UINT(meta_amount, bytes),
     UINT(meta_amount, objects));

@@ -17,6 +17,7 @@
 #include "common/base/error.h"
 #include "common/base/extent.h"
 #include "common/messages/metadata_jobs.h"
+#include "common/messages/metadata_journal.h"
 #include "common/messages/metadata_quotas.h"
 
 #define KEY_BYTES_MAX 1024
@@ -76,6 +77,8 @@ enum meta_document_kind {
     META_DOC_TIERING,
     META_DOC_DEFAULT_CLASS,        /* from level 4 on. There is one where new objects are INTELLIGENT_TIERING unless they say otherwise */
     META_DOC_OPAQUE_ETAGS,         /* from level 6 on. There is one, empty, where uploads get ETags that are no MD5 */
+    META_DOC_NOTIFICATION,         /* this and the next one: from level 7 on, and not by DOCUMENT_PUT (metadata_journal.h) */
+    META_DOC_JOURNAL,              /* there is one, empty, while changes are recorded */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -254,7 +257,10 @@ struct meta_body {
     X(VERSION_MOVE,      39,    5,     meta_version_move,      version_move)      \
     X(QUOTA_PUT,         40,    5,     meta_quota_put,         quota_put)         \
     X(BUCKET_USER,       41,    5,     meta_bucket_user,       bucket_user)       \
-    X(USAGE_PUT,         42,    5,     meta_usage_put,         usage_put)
+    X(USAGE_PUT,         42,    5,     meta_usage_put,         usage_put)         \
+    X(READER_PUT,        43,    7,     meta_reader_put,        reader_put)        \
+    X(NOTIFICATION_PUT,  44,    7,     meta_notification_put,  notification_put)  \
+    X(JOURNAL_TRIM,      45,    7,     meta_journal_trim,      journal_trim)
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -266,6 +272,8 @@ enum meta_command_type {
 #define META_COMMAND_MORE 0x4000   /* bit of an encoded type: leader_ms (u64) follows it, and the fields of level 2 are there */
 #define META_COMMAND_LEVEL_4 0x2000 /* likewise: some field has a value that level 4 was the first to know */
 #define META_COMMAND_LEVEL_6 0x1000 /* likewise */
+#define META_COMMAND_LEVEL_7 0x0800 /* likewise */
+#define META_COMMAND_ORIGIN 0x0400  /* likewise: leader_ms follows it, and behind that who asked; of level 7 */
 
 /* Objects of these commands that say more than level 1 knew are encoded as a type of their own (META_COMMAND_MORE). */
 struct meta_bucket_create {
@@ -583,6 +591,7 @@ struct meta_command {
     uint64_t leader_ms;            /* wall clock of the leader that took the command into its log: decides about retention.
                                       meta_command_stamp() sets it; 0 in a command that says nothing of level 2: nothing has ended */
     struct meta_request request;
+    struct meta_origin origin;
     union {
 #define X(type, number, level, message, name) struct message name;
         META_COMMANDS(X)
@@ -653,6 +662,8 @@ enum meta_query_type {
                                from it on); answer: meta_quotas_reply. This and the next one: voters of level 4 answer FORMAT */
     META_QRY_USAGE,         /* of each series that begins with `prefix`: its points, the newest first, back to the one that holds at the
                                hour `from`. Pages: behind the point of series `marker` and hour `marker_seq`; answer: meta_usage_reply */
+    META_QRY_CHANGES,       /* meta_changes_query(). This and the next one: voters of level 6 answer FORMAT */
+    META_QRY_JOURNALS,      /* of the buckets after `bucket_id`, unless their stamp is `from`; answer: meta_journals_reply */
 };
 
 struct meta_query {
@@ -677,6 +688,14 @@ struct meta_query {
                                       of the last extent seen, whose id is `extent` (zero: from the start) */
     struct slice name;             /* SETTING */
 };
+
+/* What a reader has before it, behind its cursor and behind `after`; answer: meta_changes_reply. */
+static inline struct meta_query meta_changes_query(uint64_t bucket_id, enum meta_reader_kind kind, struct slice name, uint64_t after,
+                                                   uint32_t limit)
+{
+    return (struct meta_query){ .type = META_QRY_CHANGES, .bucket_id = bucket_id, .part_number = (uint16_t)kind, .name = name, .from = after,
+                                .limit = limit };
+}
 
 /* One answer struct for each kind. decode allocates arrays in the caller's arena (ERRC_LIMIT when full). */
 struct meta_data_extent {          /* one reference, joined with its extent */
@@ -831,7 +850,7 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_gc_reply) X(meta_repair_reply) X(meta_sessions_reply) X(meta_cluster_reply)         \
     X(meta_identities_reply) X(meta_setting_reply) X(meta_status) X(meta_leader)               \
     X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
-    X(meta_quotas_reply) X(meta_usage_reply)
+    X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);
@@ -847,7 +866,8 @@ void meta_command_stamp(uint8_t *command, size_t len, uint64_t leader_ms);
  * their bytes is a new record version. Decoders borrow the input and set dec->failed. */
 #define META_PARTS(X)                                                                        \
     X(meta_row) X(meta_bucket) X(meta_attributes) X(meta_checksum) X(meta_disk) X(meta_node) \
-    X(meta_token) X(meta_group) X(meta_part_ref) X(meta_upload) X(meta_part)
+    X(meta_token) X(meta_group) X(meta_part_ref) X(meta_upload) X(meta_part)               \
+    X(meta_journal) X(meta_reader) X(meta_change)
 #define X(part)                                                 \
     void part##_encode(struct enc *enc, const struct part *in); \
     void part##_decode(struct dec *dec, struct part *ret);

@@ -220,6 +220,26 @@ static FIELDS(meta_identity,
     BYTES(meta_identity, record, BYTES_ANY));
 static FIELDS(meta_identities_reply, ARRAY(meta_identities_reply, count, identities, REPLY_ROWS_MAX, meta_identity));
 
+static FIELDS(meta_changes_reply,
+    U8(meta_changes_reply, outcome, 0, META_NO_KEY),
+    PART(meta_changes_reply, journal, meta_journal),
+    PART(meta_changes_reply, reader, meta_reader),
+    BYTES(meta_changes_reply, filter, META_FILTER_BYTES_MAX),
+    BOOL(meta_changes_reply, has_gap),
+    UINT(meta_changes_reply, through),
+    ARRAY(meta_changes_reply, count, changes, META_CHANGES_MAX, meta_change));
+
+static FIELDS(meta_reader_row,
+    PART(meta_reader_row, journal, meta_journal),
+    PART(meta_reader_row, reader, meta_reader),
+    UINT(meta_reader_row, oldest_ms));
+static FIELDS(meta_journals_reply,
+    UINT(meta_journals_reply, stamp),
+    FLAGS,
+    FLAG(meta_journals_reply, unchanged),
+    FLAG(meta_journals_reply, truncated),
+    ARRAY(meta_journals_reply, count, rows, REPLY_ROWS_MAX, meta_reader_row));
+
 static FIELDS(meta_leader,
     RAW(meta_leader, node.bytes),
     U64(meta_leader, term),

@@ -182,6 +182,35 @@ static bool range_holds(const struct policy_range *range, const uint8_t address[
     return rest == 0 || (range->address[whole] ^ address[whole]) >> (8 - rest) == 0;
 }
 
+/* address: NULL, none. False: one of them is no range. */
+static bool ranges_walk(struct slice list, const uint8_t *address, bool *ret_holds)
+{
+    for (bool more = true; more;) {
+        struct policy_range range;
+        const uint8_t *comma = list.len > 0 ? memchr(list.data, ',', list.len) : NULL;
+        struct slice text = comma != NULL ? slice_of(list.data, (size_t)(comma - list.data)) : list;
+        if (!policy_range_parse(text, &range)) {
+            return false;
+        }
+        *ret_holds = *ret_holds || (address != NULL && range_holds(&range, address));
+        list = slice_skip(list, text.len + 1);
+        more = comma != NULL;
+    }
+    return true;
+}
+
+bool policy_ranges_valid(struct slice list)
+{
+    bool holds = false;
+    return ranges_walk(list, NULL, &holds);
+}
+
+bool policy_ranges_hold(struct slice list, const uint8_t address[16])
+{
+    bool holds = false;
+    return ranges_walk(list, address, &holds) && holds;
+}
+
 static bool address_fits(struct slice expected, struct slice actual)
 {
     struct policy_range range;

@@ -46,5 +46,8 @@ struct policy_range {
 
 bool policy_range_parse(struct slice text, struct policy_range *ret);
 bool policy_range_is_v4(const struct policy_range *range);
+/* Of a list of ranges with commas between. */
+bool policy_ranges_valid(struct slice list);
+bool policy_ranges_hold(struct slice list, const uint8_t address[16]);
 
 #endif

@@ -10,6 +10,7 @@ struct canonical_pair {
     size_t name_at, name_len;   /* places in one scratch encoder: it moves while it grows */
     size_t value_at, value_len;
     const struct enc *scratch;
+    bool by_place;              /* among those of its name */
 };
 
 static int canonical_order(const void *a, const void *b)
@@ -18,6 +19,9 @@ static int canonical_order(const void *a, const void *b)
     const struct canonical_pair *y = b;
     const uint8_t *data = x->scratch->data;
     int order = slice_compare(slice_of(data + x->name_at, x->name_len), slice_of(data + y->name_at, y->name_len));
+    if (order == 0 && x->by_place) {
+        return (x->name_at > y->name_at) - (x->name_at < y->name_at);
+    }
     return order != 0 ? order
                       : slice_compare(slice_of(data + x->value_at, x->value_len),
                                       slice_of(data + y->value_at, y->value_len));
@@ -36,6 +40,7 @@ static void canonical_query(struct enc *out, const struct s3_request *request, b
         }
         struct canonical_pair *pair = &pairs[count++];
         pair->scratch = &scratch;
+        pair->by_place = request->values_unsorted;
         pair->name_at = scratch.len;
         s3_uri_encode(&scratch, param->name, false);
         pair->name_len = scratch.len - pair->name_at;

@@ -366,6 +366,19 @@ static enum s3_error run_judge(struct auth_run *run, bool is_known, bool is_equa
     return is_equal ? S3_ERROR_NONE : run_mismatch(run, canonical, to_sign);
 }
 
+static bool run_signs(struct auth_run *run, const struct s3_request *request, struct enc *canonical, struct enc *to_sign)
+{
+    uint8_t hash[SHA256_BYTES];
+    enc_reset(canonical);
+    enc_reset(to_sign);
+    bool all_found = auth_canonical_request(canonical, request, run->claim.signed_names, run->claim.payload,
+                                            run->claim.form == AUTH_FORM_PRESIGNED);
+    sha256_once(canonical->data, canonical->len, hash);
+    auth_string_to_sign(to_sign, run->result.date, run->result.scope, hash);
+    auth_signature(run->result.signing_key, enc_slice(to_sign), run->result.seed_signature);
+    return auth_signature_equal(run->claim.signature, run->result.seed_signature) && all_found;
+}
+
 /* Unknown keys run the same steps with nobody's secret and are told apart only at the end. */
 static enum s3_error run_verify(struct auth_run *run)
 {
@@ -373,15 +386,14 @@ static enum s3_error run_verify(struct auth_run *run)
                                   &run->result.principal);
     struct enc canonical = ENC_INIT;
     struct enc to_sign = ENC_INIT;
-    uint8_t hash[SHA256_BYTES];
-    bool all_found = auth_canonical_request(&canonical, run->request, run->claim.signed_names, run->claim.payload,
-                                            run->claim.form == AUTH_FORM_PRESIGNED);
-    sha256_once(canonical.data, canonical.len, hash);
-    auth_string_to_sign(&to_sign, run->result.date, run->result.scope, hash);
-    auth_signature(run->result.signing_key, enc_slice(&to_sign), run->result.seed_signature);
-    bool is_equal = auth_signature_equal(run->claim.signature, run->result.seed_signature);
+    bool is_equal = run_signs(run, run->request, &canonical, &to_sign);
+    if (!is_equal && run->request->operation == S3_OPERATION_LISTEN_BUCKET_NOTIFICATION) { /* `mc watch`; the order means nothing there */
+        struct s3_request unsorted = *run->request;
+        unsorted.values_unsorted = true;
+        is_equal = run_signs(run, &unsorted, &canonical, &to_sign);
+    }
 
-    enum s3_error code = run_judge(run, is_known, is_equal && all_found, enc_slice(&canonical), enc_slice(&to_sign));
+    enum s3_error code = run_judge(run, is_known, is_equal, enc_slice(&canonical), enc_slice(&to_sign));
     if (code == S3_ERROR_NONE && auth_payload_has_chunk_signatures(run->result.payload)) {
         run->result.arena = run->request->arena;
         run->result.canonical = arena_copy(run->request->arena, enc_slice(&canonical)); /* without, a refusal says less */

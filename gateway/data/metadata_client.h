@@ -82,6 +82,8 @@ struct meta_op {
         struct meta_jobs_reply jobs;         /* JOBS */
         struct meta_quotas_reply quotas;     /* QUOTAS */
         struct meta_usage_reply usage;       /* USAGE */
+        struct meta_changes_reply changes;   /* CHANGES */
+        struct meta_journals_reply journals; /* JOURNALS */
         uint64_t session_horizon;            /* meta_session_renew */
     };
 

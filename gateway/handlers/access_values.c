@@ -38,15 +38,6 @@ static bool text(struct request *r, char *value, struct policy_values *ret)
 /* ---- aws: ---- */
 
 /* "192.0.2.1:4711", "[2001:db8::1]:4711" */
-static struct slice peer_address(const char *peer)
-{
-    struct slice all = slice_str(peer);
-    const uint8_t *colon = memrchr(all.data, ':', all.len);
-    size_t len = colon != NULL ? (size_t)(colon - all.data) : all.len;
-    bool bracketed = len >= 2 && all.data[0] == '[';
-    return bracketed ? slice_of(all.data + 1, len - 2) : slice_of(all.data, len);
-}
-
 static bool header_value(struct request *r, const char *name, struct policy_values *ret)
 {
     struct slice value;
@@ -76,7 +67,7 @@ static bool global_value(struct access_check *check, struct slice key, struct po
 {
     struct request *r = check->request;
     if (s3_name_equal(key, "SourceIp")) {
-        return one(r, peer_address(r->http->peer), ret);
+        return one(r, request_address(r), ret);
     }
     if (s3_name_equal(key, "SecureTransport")) {
         return one(r, slice_str(r->s3.is_tls ? "true" : "false"), ret);

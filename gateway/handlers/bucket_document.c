@@ -12,6 +12,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
+#include "gateway/events/notification.h"
 #include "gateway/handlers/inventory_check.h"
 #include "gateway/handlers/write_class.h"
 #include "gateway/s3/s3_documents.h"
@@ -61,8 +62,8 @@ static const struct document_row rows[] = {
     { S3_OPERATION_PUT_BUCKET_DEFAULT_STORAGE_CLASS, S3_OPERATION_GET_BUCKET_DEFAULT_STORAGE_CLASS, 0, 0, META_DOC_DEFAULT_CLASS,
       &s3_document_default_class, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "<DefaultStorageClass>STANDARD</DefaultStorageClass>",
       NULL },
-    { S3_OPERATION_PUT_BUCKET_NOTIFICATION_CONFIGURATION, S3_OPERATION_GET_BUCKET_NOTIFICATION_CONFIGURATION, 0, 0, 0,
-      &s3_document_notification, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
+    { S3_OPERATION_PUT_BUCKET_NOTIFICATION_CONFIGURATION, S3_OPERATION_GET_BUCKET_NOTIFICATION_CONFIGURATION, 0, 0,
+      META_DOC_NOTIFICATION, &notification_document, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
     { S3_OPERATION_PUT_BUCKET_LOGGING, S3_OPERATION_GET_BUCKET_LOGGING, 0, 0, 0,
       &s3_document_logging, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
     { 0, S3_OPERATION_GET_BUCKET_REPLICATION, S3_OPERATION_DELETE_BUCKET_REPLICATION, 0, 0, NULL, 0, false, 0,
@@ -259,6 +260,8 @@ static void put_read(struct request *r)
         put_answer(r);
     } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
         write_class_list_ask(r, classes_asked);
+    } else if (row->kind == META_DOC_NOTIFICATION) {
+        bucket_notification_put(r);
     } else if (row->kind == META_DOC_INVENTORY) {
         inventory_check(r, r->state, inventory_checked);
     } else {

@@ -91,6 +91,9 @@ static const struct handler handlers[] = {
     { S3_OPERATION_GET_BUCKET_ACCELERATE_CONFIGURATION, bucket_document_get, true, false },
     { S3_OPERATION_PUT_BUCKET_NOTIFICATION_CONFIGURATION, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_NOTIFICATION_CONFIGURATION, bucket_document_get, true, false },
+    { S3_OPERATION_LISTEN_BUCKET_NOTIFICATION, bucket_watch, true, false },
+    { S3_OPERATION_READ_BUCKET_CHANGES, bucket_changes, true, false },
+    { S3_OPERATION_DELETE_BUCKET_CHANGES_READER, bucket_changes, true, false },
     { S3_OPERATION_PUT_BUCKET_LOGGING, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_LOGGING, bucket_document_get, true, false },
     { S3_OPERATION_GET_BUCKET_REPLICATION, bucket_document_get, true, false },
@@ -384,11 +387,6 @@ void dispatch_request(void *data, struct http_request *http)
         return;
     }
     if (dispatch_overloaded(r)) {
-        return;
-    }
-    if (r->s3.operation == S3_OPERATION_LIST_OBJECTS && s3_param_get(&r->s3, "events") != NULL) {
-        /* `mc watch`, which signs its events unsorted: before the signature, as there is nothing to hide */
-        request_fail_with(r, S3_ERROR_NOT_IMPLEMENTED, "Events are not reported yet: mc watch, and mc mirror --watch of a bucket, have to wait.");
         return;
     }
     if (r->s3.operation == S3_OPERATION_PREFLIGHT) {

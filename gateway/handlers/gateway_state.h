@@ -42,6 +42,7 @@ struct gateway {
     struct rate_meters *rates;
     struct bucket_meters *meters;
     _Atomic(const char *) not_ready;     /* static text; NULL: ready */
+    atomic_bool stops;                   /* requests that wait for changes end */
 };
 
 /* At the end of a request; access has all its fields. */

@@ -126,10 +126,43 @@ struct request_call *request_query(struct request *r, const struct meta_query *q
     return call;
 }
 
+struct slice request_address(const struct request *r)
+{
+    const char *peer = r->http->peer, *colon = strrchr(peer, ':');
+    size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
+    return peer[0] == '[' && len >= 2 ? slice_of(peer + 1, len - 2) : slice_of(peer, len);
+}
+
+static struct meta_origin origin_of(const struct request *r)
+{
+    const struct principal *principal = r->auth.principal;
+    enum s3_operation operation = r->s3.operation;
+    bool copies = operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_UPLOAD_PART_COPY;
+    return (struct meta_origin){
+        .given = true,
+        .way = copies ? META_WAY_COPY : operation == S3_OPERATION_POST_OBJECT ? META_WAY_FORM : META_WAY_PLAIN,
+        .principal = principal->kind == PRINCIPAL_USER ? principal->name : slice_str(principal->kind == PRINCIPAL_ROOT ? "root" : "anonymous"),
+        .address = request_address(r),
+        .request_id = slice_str(r->id),
+        .host_id = slice_str(r->host_id),
+    };
+}
+
+void request_command_send(struct request *r, struct meta_op *op, const struct meta_command *command)
+{
+    if ((r->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) == 0) {
+        meta_propose(request_store(r)->meta, op, command);
+        return;
+    }
+    struct meta_command signed_by = *command;
+    signed_by.origin = origin_of(r);
+    meta_propose(request_store(r)->meta, op, &signed_by);
+}
+
 struct request_call *request_propose(struct request *r, const struct meta_command *command, request_step *next)
 {
     struct request_call *call = call_new(r, OVERLOAD_COMMANDS, next);
-    meta_propose(request_store(r)->meta, &call->op, command);
+    request_command_send(r, &call->op, command);
     return call;
 }
 

@@ -154,6 +154,8 @@ void *request_try_zalloc(struct request *r, size_t bytes);
  * returns. A status other than OK reaches `next` too: request_call_failed() answers it. */
 struct request_call *request_query(struct request *r, const struct meta_query *query, request_step *next);
 struct request_call *request_propose(struct request *r, const struct meta_command *command, request_step *next);
+/* For a handler with ops of its own. In a bucket that has a journal the command says who asked. */
+void request_command_send(struct request *r, struct meta_op *op, const struct meta_command *command);
 /* True, and the request is answered, when the call's status is not OK. */
 bool request_call_failed(struct request *r, const struct request_call *call);
 /* The proposal says more than the cluster's level, or the voter, knows: nothing has come of it. */
@@ -201,6 +203,7 @@ void request_fail_errc(struct request *r, enum errc code, const struct error *st
 /* An outcome other than META_OK; META_QUOTA: that of the newest call. */
 void request_fail_outcome(struct request *r, enum meta_outcome outcome);
 
+struct slice request_address(const struct request *r); /* of the client, without its port */
 /* Who this canonical id is; empty: the owner of r->bucket. */
 struct s3_owner request_owner(struct request *r, struct slice canonical_id);
 

@@ -44,8 +44,9 @@ struct gateway *gateway_create(const struct gateway_config *config)
     return gateway;
 }
 
-void gateway_rates_lift(struct gateway *gateway)
+void gateway_waits_end(struct gateway *gateway)
 {
+    atomic_store(&gateway->stops, true);
     rate_meters_lift(gateway->rates);
 }
 

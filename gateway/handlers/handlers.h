@@ -116,8 +116,8 @@ struct gateway_stats {
 void gateway_operation_stats(struct gateway *gateway, enum s3_operation operation,
                              struct gateway_operation_stats *ret_stats);
 void gateway_stats(struct gateway *gateway, struct gateway_stats *ret_stats);
-/* The process stops: within a second no request waits for a rate any more. One that did would outlive its loop. */
-void gateway_rates_lift(struct gateway *gateway);
+/* The process stops: within a second no request waits for a rate or for changes any more. One that did would outlive its loop. */
+void gateway_waits_end(struct gateway *gateway);
 
 /* Appends the counters above in Prometheus text (names begin with cairn_s3_). */
 void gateway_metrics_write(struct gateway *gateway, struct enc *out);

@@ -224,7 +224,7 @@ static void entry_start(struct request *r, struct delete_slot *slot, size_t inde
     slot->entry = index;
     meta_op_init(&slot->op, r->executor, &r->scratch, delete_done, slot);
     request_hold(r);
-    meta_propose(request_store(r)->meta, &slot->op, &command);
+    request_command_send(r, &slot->op, &command);
 }
 
 /* Why no further entry is begun: as `over` says, or because nobody waits for them. */

@@ -38,6 +38,9 @@ request_step object_retention;   /* object_lock.c */
 request_step object_retention_put;
 request_step object_legal_hold;
 request_step object_legal_hold_put;
+request_step bucket_notification_put; /* bucket_notification.c: r->state is the checked document, r->out its text */
+request_step bucket_changes;     /* bucket_changes.c */
+request_step bucket_watch;       /* bucket_watch.c */
 request_step object_copy;        /* object_copy.c */
 request_step object_rename;      /* object_rename.c */
 request_step upload_create;      /* upload_create.c */

@@ -135,6 +135,8 @@
     X(OPERATION_ABORTED, "OperationAborted", 409, "A conflicting conditional operation is currently in progress against this resource. Please try again.") \
     X(RESTORE_ALREADY_IN_PROGRESS, "RestoreAlreadyInProgress", 409, "Object restore is already in progress.") \
     X(PERMANENT_REDIRECT, "PermanentRedirect", 301, "The bucket you are attempting to access must be addressed using the specified endpoint. Please send all future requests to this endpoint.") \
+    X(CHANGES_GONE, "ChangesGone", 410, "The changes that were asked for are not kept.") \
+    X(NO_SUCH_READER, "NoSuchReader", 404, "The bucket has no reader of this name.") \
     X(QUOTA_EXCEEDED, "QuotaExceeded", 403, "The quota of the bucket or account is used up.") \
     X(REDIRECT, "Redirect", 307, "Temporary redirect.") \
     X(TEMPORARY_REDIRECT, "TemporaryRedirect", 307, "You are being redirected to the bucket while the DNS server is being updated.") \

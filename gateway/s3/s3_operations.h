@@ -7,7 +7,7 @@
  * row stands for both; ListDirectoryBuckets is told from ListBuckets by its page size only. With those four the
  * table covers the 119 operations of the service model, plus preflight, form upload and append, and the account's
  * public access block of S3 Control, whose names have \"Account\" in them to tell them from the bucket's, and the three calls
- * for tags that S3 Control has.
+ * for tags that S3 Control has; and the three that read a bucket's journal, of which the first is MinIO's.
  *
  * Columns: enum, name, method, resource, query that selects, second query that must be present too,
  * header that selects, wave (9: refused on purpose), whether a handler exists (else 501), action.
@@ -150,6 +150,9 @@ enum s3_resource {
     X(PUT_BUCKET_DEFAULT_STORAGE_CLASS, "PutBucketDefaultStorageClass", "PUT", BUCKET, "default-storage-class", "", "", 5, true, "s3:PutBucketDefaultStorageClass") \
     X(GET_BUCKET_DEFAULT_STORAGE_CLASS, "GetBucketDefaultStorageClass", "GET", BUCKET, "default-storage-class", "", "", 5, true, "s3:GetBucketDefaultStorageClass") \
     X(GET_PART, "GetPart", "GET", OBJECT, "part", "uploadId", "", 5, true, "s3:GetObject") \
+    X(LISTEN_BUCKET_NOTIFICATION, "ListenBucketNotification", "GET", BUCKET, "events", "", "", 4, true, "s3:ListenBucketNotification") \
+    X(READ_BUCKET_CHANGES, "ReadBucketChanges", "POST", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
+    X(DELETE_BUCKET_CHANGES_READER, "DeleteBucketChangesReader", "DELETE", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
     X(LIST_DIRECTORY_BUCKETS, "ListDirectoryBuckets", "GET", SERVICE, "max-directory-buckets", "", "", 9, false, "s3express:ListAllMyDirectoryBuckets") \
     X(CREATE_SESSION, "CreateSession", "GET", BUCKET, "session", "", "", 9, false, "s3express:CreateSession") \
     X(GET_OBJECT_TORRENT, "GetObjectTorrent", "GET", OBJECT, "torrent", "", "", 9, false, "s3:GetObjectTorrent") \

@@ -64,6 +64,7 @@ struct s3_request {
     bool is_presigned_v2; /* ... those of signature version 2, which signs no parameter as a header but x-amz-* */
     bool is_nonsense;  /* METHOD_NOT_ALLOWED that is told before a signature is asked for */
     enum s3_operation operation;
+    bool values_unsorted; /* to be signed as minio-go does: parameters of one name in the order in which they came */
 };
 
 /* What a signature covers, whatever it asks for: all but the operation. InvalidURI, InvalidArgument, RequestHeaderSectionTooLarge. */

@@ -44,9 +44,10 @@ static int router_subresource(const struct s3_request *request, struct slice nam
 {
     for (int op = 1; op < S3_OPERATION_COUNT && name.len > 0; op++) {
         if (slice_equal_str(name, router_rows[op].query)) {
-            /* Only buckets are listed; on a key the name means nothing. */
-            bool is_foreign = op == S3_OPERATION_LIST_OBJECTS_V2 && request->key.len > 0;
-            return is_foreign ? S3_OPERATION_NONE : op;
+            /* Only buckets are listed, or have a journal; on a key these names mean nothing. */
+            bool is_buckets = op == S3_OPERATION_LIST_OBJECTS_V2 || op == S3_OPERATION_LISTEN_BUCKET_NOTIFICATION ||
+                              op == S3_OPERATION_READ_BUCKET_CHANGES;
+            return is_buckets && request->key.len > 0 ? S3_OPERATION_NONE : op;
         }
     }
     return S3_OPERATION_NONE;
@@ -96,8 +97,8 @@ static enum s3_error router_find_subresource(const struct s3_request *request, c
     for (size_t i = 0; i < request->param_count; i++) {
         int op = router_subresource(request, request->params[i].name);
         if (op != S3_OPERATION_NONE && !router_is_second(request, request->params[i].name)) {
+            count += op != S3_OPERATION_LISTEN_BUCKET_NOTIFICATION || !given[op]; /* that one comes once for each event */
             given[op] = true;
-            count++;
             *ret_name = router_rows[op].query;
         }
     }

@@ -120,6 +120,23 @@ static void texts_set(struct meta_attributes *to, const struct meta_version_set 
     }
 }
 
+/* before: the attributes as they were. */
+static void changes_note(struct apply *a, const struct meta_version_set *cmd, const struct meta_row *row, const struct meta_attributes *before)
+{
+    if ((cmd->parts & META_SET_TAGS) != 0) {
+        apply_journal_version(a, cmd->attributes.tags.len > 0 ? META_CHANGE_TAG : META_CHANGE_UNTAG, cmd->key, row);
+    }
+    if ((cmd->parts & META_SET_ACL) != 0 && !slice_equal(before->acl, cmd->attributes.acl)) {
+        apply_journal_version(a, META_CHANGE_ACL, cmd->key, row);
+    }
+    if ((cmd->parts & META_SET_RETENTION) != 0) {
+        apply_journal_version(a, META_CHANGE_RETENTION, cmd->key, row);
+    }
+    if ((cmd->parts & META_SET_HOLD) != 0) {
+        apply_journal_version(a, META_CHANGE_HOLD, cmd->key, row);
+    }
+}
+
 static enum errc version_set(struct apply *a, const struct meta_version_set *cmd, struct stack *stack)
 {
     struct meta_row row;
@@ -131,6 +148,7 @@ static enum errc version_set(struct apply *a, const struct meta_version_set *cmd
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
+    changes_note(a, cmd, &row, &attributes);
     apply_lock_change(a, cmd, &attributes);
     if (!apply_ok(a)) {
         return ERRC_OK;

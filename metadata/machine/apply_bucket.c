@@ -224,6 +224,9 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
         rc = apply_schedules_end(a, id);
         rc = rc == ERRC_OK ? apply_quotas_bucket_end(a) : rc;
     }
+    if (rc == ERRC_OK && (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) != 0) {
+        rc = apply_readers_bucket_end(a, id);
+    }
     if (uploads > 0) { /* they do not block the delete; their parts go step by step */
         struct gc_record item = { .kind = GC_BUCKET, .bucket = id };
         gc_add(a, &item);
@@ -283,6 +286,7 @@ enum errc apply_buckets_rebuilt(struct apply *a)
         a->m->scratch_used = 0; /* there may be any number of them */
         apply_bucket_put(a, &bucket);
         rc = seqs_leave_room(a, bucket.id);
+        rc = rc == ERRC_OK ? apply_journal_rebuilt(a, &bucket, REBUILT_SEQS) : rc;
     }
     rc = rc == ERRC_OK ? kv->vt->iterator_error(it, a->e) : rc;
     kv->vt->iterator_destroy(it);

@@ -232,6 +232,7 @@ static enum errc version_make(struct apply *a, struct complete *c, struct stack 
     struct enc *record = machine_record(a->m);
     record_body_encode(record, &body);
     apply_put(a, &key, record);
+    apply_journal_version(a, META_CHANGE_COMPLETE, cmd->key, &row);
     apply_version_result(a, &row);
     a->result.etag = row.etag;
     a->result.checksum = cmd->checksum;

@@ -218,6 +218,7 @@ static enum errc target_push(struct apply *a, struct copy *c)
     enum errc rc = apply_version_push(a, &c->target, &c->row, &c->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_body_put(a, c->cmd->key, c->row.seq, &c->body, c->inline_bytes);
+        apply_journal_version(a, META_CHANGE_COPY, c->cmd->key, &c->row);
     }
     return rc;
 }

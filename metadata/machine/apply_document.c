@@ -16,17 +16,26 @@ static void document_key(struct key *key, uint64_t bucket, const struct meta_doc
 
 bool apply_document_valid(const struct meta_document *document)
 {
-    return document->kind > 0 && document->kind < META_DOC_COUNT && meta_document_named(document->kind) == (document->name.len > 0);
+    bool is_journals = document->kind == META_DOC_NOTIFICATION || document->kind == META_DOC_JOURNAL; /* apply_reader.c */
+    return document->kind > 0 && document->kind < META_DOC_COUNT && !is_journals &&
+           meta_document_named(document->kind) == (document->name.len > 0);
 }
 
 void apply_document_insert(struct apply *a, uint64_t bucket, const struct meta_document *document)
 {
     struct key key;
-    ASSERT(apply_document_valid(document)); /* else its key is that of another one */
+    ASSERT(meta_document_named(document->kind) == (document->name.len > 0)); /* else its key is that of another one */
     struct enc *value = machine_record(a->m);
     document_key(&key, bucket, document);
     record_bytes_encode(value, document->value);
     apply_put(a, &key, value);
+}
+
+void apply_document_delete(struct apply *a, uint64_t bucket, const struct meta_document *document)
+{
+    struct key key;
+    document_key(&key, bucket, document);
+    apply_delete(a, &key);
 }
 
 void apply_documents_delete(struct apply *a, uint64_t bucket)

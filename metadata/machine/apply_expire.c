@@ -68,6 +68,7 @@ enum errc apply_version_expire(struct apply *a, const struct meta_version_expire
 {
     struct stack stack;
     a->lock_ms = cmd->mtime_ms < a->lock_ms ? cmd->mtime_ms : a->lock_ms;
+    a->cause = cmd->generation != 0 ? META_CAUSE_RULE : a->cause;
     enum errc rc = apply_bucket_load(a, cmd->bucket_id);
     if (rc == ERRC_OK && apply_ok(a) && (cmd->generation != 0 || !a->by_job)) {
         rc = apply_lifecycle_check(a, cmd->bucket_id, cmd->generation);

@@ -283,10 +283,12 @@ enum errc apply_job_step(struct apply *a, const struct meta_job_step *cmd)
 {
     struct enc *record = machine_scratch(a->m);
     enum errc rc = ERRC_OK;
+    a->cause = META_CAUSE_JOB;
     if (cmd->bucket_id != 0 && cmd->command.len > 0) {
         apply_outcome(a, META_INVALID);
     }
     for (uint32_t i = 0; i < cmd->count && rc == ERRC_OK && apply_ok(a); i++) {
+        a->cause = cmd->changes[i].job.kind == META_JOB_LIFECYCLE ? META_CAUSE_RULE : a->cause;
         if (change_valid(&cmd->changes[i])) {
             rc = row_change(a, &cmd->changes[i], record);
         } else {

@@ -119,6 +119,8 @@ enum errc apply_version_move(struct apply *a, const struct meta_version_move *cm
     if (rc == ERRC_OK && apply_ok(a) && cmd->sets_class) {
         row.storage_class = cmd->storage_class;
         stack_row_put(a, &stack, &row);
+        a->cause = cmd->adopted ? META_CAUSE_SALVAGE : a->cause;
+        apply_journal_version(a, META_CHANGE_CLASS, cmd->key, &row);
     }
     return rc;
 }

@@ -115,6 +115,11 @@ static enum errc version_insert(struct apply *a, struct stack *stack, struct met
     return rc;
 }
 
+static enum meta_change_what change_of(const struct apply *a)
+{
+    return a->origin.way == META_WAY_COPY ? META_CHANGE_COPY : a->origin.way == META_WAY_FORM ? META_CHANGE_POST : META_CHANGE_PUT;
+}
+
 static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, enum origin origin)
 {
     struct stack stack;
@@ -148,6 +153,7 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
                                      : apply_version_push(a, &stack, &row, &cmd->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {
         body_put(a, cmd, row.seq);
+        apply_journal_version(a, change_of(a), cmd->key, &row);
         apply_version_result(a, &row);
         a->result.etag = row.etag;
         a->result.checksum = cmd->body.checksum;
@@ -168,6 +174,7 @@ static enum errc adopt(struct apply *a, const struct meta_object_put *cmd, enum 
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
+    a->cause = META_CAUSE_SALVAGE;
     return object_put(a, cmd, origin);
 }
 
@@ -199,6 +206,7 @@ enum errc apply_marker_push(struct apply *a, struct stack *stack, uint64_t nonce
     struct meta_row row = { .nonce = nonce, .mtime_ms = mtime_ms, .delete_marker = true };
     enum errc rc = stack_push(a, stack, &row);
     if (rc == ERRC_OK && apply_ok(a)) {
+        apply_journal_version(a, META_CHANGE_MARKER, stack->key, &row);
         apply_version_result(a, &row);
         a->result.delete_marker = true;
         a->result.made_marker = true;

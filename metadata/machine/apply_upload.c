@@ -212,6 +212,7 @@ enum errc apply_upload_part(struct apply *a, const struct meta_upload_part *cmd)
     }
     if (rc == ERRC_OK) {
         part_put(a, cmd, &key, &manifest_key);
+        apply_journal_part(a, cmd);
         a->result.mtime_ms = cmd->mtime_ms;
         a->result.checksum = cmd->checksum;
     }
@@ -235,5 +236,6 @@ enum errc apply_upload_abort(struct apply *a, const struct meta_upload_abort *cm
     key_upload(&key, cmd->bucket_id, cmd->key, cmd->upload_id);
     apply_delete(a, &key);
     apply_upload_uncount(a, &upload);
+    apply_journal_abort(a, cmd);
     return ERRC_OK;
 }

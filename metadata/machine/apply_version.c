@@ -319,6 +319,7 @@ static enum errc promote(struct apply *a, struct stack *stack)
 enum errc stack_remove_current(struct apply *a, struct stack *stack)
 {
     ASSERT(stack->exists);
+    apply_journal_version(a, META_CHANGE_DELETE, stack->key, &stack->current.row);
     count_object(a, &stack->current.row, false);
     enum errc rc = version_drop(a, stack->key, &stack->current.row);
     if (rc != ERRC_OK) {
@@ -433,6 +434,7 @@ enum errc stack_remove_version(struct apply *a, struct stack *stack, const struc
     if (ret_row->seq == stack->current.row.seq) {
         return stack_remove_current(a, stack);
     }
+    apply_journal_version(a, META_CHANGE_DELETE, stack->key, ret_row);
     rc = noncurrent_remove(a, stack->key, ret_row);
     if (rc == ERRC_OK && ret_row->seq == stack->current.null_seq) {
         stack->current.null_seq = 0;

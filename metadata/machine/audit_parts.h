@@ -57,5 +57,7 @@ MUST_CHECK enum errc audit_extents(struct audit *a);
 MUST_CHECK enum errc audit_manifests(struct audit *a);
 /* audit_quota.c */
 MUST_CHECK enum errc audit_quotas(struct audit *a);
+/* audit_journal.c */
+MUST_CHECK enum errc audit_journals(struct audit *a);
 
 #endif

@@ -34,7 +34,7 @@
  *   1b IDENTITY         access key
  *   1c SETTING          name
  *   1f CLIENT           client id                        its number, when it was last noted
- *   20 EVENT            kept free for the outbox of events
+ *   20 CHANGE           u64 bucket, u64 sequence         an entry of its journal
  *   21 REQUEST          u32 client, u32 slot             number of a request, its result
  *   22 DOCUMENT         u64 bucket, u8 kind, name        a text that the bucket is configured with
  *   23 ATTRIBUTES       u64 bucket, esc(key), ~seq       tags, ACL and lock of a version whose row says that it has some
@@ -44,6 +44,9 @@
  *   27 BUCKET_USER      u64 bucket                       whose quota it counts for, beside its owner's
  *   28 USAGE            esc(series), ~u32 hour           bytes and objects from that hour on
  *   29 RENAMED          u32 slot                         hashes of a client's token and of his request
+ *   2a JOURNAL          u64 bucket                       counters of its journal
+ *   2b READER           u64 bucket, u8 kind, esc(name), u64 id   a cursor in it
+ *   2c READER_FILTER    likewise                         which changes a target gets
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -82,7 +85,7 @@ enum key_table {
     TABLE_NODE,
     TABLE_TOKEN,
     TABLE_CLIENT,
-    TABLE_EVENT = 0x20,
+    TABLE_CHANGE = 0x20,
     TABLE_REQUEST,
     TABLE_DOCUMENT,
     TABLE_ATTRIBUTES,
@@ -92,6 +95,9 @@ enum key_table {
     TABLE_BUCKET_USER,
     TABLE_USAGE,
     TABLE_RENAMED,
+    TABLE_JOURNAL,
+    TABLE_READER,
+    TABLE_READER_FILTER,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

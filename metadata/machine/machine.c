@@ -120,6 +120,11 @@ void machine_kv_ranges(struct kv_options *options)
     options->ranges_end = slice_of(&end, 1);
 }
 
+static void journals_stamp(struct machine *m)
+{
+    atomic_store(&m->journals_stamp, (m->position.index << 20) + m->position.sub + 1); /* an entry has fewer than 2^20 commands */
+}
+
 enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error *e)
 {
     struct machine *m = mem_zalloc(sizeof(*m));
@@ -154,6 +159,7 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
     }
     m->scratch_used = 0;
     atomic_store(&m->applied_index, m->position.index);
+    journals_stamp(m);
     *ret_machine = m;
     return ERRC_OK;
 }
@@ -247,6 +253,7 @@ static void roll_back(struct apply *a)
 static enum errc finish_effects(struct apply *a)
 {
     enum errc rc = extent_set_flush(a);
+    rc = rc == ERRC_OK ? apply_journal_flush(a) : rc;
     if (rc == ERRC_OK) {
         apply_bucket_flush(a);
     }
@@ -289,6 +296,9 @@ static enum errc commit(struct machine *m, uint64_t index, uint32_t sub, struct 
     if (m->buckets_changed) { /* what was read before the write: gone before any query can be told the new index */
         read_cache_clear(&m->cache);
     }
+    if (m->journals_changed) {
+        journals_stamp(m);
+    }
     atomic_store(&m->applied_index, index);
     atomic_fetch_add(&m->writes, 1);
     machine_view_unlock(m);
@@ -304,7 +314,7 @@ static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, 
         return error_set(e, rc, "metadata command at %llu.%u: %s", (unsigned long long)index, sub, errc_text(rc));
     }
     struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters, .leader_ms = cmd.leader_ms,
-                       .lock_ms = machine_lock_ms(m, cmd.leader_ms) };
+                       .lock_ms = machine_lock_ms(m, cmd.leader_ms), .origin = cmd.origin };
     struct slice done = { NULL, 0 };
     rc = cmd.request.number > 0 ? request_find(&a, &cmd.request, &done) : ERRC_OK;
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {
@@ -338,6 +348,7 @@ static void command_begin(struct machine *m)
 {
     m->scratch_used = 0;
     m->buckets_changed = false;
+    m->journals_changed = false;
     extent_set_clear(&m->extents);
     m->kv->vt->batch_clear(m->batch);
     arena_done(&m->arena);

@@ -397,6 +397,7 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     rc = rc == ERRC_OK ? audit_extents(&a) : rc;
     rc = rc == ERRC_OK ? audit_manifests(&a) : rc;
     rc = rc == ERRC_OK ? audit_quotas(&a) : rc;
+    rc = rc == ERRC_OK ? audit_journals(&a) : rc;
     kv->vt->iterator_destroy(a.it);
     if (rc == ERRC_OK) {
         state_check(&a);

@@ -134,6 +134,8 @@ static read_fn read_of(uint8_t type)
         [META_QRY_JOBS] = read_jobs_query,
         [META_QRY_QUOTAS] = read_quotas_query,
         [META_QRY_USAGE] = read_usage_query,
+        [META_QRY_CHANGES] = read_changes_query,
+        [META_QRY_JOURNALS] = read_journals_query,
     };
     return type < sizeof(reads) / sizeof(reads[0]) ? reads[type] : NULL;
 }

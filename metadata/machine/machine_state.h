@@ -5,7 +5,7 @@
  * working set; machine.c writes all of it at the end when the outcome is META_OK, and nothing but the
  * position otherwise. Reads see the map as it was before the command, so a command that must see its own
  * changes keeps them in memory (extents, bucket counters).
- * Thread: everything but `cache`, `applied_index`, `writes` and `view` belongs to the applying thread.
+ * Thread: everything but `cache`, `applied_index`, `journals_stamp`, `writes` and `view` belongs to the applying thread.
  */
 #ifndef METADATA_MACHINE_MACHINE_STATE_H
 #define METADATA_MACHINE_MACHINE_STATE_H
@@ -31,6 +31,7 @@
 #define DROP_REFS_AT_ONCE 64    /* more references of a part than that leave through the gc queue */
 #define EXPAND_REFS_MAX 512     /* a step of GC_EXPAND ends when it has dropped so many; one manifest may exceed it */
 #define EXPAND_PARTS_MAX 64
+#define APPLY_CHANGES_MAX 4     /* that one command makes: of each attribute of a version */
 
 struct bucket_slot {
     struct meta_bucket bucket; /* borrows text; id 0: empty slot. Its objects and bytes are not kept here */
@@ -82,6 +83,8 @@ struct machine {
     uint64_t *open_sessions; /* ascending */
     unsigned open_count, open_capacity;
     struct extent_set extents;
+    struct meta_change changes[APPLY_CHANGES_MAX]; /* the command's, like the next */
+    struct meta_reader readers[META_READERS_MAX];
     struct group_record *groups; /* all, by id */
     uint32_t group_count, group_capacity;
 
@@ -89,9 +92,11 @@ struct machine {
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
+    bool journals_changed;       /* likewise: the stamp moves after it */
 
     struct read_cache cache;
     _Atomic uint64_t applied_index;
+    _Atomic uint64_t journals_stamp; /* where in the log a journal changed last, or the state was opened */
     _Atomic uint64_t writes; /* odd while a batch is being written */
     struct spin_lock view;       /* held around a write, and by a query that needs the map to stand still */
 };
@@ -116,6 +121,9 @@ struct apply {
     bool bypass;                        /* the command may remove what governance retains */
     bool by_job;                        /* it stands in a JOB_STEP */
     enum quota_guard guard;
+    struct meta_origin origin;
+    enum meta_cause cause;
+    unsigned change_count;              /* of m->changes */
 };
 
 /* ---- machine.c ---- */
@@ -164,6 +172,7 @@ void apply_bucket_put(struct apply *a, const struct meta_bucket *bucket);
 /* ---- apply_document.c ---- */
 bool apply_document_valid(const struct meta_document *document);
 void apply_document_insert(struct apply *a, uint64_t bucket, const struct meta_document *document); /* the row alone */
+void apply_document_delete(struct apply *a, uint64_t bucket, const struct meta_document *document); /* likewise */
 void apply_documents_delete(struct apply *a, uint64_t bucket);                                      /* likewise, all rows */
 MUST_CHECK enum errc apply_document_put(struct apply *a, const struct meta_document_put *cmd);
 
@@ -179,6 +188,23 @@ MUST_CHECK enum errc apply_schedules_end(struct apply *a, uint64_t bucket);
 void apply_jobs_rebuilt(struct apply *a); /* all end */
 /* STALE unless the bucket's LIFECYCLE job has this generation. */
 MUST_CHECK enum errc apply_lifecycle_check(struct apply *a, uint64_t bucket, uint64_t generation);
+
+/* ---- apply_journal.c ---- */
+/* Each notes a change of a->bucket; what it points to lives until the command's end. */
+void apply_journal_version(struct apply *a, enum meta_change_what what, struct slice key, const struct meta_row *row);
+void apply_journal_part(struct apply *a, const struct meta_upload_part *cmd);
+void apply_journal_abort(struct apply *a, const struct meta_upload_abort *cmd);
+MUST_CHECK enum errc apply_journal_flush(struct apply *a);
+MUST_CHECK enum errc apply_journal_get(struct apply *a, uint64_t bucket, struct meta_journal *ret_journal); /* NOT_FOUND; borrows scratch */
+void apply_journal_put(struct apply *a, const struct meta_journal *journal); /* one that has nothing goes */
+/* Tells its readers, behind all sequences that the lost history may have given. */
+MUST_CHECK enum errc apply_journal_rebuilt(struct apply *a, const struct meta_bucket *bucket, uint64_t lost_seqs);
+
+/* ---- apply_reader.c ---- */
+MUST_CHECK enum errc apply_reader_put(struct apply *a, const struct meta_reader_put *cmd);
+MUST_CHECK enum errc apply_notification_put(struct apply *a, const struct meta_notification_put *cmd);
+MUST_CHECK enum errc apply_journal_trim(struct apply *a, const struct meta_journal_trim *cmd);
+MUST_CHECK enum errc apply_readers_bucket_end(struct apply *a, uint64_t bucket); /* whose journal records */
 
 /* ---- apply_quota.c ---- */
 MUST_CHECK enum errc machine_quotas_load(struct machine *m, struct error *e);

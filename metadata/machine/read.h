@@ -51,6 +51,8 @@ MUST_CHECK enum errc read_object_query(struct reader *r);
 MUST_CHECK enum errc read_jobs_query(struct reader *r);         /* read_job.c */
 MUST_CHECK enum errc read_quotas_query(struct reader *r);       /* read_quota.c */
 MUST_CHECK enum errc read_usage_query(struct reader *r);        /* read_usage.c */
+MUST_CHECK enum errc read_changes_query(struct reader *r);      /* read_journal.c */
+MUST_CHECK enum errc read_journals_query(struct reader *r);
 MUST_CHECK enum errc read_list_query(struct reader *r);
 MUST_CHECK enum errc read_versions_query(struct reader *r);
 MUST_CHECK enum errc read_uploads_query(struct reader *r);

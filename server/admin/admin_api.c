@@ -13,6 +13,7 @@
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
+#include "server/admin/admin_journal.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/admin_usage.h"
@@ -115,6 +116,17 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/rates", admin_rates, BY_LEADER },
     { "POST", "/admin/v1/rates", admin_rate_set, BY_LEADER },
     { "POST", "/admin/v1/rates/remove", admin_rate_remove, BY_LEADER },
+    { "GET", "/admin/v1/journal", admin_journal, BY_LEADER },
+    { "POST", "/admin/v1/journal/limits", admin_journal_limits, BY_LEADER },
+    { "GET", "/admin/v1/changes", admin_changes, BY_LEADER },
+    { "POST", "/admin/v1/changes", admin_changes_open, BY_LEADER },
+    { "POST", "/admin/v1/changes/ack", admin_changes_ack, BY_LEADER },
+    { "POST", "/admin/v1/changes/remove", admin_changes_remove, BY_LEADER },
+    { "GET", "/admin/v1/targets", admin_targets, BY_LEADER },
+    { "POST", "/admin/v1/targets", admin_target_add, BY_LEADER },
+    { "POST", "/admin/v1/targets/test", admin_target_test, BY_LEADER },
+    { "POST", "/admin/v1/targets/skip", admin_target_skip, BY_LEADER },
+    { "POST", "/admin/v1/targets/remove", admin_target_remove, BY_LEADER },
     { "GET", "/admin/v1/explain", admin_explain, BY_LEADER },
     { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER },
     { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER },
@@ -326,12 +338,15 @@ static void job_reply(struct task *task)
     mem_free(job);
 }
 
-/* A body without the secret that an imported key brings. */
+/* A body without the secrets that an imported key and a target bring. */
 static char *body_shown(struct slice body)
 {
+    static const char *const secrets[] = { "secret_key", "settings" };
     json_t *json = json_loadb((const char *)body.data, body.len, 0, NULL);
-    if (json_is_object(json) && json_object_get(json, "secret_key") != NULL) {
-        (void)json_object_set_new(json, "secret_key", json_string("(not shown)"));
+    for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
+        if (json_object_get(json, secrets[i]) != NULL) {
+            (void)json_object_set_new(json, secrets[i], json_string("(not shown)"));
+        }
     }
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
@@ -341,7 +356,7 @@ static char *body_shown(struct slice body)
 void admin_change_log(const struct server *server, const char *peer, const struct admin_request *request, unsigned status)
 {
     struct error e = ERROR_INIT;
-    if (slice_equal_str(request->method, "GET")) {
+    if (slice_equal_str(request->method, "GET") || slice_equal_str(request->path, "/admin/v1/changes/ack")) { /* a part of reading */
         return;
     }
     char *body = body_shown(request->body);

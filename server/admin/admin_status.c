@@ -2,12 +2,14 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_journal.h"
 #include "server/admin/quota_rows.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/server_background.h"
+#include "server/cluster/server_journal.h"
 #include "server/cluster/server_node.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/json_set.h"
@@ -246,6 +248,8 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         rc = disks_json(server, disks, json, e);
         (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
+        (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
+        (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
     }
     rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
     return rc == ERRC_OK ? 200 : 503;

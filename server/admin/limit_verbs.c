@@ -52,7 +52,7 @@ json_t *limit_json(uint64_t limit, uint64_t none)
     return limit == none ? json_null() : json_integer((json_int_t)limit);
 }
 
-unsigned limit_level_check(struct server *server, const char *what, struct error *e)
+unsigned limit_level_check(struct server *server, const char *what, unsigned needed, struct error *e)
 {
     struct arena arena;
     struct meta_op op;
@@ -64,9 +64,9 @@ unsigned limit_level_check(struct server *server, const char *what, struct error
     uint64_t level = is_set ? dec_uint(&dec) : LEVEL_FIRST;
     meta_op_release(&op);
     arena_done(&arena);
-    if (rc != ERRC_OK || level >= META_QUOTA_LEVEL) {
+    if (rc != ERRC_OK || level >= needed) {
         return rc == ERRC_OK ? 200 : 503;
     }
-    return identity_fail(e, 409, "%s need level %d, and the cluster is at level %" PRIu64 ": upgrade every process, and it rises "
-                         "by itself. 'cairn node list' shows which are behind", what, META_QUOTA_LEVEL, level);
+    return identity_fail(e, 409, "%s need level %u, and the cluster is at level %" PRIu64 ": upgrade every process, and it rises "
+                         "by itself. 'cairn node list' shows which are behind", what, needed, level);
 }

@@ -22,6 +22,6 @@ unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64
 json_t *limit_json(uint64_t limit, uint64_t none); /* null for `none` */
 
 /* 409 while some process may be one that knows nothing of `what` ("quotas"). Waits. */
-unsigned limit_level_check(struct server *server, const char *what, struct error *e);
+unsigned limit_level_check(struct server *server, const char *what, unsigned needed, struct error *e);
 
 #endif

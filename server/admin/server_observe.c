@@ -6,6 +6,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_jobs.h"
+#include "server/cluster/server_journal.h"
 #include "server/cluster/server_node.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
@@ -226,6 +227,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
     }
     server_jobs_metrics_write(atomic_load(&server->jobs), text);
+    server_journal_metrics_write(atomic_load(&server->journal), text);
     data_write(server, text);
     mem_free(view);
 }

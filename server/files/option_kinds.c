@@ -5,6 +5,7 @@
 #include "common/base/storage_class.h"
 #include "common/messages/cluster_messages.h"
 #include "common/messages/metadata_messages.h"
+#include "gateway/access/policy_value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +61,14 @@ static enum errc region_parse(const struct option_row *row, const char *value, s
 {
     if (!consists_of(value, SMALL DIGITS "-", REGION_BYTES_MAX)) {
         return error_set(e, ERRC_INVALID, "'%s' is not a region name", value);
+    }
+    return text_parse(row, value, options, e);
+}
+
+static enum errc ranges_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
+{
+    if (!policy_ranges_valid(slice_str(value))) {
+        return error_set(e, ERRC_INVALID, "'%s' is no list of ranges, as 10.0.0.0/8,fd00::/8", value);
     }
     return text_parse(row, value, options, e);
 }
@@ -207,6 +216,7 @@ static const value_parse parsers[OPTION_KIND_COUNT] = {
     [OPTION_LABEL] = label_parse,
     [OPTION_REGION] = region_parse,
     [OPTION_DOMAIN] = domain_parse,
+    [OPTION_RANGES] = ranges_parse,
     [OPTION_WORD] = word_parse,
     [OPTION_ADDRESS] = address_parse,
     [OPTION_REACHABLE] = reachable_parse,

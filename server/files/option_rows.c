@@ -92,6 +92,8 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .example = "/srv/cairn/d2" },
     { "threads", "N", OPTION_NUMBER, .commands = SERVER_FRONT, TO(threads), .least = "1", .most = "256",
       .help = "event loops that serve S3", .otherwise = "one for each core", .example = "4" },
+    { "forbid-targets", "RANGES", OPTION_RANGES, .commands = SERVER_FRONT, TO(forbid_targets),
+      .help = "send events to no address in these ranges", .otherwise = "none", .example = "169.254.0.0/16,fe80::/10" },
     { "audit-log", "FILE", OPTION_PATH, .commands = ADMIN_PORT, TO(audit_log),
       .help = "append a line to this file for each change over the admin port", .otherwise = "none",
       .more = "It says when, from where, what, with which status.", .example = "/var/lib/cairn/audit.log" },

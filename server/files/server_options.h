@@ -80,6 +80,7 @@ struct server_options {
     const char *start_without[SERVER_DIRS_MAX];
     unsigned start_without_count;
     unsigned threads;                /* S3 loops; 0: one per core */
+    const char *forbid_targets;      /* ranges of addresses; NULL: none */
     const char *audit_log;           /* a file; NULL: none */
     bool metrics_auth;               /* /metrics wants a signature too */
     bool metrics_names;              /* without one it names buckets, users and access keys all the same */

@@ -179,7 +179,7 @@ void server_s3_drain(struct server *server)
     struct http_front *fronts[] = { server->s3.front, server->s3.website };
     struct waiter waiters[2];
     if (server->s3.gateway != NULL) {
-        gateway_rates_lift(server->s3.gateway);
+        gateway_waits_end(server->s3.gateway);
     }
     for (size_t i = 0; i < 2; i++) {
         if (fronts[i] != NULL) {

@@ -15,6 +15,7 @@
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_jobs.h"
+#include "server/cluster/server_journal.h"
 #include "server/cluster/server_node.h"
 #include "server/files/first_start.h"
 #include "server/proof/disk_logs.h"
@@ -292,6 +293,7 @@ enum errc server_step_session(struct server *server, struct error *e)
     }
     atomic_store(&server->background, background_start(server, disk_logs_kick));
     atomic_store(&server->jobs, server_jobs_start(server));
+    atomic_store(&server->journal, server_journal_start(server));
     return ERRC_OK;
 }
 
@@ -462,6 +464,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     struct server_background *background = atomic_exchange(&server->background, NULL);
     stop_watch_step(watch, "jobs");
     server_jobs_stop(atomic_exchange(&server->jobs, NULL));
+    stop_watch_step(watch, "the delivery of events");
+    server_journal_stop(atomic_exchange(&server->journal, NULL));
     stop_watch_step(watch, "repair, collection and scrubs");
     background_stop(background);
     server_identities_stop(server);

@@ -690,6 +690,49 @@ static void usage_put_draw(struct meta_usage_put *to)
     to->points = points_draw(&to->count);
 }
 
+static void reader_put_draw(struct meta_reader_put *to)
+{
+    to->bucket_id = number();
+    to->kind = small(META_READER_FEED, META_READER_TARGET);
+    to->action = small(0, META_READER_REMOVE);
+    to->name = some_text(META_READER_NAME_BYTES_MAX);
+    to->id = number();
+    to->cursor = number();
+    to->dropped = number();
+    to->greeted = flag();
+}
+
+static void notification_put_draw(struct meta_notification_put *to)
+{
+    struct meta_subscription *subscriptions = array(&to->count, sizeof(*subscriptions));
+    for (uint32_t i = 0; i < to->count; i++) {
+        subscriptions[i].target = some_text(META_READER_NAME_BYTES_MAX);
+        subscriptions[i].filter = text(META_FILTER_BYTES_MAX);
+    }
+    to->subscriptions = subscriptions;
+    to->bucket_id = number();
+    to->document = text(META_DOCUMENT_BYTES_MAX);
+    to->greets = flag();
+}
+
+static void journal_trim_draw(struct meta_journal_trim *to)
+{
+    to->bucket_id = number();
+    to->keep_bytes = number();
+    to->keep_ms = number();
+    to->watch_ms = number();
+}
+
+void random_origin(struct meta_origin *to)
+{
+    to->given = true;
+    to->way = small(0, META_WAY_COPY);
+    to->principal = text(META_ORIGIN_BYTES_MAX);
+    to->address = text(META_ORIGIN_BYTES_MAX);
+    to->request_id = text(META_ORIGIN_BYTES_MAX);
+    to->host_id = text(META_ORIGIN_BYTES_MAX);
+}
+
 static void version_expire_draw(struct meta_version_expire *to)
 {
     to->bucket_id = number();
@@ -814,6 +857,66 @@ void random_meta_usage_reply(struct meta_usage_reply *to)
 {
     to->points = points_draw(&to->count);
     to->truncated = flag();
+}
+
+static void journal_draw(struct meta_journal *to, struct meta_reader *reader)
+{
+    uint64_t *const numbers[] = { &to->bucket_id, &to->readers_made, &to->written, &to->trimmed, &to->bytes, &to->begun, &to->begun_ms,
+                                  &to->floor, &to->floor_ms, &to->last, &to->last_ms, &reader->id, &reader->cursor, &reader->passed,
+                                  &reader->until, &reader->until_number, &reader->dropped, &reader->seen_ms };
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        *numbers[i] = number();
+    }
+    to->bucket = text(BUCKET_NAME_BYTES_MAX);
+    to->records = flag();
+    to->readers = below(META_READERS_MAX + 1);
+    reader->kind = small(0, META_READER_TARGET);
+    reader->name = text(META_READER_NAME_BYTES_MAX);
+    reader->closed = flag();
+    reader->greets = flag();
+}
+
+static void change_draw(struct meta_change *to)
+{
+    uint64_t *const numbers[] = { &to->sequence, &to->number, &to->time_ms, &to->version_seq, &to->version_nonce, &to->size };
+    struct slice *const texts[] = { &to->key, &to->etag, &to->detail, &to->principal, &to->address, &to->request_id, &to->host_id };
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        *numbers[i] = number();
+    }
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        *texts[i] = text(META_ORIGIN_BYTES_MAX);
+    }
+    to->what = small(1, META_CHANGE_REBUILT);
+    to->cause = small(0, META_CAUSE_SALVAGE);
+    to->versioned = flag();
+    to->null_version = flag();
+    to->delete_marker = flag();
+    to->part_number = (uint16_t)below(PARTS_MAX);
+}
+
+void random_meta_changes_reply(struct meta_changes_reply *to)
+{
+    to->outcome = small(0, META_NO_KEY);
+    journal_draw(&to->journal, &to->reader);
+    to->filter = text(META_FILTER_BYTES_MAX);
+    to->has_gap = flag();
+    to->through = number();
+    to->changes = array(&to->count, sizeof(*to->changes));
+    for (uint32_t i = 0; i < to->count; i++) {
+        change_draw(&to->changes[i]);
+    }
+}
+
+void random_meta_journals_reply(struct meta_journals_reply *to)
+{
+    to->stamp = number();
+    to->unchanged = flag();
+    to->truncated = flag();
+    to->rows = array(&to->count, sizeof(*to->rows));
+    for (uint32_t i = 0; i < to->count; i++) {
+        journal_draw(&to->rows[i].journal, &to->rows[i].reader);
+        to->rows[i].oldest_ms = number();
+    }
 }
 
 void random_meta_jobs_reply(struct meta_jobs_reply *to)

@@ -95,13 +95,16 @@ META_MESSAGES(MESSAGE_CHECK)
 NODE_MESSAGES(MESSAGE_CHECK)
 CLUSTER_MESSAGES(MESSAGE_CHECK)
 
-static void command_check(const char *name, uint16_t type)
+static void command_check(const char *name, uint16_t type, bool has_origin)
 {
     uint32_t crc = 0;
     random_begin(&arena, SEED);
     for (unsigned i = 0; i < ROUNDS; i++) {
         struct meta_command in = { 0 };
         random_command(&in, type);
+        if (has_origin) {
+            random_origin(&in.origin);
+        }
         crc = meta_command_check(crc, &in);
     }
     bytes_check(name, crc);
@@ -111,9 +114,10 @@ static void command_check(const char *name, uint16_t type)
 static void commands(void **state)
 {
     (void)state;
-#define X(type, number, level, message, name) command_check(#type, META_CMD_##type);
+#define X(type, number, level, message, name) command_check(#type, META_CMD_##type, false);
     META_COMMANDS(X)
 #undef X
+    command_check("OBJECT_PUT with an origin", META_CMD_OBJECT_PUT, true);
 }
 
 #define X(message)                                         \

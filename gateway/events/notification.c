@@ -1,0 +1,191 @@
+#include "gateway/events/notification.h"
+
+#include "common/base/base64.h"
+#include "common/base/digest.h"
+#include "gateway/events/event_filter.h"
+#include "gateway/events/event_names.h"
+#include "gateway/s3/s3_request.h"
+
+#define GENERATED_ID_BYTES 18 /* of a hash */
+
+static const struct s3_xml_rule filter_rule_fields[] = {
+    { .name = "Name", .min = 1, .max = 1, .kind = S3_XML_TOKEN },
+    { .name = "Value", .max = 1, .kind = S3_XML_TEXT, .high = 1024, .code = S3_ERROR_INVALID_ARGUMENT }, S3_XML_RULES_END
+};
+static const struct s3_xml_rule key_fields[] = { { .name = "FilterRule", .max = S3_XML_MANY, .children = filter_rule_fields }, S3_XML_RULES_END };
+static const struct s3_xml_rule filter_fields[] = { { .name = "S3Key", .max = 1, .children = key_fields }, S3_XML_RULES_END };
+
+#define CONFIGURATION(arn)                                                                                     \
+    { .name = "Id", .max = 1, .kind = S3_XML_TEXT, .high = 255, .code = S3_ERROR_INVALID_ARGUMENT },           \
+    { .name = arn, .min = 1, .max = 1, .kind = S3_XML_TOKEN },                                                 \
+    { .name = "Event", .min = 1, .max = S3_XML_MANY, .kind = S3_XML_TOKEN }, { .name = "Filter", .max = 1, .children = filter_fields }
+static const struct s3_xml_rule topic_fields[] = { CONFIGURATION("Topic"), S3_XML_RULES_END };
+static const struct s3_xml_rule queue_fields[] = { CONFIGURATION("Queue"), S3_XML_RULES_END };
+static const struct s3_xml_rule function_fields[] = { CONFIGURATION("CloudFunction"), S3_XML_RULES_END };
+static const struct s3_xml_rule root_fields[] = {
+    { .name = "TopicConfiguration", .max = S3_XML_MANY, .children = topic_fields },
+    { .name = "QueueConfiguration", .max = S3_XML_MANY, .children = queue_fields },
+    { .name = "CloudFunctionConfiguration", .max = S3_XML_MANY, .children = function_fields },
+    { .name = "EventBridgeConfiguration", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END
+};
+static const struct s3_xml_rule root_rule = { .name = "NotificationConfiguration", .children = root_fields };
+
+static struct slice arn_of(const struct s3_xml_node *node)
+{
+    return s3_xml_child_text(node, node->name[0] == 'T' ? "Topic" : node->name[0] == 'Q' ? "Queue" : "CloudFunction");
+}
+
+static enum s3_error events_read(const struct s3_xml_node *node, struct event_rule *rule, struct s3_error_info *err)
+{
+    for (const struct s3_xml_node *event = s3_xml_child(node, "Event"); event != NULL; event = s3_xml_again(event)) {
+        uint64_t mask = event_mask_of_name(event->text);
+        if (mask == 0) {
+            bool is_read = slice_starts(event->text, slice_str("s3:ObjectAccessed:"));
+            return s3_fail_argument(err, is_read ? "Reads are no events: ask for changes alone (mc event add --event put,delete)"
+                                                 : "The event is not supported for notifications", "Event", event->text);
+        }
+        rule->events |= mask;
+    }
+    return S3_ERROR_NONE;
+}
+
+/* Names are left as AWS gives them back. */
+static enum s3_error filter_read(const struct s3_xml_node *node, struct event_rule *rule, struct s3_error_info *err)
+{
+    bool has[2] = { false, false };
+    struct s3_xml_node *filter = s3_xml_child(s3_xml_child(s3_xml_child(node, "Filter"), "S3Key"), "FilterRule");
+    for (; filter != NULL; filter = s3_xml_again(filter)) {
+        struct s3_xml_node *name = s3_xml_child(filter, "Name");
+        bool is_suffix = s3_name_equal(name->text, "suffix");
+        if (!is_suffix && !s3_name_equal(name->text, "prefix")) {
+            return s3_fail_argument(err, "filter rule name must be either prefix or suffix", "FilterRule.Name", name->text);
+        }
+        if (has[is_suffix]) {
+            return s3_fail_argument(err, "A filter has one prefix and one suffix at most", "FilterRule.Name", name->text);
+        }
+        has[is_suffix] = true;
+        name->text = slice_str(is_suffix ? "Suffix" : "Prefix");
+        *(is_suffix ? &rule->suffix : &rule->prefix) = s3_xml_child_text(filter, "Value");
+    }
+    return S3_ERROR_NONE;
+}
+
+static enum s3_error rule_read(const struct s3_xml_node *node, struct event_rule *ret, struct s3_error_info *err)
+{
+    *ret = (struct event_rule){ .id = s3_xml_child_text(node, "Id") };
+    enum s3_error code = events_read(node, ret, err);
+    return code == S3_ERROR_NONE ? filter_read(node, ret, err) : code;
+}
+
+/* From what it says: the same configuration put again keeps its reader. */
+static enum s3_error id_generate(struct arena *arena, struct s3_xml_node *node, struct event_rule *rule, struct s3_error_info *err)
+{
+    uint8_t hash[SHA256_BYTES];
+    struct enc text = ENC_INIT;
+    struct s3_xml_node *id = s3_xml_child(node, "Id");
+    char *made = arena_alloc(arena, base64_len(GENERATED_ID_BYTES) + 1);
+    if (id == NULL && (id = arena_zalloc(arena, sizeof(*id))) != NULL) {
+        *id = (struct s3_xml_node){ .name = "Id", .next = node->child };
+        node->child = id;
+    }
+    if (id == NULL || made == NULL) {
+        return s3_fail(err, S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED, NULL);
+    }
+    s3_xml_node_write(&text, node);
+    sha256_once(text.data, text.len, hash);
+    enc_free(&text);
+    rule->id = id->text = slice_of(made, base64url_encode(hash, GENERATED_ID_BYTES, made));
+    return S3_ERROR_NONE;
+}
+
+static enum s3_error rules_differ(const struct event_rule *rules, size_t last, struct s3_error_info *err)
+{
+    for (size_t i = 0; i < last; i++) {
+        if (event_rules_overlap(&rules[i], &rules[last])) {
+            return s3_fail_argument(err, "Configuration is ambiguously defined. Cannot have overlapping suffixes in two rules if the prefixes "
+                                         "are overlapping for the same event type.", "Id", rules[last].id);
+        }
+        if (slice_equal(rules[i].id, rules[last].id)) {
+            return s3_fail_argument(err, "Same ID used for multiple configurations. IDs must be unique.", "Id", rules[last].id);
+        }
+    }
+    return S3_ERROR_NONE;
+}
+
+static enum s3_error document_check(struct arena *arena, struct s3_xml_node *root, struct s3_error_info *err)
+{
+    struct event_rule rules[EVENT_RULES_MAX];
+    enum s3_error code = S3_ERROR_NONE;
+    size_t count = 0;
+    if (s3_xml_child(root, "EventBridgeConfiguration") != NULL) {
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "There is no EventBridge here: name a target of 'cairn target list'.");
+    }
+    for (struct s3_xml_node *node = root->child; node != NULL && code == S3_ERROR_NONE; node = node->next, count++) {
+        if (count == EVENT_RULES_MAX) {
+            return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A bucket has 100 notification configurations at most");
+        }
+        code = rule_read(node, &rules[count], err);
+        code = code == S3_ERROR_NONE && rules[count].id.len == 0 ? id_generate(arena, node, &rules[count], err) : code;
+        code = code == S3_ERROR_NONE ? rules_differ(rules, count, err) : code;
+    }
+    return code;
+}
+
+const struct s3_document notification_document = { &root_rule, document_check, NULL };
+
+/* ---- by target ---- */
+
+struct aimed {
+    struct event_rule rule;
+    const struct target *target; /* NULL: its subscription is made */
+};
+
+static struct slice filter_make(struct arena *arena, struct aimed *all, size_t count, const struct target *target, struct slice owner)
+{
+    struct event_rule rules[EVENT_RULES_MAX];
+    struct event_filter filter = { .owner = owner, .rules = rules };
+    struct enc bytes = ENC_INIT;
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].target == target) {
+            rules[filter.count++] = all[i].rule;
+            all[i].target = NULL;
+        }
+    }
+    event_filter_encode(&bytes, &filter);
+    struct slice kept = bytes.len <= META_FILTER_BYTES_MAX ? arena_copy(arena, enc_slice(&bytes)) : SLICE_EMPTY;
+    enc_free(&bytes);
+    return kept;
+}
+
+enum s3_error notification_subscriptions(struct arena *arena, const struct s3_xml_node *root, const struct target_list *targets,
+                                         struct slice region, struct slice owner, struct meta_notification_put *ret,
+                                         struct s3_error_info *err)
+{
+    struct aimed all[EVENT_RULES_MAX];
+    size_t count = 0;
+    for (const struct s3_xml_node *node = root->child; node != NULL; node = node->next, count++) {
+        all[count].target = target_list_find_arn(targets, arn_of(node), region);
+        if (all[count].target == NULL) {
+            return s3_fail_argument(err, "Unable to validate the following destination configurations: no target has this ARN. "
+                                         "The operator adds one with 'cairn target add'.", "Destination", arn_of(node));
+        }
+        if (rule_read(node, &all[count].rule, err) != S3_ERROR_NONE) {
+            return err->code;
+        }
+    }
+    struct meta_subscription *subscriptions = arena_alloc(arena, EVENT_RULES_MAX * sizeof(*subscriptions));
+    ret->subscriptions = subscriptions;
+    ret->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct target *target = all[i].target;
+        if (target == NULL) {
+            continue;
+        }
+        struct slice filter = subscriptions != NULL ? filter_make(arena, all, count, target, owner) : SLICE_EMPTY;
+        if (filter.data == NULL) {
+            return s3_fail(err, S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED, NULL);
+        }
+        subscriptions[ret->count++] = (struct meta_subscription){ target->name, filter };
+    }
+    return S3_ERROR_NONE;
+}

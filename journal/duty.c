@@ -1,0 +1,243 @@
+#include "journal/duty.h"
+
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "journal/courier.h"
+
+#define BEAT_MS 1500
+#define LEASE_MS 6000
+#define LOOK_MS 500
+#define IDLE_MS 60000    /* then the link is closed, and no beat is written any more */
+#define FAILING_MS 60000 /* then another process may try: the fault may be this one's way to the target */
+#define ABSTAIN_MS 2000
+#define NS_PER_MS UINT64_C(1000000)
+
+struct duty {
+    struct journal_shop *shop;
+    struct target target;      /* borrows texts */
+    struct enc texts;
+    struct backlog backlog;
+    struct duty_record record; /* as it was read last; while it is held, as it is to be saved */
+    uint64_t generation;       /* of the row */
+    struct job_call call;
+    struct timer timer;
+    struct courier *courier;
+    bool holds, is_busy;       /* is_busy: a call is under way, or the courier stops */
+    bool has_news;             /* the record is worth saving at once */
+    bool sleeps;               /* nothing waits, and no timer runs */
+    uint64_t since_ns;         /* another's row has been seen as it is; this one's has been held */
+    uint64_t wanted_ns;        /* something waited last */
+    void (*stopped)(void *data);
+    void *stopped_data;
+};
+
+static uint64_t now_ns(const struct duty *duty)
+{
+    return env_now_ns(duty->shop->caller.env);
+}
+
+static void again(struct duty *duty, uint64_t delay_ms)
+{
+    job_call_end(&duty->call);
+    duty->is_busy = false;
+    timer_start(duty->shop->caller.executor, &duty->timer, duty->stopped != NULL || duty->has_news ? 0 : delay_ms);
+}
+
+static void row_write(struct duty *duty, enum meta_job_action action, void (*done)(struct meta_op *op))
+{
+    struct enc value = ENC_INIT;
+    duty->record.beat++;
+    duty->has_news = false;
+    duty->is_busy = true;
+    duty_record_encode(&value, &duty->record);
+    const struct meta_job_change change = { .action = (uint8_t)action, .job = { META_JOB_DUTY, duty->target.id, duty->generation, enc_slice(&value) } };
+    job_call_step(&duty->shop->caller, &duty->call, &change, 1, NULL, done, duty);
+    enc_free(&value);
+}
+
+/* ---- held ---- */
+
+static void left(struct meta_op *op)
+{
+    struct duty *duty = op->data;
+    duty->generation = 0;
+    again(duty, duty->backlog.count > 0 ? ABSTAIN_MS : 0);
+}
+
+static void courier_stopped(void *data)
+{
+    struct duty *duty = data;
+    duty->courier = NULL;
+    duty->holds = duty->record.is_held = false;
+    (void)atomic_fetch_sub(&duty->shop->metrics.duties, 1);
+    row_write(duty, META_ROW_SAVE, left); /* refused where another has it by now */
+}
+
+static void leave(struct duty *duty)
+{
+    duty->is_busy = true;
+    courier_stop(duty->courier, courier_stopped);
+}
+
+static void beaten(struct meta_op *op)
+{
+    struct duty *duty = op->data;
+    if (op->status == ERRC_OK && op->result.outcome == META_FENCED) {
+        leave(duty);
+    } else {
+        again(duty, BEAT_MS);
+    }
+}
+
+static void told(void *data)
+{
+    struct duty *duty = data;
+    duty->has_news = true;
+    if (!duty->is_busy) {
+        timer_start(duty->shop->caller.executor, &duty->timer, 0);
+    }
+}
+
+static void held_step(struct duty *duty)
+{
+    bool is_idle = now_ns(duty) - duty->wanted_ns > IDLE_MS * NS_PER_MS;
+    duty->since_ns = duty->record.failing_ms == 0 ? now_ns(duty) : duty->since_ns;
+    if (duty->stopped != NULL || is_idle || (!duty->shop->alone && now_ns(duty) - duty->since_ns > FAILING_MS * NS_PER_MS)) {
+        leave(duty);
+    } else {
+        row_write(duty, META_ROW_SAVE, beaten);
+    }
+}
+
+/* ---- free ---- */
+
+static void taken(struct meta_op *op)
+{
+    struct duty *duty = op->data;
+    duty->holds = job_call_ok(op);
+    duty->generation = duty->holds ? op->result.value : 0;
+    if (duty->holds) {
+        duty->since_ns = now_ns(duty);
+        (void)atomic_fetch_add(&duty->shop->metrics.duties, 1);
+        duty->courier = courier_start(duty->shop, &duty->target, &duty->backlog, &duty->record, told, duty);
+    }
+    again(duty, duty->holds ? BEAT_MS : LOOK_MS);
+}
+
+static bool is_wanted(const struct duty *duty)
+{
+    return duty->backlog.count > 0 || duty->backlog.tests > duty->record.tests;
+}
+
+/* No clock but this process's own has a say. A row that cannot be read is begun anew. */
+static void asked(struct meta_op *op)
+{
+    struct duty *duty = op->data;
+    const struct meta_job *row = job_row_found(op, duty->target.id);
+    uint64_t beat = duty->record.beat, generation = row != NULL ? row->generation : 0;
+    if (op->status != ERRC_OK || duty->stopped != NULL) {
+        again(duty, LOOK_MS);
+        return;
+    }
+    if (duty_record_decode(row != NULL ? row->value : SLICE_EMPTY, &duty->record) != ERRC_OK) {
+        duty->record = (struct duty_record){ .is_held = false };
+    }
+    duty->since_ns = generation == duty->generation && beat == duty->record.beat ? duty->since_ns : now_ns(duty);
+    duty->generation = generation;
+    bool is_own = node_id_equal(duty->record.holder, duty->shop->node); /* of a life before */
+    if (!is_wanted(duty) || (duty->record.is_held && !is_own && now_ns(duty) - duty->since_ns < LEASE_MS * NS_PER_MS)) {
+        again(duty, LOOK_MS);
+        return;
+    }
+    duty->record.is_held = true;
+    duty->record.holder = duty->shop->node;
+    duty_record_text(duty->record.holder_name, sizeof(duty->record.holder_name), slice_str(duty->shop->name));
+    row_write(duty, META_ROW_PUT, taken);
+}
+
+static void end(struct duty *duty)
+{
+    void (*done)(void *data) = duty->stopped;
+    void *data = duty->stopped_data;
+    mem_free(duty->backlog.buckets);
+    enc_free(&duty->texts);
+    mem_free(duty);
+    done(data);
+}
+
+static void step(struct task *task)
+{
+    struct duty *duty = container_of(container_of(task, struct timer, task), struct duty, timer);
+    duty->wanted_ns = is_wanted(duty) ? now_ns(duty) : duty->wanted_ns;
+    if (duty->holds) {
+        held_step(duty);
+    } else if (duty->stopped != NULL) {
+        end(duty);
+    } else if (is_wanted(duty)) {
+        const struct meta_query query = job_row_query(META_JOB_DUTY, duty->target.id);
+        duty->is_busy = true;
+        job_call_query(&duty->shop->caller, &duty->call, &query, asked, duty);
+    } else {
+        duty->sleeps = true;
+    }
+}
+
+static void wake(struct duty *duty)
+{
+    if (!is_wanted(duty)) {
+        return;
+    }
+    duty->wanted_ns = now_ns(duty);
+    if (duty->courier != NULL) {
+        courier_kick(duty->courier);
+    } else if (duty->sleeps) {
+        duty->sleeps = false;
+        timer_start(duty->shop->caller.executor, &duty->timer, 0);
+    }
+}
+
+/* ---- doors ---- */
+
+struct duty *duty_start(struct journal_shop *shop, const struct target *target)
+{
+    struct duty *duty = mem_zalloc(sizeof(*duty));
+    *duty = (struct duty){ .shop = shop, .target.id = target->id, .timer.task.run = step, .sleeps = true };
+    enc_bytes(&duty->texts, target->name);
+    enc_bytes(&duty->texts, target->kind);
+    enc_bytes(&duty->texts, target->box);
+    struct dec dec = dec_of(enc_slice(&duty->texts));
+    duty->target.name = dec_bytes(&dec);
+    duty->target.kind = dec_bytes(&dec);
+    duty->target.box = dec_bytes(&dec);
+    duty_tests(duty, target->tests);
+    return duty;
+}
+
+const struct target *duty_target(const struct duty *duty)
+{
+    return &duty->target;
+}
+
+void duty_tests(struct duty *duty, uint64_t tests)
+{
+    duty->backlog.tests = tests;
+    wake(duty);
+}
+
+void duty_backlog(struct duty *duty, uint64_t *buckets, size_t count)
+{
+    mem_free(duty->backlog.buckets);
+    duty->backlog.buckets = buckets;
+    duty->backlog.count = count;
+    duty->backlog.edition++;
+    wake(duty);
+}
+
+void duty_stop(struct duty *duty, void (*done)(void *data), void *data)
+{
+    duty->stopped = done;
+    duty->stopped_data = data;
+    if (!duty->is_busy) {
+        timer_start(duty->shop->caller.executor, &duty->timer, 0);
+    }
+}

@@ -1,0 +1,26 @@
+/*
+ * duty - the lease under which one process at a time delivers to a target: its row of kind DUTY, taken as a job's range is (jobs/README.md).
+ *
+ *   FREE -(something waits)-> ASKED -(nobody has it, or his beat stands still)-> TAKING -> HELD: a courier runs, and a beat is saved
+ *   HELD -(long idle, long failing, the end)-> LEAVING: the courier stops, the row is given back -> FREE;  -(fenced)-> likewise
+ *
+ * The lease spares repeats; nothing else rests on it. Whoever sends begins at a cursor that was acknowledged, and keeps each key's order.
+ * Thread: the shop's executor.
+ */
+#ifndef JOURNAL_DUTY_H
+#define JOURNAL_DUTY_H
+
+#include "gateway/events/target_list.h"
+#include "journal/journal_shop.h"
+
+struct duty;
+
+struct duty *duty_start(struct journal_shop *shop, const struct target *target); /* copies it */
+const struct target *duty_target(const struct duty *duty);
+void duty_tests(struct duty *duty, uint64_t tests);
+/* The buckets in which something waits for it, ascending; takes the memory, which may be NULL. */
+void duty_backlog(struct duty *duty, uint64_t *buckets, size_t count);
+/* Freed before done, which runs later. */
+void duty_stop(struct duty *duty, void (*done)(void *data), void *data);
+
+#endif

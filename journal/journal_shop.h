@@ -1,0 +1,31 @@
+/*
+ * journal_shop - what delivery, its duties and their couriers share in one process. Fixed once it runs, but for the counters.
+ */
+#ifndef JOURNAL_JOURNAL_SHOP_H
+#define JOURNAL_JOURNAL_SHOP_H
+
+#include "common/base/block_cipher.h"
+#include "common/base/id.h"
+#include "jobs/job_call.h"
+#include "journal/targets/target_kind.h"
+
+struct journal_metrics {
+    _Atomic uint64_t delivered, failures, passed_over;
+    _Atomic unsigned duties; /* that this process holds */
+};
+
+struct journal_shop {
+    struct job_caller caller;
+    const struct block_cipher *cipher;   /* of version ids */
+    uint8_t key[SEALED_BOX_KEY_BYTES];   /* of the targets' settings */
+    struct cluster_id cluster;           /* makes ids of messages differ from those of other stores */
+    struct node_id node;
+    const char *name;                    /* of this process, for people */
+    bool alone;                          /* no other process delivers */
+    struct slice region;
+    const char *forbidden;               /* targets/target_address.h */
+    const struct target_kind *(*kind_find)(struct slice name);
+    struct journal_metrics metrics;
+};
+
+#endif

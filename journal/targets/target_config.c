@@ -1,0 +1,191 @@
+#include "journal/targets/target_config.h"
+
+#include "common/base/mem.h"
+#include "journal/targets/target_kind.h"
+
+#include <curl/curl.h>
+#include <stdlib.h>
+
+#define TIMEOUT_S 10
+#define TIMEOUT_S_MAX 900 /* the longest run of a Lambda function */
+#define NUMBER_DIGITS_MAX 9
+#define TEXT_BYTES_MAX 4096
+
+static const struct target_setting common[] = { { "url", NULL, true }, { "format", "aws|minio|cloudevents", false },
+                                                { "timeout", "#", false }, { NULL, NULL, false } };
+
+static bool is_among(const char *word, const char *words)
+{
+    for (size_t len; *words != '\0'; words += len + (words[len] == '|')) {
+        len = strcspn(words, "|");
+        if (slice_equal_str(slice_of(words, len), word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct target_setting *setting_find(const struct target_setting *settings, const char *name)
+{
+    for (; settings->name != NULL && strcmp(settings->name, name) != 0; settings++) {
+    }
+    return settings->name != NULL ? settings : NULL;
+}
+
+/* Values go into headers and into other protocols' lines. */
+static enum errc value_check(const struct target_setting *setting, const json_t *value, struct error *e)
+{
+    const char *text = json_string_value(value);
+    size_t len = json_string_length(value);
+    if (text == NULL || len == 0 || len > TEXT_BYTES_MAX || strcspn(text, "\r\n") != len) {
+        return error_set(e, ERRC_INVALID, "'%s' is one line of 1 to %d bytes", setting->name, TEXT_BYTES_MAX);
+    }
+    if (setting->values != NULL && strcmp(setting->values, "#") == 0) {
+        bool is_number = strspn(text, "0123456789") == len && len <= NUMBER_DIGITS_MAX && text[0] != '0';
+        return is_number ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is a whole number from 1 on", setting->name);
+    }
+    return setting->values == NULL || is_among(text, setting->values)
+               ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is one of %s", setting->name, setting->values);
+}
+
+static enum errc settings_check(const struct target_kind *kind, json_t *settings, struct error *e)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(settings, name, value) {
+        const struct target_setting *setting = setting_find(common, name);
+        setting = setting != NULL ? setting : setting_find(kind->settings, name);
+        enum errc rc = setting != NULL ? value_check(setting, value, e)
+                                       : error_set(e, ERRC_INVALID, "a %s target has no setting '%.64s': see 'cairn target --help'", kind->name, name);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+    }
+    for (const struct target_setting *setting = kind->settings; setting->name != NULL; setting++) {
+        if (setting->is_needed && json_object_get(settings, setting->name) == NULL) {
+            return error_set(e, ERRC_INVALID, "a %s target needs %s=...", kind->name, setting->name);
+        }
+    }
+    return ERRC_OK;
+}
+
+/* NULL: the URL has none. Gives. */
+static char *url_part(CURLU *url, CURLUPart which, unsigned flags)
+{
+    char *part = NULL;
+    char *kept = curl_url_get(url, which, &part, flags) == CURLUE_OK ? mem_strdup(part) : NULL;
+    curl_free(part);
+    return kept;
+}
+
+static enum errc url_take(const struct target_kind *kind, CURLU *url, struct target_config *config, struct error *e)
+{
+    char *user = url_part(url, CURLUPART_USER, 0), *query = url_part(url, CURLUPART_QUERY, 0), *port = url_part(url, CURLUPART_PORT, 0);
+    char *host = url_part(url, CURLUPART_HOST, 0), *path = url_part(url, CURLUPART_PATH, CURLU_URLDECODE);
+    bool is_http = is_among("http", kind->schemes);
+    enum errc rc = ERRC_OK;
+    config->scheme = url_part(url, CURLUPART_SCHEME, 0);
+    if (host == NULL || path == NULL || config->scheme == NULL || !is_among(config->scheme, kind->schemes) ||
+        (kind->needs_path && path[1] == '\0') || (query != NULL && !is_http)) {
+        rc = error_set(e, ERRC_INVALID, "the URL of a %s target looks like %s", kind->name, kind->example);
+    } else if (user != NULL) {
+        rc = error_set(e, ERRC_INVALID, "a URL is shown in lists: give user and password as settings (see 'cairn target --help')");
+    } else {
+        const char *text = target_config_text(config, "url", "");
+        config->host = host[0] == '[' ? mem_strndup(host + 1, strlen(host) - 2) : mem_strdup(host);
+        config->path = mem_strdup(path + 1);
+        config->port = port != NULL ? (unsigned)strtoul(port, NULL, 10) : 0;
+        config->place = mem_strndup(text, strcspn(text, "?#"));
+    }
+    char *const parts[] = { user, query, port, host, path };
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        mem_free(parts[i]);
+    }
+    return rc;
+}
+
+enum errc target_config_read(const struct target_kind *kind, json_t *settings, struct target_config *ret, struct error *e)
+{
+    *ret = (struct target_config){ .settings = json_incref(settings) };
+    enum errc rc = settings_check(kind, settings, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const char *format = target_config_text(ret, "format", "aws");
+    ret->format = strcmp(format, "aws") == 0 ? EVENT_FORMAT_AWS : strcmp(format, "minio") == 0 ? EVENT_FORMAT_MINIO : EVENT_FORMAT_CLOUDEVENTS;
+    if (target_config_number(ret, "timeout", TIMEOUT_S) > TIMEOUT_S_MAX) {
+        return error_set(e, ERRC_INVALID, "'timeout' is %d seconds at most", TIMEOUT_S_MAX);
+    }
+    ret->timeout_ms = target_config_number(ret, "timeout", TIMEOUT_S) * 1000;
+    CURLU *url = curl_url();
+    (void)curl_url_set(url, CURLUPART_URL, target_config_text(ret, "url", ""), CURLU_NON_SUPPORT_SCHEME); /* else it has no parts */
+    rc = url_take(kind, url, ret, e);
+    curl_url_cleanup(url);
+    return rc;
+}
+
+enum errc target_config_unseal(const struct target_kind *kind, const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box,
+                               struct target_config *ret, struct error *e)
+{
+    struct enc text = ENC_INIT;
+    json_t *settings = sealed_box_open(key, name, box, &text) == ERRC_OK ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
+    *ret = (struct target_config){ .settings = NULL };
+    enum errc rc = settings != NULL ? target_config_read(kind, settings, ret, e) : error_set(e, ERRC_CORRUPT, "its settings cannot be opened");
+    json_decref(settings);
+    mem_wipe(text.data, text.len);
+    enc_free(&text);
+    return rc;
+}
+
+void target_config_seal(const struct target_config *config, struct env *env, const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name,
+                        struct enc *out)
+{
+    uint8_t nonce[SEALED_BOX_NONCE_BYTES];
+    size_t len = json_dumpb(config->settings, NULL, 0, JSON_COMPACT);
+    char *text = mem_alloc(len);
+    (void)json_dumpb(config->settings, text, len, JSON_COMPACT);
+    env_random(env, nonce, sizeof(nonce));
+    sealed_box_close(key, nonce, name, slice_of(text, len), out);
+    mem_wipe(text, len);
+    mem_free(text);
+}
+
+void target_config_end(struct target_config *config)
+{
+    json_decref(config->settings);
+    mem_free(config->scheme);
+    mem_free(config->host);
+    mem_free(config->path);
+    mem_free(config->place);
+    *config = (struct target_config){ .settings = NULL };
+}
+
+const char *target_config_text(const struct target_config *config, const char *name, const char *otherwise)
+{
+    const char *text = json_string_value(json_object_get(config->settings, name));
+    return text != NULL ? text : otherwise;
+}
+
+unsigned target_config_number(const struct target_config *config, const char *name, unsigned otherwise)
+{
+    const char *text = target_config_text(config, name, NULL);
+    return text != NULL ? (unsigned)strtoul(text, NULL, 10) : otherwise;
+}
+
+const char *target_config_content_type(const struct target_config *config)
+{
+    return config->format == EVENT_FORMAT_CLOUDEVENTS ? "application/cloudevents+json" : "application/json";
+}
+
+uint64_t target_deadline_ns(const struct target_config *config)
+{
+    return env_now_ns(env_real()) + config->timeout_ms * UINT64_C(1000000);
+}
+
+enum errc target_may_wait(const struct target_config *config, uint64_t deadline_ns, const char *who, struct error *e)
+{
+    if (atomic_load(config->stops)) {
+        return error_set(e, ERRC_CANCELED, "delivery stops");
+    }
+    return env_now_ns(env_real()) < deadline_ns ? ERRC_OK : error_set(e, ERRC_TIMEOUT, "%s did not answer in %u s", who, config->timeout_ms / 1000);
+}

@@ -1,0 +1,15 @@
+#include "journal/targets/target_kind.h"
+
+static const struct target_kind *const kinds[] = { &target_webhook, &target_lambda, &target_kafka, &target_nats, &target_amqp, &target_redis,
+                                                   &target_postgresql, &target_mqtt };
+const char target_kind_names[] = "webhook, lambda, kafka, nats, amqp, redis, postgresql or mqtt";
+
+const struct target_kind *target_kind_find(struct slice name)
+{
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (slice_equal_str(name, kinds[i]->name)) {
+            return kinds[i];
+        }
+    }
+    return NULL;
+}

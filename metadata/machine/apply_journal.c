@@ -1,0 +1,128 @@
+/*
+ * Changes enter the journal of their bucket. A command notes them where it makes them; they are written with its other effects, if it is
+ * decided OK. A bucket without META_DOC_JOURNAL costs one test of a bit.
+ */
+#include "common/base/assert.h"
+#include "metadata/machine/journal_rows.h"
+
+static struct meta_change *note(struct apply *a, enum meta_change_what what, struct slice key)
+{
+    if ((a->bucket->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) == 0) {
+        return NULL;
+    }
+    ASSERT(a->change_count < APPLY_CHANGES_MAX);
+    struct meta_change *change = &a->m->changes[a->change_count++];
+    *change = (struct meta_change){ .sequence = a->bucket->counts.next_seq++, .what = (uint8_t)what, .key = key };
+    return change;
+}
+
+void apply_journal_version(struct apply *a, enum meta_change_what what, struct slice key, const struct meta_row *row)
+{
+    struct meta_change *change = note(a, what, key);
+    if (change != NULL) {
+        change->versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
+        change->null_version = row->null_version;
+        change->delete_marker = row->delete_marker;
+        change->version_seq = row->seq;
+        change->version_nonce = row->nonce;
+        change->size = row->size;
+        change->etag = row->etag;
+        change->detail = what == META_CHANGE_CLASS ? row->storage_class : SLICE_EMPTY;
+    }
+}
+
+void apply_journal_part(struct apply *a, const struct meta_upload_part *cmd)
+{
+    struct meta_change *change = note(a, a->origin.way == META_WAY_COPY ? META_CHANGE_PART_COPY : META_CHANGE_PART, cmd->key);
+    if (change != NULL) {
+        change->part_number = cmd->number;
+        change->size = cmd->size;
+        change->etag = cmd->etag_md5;
+        change->detail = arena_copy(&a->m->arena, slice_of(cmd->upload_id, sizeof(cmd->upload_id)));
+    }
+}
+
+void apply_journal_abort(struct apply *a, const struct meta_upload_abort *cmd)
+{
+    struct meta_change *change = note(a, META_CHANGE_ABORT, cmd->key);
+    if (change != NULL) {
+        change->detail = arena_copy(&a->m->arena, slice_of(cmd->upload_id, sizeof(cmd->upload_id)));
+    }
+}
+
+enum errc apply_journal_get(struct apply *a, uint64_t bucket, struct meta_journal *ret_journal)
+{
+    struct key key;
+    struct enc *value = machine_scratch(a->m);
+    key_table_u64(&key, TABLE_JOURNAL, bucket);
+    enum errc rc = apply_get(a, &key, value);
+    return rc == ERRC_OK ? journal_head_decode(enc_slice(value), ret_journal, a->e) : rc;
+}
+
+void apply_journal_put(struct apply *a, const struct meta_journal *journal)
+{
+    struct key key;
+    struct enc *value = machine_record(a->m);
+    key_table_u64(&key, TABLE_JOURNAL, journal->bucket_id);
+    journal_head_encode(value, journal);
+    if (journal->readers == 0 && journal->trimmed == journal->written) {
+        apply_delete(a, &key);
+    } else {
+        apply_put(a, &key, value);
+    }
+    a->m->journals_changed = true;
+}
+
+/* A request that began before its bucket had a reader brings no time: the journal has just begun then. */
+static void append(struct apply *a, struct meta_journal *journal, struct meta_change *change)
+{
+    struct key key;
+    struct enc *value = machine_record(a->m);
+    ASSERT(change->sequence > journal->last);
+    change->number = journal->written++;
+    change->time_ms = a->leader_ms != 0 ? a->leader_ms : journal->last_ms;
+    journal_change_key(&key, journal->bucket_id, change->sequence);
+    journal_change_encode(value, change);
+    apply_put(a, &key, value);
+    journal->bytes += key.len + value->len;
+    journal->last = change->sequence;
+    journal->last_ms = change->time_ms;
+}
+
+enum errc apply_journal_flush(struct apply *a)
+{
+    struct meta_journal journal;
+    if (a->change_count == 0) {
+        return ERRC_OK;
+    }
+    enum errc rc = apply_journal_get(a, a->bucket->bucket.id, &journal);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a bucket: no journal") : rc;
+    }
+    for (unsigned i = 0; i < a->change_count; i++) {
+        struct meta_change *change = &a->m->changes[i];
+        change->cause = (uint8_t)a->cause;
+        change->principal = a->origin.principal;
+        change->address = a->origin.address;
+        change->request_id = a->origin.request_id;
+        change->host_id = a->origin.host_id;
+        append(a, &journal, change);
+    }
+    apply_journal_put(a, &journal);
+    return ERRC_OK;
+}
+
+enum errc apply_journal_rebuilt(struct apply *a, const struct meta_bucket *bucket, uint64_t lost_seqs)
+{
+    struct meta_journal journal;
+    if ((bucket->documents & META_DOC_BIT(META_DOC_JOURNAL)) == 0) {
+        return ERRC_OK;
+    }
+    enum errc rc = apply_journal_get(a, bucket->id, &journal);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a bucket: no journal") : rc;
+    }
+    append(a, &journal, &(struct meta_change){ .sequence = journal.last + lost_seqs, .what = META_CHANGE_REBUILT, .cause = META_CAUSE_SALVAGE });
+    apply_journal_put(a, &journal);
+    return ERRC_OK;
+}

@@ -1,0 +1,330 @@
+/* All targets are one setting, which is read, changed and written in one job of admin_jobs. Gateways look at it each second. */
+#include "common/base/mem.h"
+#include "gateway/events/change_json.h"
+#include "gateway/events/target_list.h"
+#include "journal/duty_record.h"
+#include "journal/targets/target_kind.h"
+#include "server/admin/admin_journal.h"
+#include "server/cluster/server_journal.h"
+#include "server/json_set.h"
+#include "server/server.h"
+#include "server/users/users_change.h"
+
+struct targets {
+    struct server *server;
+    struct job_call call; /* that the list borrows */
+    struct target_list list;
+    struct target *meant; /* by the body */
+};
+
+/* To be ended in any case. The list has room for one more. */
+static unsigned targets_get(struct server *server, struct targets *ret, struct error *e)
+{
+    struct target_list stored = { .count = 0 };
+    *ret = (struct targets){ .server = server };
+    unsigned status = journal_ask(server, &ret->call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) }, e);
+    if (status == 200 && target_list_decode(ret->call.op.setting.value, &ret->call.arena, &stored) != ERRC_OK) {
+        return server_fail(e, 500, "the list of targets cannot be read");
+    }
+    ret->list = (struct target_list){ stored.ids_given, stored.count, mem_alloc((stored.count + 1) * sizeof(*stored.targets)) };
+    for (uint32_t i = 0; i < stored.count; i++) {
+        ret->list.targets[i] = stored.targets[i];
+    }
+    return status;
+}
+
+static unsigned targets_get_meant(const struct admin_query *query, struct targets *ret, struct error *e)
+{
+    const char *name = identity_body_text(query, "name");
+    unsigned status = targets_get(query->server, ret, e);
+    ret->meant = target_list_find(&ret->list, slice_str(name));
+    return status != 200 || ret->meant != NULL ? status : identity_fail(e, 404, "there is no target '%.64s': see 'cairn target list'", name);
+}
+
+static unsigned targets_put(const struct targets *targets, struct error *e)
+{
+    struct enc value = ENC_INIT;
+    target_list_encode(&value, &targets->list);
+    unsigned status = journal_setting_put(targets->server, TARGETS_SETTING, enc_slice(&value), e);
+    enc_free(&value);
+    return status;
+}
+
+static unsigned targets_end(struct targets *targets, unsigned status)
+{
+    mem_free(targets->list.targets);
+    job_call_end(&targets->call);
+    return status;
+}
+
+static json_t *target_json(const struct server *server, const struct target *target)
+{
+    json_t *arn = json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", server->options.region, (int)target->name.len, (const char *)target->name.data,
+                               (int)target->kind.len, (const char *)target->kind.data);
+    return json_pack("{s:o,s:o,s:o,s:o,s:I}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind),
+                     "url", identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests);
+}
+
+/* ---- list ---- */
+
+static json_t *text_or_null(const char *text)
+{
+    return text[0] != '\0' ? json_string(text) : json_null();
+}
+
+static void record_show(const struct duty_record *record, json_t *json)
+{
+    (void)json_object_set_new(json, "gateway", text_or_null(record->is_held ? record->holder_name : ""));
+    json_number_set(json, "delivered", record->delivered);
+    (void)json_object_set_new(json, "last_delivered", identity_time_json(record->delivered_ms));
+    json_number_set(json, "passed_over", record->passed_over);
+    (void)json_object_set_new(json, "failing_since", identity_time_json(record->failing_ms));
+    (void)json_object_set_new(json, "error", text_or_null(record->problem));
+    json_number_set(json, "tests_made", record->tests);
+    (void)json_object_set_new(json, "test_error", text_or_null(record->test_problem));
+}
+
+static unsigned rows_make(const struct targets *targets, json_t *rows, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_DUTY };
+    struct job_call call = { .op.client = NULL };
+    unsigned status = targets->list.count > 0 ? journal_ask(targets->server, &call, &query, e) : 200;
+    for (uint32_t i = 0; status == 200 && i < targets->list.count; i++) {
+        json_t *json = target_json(targets->server, &targets->list.targets[i]);
+        struct duty_record record;
+        struct slice value = SLICE_EMPTY;
+        for (uint32_t k = 0; k < call.op.jobs.count; k++) {
+            value = call.op.jobs.jobs[k].id == targets->list.targets[i].id ? call.op.jobs.jobs[k].value : value;
+        }
+        if (duty_record_decode(value, &record) != ERRC_OK) {
+            record = (struct duty_record){ .problem = "its record cannot be read" };
+        }
+        record_show(&record, json);
+        json_number_set(json, "waiting", 0);
+        json_number_set(json, "dropped", 0);
+        (void)json_object_set_new(json, "buckets", json_array());
+        (void)json_array_append_new(rows, json);
+    }
+    job_call_end(&call);
+    return status;
+}
+
+struct listing {
+    const struct target_list *list;
+    json_t *rows; /* in its order */
+};
+
+static void number_add(json_t *json, const char *name, uint64_t more)
+{
+    json_number_set(json, name, (uint64_t)json_integer_value(json_object_get(json, name)) + more);
+}
+
+static unsigned reader_count(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    const struct listing *listing = data;
+    const struct target *target = row->reader.kind == META_READER_TARGET ? target_list_find(listing->list, row->reader.name) : NULL;
+    json_t *json = target != NULL ? json_array_get(listing->rows, (size_t)(target - listing->list->targets)) : NULL;
+    (void)e;
+    if (json != NULL) {
+        number_add(json, "waiting", meta_reader_waiting(&row->journal, &row->reader));
+        number_add(json, "dropped", row->reader.dropped + meta_reader_lost(&row->journal, &row->reader));
+    }
+    if (json != NULL && !row->reader.closed) {
+        (void)json_array_append_new(json_object_get(json, "buckets"), identity_text_json(row->journal.bucket));
+    }
+    return 200;
+}
+
+static unsigned targets_list(struct server *server, json_t *rows, struct error *e)
+{
+    struct targets targets;
+    struct listing listing = { &targets.list, rows };
+    unsigned status = targets_get(server, &targets, e);
+    status = status == 200 ? rows_make(&targets, rows, e) : status;
+    return targets_end(&targets, status == 200 && targets.list.count > 0 ? journal_rows_visit(server, reader_count, &listing, e) : status);
+}
+
+unsigned admin_targets(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    *ret_json = json_pack("{s:[]}", "targets");
+    return targets_list(query->server, json_object_get(*ret_json, "targets"), e);
+}
+
+/* One that nothing waits for any more is nobody's worry. */
+json_t *admin_targets_failing(struct server *server)
+{
+    struct error e = ERROR_INIT;
+    json_t *rows = json_array();
+    (void)targets_list(server, rows, &e); /* the status has said that the metadata answer */
+    for (size_t i = json_array_size(rows); i-- > 0;) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_is_null(json_object_get(row, "failing_since")) || json_integer_value(json_object_get(row, "waiting")) == 0) {
+            (void)json_array_remove(rows, i);
+        }
+    }
+    return rows;
+}
+
+/* ---- add ---- */
+
+static unsigned target_place(struct targets *targets, const struct target *target, bool replaces, struct error *e)
+{
+    struct target_list *list = &targets->list;
+    struct target *place = target_list_find(list, target->name);
+    if (place != NULL && (!replaces || !slice_equal(place->kind, target->kind))) {
+        return identity_fail(e, 409, "there is a %.*s target of this name: --replace gives it another URL and other settings, but no other kind",
+                             (int)place->kind.len, (const char *)place->kind.data);
+    }
+    if (place == NULL && list->count == TARGETS_MAX) {
+        return identity_fail(e, 409, "there are %d targets already: remove some", TARGETS_MAX);
+    }
+    if (place == NULL) {
+        for (place = &list->targets[list->count++]; place > list->targets && slice_compare(place[-1].name, target->name) > 0; place--) {
+            *place = place[-1];
+        }
+        *place = (struct target){ .id = ++list->ids_given, .name = target->name, .kind = target->kind };
+    }
+    place->place = target->place;
+    place->box = target->box;
+    targets->meant = place;
+    return targets_put(targets, e);
+}
+
+static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config, json_t **ret_json,
+                           struct error *e)
+{
+    struct target target = { .name = slice_str(identity_body_text(query, "name")), .kind = slice_str(kind->name), .place = slice_str(config->place) };
+    uint8_t key[SEALED_BOX_KEY_BYTES];
+    struct enc box = ENC_INIT;
+    struct targets targets;
+    server_targets_key(query->server, key);
+    target_config_seal(config, query->server->env, key, target.name, &box);
+    mem_wipe(key, sizeof(key));
+    target.box = enc_slice(&box);
+    unsigned status = targets_get(query->server, &targets, e);
+    status = status == 200 ? target_place(&targets, &target, json_is_true(json_object_get(query->body, "replace")), e) : status;
+    *ret_json = status == 200 ? target_json(query->server, targets.meant) : NULL;
+    enc_free(&box);
+    return targets_end(&targets, status);
+}
+
+unsigned admin_target_add(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const struct target_kind *kind = target_kind_find(slice_str(identity_body_text(query, "kind")));
+    json_t *settings = json_object_get(query->body, "settings");
+    struct target_config config;
+    if (!target_name_valid(slice_str(identity_body_text(query, "name")))) {
+        return server_fail(e, 400, "a target's name is 1 to 64 letters, digits, '-', '_' and '.'");
+    }
+    if (kind == NULL || !json_is_object(settings)) {
+        return identity_fail(e, 400, "a target has a URL, and is of the kind %s", target_kind_names);
+    }
+    unsigned status = target_config_read(kind, settings, &config, e) == ERRC_OK ? target_add(query, kind, &config, ret_json, e) : 400;
+    target_config_end(&config);
+    return status;
+}
+
+/* ---- test, skip ---- */
+
+unsigned admin_target_test(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct targets targets;
+    unsigned status = targets_get_meant(query, &targets, e);
+    if (status == 200) {
+        targets.meant->tests++;
+        status = targets_put(&targets, e);
+        *ret_json = target_json(query->server, targets.meant);
+    }
+    return targets_end(&targets, status);
+}
+
+struct skip {
+    struct server *server;
+    struct slice target;
+    const char *bucket;
+    uint64_t bucket_id; /* by its journal: it may be gone. 0: nothing waits there */
+};
+
+static unsigned waiting_find(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    struct skip *skip = data;
+    (void)e;
+    if (skip->bucket_id == 0 && row->reader.kind == META_READER_TARGET && slice_equal(row->reader.name, skip->target) &&
+        slice_equal_str(row->journal.bucket, skip->bucket) && meta_reader_waiting(&row->journal, &row->reader) > 0) {
+        skip->bucket_id = row->journal.bucket_id;
+    }
+    return 200;
+}
+
+static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct error *e)
+{
+    const struct meta_query query = meta_changes_query(skip->bucket_id, META_READER_TARGET, skip->target, 0, 1);
+    struct job_call call = { .op.client = NULL };
+    const struct meta_changes_reply *page = &call.op.changes;
+    unsigned status = journal_ask(skip->server, &call, &query, e);
+    if (status == 200 && page->count == 0) {
+        status = identity_fail(e, 409, "no event of a bucket '%.64s' waits for this target: see 'cairn journal'", skip->bucket);
+    }
+    if (status == 200) {
+        const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
+            .bucket_id = skip->bucket_id, .kind = META_READER_TARGET, .action = META_READER_ACK, .name = skip->target, .id = page->reader.id,
+            .cursor = page->through, .dropped = meta_reader_lost(&page->journal, &page->reader) + 1 } };
+        *ret_json = json_pack("{s:s,s:o,s:I}", "bucket", skip->bucket, "key", change_json_text(page->changes[0].key), "sequence",
+                              (json_int_t)page->through);
+        status = journal_propose(skip->server, &call, &command, e);
+    }
+    job_call_end(&call);
+    return status;
+}
+
+unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct skip skip = { query->server, slice_str(identity_body_text(query, "name")), identity_body_text(query, "bucket"), 0 };
+    struct targets targets;
+    unsigned status = targets_end(&targets, targets_get_meant(query, &targets, e));
+    status = status == 200 ? journal_rows_visit(query->server, waiting_find, &skip, e) : status;
+    return status == 200 ? first_skip(&skip, ret_json, e) : status;
+}
+
+/* ---- remove ---- */
+
+static bool is_of(const struct targets *targets, const struct meta_reader_row *row)
+{
+    return row->reader.kind == META_READER_TARGET && slice_equal(row->reader.name, targets->meant->name);
+}
+
+static unsigned use_refuse(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    return !is_of(data, row) || row->reader.closed
+               ? 200 : identity_fail(e, 409, "the bucket %.*s sends events to it: put a notification configuration without it first",
+                                     (int)row->journal.bucket.len, (const char *)row->journal.bucket.data);
+}
+
+static unsigned rest_remove(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    const struct targets *targets = data;
+    const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
+        .bucket_id = row->journal.bucket_id, .kind = META_READER_TARGET, .action = META_READER_REMOVE, .name = targets->meant->name } };
+    struct job_call call = { .op.client = NULL };
+    unsigned status = is_of(targets, row) ? journal_propose(targets->server, &call, &command, e) : 200;
+    job_call_end(&call);
+    return status;
+}
+
+/* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
+unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct targets targets;
+    unsigned status = targets_get_meant(query, &targets, e);
+    status = status == 200 ? journal_rows_visit(query->server, use_refuse, &targets, e) : status;
+    status = status == 200 ? journal_rows_visit(query->server, rest_remove, &targets, e) : status;
+    if (status != 200) {
+        return targets_end(&targets, status);
+    }
+    const struct meta_job_change change = { META_ROW_CLEAR, { .kind = META_JOB_DUTY, .id = targets.meant->id }, targets.meant->id + 1 };
+    const struct meta_command command = { .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } };
+    *ret_json = target_json(query->server, targets.meant);
+    memmove(targets.meant, targets.meant + 1, (size_t)(&targets.list.targets[--targets.list.count] - targets.meant) * sizeof(*targets.meant));
+    status = targets_put(&targets, e);
+    return targets_end(&targets, status == 200 ? journal_propose(query->server, &targets.call, &command, e) : status);
+}

@@ -1,0 +1,134 @@
+#include "server/cluster/server_journal.h"
+
+#include "common/base/mem.h"
+#include "gateway/handlers/metric_text.h"
+#include "journal/journal_delivery.h"
+#include "journal/journal_keeper.h"
+#include "server/cluster/cluster.h"
+#include "server/json_set.h"
+#include "server/server.h"
+
+struct server_journal {
+    struct server *server;
+    struct block_cipher *cipher;
+    struct journal_shop shop;
+    struct journal_keeper *keeper;     /* NULL where the process has none, like the next */
+    struct journal_delivery *delivery;
+    unsigned running;                  /* the executor's */
+    struct waiter stopped;
+};
+
+void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
+{
+    credentials_derive(&server->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);
+}
+
+static unsigned leaders_level(void *data)
+{
+    return voter_leads_since(data, 0) ? voter_level(data) : 0;
+}
+
+static void start_there(void *data)
+{
+    struct server_journal *journal = data;
+    struct server *server = journal->server;
+    const struct job_caller caller = { &server->meta, server->env, server->completions };
+    bool alone = server->cluster == NULL;
+    if (server->voter != NULL) {
+        journal->keeper = journal_keeper_start(&(struct journal_keeper_config){ caller, leaders_level, server->voter });
+    }
+    if (alone || server->voter == NULL) {
+        journal->cipher = server_version_cipher(server);
+        journal->shop = (struct journal_shop){ .caller = caller, .cipher = journal->cipher, .cluster = server->credentials.cluster,
+                                               .node = server->node_id, .name = alone ? "server" : server->cluster->identity.name,
+                                               .alone = alone, .region = slice_str(server->options.region),
+                                               .forbidden = server->options.forbid_targets, .kind_find = target_kind_find };
+        server_targets_key(server, journal->shop.key);
+        journal->delivery = journal_delivery_start(&journal->shop);
+    }
+}
+
+struct server_journal *server_journal_start(struct server *server)
+{
+    struct server_journal *journal = mem_zalloc(sizeof(*journal));
+    journal->server = server;
+    wait_run(server->completions, start_there, journal);
+    return journal;
+}
+
+/* ---- what is said of it ---- */
+
+static void single(struct enc *text, const char *name, const char *type, const char *help, uint64_t value)
+{
+    metric_text_family(text, name, type, help);
+    enc_format(text, "%s %llu\n", name, (unsigned long long)value);
+}
+
+void server_journal_metrics_write(struct server_journal *journal, struct enc *text)
+{
+    if (journal != NULL && journal->keeper != NULL) {
+        const struct journal_figures *figures = journal_keeper_figures(journal->keeper);
+        single(text, "cairn_journal_bytes", "gauge", "Of the changes that journals keep; these gauges: at the voter that leads.", figures->bytes);
+        single(text, "cairn_journal_fullest_percent", "gauge", "How much of its limit the fullest journal has.", figures->fullest_percent);
+        single(text, "cairn_journal_readers", "gauge", "Targets, feeds and watches of all buckets.", figures->readers);
+        single(text, "cairn_journal_waiting", "gauge", "Changes that wait for a reader, once for each.", figures->waiting);
+        single(text, "cairn_journal_oldest_seconds", "gauge", "Age of the oldest change that waits.", figures->oldest_s);
+        single(text, "cairn_journal_readers_behind", "gauge", "Readers that have lost changes to the limits, and not gone on.", figures->readers_behind);
+        single(text, "cairn_journal_dropped_total", "counter", "Changes that this process removed before all had read them.", figures->dropped);
+    }
+    if (journal != NULL && journal->delivery != NULL) {
+        const struct journal_metrics *metrics = &journal->shop.metrics;
+        single(text, "cairn_event_targets", "gauge", "Targets that this process delivers to now.", metrics->duties);
+        single(text, "cairn_events_delivered_total", "counter", "Events that targets have taken from this process.", metrics->delivered);
+        single(text, "cairn_event_failures_total", "counter", "Attempts of this process that a target did not take.", metrics->failures);
+        single(text, "cairn_events_passed_over_total", "counter", "Events that a function failed on three times.", metrics->passed_over);
+    }
+}
+
+json_t *server_journal_json(struct server_journal *journal)
+{
+    static const struct journal_figures none;
+    const struct journal_figures *figures = journal != NULL && journal->keeper != NULL ? journal_keeper_figures(journal->keeper) : &none;
+    json_t *json = json_object();
+    json_number_set(json, "bytes", figures->bytes);
+    json_number_set(json, "readers", figures->readers);
+    json_number_set(json, "waiting", figures->waiting);
+    json_number_set(json, "oldest_seconds", figures->oldest_s);
+    json_number_set(json, "readers_behind", figures->readers_behind);
+    json_number_set(json, "dropped", figures->missed);
+    return json;
+}
+
+/* ---- stop ---- */
+
+static void on_stopped(void *data)
+{
+    struct server_journal *journal = data;
+    if (--journal->running == 0) {
+        waiter_wake(&journal->stopped, ERRC_OK);
+    }
+}
+
+static void stop_there(void *data)
+{
+    struct server_journal *journal = data;
+    journal->running = (journal->keeper != NULL ? 1u : 0) + (journal->delivery != NULL ? 1u : 0);
+    if (journal->keeper != NULL) {
+        journal_keeper_stop(journal->keeper, on_stopped, journal);
+    }
+    if (journal->delivery != NULL) {
+        journal_delivery_stop(journal->delivery, on_stopped, journal);
+    }
+}
+
+void server_journal_stop(struct server_journal *journal)
+{
+    if (journal != NULL) {
+        waiter_init(&journal->stopped);
+        wait_run(journal->server->completions, stop_there, journal);
+        (void)waiter_wait(&journal->stopped); /* always OK */
+        block_cipher_destroy(journal->cipher);
+        mem_wipe(journal->shop.key, sizeof(journal->shop.key));
+        mem_free(journal);
+    }
+}

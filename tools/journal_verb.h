@@ -1,0 +1,13 @@
+/* journal_verb - `cairn journal`, `cairn changes`, `cairn target`, as admin.h has the others; and their lines of `cairn status`. */
+#ifndef TOOLS_JOURNAL_VERB_H
+#define TOOLS_JOURNAL_VERB_H
+
+#include <jansson.h>
+
+int admin_journal_run(int argc, char **argv);
+int admin_changes_run(int argc, char **argv); /* changes_verb.c */
+int admin_target_run(int argc, char **argv);  /* target_verb.c */
+
+void format_journal_status(const json_t *status);
+
+#endif
