@@ -291,6 +291,7 @@ static enum errc rocks_flush(struct kv *kv, struct error *e)
     enum errc rc = rocks_check(text, e, "flush");
     if (rc == ERRC_OK) {
         rocks_bottom_make(rocks);
+        rocks_deletions_settle(rocks);
     }
     return rc;
 }

@@ -7,10 +7,14 @@
  */
 #include "common/io/kv_rocksdb_parts.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #define PASSED_MIN 2048       /* by one walk: fewer are not counted */
 #define PRICE_MAX (4u << 20)  /* keys that one compaction rewrites, about */
 #define MEMTABLE_DELETIONS_MAX 8192
 #define LEVEL_LAST 6
+#define DELETED_SHARE 16      /* where one entry of so many is a deletion, the values behind them are worth a compaction */
 
 uint64_t rocks_deletions_passed(void)
 {
@@ -50,6 +54,24 @@ void rocks_deletions_note(struct rocks *rocks, uint64_t passed, struct slice fir
     rocksdb_suggest_compact_range(rocks->db, first.len > 0 ? (const char *)first.data : NULL, first.len,
                                   end.len > 0 ? (const char *)end.data : NULL, end.len, &text);
     (void)rocks_check(text, NULL, "compaction"); /* only a hint */
+}
+
+static uint64_t number_behind(const char *text, const char *name)
+{
+    const char *at = text != NULL ? strstr(text, name) : NULL;
+    return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
+}
+
+/* Nobody walks a map at rest, and no table comes that would start a compaction: large values that packing has deleted would stay. */
+void rocks_deletions_settle(struct rocks *rocks)
+{
+    char *text = NULL;
+    char *tables = rocks->has_blobs ? rocksdb_property_value(rocks->db, "rocksdb.aggregated-table-properties") : NULL;
+    if (number_behind(tables, "# deletions=") > number_behind(tables, "# entries=") / DELETED_SHARE) {
+        rocksdb_suggest_compact_range(rocks->db, NULL, 0, NULL, 0, &text);
+        (void)rocks_check(text, NULL, "compaction"); /* only a hint */
+    }
+    rocksdb_free(tables);
 }
 
 /* RocksDB takes no suggestion for the last level that has tables, and in a young map that is the first. */

@@ -44,6 +44,7 @@ uint64_t rocks_deletions_passed(void); /* by all walks of this thread so far */
 /* A walk between these keys (empty: no bound) has stepped over so many. */
 void rocks_deletions_note(struct rocks *rocks, uint64_t passed, struct slice first, struct slice end);
 void rocks_bottom_make(struct rocks *rocks); /* may block, for as long as a compaction of a small map takes */
+void rocks_deletions_settle(struct rocks *rocks); /* after a flush that the owner has asked for */
 
 /* ---- kv_rocksdb_batch.c: see common/base/kv.h ---- */
 

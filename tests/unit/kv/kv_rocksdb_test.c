@@ -697,6 +697,35 @@ static void a_reader_has_deletions_cleaned_up(void **state)
     deletions_are_cleaned_up(true);
 }
 
+/* As packing leaves a map: nobody walks over them, and nothing is written any more. */
+static void deleted_large_values_leave_a_map_at_rest(void **state)
+{
+    (void)state;
+    static const uint8_t value[4096];
+    struct fixture f = { .kv = NULL };
+    char key[32];
+    fixture_init_blobs(&f, 1024);
+    put(f.kv, "0", "stays");
+    put(f.kv, "1", "stays");
+    for (unsigned deletes = 0; deletes < 2; deletes++) {
+        struct kv_batch *batch = f.kv->vt->batch_create(f.kv);
+        for (unsigned i = 0; i < 200; i++) {
+            (void)snprintf(key, sizeof(key), "%08u", i);
+            deletes == 1 ? f.kv->vt->batch_delete(batch, slice_str(key))
+                : f.kv->vt->batch_put(batch, slice_str(key), slice_of(value, sizeof(value)));
+        }
+        assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
+        f.kv->vt->batch_destroy(batch);
+        assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
+        assert_true(deletes == 1 || disk_bytes(f.kv) > 200 * sizeof(value));
+    }
+    for (unsigned i = 0; i < 300 && disk_bytes(f.kv) > sizeof(value); i++) {
+        usleep(100000);
+    }
+    assert_true(disk_bytes(f.kv) <= sizeof(value));
+    fixture_done(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -716,6 +745,7 @@ int main(void)
         cmocka_unit_test(replaced_values_give_their_space_back),
         cmocka_unit_test(a_get_reads_blocks_whatever_the_table),
         cmocka_unit_test(a_reader_has_deletions_cleaned_up),
+        cmocka_unit_test(deleted_large_values_leave_a_map_at_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
