@@ -94,6 +94,7 @@ bench: build ## measure, and write docs/PERFORMANCE.md
 bench-growth: build ## one bucket at 10 thousand to 10 million objects: the sections "Growth" and "Cost of a PUT" of docs/PERFORMANCE.md (half an hour)
 	@tools/bench/growth.py
 	@tools/bench/put_cost.py
+	@tools/bench/journal_cost.py
 
 bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMANCE.md (about 40 minutes)
 	@tools/install.sh build bench

@@ -11,7 +11,7 @@ RUN tools/build.sh release cairn && mv "$(tools/package_deb.sh)" /cairn.deb
 FROM debian:12-slim
 COPY --from=build /cairn.deb /cairn.deb
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends /cairn.deb ca-certificates curl \
+    && apt-get install -y --no-install-recommends /cairn.deb ca-certificates curl $(dpkg-deb -f /cairn.deb Recommends | tr -d ,) \
     && rm -rf /cairn.deb /var/lib/apt/lists/* \
     && install -m 1777 -d /data
 COPY deploy/image/entrypoint /usr/local/bin/cairn-entrypoint

@@ -5,9 +5,20 @@
 #include "common/io/log.h"
 #include "journal/carrier.h"
 
+#include <stdlib.h>
+
+#define NS_PER_MS UINT64_C(1000000)
 #define PAUSE_MS_FIRST 250
 #define PAUSE_MS_MAX 5000
 #define PROBE_CHANGES 1 /* of a page after a failure: what stands behind a message that fails is not sent again and again */
+
+/* The target is there, and refuses the next message of one bucket: that bucket alone waits. */
+struct refusal {
+    uint64_t bucket, sequence;
+    unsigned count;
+    uint32_t pause_ms;
+    uint64_t again_ns;
+};
 
 struct courier {
     struct journal_shop *shop;
@@ -22,12 +33,12 @@ struct courier {
     struct job_call call;
     struct timer pause;
     bool is_busy, pauses;
-    uint32_t pause_ms;            /* the last one; 0: the last load went well */
+    uint32_t pause_ms;            /* the last one; 0: the target was there for the last load */
     uint64_t bucket, edition;     /* whose turn it is, and by which list */
     bool is_through;              /* the acknowledgement under way leaves nothing there */
     uint64_t tests;               /* that the test under way stands for */
-    uint64_t refused_bucket, refused_sequence;
-    unsigned refusals;            /* of that change */
+    struct refusal *refusals;     /* of buckets of the backlog */
+    size_t refusal_count;
 };
 
 static void next(struct courier *courier);
@@ -39,6 +50,7 @@ static void gone(void *data)
     void *done_data = courier->data;
     job_call_end(&courier->call);
     mem_free(courier->name);
+    mem_free(courier->refusals);
     mem_free(courier);
     done(done_data);
 }
@@ -77,53 +89,103 @@ static void bucket_through(struct courier *courier)
     backlog->count = kept;
 }
 
-/* ---- how it goes ---- */
+/* ---- refusals ---- */
 
-static void load_judge(struct courier *courier)
+static uint32_t pause_next(uint32_t pause_ms)
 {
-    const struct carrier_load *load = &courier->load;
-    struct duty_record *record = courier->record;
-    uint64_t wall_ms = env_wall_ms(courier->shop->caller.env);
-    if (!load->greets && load->delivered > 0) {
-        record->delivered += load->delivered;
-        record->delivered_ms = wall_ms;
-        (void)atomic_fetch_add(&courier->shop->metrics.delivered, load->delivered);
+    return pause_ms == 0 ? PAUSE_MS_FIRST : pause_ms < PAUSE_MS_MAX / 2 ? 2 * pause_ms : PAUSE_MS_MAX;
+}
+
+static struct refusal *refusal_find(const struct courier *courier, uint64_t bucket)
+{
+    for (size_t i = 0; i < courier->refusal_count; i++) {
+        if (courier->refusals[i].bucket == bucket) {
+            return &courier->refusals[i];
+        }
     }
-    if (load->error.code == ERRC_OK && load->delivered > 0 && record->failing_ms != 0) {
-        LOG_INFO(log_event("target_back"), log_text("target", courier->name));
-        record->failing_ms = 0;
-        record->problem[0] = '\0';
-        courier->told(courier->data);
+    return NULL;
+}
+
+static void refusal_end(struct courier *courier, struct refusal *refusal)
+{
+    if (refusal != NULL) {
+        *refusal = courier->refusals[--courier->refusal_count];
     }
-    if (load->error.code == ERRC_OK || load->error.code == ERRC_CANCELED) {
-        courier->pause_ms = 0;
-        return;
-    }
-    courier->pause_ms = courier->pause_ms == 0 ? PAUSE_MS_FIRST : courier->pause_ms < PAUSE_MS_MAX / 2 ? 2 * courier->pause_ms : PAUSE_MS_MAX;
-    (void)atomic_fetch_add(&courier->shop->metrics.failures, 1);
-    duty_record_text(record->problem, sizeof(record->problem), slice_str(load->error.text));
-    if (record->failing_ms == 0) {
-        LOG_WARN(log_event("target_fails"), log_text("target", courier->name), log_text("error", record->problem));
-        record->failing_ms = wall_ms;
-        courier->told(courier->data);
+}
+
+static int bucket_order(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+/* Those of buckets in which nothing waits any more, since the operator has skipped it. */
+static void refusals_prune(struct courier *courier)
+{
+    const struct backlog *backlog = courier->backlog;
+    for (size_t i = courier->refusal_count; i-- > 0;) {
+        if (bsearch(&courier->refusals[i].bucket, backlog->buckets, backlog->count, sizeof(uint64_t), bucket_order) == NULL) {
+            refusal_end(courier, &courier->refusals[i]);
+        }
     }
 }
 
 /* A change that the target has refused as often as its kind allows counts as had. */
-static void refusal_count(struct courier *courier, const struct meta_changes_reply *page)
+static void refusal_note(struct courier *courier, const struct meta_changes_reply *page)
 {
     const struct meta_change *change = &page->changes[courier->load.passed];
-    bool is_again = courier->refused_bucket == courier->bucket && courier->refused_sequence == change->sequence;
-    courier->refusals = is_again ? courier->refusals + 1 : 1;
-    courier->refused_bucket = courier->bucket;
-    courier->refused_sequence = change->sequence;
-    if (courier->refusals == carrier_tries(courier->carrier)) {
+    struct refusal *refusal = refusal_find(courier, courier->bucket);
+    if (refusal == NULL) {
+        courier->refusals = mem_realloc(courier->refusals, (courier->refusal_count + 1) * sizeof(*refusal));
+        refusal = &courier->refusals[courier->refusal_count++];
+        refusal->sequence = 0;
+    }
+    if (refusal->sequence != change->sequence) {
+        *refusal = (struct refusal){ .bucket = courier->bucket, .sequence = change->sequence };
+    }
+    refusal->pause_ms = pause_next(refusal->pause_ms);
+    refusal->again_ns = env_now_ns(courier->shop->caller.env) + refusal->pause_ms * NS_PER_MS;
+    if (++refusal->count == carrier_tries(courier->carrier)) {
         LOG_WARN(log_event("event_passed_over"), log_text("target", courier->name), log_slice("bucket", page->journal.bucket),
                  log_slice("key", change->key), log_error_of(&courier->load.error));
         courier->record->passed_over++;
         (void)atomic_fetch_add(&courier->shop->metrics.passed_over, 1);
         courier->load.passed++;
         error_clear(&courier->load.error);
+    }
+}
+
+/* ---- how it goes ---- */
+
+static void load_judge(struct courier *courier)
+{
+    const struct carrier_load *load = &courier->load;
+    struct duty_record *record = courier->record;
+    enum errc code = load->error.code;
+    uint64_t wall_ms = env_wall_ms(courier->shop->caller.env);
+    courier->pause_ms = code == ERRC_OK || code == ERRC_INVALID || code == ERRC_CANCELED ? 0 : pause_next(courier->pause_ms);
+    if (!load->greets && load->delivered > 0) {
+        record->delivered += load->delivered;
+        record->delivered_ms = wall_ms;
+        (void)atomic_fetch_add(&courier->shop->metrics.delivered, load->delivered);
+    }
+    if (code == ERRC_OK && !load->greets) {
+        refusal_end(courier, refusal_find(courier, courier->bucket));
+    }
+    if (code == ERRC_OK && load->delivered > 0 && courier->refusal_count == 0 && record->failing_ms != 0) {
+        LOG_INFO(log_event("target_back"), log_text("target", courier->name));
+        record->failing_ms = 0;
+        record->problem[0] = '\0';
+        courier->told(courier->data);
+    }
+    if (code == ERRC_OK || code == ERRC_CANCELED) {
+        return;
+    }
+    (void)atomic_fetch_add(&courier->shop->metrics.failures, 1);
+    duty_record_text(record->problem, sizeof(record->problem), slice_str(load->error.text));
+    if (record->failing_ms == 0) {
+        LOG_WARN(log_event("target_fails"), log_text("target", courier->name), log_text("error", record->problem));
+        record->failing_ms = wall_ms;
+        courier->told(courier->data);
     }
 }
 
@@ -149,7 +211,7 @@ static void sent(struct carrier_load *load)
     if (load->error.code == ERRC_INVALID && load->greets) { /* a consumer that knows no test message shall get its events */
         error_clear(&load->error);
     } else if (load->error.code == ERRC_INVALID) {
-        refusal_count(courier, page);
+        refusal_note(courier, page);
     }
     load_judge(courier);
     ack->greeted = load->greets && load->error.code == ERRC_OK;
@@ -180,18 +242,32 @@ static void asked(struct meta_op *op)
     }
 }
 
-static void page_ask(struct courier *courier)
+static void page_ask(struct courier *courier, uint64_t bucket, bool probes)
+{
+    const struct meta_query query = meta_changes_query(bucket, META_READER_TARGET, slice_str(courier->name), 0, probes ? PROBE_CHANGES : 0);
+    courier->is_busy = true;
+    courier->bucket = bucket;
+    courier->edition = courier->backlog->edition;
+    job_call_query(&courier->shop->caller, &courier->call, &query, asked, courier);
+}
+
+/* The next bucket that is not waited with; where all are, a look soon. */
+static void turn_give(struct courier *courier)
 {
     const struct backlog *backlog = courier->backlog;
-    size_t at = 0;
-    while (at < backlog->count && backlog->buckets[at] <= courier->bucket) {
-        at++;
+    size_t first = 0;
+    while (first < backlog->count && backlog->buckets[first] <= courier->bucket) {
+        first++;
     }
-    courier->bucket = backlog->buckets[at < backlog->count ? at : 0];
-    courier->edition = backlog->edition;
-    const struct meta_query query = meta_changes_query(courier->bucket, META_READER_TARGET, slice_str(courier->name), 0,
-                                                       courier->pause_ms > 0 ? PROBE_CHANGES : 0);
-    job_call_query(&courier->shop->caller, &courier->call, &query, asked, courier);
+    for (size_t i = 0; i < backlog->count; i++) {
+        uint64_t bucket = backlog->buckets[(first + i) % backlog->count];
+        const struct refusal *refusal = refusal_find(courier, bucket);
+        if (refusal == NULL || refusal->again_ns <= env_now_ns(courier->shop->caller.env)) {
+            page_ask(courier, bucket, refusal != NULL || courier->pause_ms > 0);
+            return;
+        }
+    }
+    timer_start(courier->shop->caller.executor, &courier->pause, PAUSE_MS_FIRST);
 }
 
 /* ---- a test ---- */
@@ -219,8 +295,8 @@ static void next(struct courier *courier)
         courier->load = (struct carrier_load){ .done = tested };
         carrier_send(courier->carrier, &courier->load);
     } else if (courier->backlog->count > 0 && !courier->pauses) {
-        courier->is_busy = true;
-        page_ask(courier);
+        refusals_prune(courier);
+        turn_give(courier);
     }
 }
 

@@ -50,7 +50,8 @@ static void row_write(struct duty *duty, enum meta_job_action action, void (*don
     duty->has_news = false;
     duty->is_busy = true;
     duty_record_encode(&value, &duty->record);
-    const struct meta_job_change change = { .action = (uint8_t)action, .job = { META_JOB_DUTY, duty->target.id, duty->generation, enc_slice(&value) } };
+    const struct meta_job_change change = { .action = (uint8_t)action,
+                                            .job = { META_JOB_DUTY, duty->target.id, duty->generation, enc_slice(&value) } };
     job_call_step(&duty->shop->caller, &duty->call, &change, 1, NULL, done, duty);
     enc_free(&value);
 }

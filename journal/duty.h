@@ -1,5 +1,5 @@
 /*
- * duty - the lease under which one process at a time delivers to a target: its row of kind DUTY, taken as a job's range is (jobs/README.md).
+ * duty - the lease under which one process at a time delivers to a target: its row of kind DUTY, taken as a job's range is.
  *
  *   FREE -(something waits)-> ASKED -(nobody has it, or his beat stands still)-> TAKING -> HELD: a courier runs, and a beat is saved
  *   HELD -(long idle, long failing, the end)-> LEAVING: the courier stops, the row is given back -> FREE;  -(fenced)-> likewise

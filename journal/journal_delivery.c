@@ -57,7 +57,8 @@ static void row_take(struct journal_delivery *delivery, const struct meta_reader
     bool waits = reader->kind == META_READER_TARGET && (reader->greets || reader->cursor < meta_reader_end(&row->journal, reader));
     struct post *post = waits ? post_find(delivery, reader->name) : NULL;
     const uint64_t *bucket = &row->journal.bucket_id;
-    if (post != NULL && (post->waiting.len == 0 || memcmp(post->waiting.data + post->waiting.len - sizeof(*bucket), bucket, sizeof(*bucket)) != 0)) {
+    if (post != NULL &&
+        (post->waiting.len == 0 || memcmp(post->waiting.data + post->waiting.len - sizeof(*bucket), bucket, sizeof(*bucket)) != 0)) {
         enc_raw(&post->waiting, bucket, sizeof(*bucket));
     }
 }

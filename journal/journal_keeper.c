@@ -118,7 +118,8 @@ static void trimmed(struct meta_op *op)
 static void trim(struct journal_keeper *keeper)
 {
     const struct meta_command command = { .type = META_CMD_JOURNAL_TRIM, .journal_trim = {
-        keeper->page.op.journals.rows[keeper->at - 1].journal.bucket_id, keeper->limits.bytes, keeper->limits.seconds * 1000, JOURNAL_WATCH_MS } };
+        keeper->page.op.journals.rows[keeper->at - 1].journal.bucket_id, keeper->limits.bytes, keeper->limits.seconds * 1000,
+        JOURNAL_WATCH_MS } };
     keeper->trims++;
     job_call_propose(&keeper->config.caller, &keeper->call, &command, trimmed, keeper);
 }

@@ -1,7 +1,7 @@
 /*
  * journal_keeper - the voter that leads holds the journals to their limits, and counts what waits in them, once a second.
  *
- *   ASKED (a page of journals) -> (the first page: ASKED, the limits) -> each that needs it: TRIMMED, again while there is more -> next page
+ *   ASKED (a page of journals) -> (the first page: ASKED, the limits) -> each that needs it: TRIMMED, while there is more -> next page
  *
  * Thread: its executor (serial); journal_keeper_figures() any.
  */

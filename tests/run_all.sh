@@ -62,6 +62,8 @@ serving() {
     suite clients tests/clients/run_clients.py
     suite start_rules tests/server/start_rules.py
     suite from_minio tests/server/from_minio.py
+    suite changes tests/events/changes.py
+    suite events tests/events/events.py
     suite s3_cluster tests/s3/run_s3.py --cluster
     suite gateways tests/clients/run_clients.py --cluster gateways smoke boto3 botocore_current awscli rclone
 }

@@ -49,7 +49,8 @@ static enum errc post(const struct feed *feed, const char *target, json_t *body,
 {
     json_t *answer = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
-    enum errc rc = text != NULL ? admin_request(&feed->options, "POST", target, text, &answer, e) : error_set(e, ERRC_INVALID, "a name is not UTF-8");
+    enum errc rc = text != NULL ? admin_request(&feed->options, "POST", target, text, &answer, e)
+        : error_set(e, ERRC_INVALID, "a name is not UTF-8");
     json_decref(answer);
     json_decref(body);
     free(text);

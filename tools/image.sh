@@ -31,7 +31,8 @@ cat >"$out/finish" <<'END'
 set -eu
 root=$1
 cp "$DEB" "$root/cairn.deb"
-chroot "$root" apt-get install -qq -y --no-install-recommends -o Dpkg::Use-Pty=0 /cairn.deb ca-certificates curl >&2
+chroot "$root" apt-get install -qq -y --no-install-recommends -o Dpkg::Use-Pty=0 /cairn.deb ca-certificates curl \
+    $(dpkg-deb -f "$DEB" Recommends | tr -d ,) >&2
 rm "$root/cairn.deb"
 install -m 755 deploy/image/entrypoint "$root/usr/local/bin/cairn-entrypoint"
 install -m 755 deploy/image/healthcheck "$root/usr/local/bin/cairn-healthcheck"

@@ -52,7 +52,8 @@ static void format_readers(const json_t *json)
     size_t index;
     json_t *row;
     (void)printf(json_array_size(json_object_get(json, "readers")) > 0
-                     ? "BUCKET               KIND    READER                  WAITING   DROPPED        KEPT  OLDEST\n" : "There are no readers.\n");
+                     ? "BUCKET               KIND    READER                  WAITING   DROPPED        KEPT  OLDEST\n"
+                     : "There are no readers.\n");
     json_array_foreach(json_object_get(json, "readers"), index, row) {
         char size[FORMAT_AMOUNT_BYTES];
         (void)printf("%-20s %-7s %-20s %10lld %9lld  %10s  %s%s\n", format_text(row, "bucket"), format_text(row, "kind"), format_text(row, "name"),

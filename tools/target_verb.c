@@ -213,12 +213,13 @@ static int verb_run(const struct admin_options *options, bool replaces)
         return status != 0 ? status : test_run(options);
     }
     if (strcmp(verb, "skip") == 0 && count == 3) {
-        return admin_post_print(options, "/admin/v1/targets/skip", admin_body_text(name_body(options), "bucket", options->arguments[2]), format_skipped);
+        return admin_post_print(options, "/admin/v1/targets/skip", admin_body_text(name_body(options), "bucket", options->arguments[2]),
+                                format_skipped);
     }
     if (strcmp(verb, "remove") == 0 && count == 2) {
         return admin_post_print(options, "/admin/v1/targets/remove", name_body(options), format_removed);
     }
-    return admin_usage_fail("usage: cairn target add NAME KIND URL [SETTING=VALUE]... [--replace]; list; test | remove NAME; skip NAME BUCKET");
+    return admin_usage_fail("usage: cairn target add NAME KIND URL [SETTING=VALUE]...; list; test | remove NAME; skip NAME BUCKET");
 }
 
 int admin_target_run(int argc, char **argv)

@@ -121,8 +121,9 @@ static inline uint64_t meta_reader_waiting(const struct meta_journal *journal, c
 
 /*
  * READER_PUT. Result `value`: the reader's cursor.
- * NO_BUCKET; NO_KEY: ACK or REMOVE of one that is not there; TOO_LARGE: META_READERS_MAX; PRECONDITION: the cursor is beyond the last change,
- * whose sequence is `seq`; STALE: a SEEK to before what is kept, which is all from the sequence `seq` and the time `mtime_ms` on (0: nothing).
+ * NO_BUCKET; NO_KEY: ACK or REMOVE of one that is not there; TOO_LARGE: META_READERS_MAX; BUCKET_STATE: REMOVE of a target's open one;
+ * PRECONDITION: the cursor is beyond the last change, whose sequence is `seq`; STALE: a SEEK to before what is kept, which is all from the
+ * sequence `seq` and the time `mtime_ms` on (0: nothing).
  */
 enum meta_reader_action {
     META_READER_OPEN,              /* makes it, with nothing to read, unless it is there */

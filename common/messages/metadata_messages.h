@@ -693,7 +693,8 @@ struct meta_query {
 static inline struct meta_query meta_changes_query(uint64_t bucket_id, enum meta_reader_kind kind, struct slice name, uint64_t after,
                                                    uint32_t limit)
 {
-    return (struct meta_query){ .type = META_QRY_CHANGES, .bucket_id = bucket_id, .part_number = (uint16_t)kind, .name = name, .from = after,
+    return (struct meta_query){ .type = META_QRY_CHANGES, .bucket_id = bucket_id, .part_number = (uint16_t)kind, .name = name,
+                                .from = after,
                                 .limit = limit };
 }
 

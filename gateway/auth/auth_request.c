@@ -436,7 +436,8 @@ static bool is_covered_v2(const char *query)
 static enum s3_error run_covered_v2(struct auth_run *run)
 {
     const struct s3_request *request = run->request;
-    bool is_read = slice_equal_str(request->method, "GET") || slice_equal_str(request->method, "HEAD");
+    bool is_read = (slice_equal_str(request->method, "GET") || slice_equal_str(request->method, "HEAD")) &&
+                   request->operation != S3_OPERATION_LISTEN_BUCKET_NOTIFICATION; /* that one makes a reader, and outlives its URL */
     bool is_covered = s3_param_get(request, "append") == NULL && s3_param_get(request, "tagKeys") == NULL;
     if (request->operation != S3_OPERATION_NONE) {
         const struct s3_operation_row *row = s3_operation_row(request->operation);

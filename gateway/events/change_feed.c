@@ -98,7 +98,8 @@ struct change_refusal change_feed_refusal(const struct meta_result *result)
     case META_OK: return refusal_of(S3_ERROR_NONE, "");
     case META_NO_BUCKET: return refusal_of(S3_ERROR_NO_SUCH_BUCKET, "The bucket is gone.");
     case META_NO_KEY: return refusal_of(S3_ERROR_NO_SUCH_READER, "The bucket has no reader of this name.");
-    case META_TOO_LARGE: return refusal_of(S3_ERROR_TOO_MANY_CONFIGURATIONS, "The bucket has 256 readers: remove some ('cairn journal' lists them).");
+    case META_TOO_LARGE: return refusal_of(S3_ERROR_TOO_MANY_CONFIGURATIONS,
+                                           "The bucket has 256 readers: remove some ('cairn journal' lists them).");
     case META_PRECONDITION: return refusal_of(S3_ERROR_INVALID_ARGUMENT, "The journal has not come to this sequence yet.");
     case META_STALE:
         return result->seq != 0 ? gone("Changes of that age are not kept", result->seq, result->mtime_ms)
@@ -110,6 +111,7 @@ struct change_refusal change_feed_refusal(const struct meta_result *result)
 
 struct change_refusal change_feed_page_refusal(const struct meta_changes_reply *reply)
 {
-    return reply->has_gap ? gone("The reader stayed away beyond the journal's limits", reply->journal.floor + 1, reply->journal.floor_ms + 1)
+    return reply->has_gap
+           ? gone("The reader stayed away beyond the journal's limits", reply->journal.floor + 1, reply->journal.floor_ms + 1)
                           : change_feed_refusal(&(struct meta_result){ .outcome = reply->outcome });
 }

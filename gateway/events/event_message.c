@@ -62,7 +62,8 @@ static json_t *record_json(const struct event_scene *scene, const struct meta_ch
 }
 
 /* Takes subject, which may be NULL, and data. */
-static json_t *cloud_event(const struct event_scene *scene, const char *id, const char *name, uint64_t wall_ms, json_t *subject, json_t *data)
+static json_t *cloud_event(const struct event_scene *scene, const char *id, const char *name, uint64_t wall_ms, json_t *subject,
+                           json_t *data)
 {
     return json_pack("{s:s,s:s,s:o,s:o,s:o*,s:o,s:s,s:o}", "specversion", "1.0", "id", id,
                      "source", json_sprintf("aws:s3.%.*s.%.*s", SLICE_ARGUMENTS(scene->region), SLICE_ARGUMENTS(scene->bucket)),
@@ -100,7 +101,8 @@ void event_message_write(struct enc *out, const struct event_scene *scene, const
 
 void event_test_write(struct enc *out, const struct event_scene *scene, uint64_t wall_ms, const char *id)
 {
-    json_t *test = json_pack("{s:s,s:s,s:o,s:o,s:s,s:s}", "Service", "Amazon S3", "Event", "s3:TestEvent", "Time", change_json_time(wall_ms),
+    json_t *test = json_pack("{s:s,s:s,s:o,s:o,s:s,s:s}", "Service", "Amazon S3", "Event", "s3:TestEvent", "Time",
+                             change_json_time(wall_ms),
                              "Bucket", change_json_text(scene->bucket), "RequestId", id, "HostId", id);
     change_json_write(out, scene->format == EVENT_FORMAT_CLOUDEVENTS ? cloud_event(scene, id, "TestEvent", wall_ms, NULL, test) : test);
 }

@@ -12,7 +12,8 @@ static const struct s3_xml_rule filter_rule_fields[] = {
     { .name = "Name", .min = 1, .max = 1, .kind = S3_XML_TOKEN },
     { .name = "Value", .max = 1, .kind = S3_XML_TEXT, .high = 1024, .code = S3_ERROR_INVALID_ARGUMENT }, S3_XML_RULES_END
 };
-static const struct s3_xml_rule key_fields[] = { { .name = "FilterRule", .max = S3_XML_MANY, .children = filter_rule_fields }, S3_XML_RULES_END };
+static const struct s3_xml_rule key_fields[] = { { .name = "FilterRule", .max = S3_XML_MANY, .children = filter_rule_fields },
+                                                 S3_XML_RULES_END };
 static const struct s3_xml_rule filter_fields[] = { { .name = "S3Key", .max = 1, .children = key_fields }, S3_XML_RULES_END };
 
 #define CONFIGURATION(arn)                                                                                     \
@@ -102,7 +103,8 @@ static enum s3_error rules_differ(const struct event_rule *rules, size_t last, s
 {
     for (size_t i = 0; i < last; i++) {
         if (event_rules_overlap(&rules[i], &rules[last])) {
-            return s3_fail_argument(err, "Configuration is ambiguously defined. Cannot have overlapping suffixes in two rules if the prefixes "
+            return s3_fail_argument(err,
+                                    "Configuration is ambiguously defined. Cannot have overlapping suffixes in two rules if the prefixes "
                                          "are overlapping for the same event type.", "Id", rules[last].id);
         }
         if (slice_equal(rules[i].id, rules[last].id)) {

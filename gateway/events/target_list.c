@@ -66,7 +66,8 @@ const struct target *target_list_find_arn(const struct target_list *list, struct
     bool is_queue = count == 6 && (slice_equal_str(parts[2], "sqs") || slice_equal_str(parts[2], "sns"));
     bool is_lambda = slice_equal_str(parts[2], "lambda");
     if (slice_equal_str(parts[1], "aws")) {
-        return is_queue || (is_lambda && count == 7 && slice_equal_str(parts[5], "function")) ? target_list_find(list, parts[count - 1]) : NULL;
+        return is_queue || (is_lambda && count == 7 && slice_equal_str(parts[5], "function")) ? target_list_find(list, parts[count - 1])
+               : NULL;
     }
     bool is_ours = (slice_equal_str(parts[1], "cairn") || slice_equal_str(parts[1], "minio")) && (is_queue || (is_lambda && count == 6));
     const struct target *target = is_ours ? target_list_find(list, parts[4]) : NULL;

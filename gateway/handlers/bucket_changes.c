@@ -60,7 +60,8 @@ static void asked(struct request *r)
 static void ask(struct request *r)
 {
     const struct state *state = r->state;
-    const struct meta_query query = meta_changes_query(r->bucket.id, META_READER_FEED, state->command.reader_put.name, 0, (uint32_t)state->limit);
+    const struct meta_query query = meta_changes_query(r->bucket.id, META_READER_FEED, state->command.reader_put.name, 0,
+                                                       (uint32_t)state->limit);
     (void)request_query(r, &query, asked); /* found again as r->calls */
 }
 
@@ -100,7 +101,8 @@ static enum s3_error post_read(struct request *r, struct state *state)
     }
     state->until_ns = env_now_ns(request_config(r)->env) + wait_s * UINT64_C(1000000000);
     if (since != NULL && (put->action == META_READER_ACK || !change_feed_since(since->value, put))) {
-        return s3_fail_argument(&r->err, "since is a sequence, a time as 2026-11-23T03:20:00Z, or oldest; and does not go with ack", "since",
+        return s3_fail_argument(&r->err, "since is a sequence, a time as 2026-11-23T03:20:00Z, or oldest; and does not go with ack",
+                                "since",
                                 since->value);
     }
     return S3_ERROR_NONE;

@@ -1,5 +1,5 @@
 /*
- * MinIO's ListenBucketNotification, for `mc watch` and `mc mirror --watch`: events of a bucket, a line each, for as long as the client stays.
+ * MinIO's ListenBucketNotification, for `mc watch` and `mc mirror --watch`: events of a bucket, a line each, while the client stays.
  *
  *   OPENING (a reader of this request's own) -> head -> ASKED -> WRITING -> (ACKED) -> (PAUSED) -> ASKED ...  -> REMOVED -> ended
  *
@@ -51,7 +51,8 @@ static struct meta_command reader_command(const struct watch *watch, enum meta_r
 {
     const struct request *r = watch->request;
     return (struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = {
-        .bucket_id = r->bucket.id, .kind = META_READER_WATCH, .action = (uint8_t)action, .name = slice_str(r->id), .cursor = watch->cursor } };
+        .bucket_id = r->bucket.id, .kind = META_READER_WATCH, .action = (uint8_t)action, .name = slice_str(r->id),
+        .cursor = watch->cursor } };
 }
 
 static void propose(struct watch *watch, enum meta_reader_action action, void (*done)(struct meta_op *op))
@@ -198,7 +199,8 @@ static enum s3_error rule_read(struct request *r, struct event_rule *ret)
         ret->prefix = slice_equal_str(param->name, "prefix") ? param->value : ret->prefix;
         ret->suffix = slice_equal_str(param->name, "suffix") ? param->value : ret->suffix;
     }
-    return ret->events != 0 ? S3_ERROR_NONE : s3_fail_argument(&r->err, "No such event happens here: changes are told, reads are not", "events",
+    return ret->events != 0 ? S3_ERROR_NONE
+           : s3_fail_argument(&r->err, "No such event happens here: changes are told, reads are not", "events",
                                                                s3_param_get(&r->s3, "events")->value);
 }
 

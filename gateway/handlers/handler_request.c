@@ -141,7 +141,8 @@ static struct meta_origin origin_of(const struct request *r)
     return (struct meta_origin){
         .given = true,
         .way = copies ? META_WAY_COPY : operation == S3_OPERATION_POST_OBJECT ? META_WAY_FORM : META_WAY_PLAIN,
-        .principal = principal->kind == PRINCIPAL_USER ? principal->name : slice_str(principal->kind == PRINCIPAL_ROOT ? "root" : "anonymous"),
+        .principal = principal->kind == PRINCIPAL_USER ? principal->name
+        : slice_str(principal->kind == PRINCIPAL_ROOT ? "root" : "anonymous"),
         .address = request_address(r),
         .request_id = slice_str(r->id),
         .host_id = slice_str(r->host_id),

@@ -8,7 +8,8 @@ static enum errc symbols_find(struct library *library, struct error *e)
 {
     void *handle = dlopen(library->file, RTLD_NOW | RTLD_LOCAL);
     if (handle == NULL) {
-        return error_set(e, ERRC_UNSUPPORTED, "%s cannot be loaded: install the package %s where gateways run", library->file, library->package);
+        return error_set(e, ERRC_UNSUPPORTED, "%s cannot be loaded: install the package %s where gateways run", library->file,
+                         library->package);
     }
     for (const struct library_symbol *symbol = library->symbols; symbol->name != NULL; symbol++) {
         void *found = dlsym(handle, symbol->name);

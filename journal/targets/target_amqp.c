@@ -63,7 +63,8 @@ static enum errc reply_judge(amqp_rpc_reply_t reply, struct error *e)
 {
     return reply.reply_type == AMQP_RESPONSE_NORMAL             ? ERRC_OK
            : reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION ? method_refusal(&reply.reply, e)
-                                                                : error_set(e, ERRC_UNAVAILABLE, "%s", lib.amqp_error_string2(reply.library_error));
+                                                                : error_set(e, ERRC_UNAVAILABLE, "%s",
+                                                                            lib.amqp_error_string2(reply.library_error));
 }
 
 static enum errc link_connect(struct link *link, struct error *e)
@@ -73,17 +74,20 @@ static enum errc link_connect(struct link *link, struct error *e)
     bool has_tls = strcmp(config->scheme, "amqps") == 0;
     amqp_socket_t *socket = has_tls ? lib.amqp_ssl_socket_new(link->connection) : lib.amqp_tcp_socket_new(link->connection);
     int status = socket == NULL ? AMQP_STATUS_NO_MEMORY
-                 : has_tls      ? lib.amqp_ssl_socket_set_cacert(socket, target_config_text(config, "ca-file", SYSTEM_CAS)) : AMQP_STATUS_OK;
+                 : has_tls      ? lib.amqp_ssl_socket_set_cacert(socket, target_config_text(config, "ca-file", SYSTEM_CAS))
+                 : AMQP_STATUS_OK;
     status = status == AMQP_STATUS_OK ? lib.amqp_set_handshake_timeout(link->connection, &wait) : status;
     status = status == AMQP_STATUS_OK ? lib.amqp_set_rpc_timeout(link->connection, &wait) : status;
     int port = config->port != 0 ? (int)config->port : has_tls ? 5671 : 5672;
     enum errc rc = status_judge(status == AMQP_STATUS_OK ? lib.amqp_socket_open_noblock(socket, config->host, port, &wait) : status, e);
     if (rc == ERRC_OK) {
-        rc = reply_judge(lib.amqp_login(link->connection, config->path[0] != '\0' ? config->path : "/", 0, AMQP_DEFAULT_FRAME_SIZE, HEARTBEAT_S,
+        rc = reply_judge(lib.amqp_login(link->connection, config->path[0] != '\0' ? config->path : "/", 0, AMQP_DEFAULT_FRAME_SIZE,
+                                        HEARTBEAT_S,
                                         AMQP_SASL_METHOD_PLAIN, target_config_text(config, "user", "guest"),
                                         target_config_text(config, "password", "guest")), e);
     }
-    if (rc == ERRC_OK && (lib.amqp_channel_open(link->connection, CHANNEL) == NULL || lib.amqp_confirm_select(link->connection, CHANNEL) == NULL)) {
+    if (rc == ERRC_OK &&
+        (lib.amqp_channel_open(link->connection, CHANNEL) == NULL || lib.amqp_confirm_select(link->connection, CHANNEL) == NULL)) {
         rc = reply_judge(lib.amqp_get_rpc_reply(link->connection), e);
     }
     return rc;
@@ -171,7 +175,8 @@ static enum errc link_send(void *data, const struct target_message *messages, si
 
 const struct target_kind target_amqp = {
     .name = "amqp", .schemes = "amqp|amqps", .example = "amqp[s]://HOST[:5672][/VHOST]", .idle_ms_max = HEARTBEAT_S * 1000,
-    .settings = (const struct target_setting[]){ { .name = "exchange" }, { .name = "routing-key" }, { .name = "user" }, { .name = "password" },
+    .settings = (const struct target_setting[]){ { .name = "exchange" }, { .name = "routing-key" }, { .name = "user" },
+                                                 { .name = "password" },
                                                  { .name = "ca-file" }, { .name = NULL } },
     .open = link_open, .send = link_send, .close = link_close,
 };

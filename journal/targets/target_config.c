@@ -7,7 +7,8 @@
 #include <stdlib.h>
 
 #define TIMEOUT_S 10
-#define TIMEOUT_S_MAX 900 /* the longest run of a Lambda function */
+#define TIMEOUT_S_MAX 20       /* a stop waits for libraries that block */
+#define TIMEOUT_S_MAX_HTTP 900 /* the longest run of a Lambda function */
 #define NUMBER_DIGITS_MAX 9
 #define TEXT_BYTES_MAX 4096
 
@@ -56,7 +57,8 @@ static enum errc settings_check(const struct target_kind *kind, json_t *settings
         const struct target_setting *setting = setting_find(common, name);
         setting = setting != NULL ? setting : setting_find(kind->settings, name);
         enum errc rc = setting != NULL ? value_check(setting, value, e)
-                                       : error_set(e, ERRC_INVALID, "a %s target has no setting '%.64s': see 'cairn target --help'", kind->name, name);
+                                       : error_set(e, ERRC_INVALID, "a %s target has no setting '%.64s': see 'cairn target --help'",
+                                                   kind->name, name);
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -112,9 +114,11 @@ enum errc target_config_read(const struct target_kind *kind, json_t *settings, s
         return rc;
     }
     const char *format = target_config_text(ret, "format", "aws");
-    ret->format = strcmp(format, "aws") == 0 ? EVENT_FORMAT_AWS : strcmp(format, "minio") == 0 ? EVENT_FORMAT_MINIO : EVENT_FORMAT_CLOUDEVENTS;
-    if (target_config_number(ret, "timeout", TIMEOUT_S) > TIMEOUT_S_MAX) {
-        return error_set(e, ERRC_INVALID, "'timeout' is %d seconds at most", TIMEOUT_S_MAX);
+    ret->format = strcmp(format, "aws") == 0 ? EVENT_FORMAT_AWS : strcmp(format, "minio") == 0 ? EVENT_FORMAT_MINIO
+        : EVENT_FORMAT_CLOUDEVENTS;
+    unsigned most_s = is_among("http", kind->schemes) ? TIMEOUT_S_MAX_HTTP : TIMEOUT_S_MAX;
+    if (target_config_number(ret, "timeout", TIMEOUT_S) > most_s) {
+        return error_set(e, ERRC_INVALID, "'timeout' is %u seconds at most", most_s);
     }
     ret->timeout_ms = target_config_number(ret, "timeout", TIMEOUT_S) * 1000;
     CURLU *url = curl_url();
@@ -130,7 +134,8 @@ enum errc target_config_unseal(const struct target_kind *kind, const uint8_t key
     struct enc text = ENC_INIT;
     json_t *settings = sealed_box_open(key, name, box, &text) == ERRC_OK ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
     *ret = (struct target_config){ .settings = NULL };
-    enum errc rc = settings != NULL ? target_config_read(kind, settings, ret, e) : error_set(e, ERRC_CORRUPT, "its settings cannot be opened");
+    enum errc rc = settings != NULL ? target_config_read(kind, settings, ret, e)
+        : error_set(e, ERRC_CORRUPT, "its settings cannot be opened");
     json_decref(settings);
     mem_wipe(text.data, text.len);
     enc_free(&text);
@@ -187,5 +192,6 @@ enum errc target_may_wait(const struct target_config *config, uint64_t deadline_
     if (atomic_load(config->stops)) {
         return error_set(e, ERRC_CANCELED, "delivery stops");
     }
-    return env_now_ns(env_real()) < deadline_ns ? ERRC_OK : error_set(e, ERRC_TIMEOUT, "%s did not answer in %u s", who, config->timeout_ms / 1000);
+    return env_now_ns(env_real()) < deadline_ns ? ERRC_OK
+           : error_set(e, ERRC_TIMEOUT, "%s did not answer in %u s", who, config->timeout_ms / 1000);
 }

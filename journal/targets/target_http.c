@@ -153,14 +153,16 @@ static enum errc post_judge(struct post *post, CURLcode code, struct error *e)
     (void)curl_easy_getinfo(post->curl, CURLINFO_RESPONSE_CODE, &status);
     if (code != CURLE_OK && code != CURLE_WRITE_ERROR) {
         return post->is_forbidden ? error_set(e, ERRC_DENIED, TARGET_FORBIDDEN_TEXT)
-                                  : error_set(e, ERRC_UNAVAILABLE, "%s", post->problem[0] != '\0' ? post->problem : curl_easy_strerror(code));
+                                  : error_set(e, ERRC_UNAVAILABLE, "%s",
+                                              post->problem[0] != '\0' ? post->problem : curl_easy_strerror(code));
     }
     if (status / 100 != 2) {
-        bool is_away = post->link->is_lambda || status == 408 || status == 429 || status > 501;
+        bool is_away = post->link->is_lambda || status / 100 == 3 || (status >= 401 && status <= 408) || status == 429 || status > 501;
         return error_set(e, is_away ? ERRC_UNAVAILABLE : ERRC_INVALID, "it answers HTTP %ld%s", status,
                          status / 100 == 3 ? ", and redirects are not followed" : "");
     }
-    bool has_failed = post->link->is_lambda && curl_easy_header(post->curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1, &failure) == CURLHE_OK;
+    bool has_failed = post->link->is_lambda &&
+        curl_easy_header(post->curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1, &failure) == CURLHE_OK;
     return has_failed ? error_set(e, ERRC_INVALID, "the function failed: %.64s", failure->value) : ERRC_OK;
 }
 

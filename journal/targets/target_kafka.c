@@ -56,13 +56,14 @@ static int on_connect(int socket, const struct sockaddr *address, int len, const
         atomic_store(&link->is_forbidden, true);
         return EACCES;
     }
-    return connect(socket, address, (socklen_t)len) == 0 ? 0 : errno;
+    return connect(socket, address, (socklen_t)len) == 0 || errno == EINPROGRESS ? 0 : errno;
 }
 
 static enum errc conf_fill(const struct target_config *config, rd_kafka_conf_t *conf, struct error *e)
 {
     const char *sasl = target_config_text(config, "sasl", NULL), *user = target_config_text(config, "user", NULL);
-    bool has_tls = strcmp(config->scheme, "kafkas") == 0, has_sasl = sasl != NULL || user != NULL, is_v6 = strchr(config->host, ':') != NULL;
+    bool has_tls = strcmp(config->scheme, "kafkas") == 0, has_sasl = sasl != NULL || user != NULL,
+        is_v6 = strchr(config->host, ':') != NULL;
     char *brokers = mem_format("%s%s%s:%u,%s", is_v6 ? "[" : "", config->host, is_v6 ? "]" : "", config->port != 0 ? config->port : 9092,
                                target_config_text(config, "brokers", ""));
     char *timeout = mem_format("%u", config->timeout_ms);
@@ -146,7 +147,8 @@ static enum errc link_send(void *data, const struct target_message *messages, si
     }
     bool is_late = link->why == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && link->trouble[0] != '\0';
     return atomic_load(&link->is_forbidden) ? error_set(e, ERRC_DENIED, TARGET_FORBIDDEN_TEXT)
-                                            : error_set(e, ERRC_UNAVAILABLE, "%s", is_late ? link->trouble : lib.rd_kafka_err2str(link->why));
+                                            : error_set(e, ERRC_UNAVAILABLE, "%s",
+                                                        is_late ? link->trouble : lib.rd_kafka_err2str(link->why));
 }
 
 static void link_close(void *data)

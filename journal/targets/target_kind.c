@@ -1,6 +1,7 @@
 #include "journal/targets/target_kind.h"
 
-static const struct target_kind *const kinds[] = { &target_webhook, &target_lambda, &target_kafka, &target_nats, &target_amqp, &target_redis,
+static const struct target_kind *const kinds[] = { &target_webhook, &target_lambda, &target_kafka, &target_nats, &target_amqp,
+                                                   &target_redis,
                                                    &target_postgresql, &target_mqtt };
 const char target_kind_names[] = "webhook, lambda, kafka, nats, amqp, redis, postgresql or mqtt";
 

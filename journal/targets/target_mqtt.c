@@ -59,7 +59,8 @@ static enum errc answers_await(struct link *link, int status, struct error *e)
     while (status == MOSQ_ERR_SUCCESS && link->awaited > 0 && link->refusal == 0) {
         size_t awaited = link->awaited;
         status = lib.mosquitto_loop(link->client, TARGET_STEP_MS, 1);
-        if (status == MOSQ_ERR_SUCCESS && link->awaited == awaited && target_may_wait(link->config, deadline_ns, "the broker", e) != ERRC_OK) {
+        if (status == MOSQ_ERR_SUCCESS && link->awaited == awaited &&
+            target_may_wait(link->config, deadline_ns, "the broker", e) != ERRC_OK) {
             return e->code;
         }
     }
@@ -74,7 +75,8 @@ static int connect_begin(struct link *link)
     const struct target_config *config = link->config;
     const char *user = target_config_text(config, "user", NULL);
     bool has_tls = strcmp(config->scheme, "mqtts") == 0;
-    int status = link->client != NULL ? lib.mosquitto_int_option(link->client, MOSQ_OPT_PROTOCOL_VERSION, MQTT_PROTOCOL_V5) : MOSQ_ERR_NOMEM;
+    int status = link->client != NULL ? lib.mosquitto_int_option(link->client, MOSQ_OPT_PROTOCOL_VERSION, MQTT_PROTOCOL_V5)
+        : MOSQ_ERR_NOMEM;
     status = status == MOSQ_ERR_SUCCESS ? lib.mosquitto_int_option(link->client, MOSQ_OPT_TCP_NODELAY, 1) : status;
     if (status == MOSQ_ERR_SUCCESS && user != NULL) {
         status = lib.mosquitto_username_pw_set(link->client, user, target_config_text(config, "password", NULL));
@@ -88,7 +90,8 @@ static int connect_begin(struct link *link)
     lib.mosquitto_connect_v5_callback_set(link->client, on_connect);
     lib.mosquitto_publish_v5_callback_set(link->client, on_publish);
     link->awaited = 1;
-    return lib.mosquitto_connect_async(link->client, config->host, config->port != 0 ? (int)config->port : has_tls ? 8883 : 1883, KEEPALIVE_S);
+    return lib.mosquitto_connect_async(link->client, config->host, config->port != 0 ? (int)config->port : has_tls ? 8883 : 1883,
+                                       KEEPALIVE_S);
 }
 
 static void link_close(void *data)
@@ -132,7 +135,8 @@ static enum errc link_send(void *data, const struct target_message *messages, si
 }
 
 const struct target_kind target_mqtt = {
-    .name = "mqtt", .schemes = "mqtt|mqtts", .example = "mqtt[s]://HOST[:1883]/TOPIC", .needs_path = true, .idle_ms_max = KEEPALIVE_S * 1000,
+    .name = "mqtt", .schemes = "mqtt|mqtts", .example = "mqtt[s]://HOST[:1883]/TOPIC", .needs_path = true,
+    .idle_ms_max = KEEPALIVE_S * 1000,
     .settings = (const struct target_setting[]){ { .name = "user" }, { .name = "password" }, { .name = "ca-file" }, { .name = NULL } },
     .open = link_open, .send = link_send, .close = link_close,
 };

@@ -53,7 +53,8 @@ static natsStatus options_fill(const struct target_config *config, natsOptions *
     (void)lib.natsOptions_SetAllowReconnect(options, false);
     (void)lib.natsOptions_SetSendAsap(options, true);
     (void)lib.natsOptions_SetErrorHandler(options, on_error, NULL);
-    status = status == NATS_OK && user != NULL ? lib.natsOptions_SetUserInfo(options, user, target_config_text(config, "password", "")) : status;
+    status = status == NATS_OK && user != NULL ? lib.natsOptions_SetUserInfo(options, user, target_config_text(config, "password", ""))
+        : status;
     status = status == NATS_OK && token != NULL ? lib.natsOptions_SetToken(options, token) : status;
     status = status == NATS_OK && credentials != NULL ? lib.natsOptions_SetUserCredentialsFromFiles(options, credentials, NULL) : status;
     status = status == NATS_OK && has_tls ? lib.natsOptions_SetSecure(options, true) : status;
@@ -105,9 +106,11 @@ static enum errc link_send(void *data, const struct target_message *messages, si
         (void)lib.jsPubOptions_Init(&options);
         options.MsgId = message->id;
         options.MaxWait = link->config->timeout_ms;
-        natsStatus status = lib.js_Publish(NULL, link->stream, link->config->path, message->body.data, (int)message->body.len, &options, NULL);
+        natsStatus status = lib.js_Publish(NULL, link->stream, link->config->path, message->body.data, (int)message->body.len, &options,
+                                           NULL);
         if (status != NATS_OK) {
-            return status == NATS_NO_RESPONDERS ? error_set(e, ERRC_UNAVAILABLE, "no stream of JetStream takes the subject %s", link->config->path)
+            return status == NATS_NO_RESPONDERS
+                   ? error_set(e, ERRC_UNAVAILABLE, "no stream of JetStream takes the subject %s", link->config->path)
                                                 : failed(status, e);
         }
     }
@@ -116,7 +119,8 @@ static enum errc link_send(void *data, const struct target_message *messages, si
 
 const struct target_kind target_nats = {
     .name = "nats", .schemes = "nats|tls", .example = "nats://HOST[:4222]/SUBJECT, or tls://...", .needs_path = true,
-    .settings = (const struct target_setting[]){ { .name = "user" }, { .name = "password" }, { .name = "token" }, { .name = "credentials-file" },
+    .settings = (const struct target_setting[]){ { .name = "user" }, { .name = "password" }, { .name = "token" },
+                                                 { .name = "credentials-file" },
                                                  { .name = "ca-file" }, { .name = NULL } },
     .open = link_open, .send = link_send, .close = link_close,
 };

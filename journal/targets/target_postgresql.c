@@ -47,7 +47,8 @@ static enum errc result_await(struct link *link, uint64_t deadline_ns, struct er
 }
 
 /* *ret_null: it gave a row that begins with NULL. */
-static enum errc statement_run(struct link *link, const char *text, const char *const *values, size_t count, bool *ret_null, struct error *e)
+static enum errc statement_run(struct link *link, const char *text, const char *const *values, size_t count, bool *ret_null,
+                               struct error *e)
 {
     uint64_t deadline_ns = target_deadline_ns(link->config);
     enum errc rc = lib.PQsendQueryParams(link->connection, text, (int)count, NULL, values, NULL, NULL, 0) != 0
@@ -86,7 +87,8 @@ static enum errc table_make(struct link *link, struct error *e)
     bool is_missing = false;
     enum errc rc = statement_run(link, "SELECT to_regclass($1)", &table, 1, &is_missing, e);
     if (rc == ERRC_OK && is_missing) {
-        char *text = mem_format("CREATE TABLE IF NOT EXISTS %s (position bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, id text UNIQUE NOT NULL, "
+        char *text =
+            mem_format("CREATE TABLE IF NOT EXISTS %s (position bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, id text UNIQUE NOT NULL, "
                                 "event text NOT NULL, bucket text NOT NULL, key text NOT NULL, message jsonb NOT NULL)", table);
         rc = statement_run(link, text, NULL, 0, &is_missing, e);
         mem_free(text);
@@ -103,7 +105,8 @@ static void notice_drop(void *data, const char *text)
 static PGconn *connection_make(const struct target_config *config)
 {
     char *port = mem_format("%u", config->port != 0 ? config->port : 5432), *timeout = mem_format("%u", config->timeout_ms / 1000);
-    const char *const names[] = { "host", "port", "dbname", "user", "password", "sslmode", "sslrootcert", "connect_timeout", "client_encoding",
+    const char *const names[] = { "host", "port", "dbname", "user", "password", "sslmode", "sslrootcert", "connect_timeout",
+                                  "client_encoding",
                                   "application_name", NULL };
     const char *const values[] = { config->host, port, config->path, target_config_text(config, "user", NULL),
                                    target_config_text(config, "password", NULL), target_config_text(config, "sslmode", NULL),

@@ -8,7 +8,8 @@
 
 #include <hiredis/hiredis.h>
 
-#define FUNCTIONS(X) X(redisConnectWithTimeout) X(redisSetTimeout) X(redisAppendCommandArgv) X(redisGetReply) X(freeReplyObject) X(redisFree)
+#define FUNCTIONS(X) \
+    X(redisConnectWithTimeout) X(redisSetTimeout) X(redisAppendCommandArgv) X(redisGetReply) X(freeReplyObject) X(redisFree)
 LIBRARY(FUNCTIONS, "libhiredis.so." LIBRARY_TEXT(HIREDIS_SONAME), "libhiredis" LIBRARY_TEXT(HIREDIS_SONAME), NULL);
 
 #define WORDS_MAX 16

@@ -121,7 +121,8 @@ static void texts_set(struct meta_attributes *to, const struct meta_version_set 
 }
 
 /* before: the attributes as they were. */
-static void changes_note(struct apply *a, const struct meta_version_set *cmd, const struct meta_row *row, const struct meta_attributes *before)
+static void changes_note(struct apply *a, const struct meta_version_set *cmd, const struct meta_row *row,
+                         const struct meta_attributes *before)
 {
     if ((cmd->parts & META_SET_TAGS) != 0) {
         apply_journal_version(a, cmd->attributes.tags.len > 0 ? META_CHANGE_TAG : META_CHANGE_UNTAG, cmd->key, row);

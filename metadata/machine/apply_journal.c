@@ -73,7 +73,8 @@ void apply_journal_put(struct apply *a, const struct meta_journal *journal)
     a->m->journals_changed = true;
 }
 
-/* A request that began before its bucket had a reader brings no time: the journal has just begun then. */
+/* A request that began before its bucket had a reader brings no time, nor does a salvage: the journal has just begun then, or was
+ * just rebuilt. */
 static void append(struct apply *a, struct meta_journal *journal, struct meta_change *change)
 {
     struct key key;

@@ -118,7 +118,8 @@ static uint64_t slowest_cursor(const struct readers *readers)
 static bool is_beyond(const struct apply *a, const struct meta_journal *journal, const struct meta_journal_trim *limits,
                       const struct meta_change *change)
 {
-    return limits != NULL && (journal->bytes > limits->keep_bytes || (change->time_ms < a->lock_ms && a->lock_ms - change->time_ms > limits->keep_ms));
+    return limits != NULL &&
+           (journal->bytes > limits->keep_bytes || (change->time_ms < a->lock_ms && a->lock_ms - change->time_ms > limits->keep_ms));
 }
 
 /* One ordinary delete for each. limits: NULL, none. */
@@ -232,7 +233,8 @@ static enum errc time_find(struct apply *a, const struct meta_journal *journal, 
     return rc;
 }
 
-static enum errc reader_seek(struct apply *a, const struct meta_journal *journal, struct meta_reader *reader, const struct meta_reader_put *cmd)
+static enum errc reader_seek(struct apply *a, const struct meta_journal *journal, struct meta_reader *reader,
+                             const struct meta_reader_put *cmd)
 {
     bool is_trimmed = journal->floor > journal->begun, by_time = cmd->action == META_READER_SEEK_TIME;
     uint64_t cursor = is_trimmed ? journal->floor : journal->begun;
@@ -287,6 +289,7 @@ static enum errc reader_ack(struct apply *a, struct readers *readers, const stru
     }
     if (cmd->cursor > reader->cursor) {
         reader->dropped += cmd->dropped;
+        reader->passed += cmd->dropped; /* stands where the floor has overtaken the cursor again */
         rc = reader_move(a, &readers->journal, reader, cmd->cursor);
     }
     reader->greets = reader->greets && !cmd->greeted;
@@ -348,7 +351,8 @@ static enum errc reader_stays(struct apply *a, const struct meta_notification_pu
     }
     *ret_stays = false;
     for (uint32_t i = 0; i < cmd->count; i++) {
-        *ret_stays = *ret_stays || (slice_equal(cmd->subscriptions[i].target, reader->name) && slice_equal(cmd->subscriptions[i].filter, filter));
+        const struct meta_subscription *wanted = &cmd->subscriptions[i];
+        *ret_stays = *ret_stays || (slice_equal(wanted->target, reader->name) && slice_equal(wanted->filter, filter));
     }
     return ERRC_OK;
 }

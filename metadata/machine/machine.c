@@ -390,13 +390,13 @@ enum errc machine_skip_to(struct machine *m, uint64_t index, uint32_t sub, struc
     return rc;
 }
 
-enum errc machine_rebuilt(struct machine *m, uint64_t index, struct error *e)
+enum errc machine_rebuilt(struct machine *m, uint64_t index, uint64_t wall_ms, struct error *e)
 {
     if (m->broken) {
         return error_set(e, ERRC_INTERNAL, "the state machine stopped at an earlier error");
     }
     ASSERT(index > m->position.index);
-    struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters };
+    struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters, .leader_ms = wall_ms };
     command_begin(m);
     apply_rebuilt(&a);
     enum errc rc = apply_buckets_rebuilt(&a);

@@ -68,7 +68,7 @@ MUST_CHECK enum errc machine_skip_to(struct machine *machine, uint64_t index, ui
  * since for leftovers; ids of sessions and buckets, and revisions of the map, of buckets and of identities, go on far above those
  * that were given since.
  */
-MUST_CHECK enum errc machine_rebuilt(struct machine *machine, uint64_t index, struct error *e);
+MUST_CHECK enum errc machine_rebuilt(struct machine *machine, uint64_t index, uint64_t wall_ms, struct error *e);
 
 /* Sessions that are open, ascending; borrowed until the next command. The applying thread. */
 unsigned machine_open_sessions(const struct machine *machine, const uint64_t **ret_sessions);

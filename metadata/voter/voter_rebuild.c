@@ -115,7 +115,7 @@ static enum errc state_renew(struct rebuild *rebuild, struct error *e)
         rebuild->info = (struct checkpoint_info){ position, rebuild->config->term };
     } else {
         rebuild->info = (struct checkpoint_info){ position + POSITION_STEP, rebuild->config->term + TERM_STEP };
-        rc = machine_rebuilt(rebuild->machine, rebuild->info.index, e);
+        rc = machine_rebuilt(rebuild->machine, rebuild->info.index, env_wall_ms(rebuild->config->env), e);
         rc = rc == ERRC_OK ? others_remove(rebuild, e) : rc;
     }
     return rc == ERRC_OK ? checkpoint_make(rebuild->config->env, rebuild->kv, rebuild->mirror.dir, rebuild->info, e) : rc;

@@ -45,7 +45,8 @@ static unsigned reader_put(const struct admin_query *query, struct meta_reader_p
     put.name = slice_str(name);
     unsigned status = reader_find(query->server, bucket, name, &put.bucket_id, e);
     status = status == 200 ? limit_level_check(query->server, "journals", META_JOURNAL_LEVEL, e) : status;
-    status = status == 200 ? journal_propose(query->server, &call, &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e) : status;
+    status = status == 200
+        ? journal_propose(query->server, &call, &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e) : status;
     status = status == 200 ? refusal_status(change_feed_refusal(&call.op.result), e) : status;
     *ret_json = json_pack("{s:s,s:s,s:I}", "bucket", bucket, "reader", name, "cursor", (json_int_t)call.op.result.value);
     job_call_end(&call);
@@ -67,7 +68,8 @@ unsigned admin_changes_ack(const struct admin_query *query, json_t **ret_json, s
     if (!json_is_integer(cursor) || json_integer_value(cursor) < 0) {
         return server_fail(e, 400, "'cursor' is that of a page");
     }
-    return reader_put(query, (struct meta_reader_put){ .action = META_READER_ACK, .cursor = (uint64_t)json_integer_value(cursor) }, ret_json, e);
+    return reader_put(query, (struct meta_reader_put){ .action = META_READER_ACK, .cursor = (uint64_t)json_integer_value(cursor) },
+                      ret_json, e);
 }
 
 unsigned admin_changes_remove(const struct admin_query *query, json_t **ret_json, struct error *e)

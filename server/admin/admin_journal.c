@@ -42,7 +42,8 @@ unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *
     return *ret_id != 0 ? 200 : identity_fail(e, 404, "there is no bucket '%.64s': see 'cairn bucket list'", name != NULL ? name : "");
 }
 
-unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e), void *data,
+unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e),
+                            void *data,
                             struct error *e)
 {
     struct meta_query query = { .type = META_QRY_JOURNALS, .want_body = true };
@@ -66,7 +67,8 @@ unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data,
 static unsigned limits_get(struct server *server, struct journal_limits *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
-    unsigned status = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(JOURNAL_LIMITS_SETTING) }, e);
+    unsigned status = journal_ask(server, &call,
+                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(JOURNAL_LIMITS_SETTING) }, e);
     if (status == 200 && journal_limits_decode(call.op.setting.value, ret) != ERRC_OK) {
         status = server_fail(e, 500, "the limits of journals cannot be read");
     }

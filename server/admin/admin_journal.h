@@ -18,7 +18,8 @@ unsigned journal_propose(struct server *server, struct job_call *call, const str
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e); /* 409: not at this level */
 unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *ret_id, struct error *e);  /* 404 */
 /* Every reader of every bucket, until `visit` returns another status than 200. None in a cluster that has no journals yet. */
-unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e), void *data,
+unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e),
+                            void *data,
                             struct error *e);
 
 /* admin_changes.c */

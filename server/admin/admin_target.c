@@ -22,7 +22,8 @@ static unsigned targets_get(struct server *server, struct targets *ret, struct e
 {
     struct target_list stored = { .count = 0 };
     *ret = (struct targets){ .server = server };
-    unsigned status = journal_ask(server, &ret->call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) }, e);
+    unsigned status = journal_ask(server, &ret->call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) },
+                                  e);
     if (status == 200 && target_list_decode(ret->call.op.setting.value, &ret->call.arena, &stored) != ERRC_OK) {
         return server_fail(e, 500, "the list of targets cannot be read");
     }
@@ -38,7 +39,8 @@ static unsigned targets_get_meant(const struct admin_query *query, struct target
     const char *name = identity_body_text(query, "name");
     unsigned status = targets_get(query->server, ret, e);
     ret->meant = target_list_find(&ret->list, slice_str(name));
-    return status != 200 || ret->meant != NULL ? status : identity_fail(e, 404, "there is no target '%.64s': see 'cairn target list'", name);
+    return status != 200 || ret->meant != NULL ? status
+           : identity_fail(e, 404, "there is no target '%.64s': see 'cairn target list'", name);
 }
 
 static unsigned targets_put(const struct targets *targets, struct error *e)
@@ -172,7 +174,8 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     struct target_list *list = &targets->list;
     struct target *place = target_list_find(list, target->name);
     if (place != NULL && (!replaces || !slice_equal(place->kind, target->kind))) {
-        return identity_fail(e, 409, "there is a %.*s target of this name: --replace gives it another URL and other settings, but no other kind",
+        return identity_fail(e, 409,
+                             "there is a %.*s target of this name: --replace gives it another URL and other settings, but no other kind",
                              (int)place->kind.len, (const char *)place->kind.data);
     }
     if (place == NULL && list->count == TARGETS_MAX) {
@@ -190,10 +193,12 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     return targets_put(targets, e);
 }
 
-static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config, json_t **ret_json,
+static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
+                           json_t **ret_json,
                            struct error *e)
 {
-    struct target target = { .name = slice_str(identity_body_text(query, "name")), .kind = slice_str(kind->name), .place = slice_str(config->place) };
+    struct target target = { .name = slice_str(identity_body_text(query, "name")), .kind = slice_str(kind->name),
+                             .place = slice_str(config->place) };
     uint8_t key[SEALED_BOX_KEY_BYTES];
     struct enc box = ENC_INIT;
     struct targets targets;
@@ -267,7 +272,8 @@ static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct er
     }
     if (status == 200) {
         const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
-            .bucket_id = skip->bucket_id, .kind = META_READER_TARGET, .action = META_READER_ACK, .name = skip->target, .id = page->reader.id,
+            .bucket_id = skip->bucket_id, .kind = META_READER_TARGET, .action = META_READER_ACK, .name = skip->target,
+            .id = page->reader.id,
             .cursor = page->through, .dropped = meta_reader_lost(&page->journal, &page->reader) + 1 } };
         *ret_json = json_pack("{s:s,s:o,s:I}", "bucket", skip->bucket, "key", change_json_text(page->changes[0].key), "sequence",
                               (json_int_t)page->through);

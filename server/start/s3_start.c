@@ -16,6 +16,8 @@
 #include <unistd.h>
 
 #define DRAIN_MS 30000
+#define LEFT_MS 2000
+#define LEFT_STEP_MS 10
 
 enum errc server_probe_front(const struct server *server, struct error *e)
 {
@@ -173,6 +175,17 @@ enum errc server_step_front(struct server *server, struct error *e)
     return http_front_start(&front, &server->s3.website, e);
 }
 
+/* A request whose client has left has no connection to wait for, and may still stand at a timer or ask the metadata. */
+static void requests_await(struct gateway *gateway)
+{
+    struct gateway_stats stats;
+    gateway_stats(gateway, &stats);
+    for (unsigned ms = 0; stats.active > 0 && ms < LEFT_MS; ms += LEFT_STEP_MS) {
+        (void)nanosleep(&(struct timespec){ .tv_nsec = LEFT_STEP_MS * 1000000 }, NULL); /* woken early: it looks sooner */
+        gateway_stats(gateway, &stats);
+    }
+}
+
 /* Both at once, so that the stop takes DRAIN_MS at most. */
 void server_s3_drain(struct server *server)
 {
@@ -194,6 +207,9 @@ void server_s3_drain(struct server *server)
     }
     if (server->s3.website != NULL) {
         http_front_destroy(server->s3.website);
+    }
+    if (server->s3.gateway != NULL) {
+        requests_await(server->s3.gateway);
     }
 }
 

@@ -11,8 +11,6 @@ from process import fill_tree, run as execute
 from s3http import S3
 
 NOT_YET = {  # verb: what Cairn says of it
-    ("event", "add", "m/mc-verbs", "arn:minio:sqs::1:webhook", "--event", "put"): "not offered",
-    ("watch", "m/mc-verbs"): "not supported",
     ("admin", "config", "get", "m", "notify_webhook"): "cairn.ini",
     ("admin", "heal", "m"): "repairs by itself",
 }
@@ -207,6 +205,37 @@ def run(server, counter):
         mc("ready", "m")
         equal((server.process.poll(), status_as(server.access, server.secret)), (None, 200), "the same process, and its object")
 
+    def events():
+        def soon(what, holds):
+            until = time.monotonic() + 60
+            while not holds():
+                true(time.monotonic() < until, f"never: {what}")
+                time.sleep(0.1)
+
+        mc("mb", "m/mc-events")
+        server.cli("target", "add", "1", "webhook", server.url + "/no-hook")
+        mc("event", "add", "m/mc-events", "arn:minio:sqs::1:webhook", "--event", "put,delete", "--prefix", "photos/")
+        equal(shown("event", "ls", "m/mc-events")["prefix"], "photos/", "event ls")
+        mc("event", "rm", "m/mc-events", "--force")
+        server.cli("target", "remove", "1")
+        printed, copy = os.path.join(server.base, "watched"), os.path.join(server.base, "mirrored", "a b")
+        os.makedirs(os.path.dirname(copy))
+        with open(printed, "wb") as out:
+            watchers = [subprocess.Popen([*found, "--json", *words], env=env, cwd=server.base, stdout=to) for to, words in (
+                (out, ("watch", "m/mc-events")), (subprocess.DEVNULL, ("mirror", "--watch", "--remove", "m/mc-events", "mirrored")))]
+        try:
+            soon("both watch", lambda: len(server.cli("journal", "list", "mc-events")["readers"]) == 2)
+            mc("pipe", "m/mc-events/a b", stdin="hello")
+            soon("it is mirrored", lambda: os.path.exists(copy))
+            mc("rm", "m/mc-events/a b")
+            soon("its copy is removed", lambda: not os.path.exists(copy))
+            soon("both are printed", lambda: execute(["grep", "-c", "mc-events/a b", printed], env, status=None).strip() == "2")
+        finally:
+            for watcher in watchers:
+                watcher.kill()
+                watcher.wait()
+        soon("their readers are gone", lambda: server.cli("journal", "list", "mc-events")["readers"] == [])
+
     def what_is_missing():
         for words, text in NOT_YET.items():
             answer = said(*words)
@@ -224,7 +253,7 @@ def run(server, counter):
         mc("rb", "m/mc-verbs")
 
     for name, case in (("objects", objects), ("properties of objects and buckets", properties), ("versions and locks", versions),
-                       ("quotas", quotas),
+                       ("quotas", quotas), ("event, watch, mirror --watch", events),
                        ("ready, ping, admin info", the_server), ("users and policies", users), ("groups and further keys", groups_and_keys),
                        ("trace", trace), ("restart", restart), ("what is not offered says so", what_is_missing),
                        ("an admin call with a wrong key learns nothing", wrong_key),

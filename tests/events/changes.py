@@ -82,7 +82,8 @@ def what_was_not_written_comes_again(world):
     lines(up, "r")
     puts(s3, "a")
     with open("/dev/full", "wb") as full:
-        done = subprocess.run([binary(), "changes", "bucket", "--reader", "r", "--admin", f"127.0.0.1:{up.admin_port}"], stdout=full, check=False,
+        done = subprocess.run([binary(), "changes", "bucket", "--reader", "r", "--admin", f"127.0.0.1:{up.admin_port}"], stdout=full,
+                              check=False,
                               stderr=subprocess.PIPE, env=world.environment({"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret}))
     equal((done.returncode, keys(lines(up, "r"))), (1, ["a"]), f"after a full disk: {done.stderr}")
 
@@ -174,7 +175,8 @@ def the_consumer_of_the_manual(world):
     equal(printed(), wanted, "keys")
 
 
-CASES = {case.__name__: case for case in (each_reader_has_its_place, what_was_not_written_comes_again, follow_outlives_the_server, over_http,
+CASES = {case.__name__: case for case in (each_reader_has_its_place, what_was_not_written_comes_again, follow_outlives_the_server,
+                                          over_http,
                                           a_gap_is_never_silent, the_consumer_of_the_manual)}
 
 if __name__ == "__main__":

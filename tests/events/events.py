@@ -269,6 +269,19 @@ def a_bad_webhook_holds_up_itself_alone(world):
     true(time.monotonic() - began < 30, "the stop has waited for the one that never answers")
 
 
+def a_refused_event_holds_up_its_bucket_alone(world):
+    hook = Hook(lambda _, message: 200 if "Records" in message and key_of(message["Records"][0]) != "bad" else 400)
+    up, s3, arn = begin(world, hook, "parallel=1")
+    ok(s3.make_bucket("other"))
+    ok(configure(s3, "other", rule(arn)))
+    for key in ("bad", "behind"):
+        ok(s3.put("bucket", key, b""))
+    for i in range(300):
+        ok(s3.put("other", f"{i:03}", b""))
+    equal([key_of(record) for record in hook.records(300)], [f"{i:03}" for i in range(300)], "the other bucket's")
+    equal((up.log.count("event=target_fails"), up.log.count("event=target_back")), (1, 0), "lines of the log")
+
+
 def forbidden_ranges_get_nothing(world):
     hook = Hook()
     hook.url = hook.url.replace("127.0.0.1", "localhost")
@@ -286,17 +299,21 @@ def a_function_is_tried_three_times(world):
     """Against a mock of Lambda's Invoke; AWS's emulator is in run_brokers.py."""
     function = Hook(lambda _, message: (200, {"x-amz-function-error": "Unhandled"} if key_of(message["Records"][0]) == "bad" else {}))
     up = world.up(world.dirs(3))
-    arn = verb(up, "target", "add", "f", "lambda", function.url.removesuffix("/hook"), "function=thumbs", "access-key=AK", "secret-key=SK")["arn"]
+    arn = verb(up, "target", "add", "f", "lambda", function.url.removesuffix("/hook"), "function=thumbs", "access-key=AK",
+               "secret-key=SK")["arn"]
     s3 = up.s3()
-    ok(s3.make_bucket("bucket"))
-    ok(configure(s3, "bucket", rule(arn, element="CloudFunction")))
-    for key in ("bad", "good"):
-        ok(s3.put("bucket", key, b""))
-    equal([key_of(record) for record in function.records(4)], ["bad", "bad", "bad", "good"], "invocations")
+    for bucket in ("one", "two"):
+        ok(s3.make_bucket(bucket))
+        ok(configure(s3, bucket, rule(arn, element="CloudFunction")))
+        for key in ("bad", "good"):
+            ok(s3.put(bucket, key, b""))
+    for bucket in ("one", "two"):
+        equal([key_of(record) for record in function.records(8) if record["s3"]["bucket"]["name"] == bucket],
+              ["bad", "bad", "bad", "good"], "invocations")
     path, headers, _ = function.seen[0]
     equal(path, "/2015-03-31/functions/thumbs/invocations", "path")
     has(headers["authorization"], "/us-east-1/lambda/aws4_request")
-    within(10, "counted", lambda: (shown(up, "f")["passed_over"], shown(up, "f")["delivered"]) == (1, 1))
+    within(10, "counted", lambda: (shown(up, "f")["passed_over"], shown(up, "f")["delivered"]) == (2, 2))
 
 
 def beyond_the_limit_the_oldest_go(world):
@@ -322,8 +339,9 @@ def through_kills_in_a_cluster(_world):
 
 
 CASES = {case.__name__: case for case in (
-    the_message_is_awss, each_change_has_its_name, configurations_are_checked, rules_are_those_of_the_changes_time, signed_and_as_cloudevents,
-    the_verbs, a_bad_webhook_holds_up_itself_alone, forbidden_ranges_get_nothing, a_function_is_tried_three_times,
+    the_message_is_awss, each_change_has_its_name, configurations_are_checked, rules_are_those_of_the_changes_time,
+    signed_and_as_cloudevents, the_verbs, a_bad_webhook_holds_up_itself_alone, a_refused_event_holds_up_its_bucket_alone,
+    forbidden_ranges_get_nothing, a_function_is_tried_three_times,
     beyond_the_limit_the_oldest_go, through_kills_in_a_cluster)}
 
 if __name__ == "__main__":

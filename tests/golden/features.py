@@ -1,5 +1,6 @@
 """What a set holds beyond plain objects: versions, locks, tags, documents of buckets, storage classes, packed objects, users."""
 import hashlib
+import json
 import time
 import xml.etree.ElementTree as ElementTree
 
@@ -137,6 +138,18 @@ def put_level_6(s3, cli):
     return {key: s3.stat("golden-opaque", key).headers["etag"] for key in ("one", "parts")}
 
 
+def put_level_7(s3, cli):
+    """A feed and a target, with two changes that wait for them. Nothing listens at the target."""
+    arn = cli("target", "add", "golden", "webhook", "http://127.0.0.1:1/golden", "secret=golden")["arn"]
+    equal(s3.make_bucket("golden-journal").status, 200, "make bucket")
+    rules = (f"<NotificationConfiguration><QueueConfiguration><Queue>{arn}</Queue><Event>s3:ObjectCreated:*</Event></QueueConfiguration>"
+             "</NotificationConfiguration>")
+    answers = [s3.request("PUT", "/golden-journal", "notification=", rules.encode()), s3.request("POST", "/golden-journal", "changes=&reader=r"),
+               s3.put("golden-journal", "gone", b"x"), s3.delete("golden-journal", "gone")]
+    equal([answer.status for answer in answers], [200, 200, 200, 204], "a journal")
+    return json.loads(s3.request("POST", "/golden-journal", "changes=&reader=r").body)["changes"]
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -146,6 +159,7 @@ def put_features(s3, cli):
           "put of a storage class")
     said["jobs"] = put_level_5(s3, cli)
     said["opaque"] = put_level_6(s3, cli)
+    said["journal"] = put_level_7(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -208,8 +222,16 @@ def level_6_is_there(s3, etags):
     true(s3.put("golden-opaque", "new", b"x").headers["etag"].endswith('-0"'), "the ETag of a new object is no MD5")
 
 
+def level_7_is_there(s3, changes):
+    equal(len(changes), 2, "changes in the manifest")
+    equal(json.loads(s3.request("POST", "/golden-journal", "changes=&reader=r").body)["changes"][:2], changes, "changes that waited")
+    true(s3.request("GET", "/golden-journal", "notification=").value("Queue").endswith(":golden:webhook"), "the rules")
+
+
 def jobs_go_on(s3, cli, said):
     """cli(*words): a verb's JSON."""
+    if "journal" in said.get("features", ()):
+        equal([(target["name"], target["buckets"]) for target in cli("target", "list")["targets"]], [("golden", ["golden-journal"])], "targets")
     if "jobs" in said.get("features", ()):
         jobs = said["features"]["jobs"]
         equal(cli("job", "show", jobs["ended"])["done"], 1, "a job that has ended")
@@ -218,7 +240,8 @@ def jobs_go_on(s3, cli, said):
 
 
 def feature_buckets(said):
-    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque") if name in said]
+    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque", "journal")
+                                                                     if name in said]
 
 
 def features_are_there(s3, said):
@@ -230,6 +253,8 @@ def features_are_there(s3, said):
         level_5_is_there(s3)
     if "opaque" in said:
         level_6_is_there(s3, said["opaque"])
+    if "journal" in said:
+        level_7_is_there(s3, said["journal"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")

@@ -185,13 +185,13 @@ def put_replication(world):
 
 
 @case("PutBucketNotificationConfiguration", "an empty document switches off", "API_PutBucketNotificationConfiguration",
-      differs="any other document is 501 NotImplemented")
+      differs="EventBridge is 501 NotImplemented; what names a target: tests/events")
 def notification(world):
     bucket = world.bucket()
     answered(put(world, bucket, "notification", "<NotificationConfiguration/>"), 200)
     refused = answered(put(world, bucket, "notification",
                            "<NotificationConfiguration><EventBridgeConfiguration/></NotificationConfiguration>"), 501, "NotImplemented")
-    equal(refused.value("Message"), "Event notifications are not offered.", "message")
+    equal(refused.value("Message"), "There is no EventBridge here: name a target of 'cairn target list'.", "message")
     answered(put(world, bucket, "notification", "<Notification/>"), 400, "MalformedXML")
 
 

@@ -34,7 +34,7 @@ WITHOUT_EFFECT = {
     "x-amz-confirm-remove-self-bucket-access": "the owner can replace every policy",
     "x-amz-mfa": "MFA delete cannot be enabled",
     "x-amz-optional-object-attributes": "it asks for the state of restores, and nothing needs one",
-    "x-amz-skip-destination-validation": "notifications with a destination are refused",
+    "x-amz-skip-destination-validation": "all but true leaves the test message on; tests/events has that one",
 }
 
 BODIES = {  # of what is refused without one before its parameters are looked at

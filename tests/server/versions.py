@@ -5,7 +5,8 @@ on the way answers right.
     tests/server/versions.py [CASE...]
 
 `previous` is a program that made a golden set, built from the repository's history: the first release, and for the way through a
-cluster each one with a lower level than this. `next` is this program as the release after it may be (next_release.patch): a level
+cluster the last one too; with CAIRN_ALL_RELEASES=1 each one with a lower level than this. `next`
+is this program as the release after it may be (next_release.patch): a level
 higher, with a command, a method and a field that this one does not know.
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
@@ -34,16 +35,18 @@ PROCESSES = {"voters": 3, "nodes": 3, "disks": 1, "gateways": 2}
 # ---- the other programs ----
 
 def releases():
-    """Program and level of each release that has a golden set and a lower level than this one, the lowest first."""
+    """Program and level of the first and the last release that has a golden set and a lower level than this one: each is a build."""
     found = []
     for path in glob.glob(os.path.join(ROOT, "tests", "golden", "*", "manifest.json")):
         with open(path, encoding="utf-8") as file:
             commit = json.load(file)["commit"]
         level = level_of_source(source_of(commit))
         if level < level_ours():
-            found.append((level, program_of(commit)))
+            found.append((level, commit))
     true(found, "there is no golden set of an earlier release")
-    return [(program, level) for level, program in sorted(found)]
+    found.sort()
+    found = found if os.environ.get("CAIRN_ALL_RELEASES") else sorted({found[0], found[-1]})
+    return [(program_of(commit), level) for level, commit in found]
 
 
 def previous():
@@ -254,6 +257,20 @@ def level_6_waits(upgrade, new_leads):
     cluster.shown["admin"] = admins
 
 
+def journals_wait(upgrade, new_leads):
+    """Nothing is recorded that some voter would leave out; a configuration that asks for nothing passes."""
+    cluster = upgrade.cluster
+    if "gateway1" in upgrade.upgraded:
+        s3 = cluster.s3(0)
+        equal((s3.request("POST", "/first", "changes=&reader=r").status,
+               s3.request("PUT", "/first", "notification=", b"<NotificationConfiguration/>").status), (501, 200), "a reader, and no rules")
+    if new_leads:
+        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        for words in (("target", "add", "t", "webhook", "http://127.0.0.1:1/"), ("changes", "first", "--reader", "r")):
+            has(cluster.cli(*words, status=1), ["need level 7", "upgrade every process"], words[0])
+        cluster.shown["admin"] = admins
+
+
 def from_previous(cluster, old, level):
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
@@ -262,7 +279,9 @@ def from_previous(cluster, old, level):
         if level < 5:
             jobs_wait(upgrade, new_leads)
             limits_wait(upgrade, new_leads)
-        level_6_waits(upgrade, new_leads)
+        if level < 6:
+            level_6_waits(upgrade, new_leads)
+        journals_wait(upgrade, new_leads)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())

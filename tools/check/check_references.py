@@ -72,7 +72,8 @@ def missing(name: str, text: str) -> Iterator[tuple[int, str]]:
         if is_ours and not ELSEWHERE.fullmatch(match[0]) and not is_there(place(name, match[0]), KNOWN):
             yield match.start(), f"there is no {match[0]}"
     for match in BARE.finditer(text):
-        if not is_there(match[1] or match[2], NAMES):
+        is_library = text[match.start() - 1:match.start()] == "<" or text[:match.start()].endswith("\nthird ")
+        if not is_library and not is_there(match[1] or match[2], NAMES):
             yield match.start(), f"no file is called {match[1] or match[2]}"
     for match in TITLE.finditer(text):
         page, title = place(name, match[1]), re.sub(GAP, " ", match[2])

@@ -10,7 +10,8 @@ import sys
 
 import tree
 
-ROOMS = ("common/", "erasure/", "gateway/", "jobs/", "metadata/", "remote/", "server/", "storage-node/", "tools/", "upkeep/")
+ROOMS = ("common/", "erasure/", "gateway/", "jobs/", "journal/", "metadata/", "remote/", "server/", "storage-node/", "tools/",
+         "upkeep/")
 BEGIN, END = "<!-- files: tools/check/check_rooms.py --write -->\n", "<!-- end of files -->\n"
 
 

@@ -17,7 +17,8 @@ from server import ROOT
 TABLE = os.path.join(ROOT, "gateway", "s3", "s3_operations.h")
 ROW = re.compile(r'X\((\w+), "(\w+)", "(\w+)", (\w+), "([^"]*)", "([^"]*)", "([^"]*)", (\d), (true|false), "[^"]*"\)')
 NOWHERE = "auth-nowhere"
-VALUES = {"list-type": "2", "partNumber": "1", "uploadId": "0" * 32, "select-type": "2", "id": "a", "annotationName": "a"}
+VALUES = {"list-type": "2", "partNumber": "1", "uploadId": "0" * 32, "select-type": "2", "id": "a", "annotationName": "a",
+          "reader": "a"}
 SIGNED_BY_V2 = set("""accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification
     object-lock partNumber policy replication requestPayment response-cache-control response-content-disposition response-content-encoding
     response-content-language response-content-type response-expires restore select select-type storageClass tagging torrent uploadId
@@ -34,6 +35,7 @@ NO_BUCKET = """
     PutObjectRetention GetObjectRetention PutObjectLegalHold GetObjectLegalHold UpdateObjectEncryption
     PutObjectAnnotation GetObjectAnnotation ListObjectAnnotations DeleteObjectAnnotation PostObject Preflight CreateSession
     ListTagsForResource TagResource UntagResource
+    ListenBucketNotification ReadBucketChanges DeleteBucketChangesReader
     PutBucketVersioning GetBucketVersioning PutBucketTagging GetBucketTagging DeleteBucketTagging PutBucketAcl GetBucketAcl
     PutBucketCors GetBucketCors DeleteBucketCors PutBucketWebsite GetBucketWebsite DeleteBucketWebsite
     PutBucketOwnershipControls GetBucketOwnershipControls DeleteBucketOwnershipControls
@@ -213,7 +215,7 @@ def answer(row, form, validity):
     if validity in FORMS[form][1]:
         return FORMS[form][1][validity]
     named = {parameter.split("=")[0] for parameter in row.selector.split("&") if parameter}
-    if form == "URL of version 2" and row.method not in ("GET", "HEAD") and not named <= SIGNED_BY_V2:
+    if form == "URL of version 2" and (row.method not in ("GET", "HEAD") or "events" in named) and not named <= SIGNED_BY_V2:
         return 403, "AccessDenied"  # anybody could have put that parameter there
     return ROUTES[row.name] if row.offered else (501, "NotImplemented")
 

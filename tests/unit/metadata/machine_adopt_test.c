@@ -47,7 +47,7 @@ static void lost_open(struct lost *l, enum meta_versioning versioning)
         }
     }
     l->f.index += 100;
-    assert_int_equal(machine_rebuilt(l->f.machine, l->f.index, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(l->f.machine, l->f.index, 0, &e), ERRC_OK);
 }
 
 static struct meta_list_reply versions_of(struct lost *l)

@@ -235,7 +235,7 @@ static void rules_of_a_backup_sleep(void **state)
     fixture_open(&f);
     (void)bucket_with_rules(&f, META_VERSIONING_UNSET, &generation);
     f.index++;
-    assert_int_equal(machine_rebuilt(f.machine, f.index, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(f.machine, f.index, 0, &e), ERRC_OK);
     assert_int_equal(jobs(&f).count, 0);
     fixture_close(&f);
 }

@@ -217,7 +217,7 @@ static void rebuilt(void **state)
     uint64_t bucket = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
     uint64_t revision = fixture_bucket_get(&f, bucket).revision;
     machine_position(f.machine, &index, &sub);
-    assert_int_equal(machine_rebuilt(f.machine, index + 100, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(f.machine, index + 100, 0, &e), ERRC_OK);
     fixture_reopen(&f); /* all of it is in the map */
     uint64_t now = 0;
     machine_position(f.machine, &now, &sub);
@@ -253,7 +253,7 @@ static void adopted(void **state)
     struct meta_command adopt = put_extents(&f, b, "k", 1, &extent, 1, &ref);
     adopt.type = META_CMD_OBJECT_ADOPT;
     assert_int_equal(fixture_apply(&f, &adopt).outcome, META_STALE); /* its session is open: nothing is lost */
-    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, 0, &e), ERRC_OK);
     f.index += 100;
     struct meta_command older = adopt;
     struct extent_ref none = { late.id, 0, BYTES };

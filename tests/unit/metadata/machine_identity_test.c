@@ -119,7 +119,7 @@ static void a_rebuilt_history_goes_on_far_above(void **state)
     assert_int_equal(put(&f, "user/ann", slice_str("one"), true, 0), META_OK);
     fixture_reopen(&f);
     assert_int_equal(revision_of(&f), 1);
-    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, 0, &e), ERRC_OK);
     f.index += 100;
     for (uint64_t revision = 0; revision < 100; revision++) {
         assert_int_equal(put(&f, "user/ann", slice_str("two"), true, revision), META_STALE);

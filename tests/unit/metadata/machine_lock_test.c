@@ -463,7 +463,7 @@ static void rebuild(struct fixture *f)
 {
     struct error e = ERROR_INIT;
     f->index += 100;
-    assert_int_equal(machine_rebuilt(f->machine, f->index, &e), ERRC_OK);
+    assert_int_equal(machine_rebuilt(f->machine, f->index, 0, &e), ERRC_OK);
 }
 
 /* "k" of 100 bytes in one extent, which the caller keeps with its reference. */

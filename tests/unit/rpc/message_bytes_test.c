@@ -37,6 +37,8 @@ static const struct {
     { "VERSION_ADOPT", 0x7747b388 }, { "JOB_PUT", 0xf7f8ae20 }, { "VERSION_EXPIRE", 0x801bbd71 }, { "meta_jobs_reply", 0xfa4740c9 },
     { "JOB_STEP", 0x7d2a9e32 }, { "VERSION_COPY", 0xca666505 }, { "VERSION_MOVE", 0xadfd7121 }, { "QUOTA_PUT", 0xaebea59c },
     { "BUCKET_USER", 0xf1127d79 }, { "USAGE_PUT", 0xc2c664f8 }, { "meta_quotas_reply", 0x8bb068ed }, { "meta_usage_reply", 0xb5c3881a },
+    { "READER_PUT", 0xc85915ee }, { "NOTIFICATION_PUT", 0x1e97f13b }, { "JOURNAL_TRIM", 0x328e8ff8 },
+    { "OBJECT_PUT with an origin", 0x4414b783 }, { "meta_changes_reply", 0xa42e134e }, { "meta_journals_reply", 0x35cfb369 },
     { "meta_result", 0x92ff00d7 }, { "meta_query", 0x893ba641 },
     { "meta_object_reply", 0x2321e387 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
     { "meta_parts_reply", 0xd9d9e319 }, { "meta_buckets_reply", 0xc9ef6e75 }, { "meta_extent_reply", 0xcc4cba0d },

@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""Each kind of target against the real thing (`make brokers`): with TLS and passwords, wrong ones too, and 10,000 events through faults.
+
+    tests/events/run_brokers.py [CASE...]
+
+CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRITES=N makes the storm shorter.
+"""
+import functools
+import os
+
+from brokers import BROKERS
+from event_world import Hook, configure, records_of, rule, through_faults, within
+
+# isort: split
+from cluster import with_cluster
+from quotas import text, verb
+from server_world import equal, has, run_cases
+
+WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
+
+
+def alone(kind, world):
+    """Settings that work, those that say why they don't, and a broker that goes and comes under an open link."""
+    broker, up = kind(world.base), world.up(world.dirs(3))
+    s3 = up.s3()
+    try:
+        broker.start()
+        for number, (words, why) in enumerate(broker.refusals()):
+            verb(up, "target", "add", f"wrong-{number}", *words)
+            has(text(up, "target", "test", f"wrong-{number}", status=1), why)
+        for number, words in enumerate(broker.others()):
+            verb(up, "target", "add", f"other-{number}", *words)
+            verb(up, "target", "test", f"other-{number}")
+        arn = verb(up, "target", "add", "a", *broker.words)["arn"]
+        equal((s3.make_bucket("bucket").status, configure(s3, "bucket", rule(arn)).status), (200, 200), "the bucket")
+        for key in ("before", "after"):
+            equal(s3.put("bucket", key, b"").status, 200, "put")
+            within(120, f"'{key}' is delivered", lambda: verb(up, "target", "list")["targets"][0]["waiting"] == 0)
+            if key == "before":
+                broker.stop()
+                broker.start()
+        equal(sorted({record["s3"]["object"]["key"] for record in records_of(broker.messages())}), ["after", "before"], "events")
+        equal(up.stop(), 0, f"exit status: {up.log[-3000:]}")
+    finally:
+        broker.stop()
+
+
+def storm(kind, world):
+    broker = kind(world.base)
+    try:
+        with_cluster(lambda cluster: through_faults(cluster, kind.__name__.lower(), broker, broker.words, WRITES), nodes=3, disks=1, voters=3)
+    finally:
+        broker.stop()
+
+
+def webhook_storm(_world):
+    hook = Hook(up=False)
+    with_cluster(lambda cluster: through_faults(cluster, "hook", hook, ["webhook", hook.url], WRITES), nodes=3, disks=1, voters=3)
+
+
+CASES = {f"{kind.__name__.lower()}_{case.__name__}": functools.partial(case, kind) for case in (alone, storm) for kind in BROKERS}
+
+if __name__ == "__main__":
+    run_cases("brokers", {**CASES, "webhook_storm": webhook_storm})
