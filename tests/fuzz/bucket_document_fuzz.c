@@ -2,6 +2,7 @@
  * Fuzz target: every configuration document of a bucket. What passes is written as it would be stored, passes again, and is written
  * the same; requests are then matched against it.
  */
+#include "gateway/events/notification.h"
 #include "gateway/s3/s3_cors.h"
 #include "gateway/s3/s3_tags.h"
 #include "gateway/s3/s3_website.h"
@@ -16,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static const struct s3_document *const documents[] = {
     &s3_document_tagging, &s3_document_cors, &s3_document_website, &s3_document_payment, &s3_document_accelerate,
     &s3_document_default_class, &s3_document_encryption, &s3_document_lifecycle, &s3_document_analytics, &s3_document_metrics,
-    &s3_document_inventory, &s3_document_tiering, &s3_document_notification, &s3_document_logging,
+    &s3_document_inventory, &s3_document_tiering, &notification_document, &s3_document_logging,
 };
 
 static void use(struct arena *arena, const struct s3_document *document, const struct s3_xml_node *root)
