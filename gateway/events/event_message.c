@@ -44,7 +44,9 @@ static json_t *record_json(const struct event_scene *scene, const struct meta_ch
     event_sequencer(scene->bucket_id, change->sequence, sequencer);
     json_t *bucket = json_pack("{s:o,s:{s:o},s:o}", "name", change_json_text(scene->bucket), "ownerIdentity", "principalId",
                                change_json_text(scene->owner), "arn", json_sprintf("arn:aws:s3:::%.*s", SLICE_ARGUMENTS(scene->bucket)));
-    json_t *object = json_pack("{s:o,s:o*,s:o*,s:o*,s:o*,s:o*,s:s}", "key", key_json(change->key), "size", change_json_size(change),
+    json_t *object = json_pack("{s:o,s:o*,s:o*,s:o*,s:o*,s:o*,s:s}", "key",
+                               scene->has_plain_keys ? change_json_text(change->key) : key_json(change->key),
+                               "size", change_json_size(change),
                                "eTag", change_json_etag(change), "versionId", change_json_version(change, scene->cipher),
                                "uploadId", change_json_upload(change), "partNumber", change_json_part(change), "sequencer", sequencer);
     json_t *class = change_json_class(change);

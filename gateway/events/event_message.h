@@ -18,6 +18,7 @@ struct event_scene {
     const struct block_cipher *cipher; /* of version ids */
     struct slice region, bucket, owner;
     uint64_t bucket_id;
+    bool has_plain_keys;               /* not encoded: mc takes those of a watch as they are */
 };
 
 /* Grows with each change of a bucket, and from one bucket of a name to the next. */

@@ -126,7 +126,7 @@ static void lines_make(struct watch *watch, const struct meta_changes_reply *rep
     struct request *r = watch->request;
     const struct event_filter filter = { .count = 1, .rules = &watch->rule };
     const struct event_scene scene = { EVENT_FORMAT_MINIO, request_cipher(r), request_config(r)->s3.region, r->bucket.name, r->bucket.owner,
-                                       r->bucket.id };
+                                       r->bucket.id, true };
     enc_reset(&r->out);
     for (uint32_t i = 0; i < reply->count; i++) {
         if (event_filter_match(&filter, &reply->changes[i]) != NULL) {

@@ -120,11 +120,11 @@ await test("tags, versions, policy, lifecycle", async () => {
   assert.equal((await client.getBucketVersioning(bucket)).Status, "Enabled");
 });
 
-await test("notifications are refused with a sentence", async () => {
+await test("a queue that nobody has configured is refused with a sentence", async () => {
   const config = new minio.NotificationConfig(), queue = new minio.QueueConfig(minio.buildARN("aws", "sqs", "us-east-1", "1", "queue"));
   queue.addEvent(minio.ObjectCreatedAll);
   config.add(queue);
-  assert.equal(await refused(client.setBucketNotification(bucket, config), "NotImplemented"), "Event notifications are not offered.");
+  assert.match(await refused(client.setBucketNotification(bucket, config), "InvalidArgument"), /no target has this ARN/);
   const none = { CloudFunctionConfiguration: [], QueueConfiguration: [], TopicConfiguration: [] };
   assert.deepEqual(await client.getBucketNotification(bucket), none);
   await client.removeAllBucketNotification(bucket);
