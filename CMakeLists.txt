@@ -56,7 +56,7 @@ cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/events
              LINK cairn_http cairn_gateway_data cairn_auth cairn_s3)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
 cairn_module(cairn_jobs FOLDERS jobs LINK cairn_handlers PkgConfig::JANSSON)
-cairn_module(cairn_journal FOLDERS journal journal/targets LINK cairn_jobs PkgConfig::CURL target_headers ${CMAKE_DL_LIBS})
+cairn_module(cairn_journal FOLDERS journal journal/targets journal/logs LINK cairn_jobs PkgConfig::CURL target_headers ${CMAKE_DL_LIBS})
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_server FOLDERS server server/files server/users server/cluster server/proof server/admin server/minio server/start

@@ -54,6 +54,7 @@ static const struct command commands[] = {
     { "changes", "print what has changed in a bucket since a reader last looked", admin_changes_run },
     { "target", "add, list, test, remove the places that events of buckets go to", admin_target_run },
     { "journal", "show what waits for the readers of changes; say how much is kept for them", admin_journal_run },
+    { "audit", "say who did what to a key or a bucket, and which policy decided", admin_audit_run },
     { "user", "list, make, disable, delete those who use S3 with keys of their own", admin_user_run },
     { "key", "list, make, disable, delete access keys of users", admin_key_run },
     { "policy", "say what users may do", admin_policy_run },

@@ -74,6 +74,7 @@ static void target_answered(struct job_act *act)
     const struct job_head *head = &act->run->head;
     const struct meta_documents_reply *reply = &act->call.op.documents;
     const struct delivery delivery = {
+        .service = DELIVERY_INVENTORY,
         .source = head->source.bucket, .source_owner = inventory->source.owner, .target = head->target.bucket,
         .target_owner = reply->bucket.owner, .target_policy = document_of(reply, META_DOC_POLICY),
         .target_account = inventory->scheduled.order.account, .key = enc_slice(&inventory->key),

@@ -1,8 +1,6 @@
 #include "jobs/job_bytes.h"
 
 #include "common/base/assert.h"
-#include "common/base/checksum.h"
-#include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "gateway/data/object_reader.h"
 #include "jobs/job_run.h"
@@ -24,10 +22,7 @@ struct job_bytes {
 
     /* of a file */
     job_step *file_next;
-    struct meta_command put;
-    struct enc key, headers;
-    char etag[2 * MD5_BYTES + 1];
-    uint8_t sum[8];
+    struct own_object file;
 };
 
 static struct job_bytes *bytes_of(struct job_act *act, job_step *next)
@@ -83,8 +78,7 @@ void job_bytes_free(struct job_act *act)
         object_writer_discard(bytes->writer);
     }
     enc_free(&bytes->footer);
-    enc_free(&bytes->key);
-    enc_free(&bytes->headers);
+    own_object_free(&bytes->file);
     mem_free(bytes);
 }
 
@@ -260,7 +254,7 @@ static void file_refused(struct job_act *act, enum meta_outcome outcome)
     char why[KEY_BYTES_MAX + 100];
     const char *reason = outcome == META_NO_BUCKET ? "the bucket for it is gone"
                          : outcome == META_QUOTA   ? "a quota is used up" : "it was refused";
-    (void)snprintf(why, sizeof(why), "cannot write %.*s: %s", (int)act->bytes->key.len, (const char *)act->bytes->key.data, reason);
+    (void)snprintf(why, sizeof(why), "cannot write %.*s: %s", (int)act->bytes->file.key.len, (const char *)act->bytes->file.key.data, reason);
     if (outcome == META_STALE) {
         run_lose(run_of(act->run));
     } else {
@@ -280,57 +274,31 @@ static void file_committed(struct job_act *act)
 
 static void file_written(struct job_act *act)
 {
-    const struct object_writer_result *data = act->bytes->written;
-    struct meta_object_put *put = &act->bytes->put.object_put;
-    put->session = data->session;
-    put->map_revision = data->map_revision;
-    put->body.data_kind = data->data_kind;
-    put->body.inline_bytes = data->inline_bytes;
-    put->body.ref_count = put->extent_count = data->extent_count;
-    put->body.refs = data->refs;
-    put->extents = data->extents;
-    job_act_propose(act, &act->bytes->put, file_committed);
+    own_object_written(&act->bytes->file, act->bytes->written);
+    job_act_propose(act, &act->bytes->file.put, file_committed);
 }
 
 static void file_bucket_asked(struct job_act *act)
 {
     const struct meta_buckets_reply *reply = &act->call.op.buckets;
-    const struct meta_object_put *put = &act->bytes->put.object_put;
+    const struct meta_object_put *put = &act->bytes->file.put.object_put;
     if (reply->count == 0) {
         file_refused(act, META_NO_BUCKET);
         return;
     }
     writer_open(act, (struct object_writer_params){ .length = put->row.size, .class_k = reply->buckets[0].class_k,
                                                     .class_m = reply->buckets[0].class_m,
-                                                    .owner = { .bucket_id = put->bucket_id, .key = put->key } }, &act->bytes->put);
+                                                    .owner = { .bucket_id = put->bucket_id, .key = put->key } }, &act->bytes->file.put);
     pump(act);
 }
 
 void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next)
 {
     struct job_bytes *bytes = bytes_of(act, file_written);
-    struct env *env = act->run->shop->caller.env;
     const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = file->bucket_id };
-    uint8_t md5[MD5_BYTES];
-    digest_once(DIGEST_MD5, file->bytes.data, file->bytes.len, md5);
-    hex_encode(md5, MD5_BYTES, bytes->etag);
-    checksum_once(CHECKSUM_CRC64NVME, file->bytes.data, file->bytes.len, bytes->sum);
-    enc_reset(&bytes->key);
-    enc_raw(&bytes->key, file->key.data, file->key.len);
-    enc_reset(&bytes->headers);
-    meta_pairs_append(&bytes->headers, slice_str("Content-Type"), slice_str(file->content_type));
+    own_object_prepare(&bytes->file, act->run->shop->caller.env, file);
     bytes->held = file->bytes;
     bytes->file_next = next;
-    bytes->put = (struct meta_command){ .type = META_CMD_OBJECT_PUT };
-    bytes->put.object_put = (struct meta_object_put){
-        .bucket_id = file->bucket_id,
-        .key = enc_slice(&bytes->key),
-        .row = { .mtime_ms = env_wall_ms(env), .size = file->bytes.len, .checksum_algorithm = CHECKSUM_CRC64NVME,
-                 .etag = slice_of(bytes->etag, 2 * MD5_BYTES) },
-        .body = { .headers = enc_slice(&bytes->headers),
-                  .checksum = { .algorithm = CHECKSUM_CRC64NVME, .value = slice_of(bytes->sum, 8) } },
-    };
-    env_random(env, &bytes->put.object_put.row.nonce, sizeof(bytes->put.object_put.row.nonce));
     if (file->key.len > KEY_BYTES_MAX) {
         file_refused(act, META_INVALID);
     } else {
@@ -340,5 +308,5 @@ void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *n
 
 struct slice job_bytes_etag(const struct job_act *act)
 {
-    return act->bytes->put.object_put.row.etag;
+    return act->bytes->file.put.object_put.row.etag;
 }

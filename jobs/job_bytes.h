@@ -10,6 +10,7 @@
 #include "common/base/digest.h"
 #include "gateway/data/object_writer.h"
 #include "jobs/job_kind.h"
+#include "jobs/own_object.h"
 
 /* Asks for the act's version, and where its bytes are from `offset` on: act->call.op.object. One that is gone ends the act, CHANGED. */
 void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next);
@@ -23,13 +24,8 @@ void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from,
                        const struct meta_command *record, job_step *next);
 const struct object_writer_result *job_bytes_written(const struct job_act *act);
 
-struct job_file {
-    uint64_t bucket_id;
-    struct slice key;         /* copied, like the type */
-    const char *content_type;
-    struct slice bytes;       /* borrowed until `next`, or the act's end */
-};
-/* An object of the job's own, as a PUT would store it. `next` runs once it is there; else the job fails, and says why. */
+/* An object of the job's own, as a PUT would store it. `next` runs once it is there; else the job fails, and says why.
+ * Its bytes are borrowed until then, or the act's end. */
 void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next);
 /* In that `next`: the file's MD5 in hex. */
 struct slice job_bytes_etag(const struct job_act *act);

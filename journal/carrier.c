@@ -8,7 +8,7 @@
 #include "gateway/events/event_names.h"
 
 
-#define ARENA_BYTES (16u << 20) /* a page of the longest keys, three times over for their encoding */
+#define ARENA_BYTES (64u << 20) /* a run of the longest audit records; a page of changes needs a quarter */
 #define CLUSTER_BYTES 4         /* of its id, in those of messages */
 #define ID_TEXT_BYTES (2 * CLUSTER_BYTES + 1 + EVENT_SEQUENCER_BYTES)
 
@@ -142,12 +142,32 @@ static void changes_send(struct carrier *carrier, const struct event_scene *scen
     load->passed = carrier->count == 0 || run_send(carrier, &taken) ? load->page->count : carrier->places[taken];
 }
 
+static void records_send(struct carrier *carrier)
+{
+    struct carrier_load *load = carrier->load;
+    size_t taken;
+    if (carrier->config.format == EVENT_FORMAT_CLOUDEVENTS) {
+        (void)error_set(&load->error, ERRC_UNSUPPORTED, "audit records are no CloudEvents: the target needs another format");
+        return;
+    }
+    for (uint32_t i = 0; i < load->record_count; i++) {
+        struct slice id = terminated(carrier, load->records[i].id);
+        carrier->run[carrier->count++] = (struct target_message){ .id = (const char *)id.data, .event = "Audit", .bucket = "",
+                                                                  .key = id, .body = terminated(carrier, load->records[i].body) };
+    }
+    load->passed = run_send(carrier, &taken) ? load->record_count : (uint32_t)taken;
+}
+
 static void load_send(struct carrier *carrier)
 {
     struct carrier_load *load = carrier->load;
     const struct meta_changes_reply *page = load->page;
     struct event_scene scene = { .format = carrier->config.format, .cipher = carrier->shop->cipher, .region = carrier->shop->region };
     struct event_filter filter;
+    if (load->record_count > 0) {
+        records_send(carrier);
+        return;
+    }
     if (page == NULL) {
         test_send(carrier, &scene);
         return;

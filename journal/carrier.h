@@ -12,14 +12,20 @@
 
 struct carrier;
 
+struct carrier_record {
+    struct slice id, body;
+};
+
 struct carrier_load {
-    const struct meta_changes_reply *page; /* NULL: an operator's test */
+    const struct meta_changes_reply *page; /* NULL: audit records; without those an operator's test */
+    const struct carrier_record *records;
+    uint32_t record_count;                 /* at most TARGET_RUN_MAX */
     bool greets;                           /* the page's test message, instead of its changes */
     void (*done)(struct carrier_load *load);
 
     /* set before done */
     struct error error;                    /* as target_kind.send has it */
-    uint32_t passed;                       /* so many changes of the page, from the first on, need no more */
+    uint32_t passed;                       /* so many changes or records, from the first on, need no more */
     uint32_t delivered;
 };
 

@@ -102,6 +102,7 @@ struct server {
     _Atomic(struct server_background *) background; /* gc, repair, orphan sweep: server_background.h */
     _Atomic(struct server_jobs *) jobs;             /* server_jobs.h */
     _Atomic(struct server_journal *) journal;       /* server_journal.h */
+    struct server_logs *logs;                       /* server_logs.h; NULL in a storage node */
 
     struct principal *root;            /* whose keys `credentials` has */
     struct users_directory *identities; /* of a gateway */

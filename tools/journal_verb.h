@@ -6,6 +6,7 @@
 
 int admin_journal_run(int argc, char **argv);
 int admin_changes_run(int argc, char **argv); /* changes_verb.c */
+int admin_audit_run(int argc, char **argv);   /* audit_verb.c */
 int admin_target_run(int argc, char **argv);  /* target_verb.c */
 
 void format_journal_status(const json_t *status);

@@ -51,6 +51,7 @@ struct http_request {
     unsigned loop_index;     /* which of the front's loops: for state that is kept by loop */
     bool is_tls;
     const char *tls_version; /* static: "TLSv1.3"; NULL without TLS */
+    const char *tls_cipher;  /* likewise: "TLS_AES_128_GCM_SHA256" */
     bool is_head;
     bool expects_continue;   /* 100 is sent by the first http_body_read */
     uint64_t started_ns;     /* env_now_ns when the head was complete */

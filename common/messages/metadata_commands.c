@@ -486,7 +486,7 @@ static bool says_level_4(const struct meta_command *in)
 
 static bool says_level_7(const struct meta_command *in)
 {
-    bool says = has_document(in, META_DOC_NOTIFICATION) || has_document(in, META_DOC_JOURNAL) ||
+    bool says = has_document(in, META_DOC_NOTIFICATION) || has_document(in, META_DOC_JOURNAL) || has_document(in, META_DOC_LOGGING) ||
                 (in->type == META_CMD_JOB_PUT && in->job_put.job.kind == META_JOB_DUTY);
     for (uint32_t i = 0; in->type == META_CMD_JOB_STEP && i < in->job_step.count; i++) {
         says = says || in->job_step.changes[i].job.kind == META_JOB_DUTY;

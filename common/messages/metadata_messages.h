@@ -79,6 +79,7 @@ enum meta_document_kind {
     META_DOC_OPAQUE_ETAGS,         /* from level 6 on. There is one, empty, where uploads get ETags that are no MD5 */
     META_DOC_NOTIFICATION,         /* this and the next one: from level 7 on, and not by DOCUMENT_PUT (metadata_journal.h) */
     META_DOC_JOURNAL,              /* there is one, empty, while changes are recorded */
+    META_DOC_LOGGING,              /* from level 7 on */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))

@@ -9,6 +9,8 @@ struct run {
     bool bucket_allows;  /* the bucket's policy */
     unsigned acl;        /* enum acl_match, or-ed */
     const char *why;
+    struct access_ground own, of_bucket; /* the statement that denies, else the first that allows */
+    bool is_denied;                      /* by one of them */
 };
 
 static bool is_account(const struct run *run, struct slice canonical_id)
@@ -38,7 +40,7 @@ static bool wants_tags(const struct run *run)
     return access_wants(run->question->principal, run->question->bucket, "s3:ExistingObjectTag/");
 }
 
-static enum policy_effect policy_says(const struct run *run, const struct policy *policy, const char *action)
+static enum policy_effect policy_says(const struct run *run, const struct policy *policy, const char *action, struct access_ground *ground)
 {
     const struct access_question *question = run->question;
     struct policy_request request = {
@@ -48,7 +50,13 @@ static enum policy_effect policy_says(const struct run *run, const struct policy
         .value = question->value,
         .data = question->data,
     };
-    return policy_evaluate(policy, &request).effect;
+    const struct policy_decision said = policy_evaluate(policy, &request);
+    if (said.effect == POLICY_DENY || (said.effect == POLICY_ALLOW && ground->by == ACCESS_UNDECIDED && action == run->need->action)) {
+        *ground = (struct access_ground){ .by = ground == &run->own ? ACCESS_BY_USER_POLICY : ACCESS_BY_BUCKET_POLICY, .action = action,
+                                          .allows = said.effect == POLICY_ALLOW, .policy = policy_name(policy),
+                                          .statement = said.statement, .sid = said.sid };
+    }
+    return said.effect;
 }
 
 /* Whom no bucket policy keeps from reading, replacing and deleting it. */
@@ -65,7 +73,7 @@ static bool policies_ask(struct run *run)
     const struct access_question *question = run->question;
     const struct principal *principal = question->principal;
     for (size_t i = 0; i < principal->policy_count; i++) {
-        enum policy_effect effect = policy_says(run, principal->policies[i], run->need->action);
+        enum policy_effect effect = policy_says(run, principal->policies[i], run->need->action, &run->own);
         if (effect == POLICY_DENY) {
             run->why = "denied by a policy of the user";
             return false;
@@ -75,9 +83,9 @@ static bool policies_ask(struct run *run)
     if (question->bucket == NULL || question->bucket->policy == NULL || is_above_policy(run)) {
         return true;
     }
-    enum policy_effect effect = policy_says(run, question->bucket->policy, run->need->action);
+    enum policy_effect effect = policy_says(run, question->bucket->policy, run->need->action, &run->of_bucket);
     if (effect != POLICY_DENY && run->need->denied_with != NULL && !question->is_versioned &&
-        policy_says(run, question->bucket->policy, run->need->denied_with) == POLICY_DENY) {
+        policy_says(run, question->bucket->policy, run->need->denied_with, &run->of_bucket) == POLICY_DENY) {
         effect = POLICY_DENY;
     }
     run->bucket_allows = effect == POLICY_ALLOW;
@@ -215,6 +223,27 @@ static enum access_verdict bucket_decide(struct run *run)
     return overwrite_check(run);
 }
 
+/* Of another account's bucket both sides must allow: the bucket's is named. */
+static struct access_ground ground_of(const struct run *run, bool allows)
+{
+    struct access_ground ground = { .by = ACCESS_BY_RULE, .allows = allows, .action = run->need->action };
+    bool is_own = run->question->bucket == NULL || is_account(run, run->question->bucket_owner);
+    if (run->is_denied) {
+        ground = run->own.by != ACCESS_UNDECIDED && !run->own.allows ? run->own : run->of_bucket;
+    } else if (!allows) {
+        ground.why = run->why;
+    } else if (run->question->principal->kind == PRINCIPAL_ROOT) {
+        ground.by = ACCESS_BY_ROOT;
+    } else if (run->own_allows && is_own) {
+        ground = run->own;
+    } else if (run->bucket_allows) {
+        ground = run->of_bucket;
+    } else if (run->acl != 0) {
+        ground.by = ACCESS_BY_ACL;
+    }
+    return ground;
+}
+
 enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why)
 {
     struct run run = { .question = question, .need = need };
@@ -222,7 +251,8 @@ enum access_verdict access_decide(const struct access_question *question, const 
     if (need->on == ACCESS_ON_OBJECT && question->object == NULL && wants_tags(&run)) {
         return ACCESS_ASK_OBJECT;
     }
-    if (!policies_ask(&run)) {
+    run.is_denied = !policies_ask(&run);
+    if (run.is_denied) {
         verdict = ACCESS_DENIED;
     } else if (question->principal->kind == PRINCIPAL_ROOT) {
         verdict = ACCESS_ALLOWED;
@@ -231,6 +261,9 @@ enum access_verdict access_decide(const struct access_question *question, const 
         run.why = "no policy of the user allows it";
     } else {
         verdict = bucket_decide(&run);
+    }
+    if (question->ground != NULL && (verdict == ACCESS_ALLOWED || verdict == ACCESS_DENIED)) {
+        *question->ground = ground_of(&run, verdict == ACCESS_ALLOWED);
     }
     *ret_why = run.why;
     return verdict;

@@ -38,6 +38,26 @@ struct access_object {
     struct slice acl;
 };
 
+enum access_by {
+    ACCESS_UNDECIDED,
+    ACCESS_BY_ROOT,
+    ACCESS_BY_USER_POLICY,
+    ACCESS_BY_BUCKET_POLICY,
+    ACCESS_BY_ACL,
+    ACCESS_BY_RULE,                 /* none of these: nothing allows it, or a block or ownership forbids it; nothing is there to protect */
+};
+
+/* What decided. Its texts live as long as the principal and the bucket's documents. */
+struct access_ground {
+    enum access_by by;
+    bool allows;
+    const char *action;
+    struct slice policy;            /* the name of a user's */
+    size_t statement;               /* from 1; 0: no policy decided */
+    struct slice sid;
+    const char *why;                /* of a refusal */
+};
+
 struct access_question {
     const struct principal *principal;
     struct slice resource;          /* ARN */
@@ -49,6 +69,7 @@ struct access_question {
     const struct public_access_block *account_block; /* of the bucket owner's account; NULL: not looked up */
     bool (*value)(void *data, struct slice key, struct policy_values *ret); /* as in struct policy_request */
     void *data;
+    struct access_ground *ground;   /* set with ALLOWED and DENIED; may be NULL */
 };
 
 enum access_verdict {

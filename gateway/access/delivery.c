@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 
-#define SERVICE "s3.amazonaws.com"
 #define VALUE_COUNT 9
 
 struct values {
@@ -60,12 +59,12 @@ static enum policy_effect policy_says(const struct policy *policy, const struct 
         { "aws:SourceArn", "aws:SourceAccount", "aws:ResourceAccount", "s3:x-amz-acl", "aws:SecureTransport", "aws:PrincipalIsAWSService",
           "aws:PrincipalServiceName", "aws:CurrentTime", "aws:EpochTime" },
         { enc_slice(&source), account_in(d->target_policy, d->source_owner), account_in(d->target_policy, d->target_owner),
-          slice_str("bucket-owner-full-control"), slice_str("true"), slice_str("true"), slice_str(SERVICE), slice_str(time),
+          slice_str("bucket-owner-full-control"), slice_str("true"), slice_str("true"), slice_str(d->service), slice_str(time),
           slice_str(seconds) },
     };
     struct principal *nobody = principal_anonymous();
     const struct policy_request request = { .action = slice_str("s3:PutObject"), .resource = enc_slice(&resource), .principal = nobody,
-                                            .value = value_find, .data = &values, .service = slice_str(SERVICE) };
+                                            .value = value_find, .data = &values, .service = slice_str(d->service) };
     enum policy_effect effect = policy_evaluate(policy, &request).effect;
     principal_unref(nobody);
     enc_free(&source);
@@ -94,7 +93,8 @@ const char *delivery_refusal(const struct delivery *delivery)
 {
     enum policy_effect effect = target_says(delivery);
     if (effect != POLICY_ALLOW && !slice_equal(delivery->source_owner, delivery->target_owner)) {
-        return "the destination bucket is of another account, and its policy does not allow s3:PutObject to the service " SERVICE;
+        return "the destination bucket is of another account, and its policy does not allow s3:PutObject to the service "
+               DELIVERY_INVENTORY;
     }
     if (effect == POLICY_DENY) {
         return "the policy of the destination bucket denies s3:PutObject";

@@ -13,7 +13,11 @@
 
 #include <stdint.h>
 
+#define DELIVERY_INVENTORY "s3.amazonaws.com"
+#define DELIVERY_LOGGING "logging.s3.amazonaws.com" /* within an account only */
+
 struct delivery {
+    const char *service;               /* as policies name it: one of the above */
     struct slice source, source_owner; /* name; canonical id */
     struct slice target, target_owner;
     struct slice target_policy;        /* as it is stored; empty: none */

@@ -245,10 +245,14 @@ static void canned_add(struct identity_set *set)
 
 /* ---- policies ---- */
 
-static enum errc text_parse(struct slice text, struct policy **ret_policy)
+static enum errc text_parse(struct slice name, struct slice text, struct policy **ret_policy)
 {
     const struct policy_scope scope = { .kind = POLICY_IDENTITY };
-    return policy_parse(text, &scope, ret_policy, NULL); /* it was good when it was taken: the story is for whoever puts it */
+    enum errc rc = policy_parse(text, &scope, ret_policy, NULL); /* it was good when it was taken: the story is for whoever puts it */
+    if (rc == ERRC_OK) {
+        policy_name_set(*ret_policy, name);
+    }
+    return rc;
 }
 
 static void policies_parse(struct entry *entry)
@@ -258,10 +262,11 @@ static void policies_parse(struct entry *entry)
         return;
     }
     if (identity->kind == IDENTITY_POLICY) {
-        identity->damage = text_parse(identity->text, &entry->policy);
+        identity->damage = text_parse(identity->name, identity->text, &entry->policy);
     }
     for (uint32_t i = 0; i < identity->inline_count; i++) {
-        identity->refused = text_parse(identity->inlines[i].text, &entry->inlines[i]) != ERRC_OK || identity->refused;
+        identity->refused = text_parse(identity->inlines[i].name, identity->inlines[i].text, &entry->inlines[i]) != ERRC_OK ||
+            identity->refused;
     }
 }
 

@@ -82,6 +82,10 @@ struct policy_decision {
 /* The first Deny that matches, else the first Allow that matches, else POLICY_NONE. */
 struct policy_decision policy_evaluate(const struct policy *policy, const struct policy_request *request);
 
+/* For people who ask what decided; empty until it is given (copied), which is before anybody else has the policy. */
+void policy_name_set(struct policy *policy, struct slice name);
+struct slice policy_name(const struct policy *policy);
+
 /* Does any condition or variable name a key that begins with `prefix` (in any case)? Then what such keys need is fetched first. */
 bool policy_wants(const struct policy *policy, const char *prefix);
 

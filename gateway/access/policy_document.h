@@ -50,6 +50,7 @@ struct policy_statement {
 struct policy {
     struct arena arena;
     enum policy_kind kind;
+    struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;
 };

@@ -214,3 +214,13 @@ enum errc policy_parse(struct slice text, const struct policy_scope *scope, stru
     *ret = policy;
     return ERRC_OK;
 }
+
+void policy_name_set(struct policy *policy, struct slice name)
+{
+    policy->name = arena_copy(&policy->arena, name); /* stays empty where the arena is full */
+}
+
+struct slice policy_name(const struct policy *policy)
+{
+    return policy->name;
+}

@@ -268,7 +268,8 @@ static bool accepts_charge(const struct request *r)
 
 /* What policies ask for is held for one decision, and so much of it: the same header may be asked for by hundreds of conditions, and
  * DeleteObjects decides a thousand times. Whoever wants more may not, for a Deny could have been missed. */
-static enum access_verdict need_decide(struct request *r, struct access_check *check, const struct access_need *need)
+static enum access_verdict need_decide(struct request *r, struct access_check *check, const struct access_need *need,
+                                       struct access_ground *ret_ground)
 {
     arena_init(&r->values, VALUES_BYTES_MAX + VALUE_BYTES_MAX);
     struct access_question question = {
@@ -282,6 +283,7 @@ static enum access_verdict need_decide(struct request *r, struct access_check *c
         .account_block = check->has_account_block ? &check->account_block : NULL,
         .value = access_value,
         .data = check,
+        .ground = ret_ground,
     };
     check->deciding = need;
     enum access_verdict verdict = access_decide(&question, need, &check->why);
@@ -289,6 +291,9 @@ static enum access_verdict need_decide(struct request *r, struct access_check *c
     if (r->values.used_bytes > VALUES_BYTES_MAX) {
         check->why = "the policies ask for more than one request may cost";
         verdict = ACCESS_DENIED;
+        if (ret_ground != NULL) {
+            *ret_ground = (struct access_ground){ .by = ACCESS_BY_RULE, .action = need->action, .why = check->why };
+        }
     }
     arena_done(&r->values);
     return verdict;
@@ -339,9 +344,13 @@ static void check_decide(struct request *r)
     }
     while (check->at < check->need_count) {
         const struct access_need *need = &check->needs[check->at];
-        switch (need_decide(r, check, need)) {
-        case ACCESS_ALLOWED: break;
-        case ACCESS_DENIED: check_end(check, false); return;
+        struct access_ground ground;
+        switch (need_decide(r, check, need, &ground)) {
+        case ACCESS_ALLOWED: check->ground = check->at == 0 || check->ground.by == ACCESS_BY_RULE ? ground : check->ground; break;
+        case ACCESS_DENIED:
+            check->ground = ground;
+            check_end(check, false);
+            return;
         case ACCESS_ASK_OBJECT: object_ask(r, check); return;
         case ACCESS_ASK_ACCOUNT: account_ask(r, check, account_asked); return;
         }
@@ -502,7 +511,7 @@ bool access_may_list(struct request *r)
 {
     const struct access_need need = absence_need(r);
     struct access_check *check = &r->access;
-    return check->documents != NULL && need_decide(r, check, &need) == ACCESS_ALLOWED;
+    return check->documents != NULL && need_decide(r, check, &need, NULL) == ACCESS_ALLOWED;
 }
 
 bool access_charges(const struct request *r)
@@ -514,7 +523,7 @@ bool access_charges(const struct request *r)
 bool access_may_also(struct request *r, const char *action)
 {
     const struct access_need need = { .action = action, .on = ACCESS_ON_OBJECT };
-    return need_decide(r, &r->access, &need) == ACCESS_ALLOWED;
+    return need_decide(r, &r->access, &need, NULL) == ACCESS_ALLOWED;
 }
 
 void access_done(struct request *r)

@@ -43,6 +43,7 @@ struct access_check {
     enum errc status;               /* of the question that failed; OK: it was answered */
     bool allowed;                   /* the answer */
     const char *why;                /* not allowed: static, for the log */
+    struct access_ground ground;    /* of the need that was refused, else of the first one that something allowed */
 
     /* its own */
     size_t at;                      /* of needs */

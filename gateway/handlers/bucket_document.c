@@ -14,6 +14,7 @@
 #include "gateway/access/acl.h"
 #include "gateway/events/notification.h"
 #include "gateway/handlers/inventory_check.h"
+#include "gateway/handlers/logging_check.h"
 #include "gateway/handlers/write_class.h"
 #include "gateway/s3/s3_documents.h"
 #include "gateway/s3/s3_listing.h"
@@ -64,7 +65,7 @@ static const struct document_row rows[] = {
       NULL },
     { S3_OPERATION_PUT_BUCKET_NOTIFICATION_CONFIGURATION, S3_OPERATION_GET_BUCKET_NOTIFICATION_CONFIGURATION, 0, 0,
       META_DOC_NOTIFICATION, &notification_document, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
-    { S3_OPERATION_PUT_BUCKET_LOGGING, S3_OPERATION_GET_BUCKET_LOGGING, 0, 0, 0,
+    { S3_OPERATION_PUT_BUCKET_LOGGING, S3_OPERATION_GET_BUCKET_LOGGING, 0, 0, META_DOC_LOGGING,
       &s3_document_logging, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
     { 0, S3_OPERATION_GET_BUCKET_REPLICATION, S3_OPERATION_DELETE_BUCKET_REPLICATION, 0, 0, NULL, 0, false, 0,
       S3_ERROR_REPLICATION_CONFIGURATION_NOT_FOUND, NULL, NULL },
@@ -185,11 +186,12 @@ static void put_decided(struct request *r)
     }
 }
 
-/* Does it take the stored one away? An empty set of tags; STANDARD, which is the default without a document. */
+/* Does it take the stored one away? No tags; no logging; STANDARD, which is the default without a document. */
 static bool document_clears(const struct document_row *row, const struct s3_xml_node *root)
 {
     const struct s3_xml_node *tags = s3_xml_child(root, "TagSet");
     return (row->kind == META_DOC_TAGGING && (tags == NULL || tags->child == NULL)) ||
+           (row->kind == META_DOC_LOGGING && root->child == NULL) ||
            (row->kind == META_DOC_DEFAULT_CLASS && slice_equal_str(s3_xml_child_text(root, "DefaultStorageClass"), "STANDARD"));
 }
 
@@ -249,6 +251,23 @@ static void inventory_checked(struct request *r)
     put_propose(r, s3_param_get(&r->s3, "id")->value);
 }
 
+static void logging_checked(struct request *r)
+{
+    put_propose(r, SLICE_EMPTY);
+}
+
+static void logging_put(struct request *r)
+{
+    struct s3_logging logging;
+    if (s3_logging_of(r->state, &logging)) {
+        logging_check(r, &logging, logging_checked);
+    } else if (record_is_logged(&r->bucket)) {
+        logging_checked(r);
+    } else {
+        put_answer(r); /* at any level */
+    }
+}
+
 static void put_read(struct request *r)
 {
     static const struct storage_classes none;
@@ -256,8 +275,8 @@ static void put_read(struct request *r)
     struct slice id;
     if (id_read(r, row, &id) != S3_ERROR_NONE || document_write(r, row, id) != S3_ERROR_NONE) {
         request_fail(r);
-    } else if (row->kind == 0) {
-        put_answer(r);
+    } else if (row->kind == META_DOC_LOGGING) {
+        logging_put(r);
     } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
         write_class_list_ask(r, classes_asked);
     } else if (row->kind == META_DOC_NOTIFICATION) {

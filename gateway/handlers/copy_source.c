@@ -224,6 +224,8 @@ static void source_decided(struct request *r)
     if (!source_fits(r, source)) {
         return;
     }
+    r->has_written_size = true;
+    r->written_size = source->range.len;
     if (source->range.len == 0) {
         source->next(r);
     } else if (source->reply.inline_bytes.len > 0) {
@@ -236,6 +238,12 @@ static void source_decided(struct request *r)
     } else {
         source_take(r, source, &source->reply);
     }
+}
+
+static void source_checked(struct request *r)
+{
+    request_source_add(r, &((struct copy_source *)r->state)->access);
+    source_decided(r);
 }
 
 static void source_asked(struct request *r)
@@ -259,7 +267,7 @@ static void source_asked(struct request *r)
     *access = (struct access_check){ .bucket_name = source->from.bucket, .key = source->from.key, .version_id = source->from.version_id };
     access_check_found(access, &source->reply);
     access->need_count = access_actions_source(source->has_version, source->copies_tags && access->attributes.tags.len > 0, access->needs);
-    access_check_run(r, access, source_decided);
+    access_check_run(r, access, source_checked);
 }
 
 void copy_source_ask(struct request *r, struct copy_source *source, request_step *next)

@@ -23,6 +23,7 @@
 #include "gateway/handlers/overload.h"
 #include "gateway/handlers/request_meter.h"
 #include "gateway/handlers/request_rate.h"
+#include "gateway/handlers/request_record.h"
 #include "gateway/handlers/upload_body.h"
 #include "gateway/handlers/version_id.h"
 #include "gateway/s3/s3_condition.h"
@@ -119,6 +120,12 @@ struct request {
     void (*cleanup)(struct request *r); /* runs once at the end, may be NULL: frees what `state` holds */
 
     unsigned status;
+
+    /* for its record */
+    struct record_subject *subjects; /* besides its own */
+    uint64_t read_ns, head_ns;     /* the end of its body, the head of a streamed answer; 0: none */
+    bool has_written_size;
+    uint64_t written_size;         /* of what it makes, where that is not its body */
 };
 
 /* What an operation needs, and where it starts. */

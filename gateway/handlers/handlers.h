@@ -46,6 +46,8 @@ struct gateway_access {
     unsigned loop_index;     /* that it ran on */
 };
 
+struct request_record;
+
 struct gateway_config {
     struct env *env;
     struct data_store *store;             /* metadata client, session, cluster map, limits */
@@ -72,6 +74,10 @@ struct gateway_config {
     /* Called once for each request at its end, on its loop. May be NULL. */
     void (*access_log)(void *data, const struct gateway_access *access);
     void *access_log_data;
+    /* Likewise, once or more, for requests to buckets with access logs, or for all (request_record.h). May be NULL. */
+    void (*record)(void *data, const struct request_record *record);
+    void *record_data;
+    bool records_all;
     /* A loop begins or ends to refuse new requests, because questions or commands to the metadata service wait too long (overload.h).
      * On that loop. May be NULL. */
     void (*overload_changed)(unsigned loop_index, const char *what, bool refusing);

@@ -53,7 +53,8 @@ static void file_next(struct request *r)
         return;
     }
     const struct meta_bucket *target = &state->target->bucket;
-    const struct delivery delivery = { .source = r->s3.bucket, .source_owner = r->bucket.owner, .target = state->inventory.bucket,
+    const struct delivery delivery = { .service = DELIVERY_INVENTORY, .source = r->s3.bucket, .source_owner = r->bucket.owner,
+                                       .target = state->inventory.bucket,
                                        .target_owner = target->owner, .target_policy = access_documents(state->target).policy,
                                        .target_account = state->inventory.account, .key = file_key(r, state), .wall_ms = r->wall_ms };
     const char *why = delivery_refusal(&delivery);

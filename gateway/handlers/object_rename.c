@@ -186,6 +186,7 @@ static void source_decided(struct request *r)
     struct rename *state = r->state;
     const struct meta_row *row = &state->source.row;
     const char *failed = "";
+    request_source_add(r, &state->access);
     if (!state->access.allowed) {
         access_refuse(r, &state->access);
     } else if (!is_object(&state->source)) {

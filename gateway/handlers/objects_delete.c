@@ -30,6 +30,7 @@ struct delete_slot {
 struct objects_delete_state {
     struct s3_delete_request wanted;
     struct s3_deleted_entry *results;
+    struct record_subject *subjects; /* likewise; NULL: nobody wants them */
     uint16_t *turns;            /* indexes of entries; those that are to be decided anew come again at its end */
     size_t turn_count;
     uint8_t *tries;             /* of each entry: how often it was proposed in vain */
@@ -245,6 +246,9 @@ static void entry_authorized(struct request *r)
     }
     size_t entry = state->turns[state->next++];
     struct s3_deleted_entry *result = &state->results[entry];
+    if (state->subjects != NULL) {
+        state->subjects[entry].ground = state->access.ground;
+    }
     state->deciding = false;
     state->over = is_away(status) ? state->access.failed : state->over;
     result->error = state->access.failed != S3_ERROR_NONE ? state->access.failed : deletes_over(r);
@@ -278,10 +282,25 @@ static void entry_authorize(struct request *r)
     access_check_run(r, &state->access, entry_authorized);
 }
 
+static void entries_record(struct request *r)
+{
+    const struct objects_delete_state *state = r->state;
+    for (size_t i = state->subjects != NULL ? state->wanted.entry_count : 0; i-- > 0;) {
+        const struct s3_deleted_entry *result = &state->results[i];
+        state->subjects[i] = (struct record_subject){
+            .role = RECORD_OF_ENTRY, .bucket = &r->bucket, .bucket_name = r->s3.bucket, .key = result->key, .error = result->error,
+            .version_id = result->is_delete_marker ? result->marker_version_id : result->version_id,
+            .is_delete_marker = result->is_delete_marker, .ground = state->subjects[i].ground,
+        };
+        request_subject_add(r, &state->subjects[i]);
+    }
+}
+
 /* Clients repeat a request by themselves, but not single keys: where nothing has been decided, that is asked of them. */
 static void deletes_reply(struct request *r)
 {
     const struct objects_delete_state *state = r->state;
+    entries_record(r);
     if (!state->decided && state->over != S3_ERROR_NONE) {
         request_fail_with(r, state->over, NULL);
         return;
@@ -327,6 +346,7 @@ static void deletes_read(struct request *r)
     size_t count = state->wanted.entry_count;
     ASSERT(count <= S3_DELETE_OBJECTS_MAX);
     state->results = request_zalloc(r, count * sizeof(*state->results));
+    state->subjects = request_is_recorded(r, &r->bucket) ? request_zalloc(r, count * sizeof(*state->subjects)) : NULL;
     state->turn_count = count;
     state->turns = request_zalloc(r, count * DELETE_TRIES * sizeof(*state->turns));
     state->tries = request_zalloc(r, count * sizeof(*state->tries));

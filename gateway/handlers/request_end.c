@@ -109,6 +109,7 @@ static void request_dispose(struct request *r, uint64_t sent_bytes)
 {
     ASSERT(r->pending == 0);
     request_meter_count(r, sent_bytes); /* while the answers are there that hold its tags */
+    request_record_tell(r, sent_bytes);
     if (r->cleanup != NULL) {
         r->cleanup(r);
     }
@@ -226,6 +227,7 @@ void request_reply_start(struct request *r, unsigned status, uint64_t content_le
     r->replied = true;
     status = r->status_as != 0 ? r->status_as : status;
     r->status = status;
+    r->head_ns = env_now_ns(r->gateway->config.env);
     struct http_response response = {
         .status = status,
         .headers = r->headers,

@@ -477,6 +477,7 @@ static void on_piece(void *data, struct http_request *http, const struct http_pi
     }
     body->unpaid = piece->data;
     body->at_end = piece->is_end;
+    r->read_ns = piece->is_end ? env_now_ns(request_config(r)->env) : 0;
     body_pump(r);
 }
 

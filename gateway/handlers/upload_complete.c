@@ -143,6 +143,8 @@ static void complete_propose(struct request *r)
     };
     memcpy(command.upload_complete.upload_id, state->upload_id, UPLOAD_ID_BYTES);
     env_random(env, &command.upload_complete.nonce, sizeof(command.upload_complete.nonce));
+    r->has_written_size = true;
+    r->written_size = state->completed.bytes;
     (void)request_propose(r, &command, complete_committed); /* found again as r->calls */
 }
 

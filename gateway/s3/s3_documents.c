@@ -139,14 +139,3 @@ static enum s3_error encryption_check(struct arena *arena, struct s3_xml_node *r
 }
 
 const struct s3_document s3_document_encryption = { &encryption_rule, encryption_check, NULL };
-
-/* ---- not offered ---- */
-
-static enum s3_error logging_check(struct arena *arena, struct s3_xml_node *root, struct s3_error_info *err)
-{
-    (void)arena;
-    return root->child != NULL ? s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Access logs in a bucket are not offered.") : S3_ERROR_NONE;
-}
-
-static const struct s3_xml_rule logging_rule = { .name = "BucketLoggingStatus", .kind = S3_XML_ANY };
-const struct s3_document s3_document_logging = { &logging_rule, logging_check, NULL };

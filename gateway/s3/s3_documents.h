@@ -33,7 +33,6 @@ extern const struct s3_document s3_document_analytics; /* this and the next thre
 extern const struct s3_document s3_document_metrics;
 extern const struct s3_document s3_document_inventory;
 extern const struct s3_document s3_document_tiering;
-/* What is not offered: an empty document asks for nothing and passes, any other is NotImplemented. */
 extern const struct s3_document s3_document_logging;
 
 /* A stored one. */

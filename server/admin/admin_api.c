@@ -19,6 +19,7 @@
 #include "server/admin/admin_usage.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/server_logs.h"
 #include "server/server.h"
 #include "server/wait.h"
 
@@ -361,6 +362,7 @@ void admin_change_log(const struct server *server, const char *peer, const struc
     }
     char *body = body_shown(request->body);
     size_t body_len = strlen(body);
+    server_logs_admin(server->logs, &(struct admin_record){ peer, request->method, request->path, request->query, slice_of(body, body_len < LOGGED_BODY_BYTES ? body_len : LOGGED_BODY_BYTES), status });
     const struct log_field fields[] = {
         log_event("admin_change"),
         log_text("peer", peer),

@@ -46,6 +46,8 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     json_id_set(json, "cluster_id", server->dirs.cluster.bytes);
     json_id_set(json, "node_id", server->node_id.bytes);
     text_set(json, "data", options->data);
+    text_set(json, "audit_file", options->audit_file);
+    text_set(json, "audit_target", options->audit_target);
     address_set(json, "listen", &options->listen);
     address_set(json, "advertise", &options->advertise);
     address_set(json, "s3_listen", &options->s3_listen);

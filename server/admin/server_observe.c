@@ -7,6 +7,7 @@
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_jobs.h"
 #include "server/cluster/server_journal.h"
+#include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
@@ -228,6 +229,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     }
     server_jobs_metrics_write(atomic_load(&server->jobs), text);
     server_journal_metrics_write(atomic_load(&server->journal), text);
+    server_logs_metrics_write(server->logs, text);
     data_write(server, text);
     mem_free(view);
 }

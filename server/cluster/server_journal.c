@@ -23,6 +23,16 @@ void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_
     credentials_derive(&server->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);
 }
 
+void server_shop_fill(struct server *server, struct journal_shop *shop)
+{
+    bool alone = server->cluster == NULL;
+    *shop = (struct journal_shop){ .caller = { &server->meta, server->env, server->completions }, .cluster = server->credentials.cluster,
+                                   .node = server->node_id, .name = alone ? "server" : server->cluster->identity.name, .alone = alone,
+                                   .region = slice_str(server->options.region), .forbidden = server->options.forbid_targets,
+                                   .kind_find = target_kind_find };
+    server_targets_key(server, shop->key);
+}
+
 static unsigned leaders_level(void *data)
 {
     return voter_leads_since(data, 0) ? voter_level(data) : 0;
@@ -33,17 +43,13 @@ static void start_there(void *data)
     struct server_journal *journal = data;
     struct server *server = journal->server;
     const struct job_caller caller = { &server->meta, server->env, server->completions };
-    bool alone = server->cluster == NULL;
     if (server->voter != NULL) {
         journal->keeper = journal_keeper_start(&(struct journal_keeper_config){ caller, leaders_level, server->voter });
     }
-    if (alone || server->voter == NULL) {
+    if (server->cluster == NULL || server->voter == NULL) {
         journal->cipher = server_version_cipher(server);
-        journal->shop = (struct journal_shop){ .caller = caller, .cipher = journal->cipher, .cluster = server->credentials.cluster,
-                                               .node = server->node_id, .name = alone ? "server" : server->cluster->identity.name,
-                                               .alone = alone, .region = slice_str(server->options.region),
-                                               .forbidden = server->options.forbid_targets, .kind_find = target_kind_find };
-        server_targets_key(server, journal->shop.key);
+        server_shop_fill(server, &journal->shop);
+        journal->shop.cipher = journal->cipher;
         journal->delivery = journal_delivery_start(&journal->shop);
     }
 }

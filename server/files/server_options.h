@@ -81,6 +81,9 @@ struct server_options {
     unsigned start_without_count;
     unsigned threads;                /* S3 loops; 0: one per core */
     const char *forbid_targets;      /* ranges of addresses; NULL: none */
+    uint32_t access_log_interval_s;
+    const char *audit_file;          /* NULL: none, like the next */
+    const char *audit_target;
     const char *audit_log;           /* a file; NULL: none */
     bool metrics_auth;               /* /metrics wants a signature too */
     bool metrics_names;              /* without one it names buckets, users and access keys all the same */

@@ -16,6 +16,7 @@
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_node.h"
 #include "server/cluster/voter_links.h"
+#include "server/cluster/server_logs.h"
 #include "server/start/server_steps.h"
 #include "server/users/users_lookup.h"
 
@@ -41,6 +42,7 @@ static enum errc step_probe(struct server *server, struct error *e)
     bool serves_admin = options->command == SERVER_METADATA || options->command == SERVER_GATEWAY; /* not `cluster init` */
     if (rc == ERRC_OK && serves_admin) {
         rc = server_address_probe(&options->admin_listen, e);
+        rc = rc == ERRC_OK ? server_logs_probe(options, e) : rc;
     }
     return rc == ERRC_OK && options->listen.port != 0 ? server_address_probe(&options->listen, e) : rc;
 }
@@ -271,7 +273,7 @@ const server_step *cluster_steps(enum server_command command)
     static const server_step metadata[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_step_voter, step_port,
         cluster_step_member, step_voter_register, step_node_loops, step_map, server_step_session, cluster_renew_start, step_serve,
-        server_step_admin, NULL,
+        server_step_logs, server_step_admin, NULL,
     };
     static const server_step storage_node[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,
@@ -281,7 +283,7 @@ const server_step *cluster_steps(enum server_command command)
         server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
         step_voter_client,   step_voter_await,     step_node_loops,       step_map,          server_step_session,
         cluster_renew_start, step_heartbeat,       cluster_clock_start,   server_step_loops, server_step_identities,
-        server_step_gateway, server_step_defaults, server_step_admin,     server_step_front, NULL,
+        server_step_logs,    server_step_gateway,  server_step_defaults,  server_step_admin, server_step_front, NULL,
     };
     switch (command) {
     case SERVER_CLUSTER_INIT:

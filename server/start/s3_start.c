@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "gateway/handlers/limits_watch.h"
 #include "server/admin/trace.h"
+#include "server/cluster/server_logs.h"
 #include "server/minio/minio_door.h"
 #include "server/server.h"
 #include "server/start/access_log.h"
@@ -108,6 +109,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .class_k = server->class_k, .class_m = server->class_m, .loop_count = server->s3.loop_count,
         .lifecycle_day_ms = options->lifecycle_day_s * UINT64_C(1000),
         .access_log = on_access, .access_log_data = server, .overload_changed = on_overload_changed,
+        .record = server_logs_record, .record_data = server->logs, .records_all = server_logs_audits(server->logs),
     };
     credentials_derive(&server->credentials, "version id", config.version_key, sizeof(config.version_key));
     credentials_derive(&server->credentials, "list token", config.token_key, sizeof(config.token_key));

@@ -16,6 +16,7 @@
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_jobs.h"
 #include "server/cluster/server_journal.h"
+#include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/files/first_start.h"
 #include "server/proof/disk_logs.h"
@@ -45,7 +46,8 @@ enum errc server_step_tls(struct server *server, struct error *e)
 static enum errc start_ports(struct server *server, struct error *e)
 {
     enum errc rc = server_probe_front(server, e);
-    return rc == ERRC_OK ? server_address_probe(&server->options.admin_listen, e) : rc;
+    rc = rc == ERRC_OK ? server_address_probe(&server->options.admin_listen, e) : rc;
+    return rc == ERRC_OK ? server_logs_probe(&server->options, e) : rc;
 }
 
 /* ---- step 1: directories ---- */
@@ -387,6 +389,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         server_step_scrubs,
         server_step_loops,
         server_step_identities,
+        server_step_logs,
         server_step_gateway,
         server_step_defaults,
         server_step_admin,
@@ -516,6 +519,9 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     atomic_store(&server->ready, false);
     stop_watch_step(watch, "requests under way");
     server_s3_drain(server);
+    stop_watch_step(watch, "access logs");
+    server_logs_stop_buckets(server->logs);
+    stop_watch_step(watch, "requests to the admin port");
     if (server->cluster != NULL) { /* verbs that ask voters end soon too */
         metadata_client_hurry(&server->meta, env_now_ns(server->env) + LAST_CALLS_NS);
     }
@@ -537,6 +543,8 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     stop_watch_step(watch, "connections");
     server_s3_join(server);
     server_admin_end(server);
+    stop_watch_step(watch, "the audit");
+    server_logs_stop_audit(server->logs);
     stop_services(server, watch);
     stop_watch_step(watch, "the last threads");
     if (server->cluster != NULL) {
@@ -552,6 +560,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
         wait_run(server->completions, session_destroy_there, server->session);
     }
     server_s3_free(server);
+    server_logs_free(server->logs);
     if (server->map != NULL) {
         cluster_map_destroy(server->map);
     }

@@ -195,13 +195,29 @@ def notification(world):
     answered(put(world, bucket, "notification", "<Notification/>"), 400, "MalformedXML")
 
 
-@case("PutBucketLogging", "an empty document switches off", "API_PutBucketLogging", differs="any other document is 501 NotImplemented")
+@case("PutBucketLogging", "it is returned as it was put, and an empty document switches off", "API_PutBucketLogging",
+      differs="the target needs no policy for the logging service; the caller must be allowed to write there")
 def logging(world):
+    bucket, target = world.bucket(), world.bucket()
+    enabled = {"TargetBucket": target, "TargetPrefix": "logs/", "TargetObjectKeyFormat": {"SimplePrefix": {}}}
+    world.s3.put_bucket_logging(Bucket=bucket, BucketLoggingStatus={"LoggingEnabled": enabled})
+    equal(world.s3.get_bucket_logging(Bucket=bucket)["LoggingEnabled"], enabled, "configuration")
+    for _ in range(2):
+        answered(put(world, bucket, "logging", "<BucketLoggingStatus/>"), 200)
+        equal(world.s3.get_bucket_logging(Bucket=bucket).get("LoggingEnabled"), None, "switched off")
+
+
+@case("PutBucketLogging", "a target that is not there is 400 InvalidTargetBucketForLogging", "API_Error")
+def logging_without_target(world):
+    answered(put(world, world.bucket(), "logging", "<BucketLoggingStatus><LoggingEnabled><TargetBucket>not-there</TargetBucket><TargetPrefix/>"
+                                                   "</LoggingEnabled></BucketLoggingStatus>"), 400, "InvalidTargetBucketForLogging")
+
+
+@case("PutBucketLogging", "TargetGrants are not offered: 501", "Choice")
+def logging_grants(world):
     bucket = world.bucket()
-    answered(put(world, bucket, "logging", "<BucketLoggingStatus/>"), 200)
-    refused = answered(put(world, bucket, "logging", "<BucketLoggingStatus><LoggingEnabled><TargetBucket>b</TargetBucket><TargetPrefix/>"
-                                                     "</LoggingEnabled></BucketLoggingStatus>"), 501, "NotImplemented")
-    equal(refused.value("Message"), "Access logs in a bucket are not offered.", "message")
+    answered(put(world, bucket, "logging", f"<BucketLoggingStatus><LoggingEnabled><TargetBucket>{bucket}</TargetBucket><TargetPrefix/>"
+                                           "<TargetGrants><Grant/></TargetGrants></LoggingEnabled></BucketLoggingStatus>"), 501, "NotImplemented")
 
 
 @case("PutBucketLogging", "the namespace of the page's own examples is taken", "API_PutBucketLogging")

@@ -1,0 +1,29 @@
+/*
+ * record_lines - a request's record as one line, with its line end: of an access log (S3-SURFACE 4.25), of the audit (docs/AUDIT.md).
+ *
+ * No signature, token or byte that could end a field or a line is written as it came. Pure.
+ */
+#ifndef JOURNAL_LOGS_RECORD_LINES_H
+#define JOURNAL_LOGS_RECORD_LINES_H
+
+#include "gateway/handlers/request_record.h"
+
+struct admin_record {
+    const char *peer;
+    struct slice method, path, query;
+    struct slice body; /* without secrets */
+    unsigned status;
+};
+
+void access_line_write(struct enc *out, const struct request_record *record);
+
+/* `node`: the name of this process. */
+void audit_line_write(struct enc *out, const char *node, const struct request_record *record);
+void audit_line_write_admin(struct enc *out, struct env *env, const char *node, const struct admin_record *record);
+void audit_line_write_lost(struct enc *out, struct env *env, const char *node, uint64_t count);
+struct slice audit_line_id(struct slice line); /* of one that was written here */
+
+/* A URL or the target of a request: what is secret in its query is XXXX; quotes, backslashes and all but printable ASCII are %XX. */
+void record_url_write(struct enc *out, struct slice url);
+
+#endif
