@@ -51,7 +51,7 @@ def each_reader_has_its_place(world):
     equal((lines(up, "one"), lines(up, "slow")), ([], []), "new readers")
     puts(s3, "a", "b\x1b")
     time.sleep(0.01)
-    between = datetime.datetime.now(datetime.timezone.utc).isoformat()
+    between = datetime.datetime.now(datetime.UTC).isoformat()
     time.sleep(0.01)
     s3.delete("bucket", "a")
     first = lines(up, "one")

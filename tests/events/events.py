@@ -15,7 +15,15 @@ import socket
 import threading
 import time
 
-from event_world import Hook, configure, key_of, records_of, rule, through_faults, within
+from event_world import (
+    Hook,
+    configure,
+    key_of,
+    records_of,
+    rule,
+    through_faults,
+    within,
+)
 
 # isort: split
 from cluster import with_cluster

@@ -22,8 +22,8 @@ from s3http import md5_base64
 from server_world import equal, has, run_cases, true
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
-FIELDS = ("owner bucket time address requester id operation key uri status error sent size total turnaround referer agent version host_id "
-          "signature cipher auth host tls access_point acl").split()
+FIELDS = ["owner", "bucket", "time", "address", "requester", "id", "operation", "key", "uri", "status", "error", "sent", "size", "total",
+          "turnaround", "referer", "agent", "version", "host_id", "signature", "cipher", "auth", "host", "tls", "access_point", "acl"]
 
 
 def ok(answer):

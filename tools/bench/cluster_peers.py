@@ -20,13 +20,13 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
 
-import document  # noqa: E402
-import peers_report  # noqa: E402
-import warp  # noqa: E402
-from bench_peers import Group, of_size, take_turns  # noqa: E402
-from counter import Skip  # noqa: E402
-from local_cluster import Cluster  # noqa: E402
-from peers import START_SECONDS, Cairn, Minio  # noqa: E402
+import document
+import peers_report
+import warp
+from bench_peers import Group, of_size, take_turns
+from counter import Skip
+from local_cluster import Cluster
+from peers import START_SECONDS, Cairn, Minio
 
 NODES = 6
 ADDRESSES = [f"192.0.2.{number}" for number in range(1, NODES + 1)]
@@ -64,6 +64,8 @@ class OtherCluster(CairnCluster):
 
 
 class MinioCluster(Minio):
+    program: str
+
     def start(self, folder: str) -> None:
         self.access, self.secret, self.port = "BENCH" + secrets.token_hex(6).upper(), secrets.token_hex(20), MINIO_PORT
         environment = dict(os.environ, **self.command(folder)[1])

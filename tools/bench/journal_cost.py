@@ -20,8 +20,9 @@ sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests"
 
 import document
 from local_cluster import bench
-from server import Server, binary
 from usage import thread_seconds
+
+from server import Server, binary  # type: ignore[attr-defined]
 
 STEP = 30_000
 LIMIT_MIB = 32

@@ -17,10 +17,11 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
 
-import document  # noqa: E402
-from local_cluster import bench  # noqa: E402
-from server import Server, binary  # noqa: E402
-from usage import thread_seconds  # noqa: E402
+import document
+from local_cluster import bench
+from usage import thread_seconds
+
+from server import Server, binary  # type: ignore[attr-defined]
 
 STEP = 100_000
 STEPS_OF_A_ROW = 3  # compactions come in bursts

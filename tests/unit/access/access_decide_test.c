@@ -134,6 +134,8 @@ static enum access_verdict ask(struct access_question *question, const struct ro
 {
     const char *why = NULL;
     struct public_access_block block = public_access_block_parse(text(row->account_block));
+    struct access_ground ground = { .by = ACCESS_UNDECIDED };
+    question->ground = &ground;
     enum access_verdict verdict = access_decide(question, row->need, &why);
     while (verdict == ACCESS_ASK_OBJECT || verdict == ACCESS_ASK_ACCOUNT) {
         if (verdict == ACCESS_ASK_OBJECT) {
@@ -146,6 +148,10 @@ static enum access_verdict ask(struct access_question *question, const struct ro
         verdict = access_decide(question, row->need, &why);
     }
     assert_true(verdict == ACCESS_ALLOWED || why != NULL);
+    assert_int_equal(ground.allows, verdict == ACCESS_ALLOWED);
+    assert_int_equal(ground.statement > 0, ground.by == ACCESS_BY_USER_POLICY || ground.by == ACCESS_BY_BUCKET_POLICY);
+    assert_true(ground.allows || ground.statement > 0 || ground.why != NULL);
+    question->ground = NULL;
     return verdict;
 }
 
