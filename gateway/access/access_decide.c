@@ -10,6 +10,7 @@ struct run {
     unsigned acl;        /* enum acl_match, or-ed */
     const char *why;
     struct access_ground own, of_bucket; /* the statement that denies, else the first that allows */
+    bool is_foreign;                     /* it is another account that has to allow it */
     bool is_denied;                      /* by one of them */
 };
 
@@ -196,6 +197,7 @@ static enum access_verdict bucket_decide(struct run *run)
         authority = question->object->owner;
         run->bucket_allows = run->bucket_allows && slice_equal(authority, question->bucket_owner);
     }
+    run->is_foreign = !is_account(run, authority);
     grants_ask(run);
     block_apply(run, &question->bucket->block);
     if (run->need->of_upload && !is_allowed(run, authority)) {
@@ -223,18 +225,17 @@ static enum access_verdict bucket_decide(struct run *run)
     return overwrite_check(run);
 }
 
-/* Of another account's bucket both sides must allow: the bucket's is named. */
+/* Of what is another account's both sides must allow: that one's is named. */
 static struct access_ground ground_of(const struct run *run, bool allows)
 {
     struct access_ground ground = { .by = ACCESS_BY_RULE, .allows = allows, .action = run->need->action };
-    bool is_own = run->question->bucket == NULL || is_account(run, run->question->bucket_owner);
     if (run->is_denied) {
         ground = run->own.by != ACCESS_UNDECIDED && !run->own.allows ? run->own : run->of_bucket;
     } else if (!allows) {
         ground.why = run->why;
     } else if (run->question->principal->kind == PRINCIPAL_ROOT) {
         ground.by = ACCESS_BY_ROOT;
-    } else if (run->own_allows && is_own) {
+    } else if (run->own_allows && !run->is_foreign) {
         ground = run->own;
     } else if (run->bucket_allows) {
         ground = run->of_bucket;

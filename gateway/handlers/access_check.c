@@ -389,9 +389,17 @@ enum s3_error access_expected_owner(struct request *r, const char *header, struc
     return slice_equal_str(owner, id) ? S3_ERROR_NONE : s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, NULL);
 }
 
+void access_refusal_note(struct request *r, const struct access_check *check)
+{
+    const struct access_ground rule = { .by = ACCESS_BY_RULE, .action = check->need_count > 0 ? check->needs[0].action : "",
+                                        .why = check->why };
+    r->access.ground = check->ground.by != ACCESS_UNDECIDED && !check->ground.allows ? check->ground : rule;
+}
+
 void access_refuse(struct request *r, const struct access_check *check)
 {
     const char *message = NULL;
+    access_refusal_note(r, check);
     if (check->why != NULL) {
         request_cause(r, check->why);
     }

@@ -87,6 +87,8 @@ void access_document(struct request *r, const struct access_document *document, 
 /* All of that for a handler that has asked for bucket and object at once; sets r->bucket. A missing bucket is answered in here, and so is
  * another owner than x-amz-expected-bucket-owner. */
 void access_object_read(struct request *r, const struct meta_object_reply *reply, void (*next)(struct request *r));
+/* For the request's record, before a 403 with words of the caller's. */
+void access_refusal_note(struct request *r, const struct access_check *check);
 /* Answers 403. */
 void access_refuse(struct request *r, const struct access_check *check);
 

@@ -123,6 +123,8 @@ struct request {
 
     /* for its record */
     struct record_subject *subjects; /* besides its own */
+    struct record_subject *kept;   /* its own, where that is not the last that it worked on */
+    size_t kept_header_count;
     uint64_t read_ns, head_ns;     /* the end of its body, the head of a streamed answer; 0: none */
     bool has_written_size;
     uint64_t written_size;         /* of what it makes, where that is not its body */

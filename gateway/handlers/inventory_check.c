@@ -41,6 +41,7 @@ static void caller_decided(struct request *r)
     if (((struct state *)r->state)->check.allowed) {
         file_next(r);
     } else {
+        access_refusal_note(r, &((struct state *)r->state)->check);
         refuse(r, "you are not allowed s3:PutObject for its files in the destination bucket");
     }
 }

@@ -68,6 +68,7 @@ static void caller_decided(struct request *r)
     if (state->check.allowed) {
         state->next(r);
     } else {
+        access_refusal_note(r, &state->check);
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, "You are not allowed s3:PutObject for the log files in the target bucket.");
     }
 }

@@ -282,14 +282,20 @@ static void entry_authorize(struct request *r)
     access_check_run(r, &state->access, entry_authorized);
 }
 
+/* What is too long for a key, or for a version id, is shown to be so and no more. */
+static struct slice cut_off(struct slice text)
+{
+    return slice_of(text.data, text.len <= KEY_BYTES_MAX ? text.len : KEY_BYTES_MAX + 1);
+}
+
 static void entries_record(struct request *r)
 {
     const struct objects_delete_state *state = r->state;
     for (size_t i = state->subjects != NULL ? state->wanted.entry_count : 0; i-- > 0;) {
         const struct s3_deleted_entry *result = &state->results[i];
         state->subjects[i] = (struct record_subject){
-            .role = RECORD_OF_ENTRY, .bucket = &r->bucket, .bucket_name = r->s3.bucket, .key = result->key, .error = result->error,
-            .version_id = result->is_delete_marker ? result->marker_version_id : result->version_id,
+            .role = RECORD_OF_ENTRY, .bucket = &r->bucket, .bucket_name = r->s3.bucket, .key = cut_off(result->key), .error = result->error,
+            .version_id = result->is_delete_marker ? result->marker_version_id : cut_off(result->version_id),
             .is_delete_marker = result->is_delete_marker, .ground = state->subjects[i].ground,
         };
         request_subject_add(r, &state->subjects[i]);

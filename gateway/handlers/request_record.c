@@ -65,6 +65,13 @@ static struct record_subject own_subject(const struct request *r)
     return own;
 }
 
+void request_subject_keep(struct request *r)
+{
+    r->kept = request_zalloc(r, sizeof(*r->kept));
+    *r->kept = own_subject(r);
+    r->kept_header_count = r->s3.header_count;
+}
+
 void request_record_tell(struct request *r, uint64_t sent_bytes)
 {
     const struct gateway_config *config = request_config(r);
@@ -73,9 +80,11 @@ void request_record_tell(struct request *r, uint64_t sent_bytes)
     }
     uint64_t now_ns = env_now_ns(config->env);
     uint64_t read_ns = r->read_ns != 0 ? r->read_ns : r->http->started_ns, head_ns = r->head_ns > read_ns ? r->head_ns : now_ns;
-    struct record_subject own = own_subject(r);
+    struct record_subject own = r->kept != NULL ? *r->kept : own_subject(r);
+    struct s3_request s3 = r->s3;
+    s3.header_count = r->kept != NULL ? r->kept_header_count : s3.header_count;
     struct request_record record = {
-        .s3 = &r->s3, .http = r->http, .auth = &r->auth, .id = r->id, .host_id = r->host_id, .address = request_address(r),
+        .s3 = &s3, .is_cut = r->cut, .http = r->http, .auth = &r->auth, .id = r->id, .host_id = r->host_id, .address = request_address(r),
         .is_website = r->site != NULL, .wall_ms = r->wall_ms, .received_bytes = r->body.seen_bytes, .sent_bytes = sent_bytes,
         .total_ms = (now_ns - r->http->started_ns) / NS_PER_MS, .turnaround_ms = (head_ns - read_ns) / NS_PER_MS,
     };

@@ -42,6 +42,7 @@ struct request_record {
     const char *id, *host_id;
     struct slice address;
     bool is_website;
+    bool is_cut;                      /* the answer was begun and could not be finished */
     uint64_t wall_ms;
     unsigned status;                  /* 0: the client left before there was one */
     enum s3_error error;
@@ -60,6 +61,8 @@ void request_subject_add(struct request *r, struct record_subject *subject);
 /* After the check of a source, as it is now. */
 struct access_check;
 void request_source_add(struct request *r, const struct access_check *check);
+/* The request goes on with other keys, as a website does after a refusal: its record stays that of the present one. */
+void request_subject_keep(struct request *r);
 /* At the end, while the answers of the metadata are still there. */
 void request_record_tell(struct request *r, uint64_t sent_bytes);
 

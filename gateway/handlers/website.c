@@ -174,6 +174,7 @@ void website_refused(struct request *r)
     struct slice key = site->place.key;
     if (site->step == SITE_CONFIGURATION || site->step == SITE_OBJECT) {
         site->refusal = r->err;
+        request_subject_keep(r);
     }
     int status = s3_error_status(site->refusal.code);
     bool may_be_folder = site->step == SITE_OBJECT && (status == 404 || status == 403) && key.len > 0 && key.data[key.len - 1] != '/';

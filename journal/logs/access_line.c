@@ -22,17 +22,21 @@ static void escaped_write(struct enc *out, struct slice text, bool keeps_spaces)
     }
 }
 
+/* By its end: a URL that was copied out of a page has "amp;" before each name. */
 static bool is_secret(struct slice raw_name)
 {
+    static const char *const ends[] = { "Signature", "Security-Token", "encryption-customer-key" };
     uint8_t decoded[SECRET_NAME_BYTES_MAX];
     size_t len;
     if (raw_name.len > sizeof(decoded) || !s3_uri_decode(raw_name, true, decoded, &len)) {
         return false;
     }
-    struct slice name = slice_of(decoded, len);
-    return s3_name_equal(name, "X-Amz-Signature") || s3_name_equal(name, "Signature") || s3_name_equal(name, "X-Amz-Security-Token") ||
-           s3_name_equal(name, "x-amz-server-side-encryption-customer-key") ||
-           s3_name_equal(name, "x-amz-copy-source-server-side-encryption-customer-key");
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        if (len >= strlen(ends[i]) && s3_name_equal(slice_skip(slice_of(decoded, len), len - strlen(ends[i])), ends[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static size_t until(struct slice text, char end)

@@ -65,7 +65,8 @@ static json_t *decision_json(const struct access_ground *ground)
         [ACCESS_BY_ROOT] = "root", [ACCESS_BY_USER_POLICY] = "user-policy", [ACCESS_BY_BUCKET_POLICY] = "bucket-policy",
         [ACCESS_BY_ACL] = "acl", [ACCESS_BY_RULE] = "rule",
     };
-    json_t *json = json_pack("{s:s,s:s,s:s}", "effect", ground->allows ? "Allow" : "Deny", "action", ground->action, "by",
+    json_t *json = json_pack("{s:s,s:s,s:s}", "effect", ground->allows ? "Allow" : "Deny", "action",
+                             ground->action != NULL ? ground->action : "", "by",
                              names[ground->by]);
     text_set(json, "policy", ground->policy);
     if (ground->statement > 0) {
@@ -86,6 +87,9 @@ static void exchange_set(json_t *json, const struct request_record *record)
     text_set(json, "user_agent", s3_header_get(record->s3, "User-Agent", &agent) ? agent : SLICE_EMPTY);
     number_set(json, "received", record->received_bytes);
     number_set(json, "sent", record->sent_bytes);
+    if (record->is_cut) {
+        (void)json_object_set_new_nocheck(json, "cut", json_true());
+    }
     number_set(json, "ms", record->total_ms);
     enc_free(&url);
 }

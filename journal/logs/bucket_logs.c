@@ -15,6 +15,7 @@
 #define DAY_MS UINT64_C(86400000)
 #define NS_PER_MS UINT64_C(1000000)
 #define AGAIN_MS 2000
+#define STOP_FAILS_MS 3000 /* a failure so long after the stop began ends it */
 #define BATCH_BYTES 2048u /* what one without lines counts as */
 
 struct batch {
@@ -51,6 +52,7 @@ struct bucket_logs {
     struct timer timer;
     bool rests;                /* after a failure: until the timer */
     bool gives_up;
+    uint64_t stop_ns;
     struct batch *batch;       /* that is worked on */
     struct job_call call;
     struct own_object file;
@@ -89,18 +91,22 @@ static void turn_end(struct bucket_logs *logs, const char *dropped_because)
     next_take(logs);
 }
 
-/* It comes again behind the others. */
+/* It comes again behind the others; at a stop there is no later. */
 static void turn_fail(struct bucket_logs *logs, enum errc status, const struct error *story)
 {
     struct batch *batch = logs->batch;
-    LOG_WARN(log_event("access_log_delayed"), log_slice("bucket", batch->name),
-             log_text("reason", story->code != ERRC_OK ? story->text : errc_text(status)));
-    (void)pthread_mutex_lock(&logs->lock);
-    list_append(&logs->urgent, &batch->turn);
-    (void)pthread_mutex_unlock(&logs->lock);
+    const char *why = story->code != ERRC_OK ? story->text : errc_text(status);
+    logs->rests = logs->stopped == NULL;
+    if (logs->rests) {
+        LOG_WARN(log_event("access_log_delayed"), log_slice("bucket", batch->name), log_text("reason", why));
+        (void)pthread_mutex_lock(&logs->lock);
+        list_append(&logs->urgent, &batch->turn);
+        (void)pthread_mutex_unlock(&logs->lock);
+    } else {
+        batch_end(logs, batch, why);
+        logs->gives_up = env_now_ns(logs->config.caller.env) - logs->stop_ns > STOP_FAILS_MS * NS_PER_MS;
+    }
     logs->batch = NULL;
-    logs->gives_up = logs->stopped != NULL;
-    logs->rests = !logs->gives_up;
     timer_start(logs->config.caller.executor, &logs->timer, logs->rests ? AGAIN_MS : 0);
 }
 
@@ -371,6 +377,7 @@ const struct bucket_logs_figures *bucket_logs_figures(const struct bucket_logs *
 
 void bucket_logs_stop(struct bucket_logs *logs, void (*done)(void *data), void *data)
 {
+    logs->stop_ns = env_now_ns(logs->config.caller.env);
     logs->stopped = done;
     logs->stopped_data = data;
     logs->rests = false;

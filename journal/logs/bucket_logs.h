@@ -32,7 +32,7 @@ struct bucket_logs_figures {
 struct bucket_logs *bucket_logs_create(const struct bucket_logs_config *config);
 void bucket_logs_add(struct bucket_logs *logs, const struct request_record *record);
 const struct bucket_logs_figures *bucket_logs_figures(const struct bucket_logs *logs);
-/* Delivers all that waits; after the first failure that may pass, the rest is dropped. So are lines that come after `done`. */
+/* Tries all that waits once; where failures take long the rest is dropped. So are lines that come after `done`. */
 void bucket_logs_stop(struct bucket_logs *logs, void (*done)(void *data), void *data);
 void bucket_logs_destroy(struct bucket_logs *logs); /* NULL is fine; stopped, and the executor has run all that was posted */
 

@@ -13,12 +13,12 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from event_world import Hook, within
+from event_world import Hook, free_port, within
 
 # isort: split
 from cluster import with_cluster
 from quotas import text, user, verb
-from s3http import md5_base64
+from s3http import S3, md5_base64
 from server_world import equal, has, run_cases, true
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
@@ -252,6 +252,27 @@ def who_deleted_this_key(world):
     world.refused(dirs, "--audit-file", "--audit-file", os.path.join(world.base, "no", "folder"))
 
 
+def the_refusal_is_what_is_recorded(world):
+    """Not the error document of a website, not what was allowed before, and no more of a key than a key can be."""
+    path, port = os.path.join(world.dir("audit"), "audit.json"), free_port()
+    _, up, s3 = begin(world, "--audit-file", path, "--website-listen", f"127.0.0.1:{port}")
+    ok(s3.put("bucket", "error.html", b"no", {"x-amz-acl": "public-read"}))
+    ok(s3.put("bucket", "secret", b"hush"))
+    ok(document(s3, "/bucket", "website=", "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument>"
+                "<ErrorDocument><Key>error.html</Key></ErrorDocument></WebsiteConfiguration>"))
+    answer = S3("127.0.0.1", port, "", "").raw(s3.head("GET", "/secret", {"host": "bucket", "user-agent": "browser"}))
+    equal((answer.status, answer.body), (403, b"no"), "the error document")
+    ok(document(s3, "/bucket", "publicAccessBlock=", "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls>"
+                "</PublicAccessBlockConfiguration>"))
+    equal(s3.put("bucket", "open", b"", {"x-amz-acl": "public-read"}).status, 403, "a public ACL")
+    ok(document(s3, "/bucket", "delete=", deletion("k" * 100000), "POST"))
+    within(10, "written", lambda: len(found(up, "--refused")) == 3)
+    page, blocked, entry = found(up, "--refused")
+    equal((page["key"], page["decision"]["effect"], page["user_agent"]), ("secret", "Deny", "browser"), "the page")
+    equal(blocked["decision"], {"effect": "Deny", "action": "s3:PutObject", "by": "rule", "reason": "public ACLs are blocked"}, "the block")
+    equal((len(entry["key"]), entry["error"]), (1025, "KeyTooLongError"), "the long key")
+
+
 def a_target_gets_the_audit_when_it_comes(world):
     hook = Hook(up=False)
     _, up, s3 = begin(world, "--audit-target", "siem")
@@ -305,6 +326,7 @@ def each_gateway_delivers_its_lines(_world):
 
 CASES = {case.__name__: case for case in (
     lines_are_awss_and_complete_at_a_stop, a_target_must_fit, files_come_by_time_and_by_size, who_deleted_this_key,
+    the_refusal_is_what_is_recorded,
     a_target_gets_the_audit_when_it_comes, what_is_lost_is_told, each_gateway_delivers_its_lines)}
 
 if __name__ == "__main__":

@@ -113,8 +113,9 @@ static void subresources_never_fall_through(void **state)
         for (size_t i = 0; row->query[0] != '\0' && i < 15; i++) {
             struct shot shot = { .header_count = 0 };
             char target[128];
-            if (op == S3_OPERATION_LIST_OBJECTS_V2 && i % 3 == 2) {
-                continue; /* on a key, list-type means nothing */
+            bool is_journals = strcmp(row->query, "events") == 0 || strcmp(row->query, "changes") == 0;
+            if ((op == S3_OPERATION_LIST_OBJECTS_V2 || is_journals) && i % 3 == 2) {
+                continue; /* on a key these mean nothing */
             }
             arena_init(&shot.arena, 1u << 16);
             (void)snprintf(target, sizeof(target), "%s?%s%s", paths[i % 3], row->query, op == S3_OPERATION_LIST_OBJECTS_V2 ? "=2" : "");

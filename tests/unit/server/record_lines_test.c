@@ -33,7 +33,8 @@ static struct slice any_text(struct enc *out)
 
 static struct slice any_url(struct enc *out)
 {
-    static const char *const names[] = { "X-Amz-Signature", "x-amz-signature", "X-Amz-%53ignature", "Signature", "X-Amz-Security-Token" };
+    static const char *const names[] = { "X-Amz-Signature", "amp;x-amz-signature", "X-Amz-%53ignature", "Signature",
+                                         "X-Amz-Security-Token" };
     (void)any_text(out);
     enc_format(out, "?%s%s=SECRET&", below(2) == 0 ? "a=1&" : "", names[below(sizeof(names) / sizeof(names[0]))]);
     return any_text(out);
