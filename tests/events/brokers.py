@@ -4,6 +4,7 @@ Made: set up, and not running. start(): it answers. messages(): all that it hold
 must work; refusals(): those that must fail, and why.
 """
 import base64
+import ctypes
 import glob
 import json
 import os
@@ -120,15 +121,21 @@ listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.p
     def start(self):
         self.spawn(*self.java, "kafka.Kafka", self.config)
 
-    def messages(self):
+    def records(self):
         lines = run(need("kcat"), "-b", f"127.0.0.1:{self.plain}", "-C", "-t", "events", "-e", "-q", "-f", "%k\t%s\n").splitlines()
-        messages = [(key, json.loads(value)) for key, value in (line.split("\t") for line in lines)]
+        return [(key, json.loads(value)) for key, value in (line.split("\t") for line in lines)]
+
+    def messages(self):
+        messages = self.records()
         for key, message in messages:
             equal(key.replace(" ", "+"), message["Records"][0]["s3"]["object"]["key"] if "Records" in message else "", "a record's key")
         return [message for _, message in messages]
 
     def others(self):
-        return [self.but(sasl="SCRAM-SHA-512", password="scram-secret"), ["kafka", f"kafka://127.0.0.1:{self.plain}/other"]]
+        has_scram = ctypes.CDLL("librdkafka.so.1").rd_kafka_version() >= 0x02060100  # docs/EVENTS.md
+        if not has_scram:
+            print("not tried: SCRAM, which this librdkafka cannot do with Kafka 4")
+        return [self.but(sasl="SCRAM-SHA-512", password="scram-secret")] * has_scram + [["kafka", f"kafka://127.0.0.1:{self.plain}/other"]]
 
     def refusals(self):
         return [(self.but(password="wrong"), "uthentication"), (self.but(ca_file=self.other), "certificate")]

@@ -8,7 +8,7 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRIT
 import functools
 import os
 
-from brokers import BROKERS
+from brokers import BROKERS, Kafka
 from event_world import Hook, configure, records_of, rule, through_faults, within
 
 # isort: split
@@ -53,6 +53,22 @@ def storm(kind, world):
         broker.stop()
 
 
+def kafka_audit(world):
+    broker = Kafka(world.base)
+    up = world.up(world.dirs(3), "--audit-target", "siem")
+    try:
+        verb(up, "target", "add", "siem", *broker.words)
+        s3 = up.s3()
+        equal(s3.make_bucket("bucket").status, 200, "the bucket")
+        ids = [s3.put("bucket", f"{number}", b"").headers["x-amz-request-id"] for number in range(1000)]
+        broker.start()
+        within(120, "delivered", lambda: 'cairn_audit_records_waiting{outlet="target"} 0' in up.http("/metrics")[1])
+        equal({key for key, record in broker.records() if record["operation"] == "PutObject" and record["id"] == key}, set(ids), "the PUTs")
+        equal(up.stop(), 0, f"exit status: {up.log[-3000:]}")
+    finally:
+        broker.stop()
+
+
 def webhook_storm(_world):
     hook = Hook(up=False)
     with_cluster(lambda cluster: through_faults(cluster, "hook", hook, ["webhook", hook.url], WRITES), nodes=3, disks=1, voters=3)
@@ -61,4 +77,4 @@ def webhook_storm(_world):
 CASES = {f"{kind.__name__.lower()}_{case.__name__}": functools.partial(case, kind) for case in (alone, storm) for kind in BROKERS}
 
 if __name__ == "__main__":
-    run_cases("brokers", {**CASES, "webhook_storm": webhook_storm})
+    run_cases("brokers", {**CASES, "kafka_audit": kafka_audit, "webhook_storm": webhook_storm})

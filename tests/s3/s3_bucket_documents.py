@@ -199,7 +199,7 @@ def notification(world):
       differs="the target needs no policy for the logging service; the caller must be allowed to write there")
 def logging(world):
     bucket, target = world.bucket(), world.bucket()
-    enabled = {"TargetBucket": target, "TargetPrefix": "logs/", "TargetObjectKeyFormat": {"SimplePrefix": {}}}
+    enabled = {"TargetBucket": target, "TargetPrefix": "logs/"}
     world.s3.put_bucket_logging(Bucket=bucket, BucketLoggingStatus={"LoggingEnabled": enabled})
     equal(world.s3.get_bucket_logging(Bucket=bucket)["LoggingEnabled"], enabled, "configuration")
     for _ in range(2):

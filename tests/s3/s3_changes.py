@@ -41,4 +41,4 @@ def listen(world):
         world.s3.put_object(Bucket=bucket, Key=key, Body=b"")
     record = next(records for line in lines if (records := json.loads(line)["Records"]))[0]
     watch.close()
-    equal((record["eventName"], record["s3"]["object"]["key"]), ("s3:ObjectCreated:Put", "a+to+z"), "the first event")
+    equal((record["eventName"], record["s3"]["object"]["key"]), ("s3:ObjectCreated:Put", "a to z"), "the first event")
