@@ -24,6 +24,13 @@ def counted(world, bucket, name):
     return {key: number for key, number in found.items() if number} if found else None
 
 
+def four_times(world):
+    """Clients that reach each gateway: a balancer that serves others too may send four requests to the same one."""
+    server = world.server
+    ports = [int(process["listen"].rpartition(":")[2]) for process in server.of_role("gateway")] if server.balanced else [server.port]
+    return [S3("127.0.0.1", ports[i % len(ports)], world.root.access, world.root.secret) for i in range(4)]
+
+
 def configured(world, inside=""):
     bucket = world.bucket()
     answered(put(world, bucket, "metrics&id=m", metrics("m", inside)), 204)
@@ -86,13 +93,13 @@ def metrics_end(world):
     answered(world.raw.put(bucket, "a", b"x"), 200)
     equal(counted(world, bucket, "goes"), {"put": 1, "received_bytes": 1}, "before")
     answered(delete(world, bucket, "metrics&id=goes"), 204)
-    for _ in range(4):  # each gateway behind the balancer
-        answered(world.root.raw.put(bucket, "a", b"x"), 200)
+    for s3 in four_times(world):
+        answered(s3.put(bucket, "a", b"x"), 200)
     equal((counted(world, bucket, "goes"), counted(world, bucket, "m")), (None, {"put": 5, "received_bytes": 5}), "after")
     answered(world.raw.delete(bucket, "a"), 204)
     world.s3.delete_bucket(Bucket=bucket)
-    for _ in range(4):
-        answered(world.root.raw.get(bucket, "a"), 404, "NoSuchBucket")
+    for s3 in four_times(world):
+        answered(s3.get(bucket, "a"), 404, "NoSuchBucket")
     equal(counted(world, bucket, "m"), None, "after the bucket")
 
 
