@@ -67,6 +67,9 @@ static struct record_subject own_subject(const struct request *r)
 
 void request_subject_keep(struct request *r)
 {
+    if (!request_is_recorded(r, &r->bucket)) {
+        return;
+    }
     r->kept = request_zalloc(r, sizeof(*r->kept));
     *r->kept = own_subject(r);
     r->kept_header_count = r->s3.header_count;
