@@ -89,7 +89,8 @@ class Nemesis:
     def partition(self, event):
         self.finish(float("inf"))
         links, voters = self.cluster.links, self.cluster.names("metadata")
-        groups, order = partitions.groups(event.kind, event.names, event.more, self.cluster.everybody(), voters, self.cluster.leader())
+        leader = self.cluster.leader() or voters[0]  # an election is under way: a candidate is cut off
+        groups, order = partitions.groups(event.kind, event.names, event.more, self.cluster.everybody(), voters, leader)
         mends, pause = [], 0.0 if len(groups) == 1 else event.lasts / 4 / len(groups)
         for group in groups:
             mends.append(links.harm(DROP, group))

@@ -155,6 +155,7 @@ static int world_open(void **state)
                                       .local = node_channel(w.node) };
     w.map = cluster_map_create(&map);
     struct data_config data = data_config_default();
+    data.hedge_ms_min = 600000; /* so that only a lost shard is decoded, never a slow one */
     data_store_init(&w.store, w.env, &data, &w.meta, w.session, w.map);
     on_loop(run_session_open);
     on_loop(run_refresh);
@@ -334,16 +335,17 @@ static void lost_shards_are_read_through_and_rebuilt(void **state)
         write_bytes(lengths[i]);
         drop = i % 2 == 0 ? 3 : 5;
         on_loop(run_drop);
-        for (unsigned tries = 0; tries == 0 || (tries < 1000 && atomic_load(&w.store.reads_decoded) == 0); tries++) {
+        uint64_t decoded = atomic_load(&w.store.reads_decoded);
+        for (unsigned tries = 0; tries < 1000 && atomic_load(&w.store.reads_decoded) == decoded; tries++) {
             pause_ms(30); /* the node frees in the background */
             read_bytes(0, lengths[i]);
         }
-        assert_true(atomic_load(&w.store.reads_decoded) > 0);
+        assert_true(atomic_load(&w.store.reads_decoded) > decoded);
         on_loop(run_rebuild);
         assert_int_equal(w.rebuilt.status, ERRC_OK);
         assert_int_equal(w.meta_service.extents[0].missing, 0);
         w.extents[0].extent = w.meta_service.extents[0];
-        uint64_t decoded = atomic_load(&w.store.reads_decoded);
+        decoded = atomic_load(&w.store.reads_decoded);
         read_bytes(0, lengths[i]);
         assert_true(atomic_load(&w.store.reads_decoded) == decoded);
     }
