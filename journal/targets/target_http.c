@@ -1,32 +1,22 @@
 /*
  * Targets that take one POST for each message, several at a time (libcurl): webhooks, and functions behind AWS Lambda's Invoke.
- *
- * Redirects are not followed, and no proxy of the environment is used: the address that is checked is the one that gets the message.
  */
-#include "common/base/base64.h"
-#include "common/base/digest.h"
 #include "common/base/mem.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
-
-#include <curl/curl.h>
-#include <inttypes.h>
+#include "journal/targets/target_post.h"
 
 #define PARALLEL 8
 #define PARALLEL_MAX 64
 #define ANSWER_BYTES_MAX (8u << 20) /* read and dropped, so that the connection serves again; more than a function may return */
-#define SECRET_PREFIX "whsec_"
 
 struct link;
 
 struct post {
     struct link *link;
-    CURL *curl;
-    struct curl_slist *headers;
+    struct target_post http;
     size_t message;            /* its place in the run */
     size_t answer_bytes;
-    bool is_busy, is_forbidden;
-    char problem[CURL_ERROR_SIZE];
+    bool is_busy;
 };
 
 struct link {
@@ -49,38 +39,17 @@ static size_t answer_drop(char *bytes, size_t size, size_t count, void *data)
     return post->answer_bytes <= ANSWER_BYTES_MAX ? size * count : 0;
 }
 
-static curl_socket_t socket_open(void *data, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    struct post *post = data;
-    (void)purpose;
-    if (!target_address_allowed(post->link->config->forbidden, &address->addr)) {
-        post->is_forbidden = true;
-        return CURL_SOCKET_BAD;
-    }
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
-/* Options fail only where libcurl was built without them, which the first POST then says. */
 static void post_init(struct link *link, struct post *post)
 {
     const struct target_config *config = link->config;
-    const char *ca_file = target_config_text(config, "ca-file", NULL), *access_key = target_config_text(config, "access-key", NULL);
-    CURL *curl = curl_easy_init();
-    *post = (struct post){ .link = link, .curl = curl };
-    (void)curl_easy_setopt(curl, CURLOPT_URL, link->url);
+    const char *access_key = target_config_text(config, "access-key", NULL);
+    *post = (struct post){ .link = link };
+    target_post_init(&post->http, config, link->url);
+    CURL *curl = post->http.curl;
     (void)curl_easy_setopt(curl, CURLOPT_PRIVATE, post);
-    (void)curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    (void)curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)config->timeout_ms);
-    (void)curl_easy_setopt(curl, CURLOPT_USERAGENT, "cairn/" CAIRN_VERSION);
-    (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, post->problem);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, answer_drop);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, post);
-    (void)curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, socket_open);
-    (void)curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, post);
-    if (ca_file != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
-    }
     if (access_key != NULL) {
         char *scope = mem_format("aws:amz:%s:lambda", target_config_text(config, "region", "us-east-1"));
         (void)curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, scope);
@@ -90,59 +59,33 @@ static void post_init(struct link *link, struct post *post)
     }
 }
 
-static void header_add(struct post *post, const char *name, const char *value)
-{
-    if (value != NULL) {
-        char *line = mem_format("%s:%s%s", name, value[0] != '\0' ? " " : "", value);
-        post->headers = curl_slist_append(post->headers, line);
-        mem_free(line);
-    }
-}
-
-/* As Standard Webhooks has it: HMAC-SHA256 of "ID.SECONDS.BODY". */
-static void signature_add(struct post *post, const struct target_message *message)
-{
-    uint8_t mac[SHA256_BYTES];
-    char signature[64] = "v1,";
-    char *seconds = mem_format("%" PRIu64, env_wall_ms(env_real()) / 1000);
-    struct enc text = ENC_INIT;
-    enc_format(&text, "%s.%s.", message->id, seconds);
-    enc_raw(&text, message->body.data, message->body.len);
-    hmac_sha256(enc_slice(&post->link->secret), enc_slice(&text), mac);
-    (void)base64_encode(mac, sizeof(mac), signature + strlen("v1,"));
-    header_add(post, "webhook-timestamp", seconds);
-    header_add(post, "webhook-signature", signature);
-    enc_free(&text);
-    mem_free(seconds);
-}
-
 static void post_begin(struct post *post, const struct target_message *messages, size_t at)
 {
     const struct link *link = post->link;
-    header_add(post, "Content-Type", target_config_content_type(link->config));
-    header_add(post, "Expect", "");
-    header_add(post, "Authorization", target_config_text(link->config, "authorization", NULL));
-    header_add(post, "X-Amz-Invocation-Type", target_config_text(link->config, "invocation", NULL));
-    header_add(post, "webhook-id", link->is_lambda ? NULL : messages[at].id);
+    target_post_header(&post->http, "Content-Type", target_config_content_type(link->config));
+    target_post_header(&post->http, "Expect", "");
+    target_post_header(&post->http, "Authorization", target_config_text(link->config, "authorization", NULL));
+    target_post_header(&post->http, "X-Amz-Invocation-Type", target_config_text(link->config, "invocation", NULL));
+    target_post_header(&post->http, "webhook-id", link->is_lambda ? NULL : messages[at].id);
     if (link->secret.len > 0) {
-        signature_add(post, &messages[at]);
+        target_post_sign(&post->http, enc_slice(&link->secret), messages[at].id, messages[at].body);
     }
     post->message = at;
     post->answer_bytes = 0;
     post->is_busy = true;
-    post->is_forbidden = false;
-    post->problem[0] = '\0';
-    (void)curl_easy_setopt(post->curl, CURLOPT_HTTPHEADER, post->headers);
-    (void)curl_easy_setopt(post->curl, CURLOPT_POSTFIELDSIZE, (long)messages[at].body.len);
-    (void)curl_easy_setopt(post->curl, CURLOPT_POSTFIELDS, messages[at].body.data);
-    (void)curl_multi_add_handle(link->multi, post->curl);
+    post->http.is_forbidden = false;
+    post->http.problem[0] = '\0';
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_HTTPHEADER, post->http.headers);
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDSIZE, (long)messages[at].body.len);
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDS, messages[at].body.data);
+    (void)curl_multi_add_handle(link->multi, post->http.curl);
 }
 
 static void post_end(struct post *post)
 {
-    (void)curl_multi_remove_handle(post->link->multi, post->curl);
-    curl_slist_free_all(post->headers);
-    post->headers = NULL;
+    (void)curl_multi_remove_handle(post->link->multi, post->http.curl);
+    curl_slist_free_all(post->http.headers);
+    post->http.headers = NULL;
     post->is_busy = false;
 }
 
@@ -150,11 +93,9 @@ static enum errc post_judge(struct post *post, CURLcode code, struct error *e)
 {
     long status = 0;
     struct curl_header *failure;
-    (void)curl_easy_getinfo(post->curl, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_easy_getinfo(post->http.curl, CURLINFO_RESPONSE_CODE, &status);
     if (code != CURLE_OK && code != CURLE_WRITE_ERROR) {
-        return post->is_forbidden ? error_set(e, ERRC_DENIED, TARGET_FORBIDDEN_TEXT)
-                                  : error_set(e, ERRC_UNAVAILABLE, "%s",
-                                              post->problem[0] != '\0' ? post->problem : curl_easy_strerror(code));
+        return error_set(e, post->http.is_forbidden ? ERRC_DENIED : ERRC_UNAVAILABLE, "%s", target_post_problem(&post->http, code));
     }
     if (status / 100 != 2) {
         bool is_away = post->link->is_lambda || status / 100 == 3 || (status >= 401 && status <= 408) || status == 429 || status > 501;
@@ -162,7 +103,7 @@ static enum errc post_judge(struct post *post, CURLcode code, struct error *e)
                          status / 100 == 3 ? ", and redirects are not followed" : "");
     }
     bool has_failed = post->link->is_lambda &&
-        curl_easy_header(post->curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1, &failure) == CURLHE_OK;
+        curl_easy_header(post->http.curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1, &failure) == CURLHE_OK;
     return has_failed ? error_set(e, ERRC_INVALID, "the function failed: %.64s", failure->value) : ERRC_OK;
 }
 
@@ -224,7 +165,7 @@ static void link_close(void *data)
         if (link->posts[i].is_busy) {
             post_end(&link->posts[i]);
         }
-        curl_easy_cleanup(link->posts[i].curl);
+        curl_easy_cleanup(link->posts[i].http.curl);
     }
     (void)curl_multi_cleanup(link->multi);
     mem_wipe(link->secret.data, link->secret.len);
@@ -254,18 +195,11 @@ static struct link *link_create(const struct target_config *config, char *url, b
 static enum errc webhook_open(const struct target_config *config, void **ret_link, struct error *e)
 {
     struct link *link = *ret_link = link_create(config, mem_strdup(target_config_text(config, "url", "")), false);
-    struct slice secret = slice_str(target_config_text(config, "secret", ""));
-    if (!slice_starts(secret, slice_str(SECRET_PREFIX))) {
-        enc_raw(&link->secret, secret.data, secret.len);
-        return ERRC_OK;
-    }
-    secret = slice_skip(secret, strlen(SECRET_PREFIX));
-    uint8_t *bytes = enc_reserve(&link->secret, base64_decoded_max(secret.len));
-    if (secret.len == 0 || !base64_decode((const char *)secret.data, secret.len, bytes, &link->secret.len)) {
+    enum errc rc = target_post_secret(config, &link->secret, e);
+    if (rc != ERRC_OK) {
         link_close(link);
-        return error_set(e, ERRC_CORRUPT, "a secret that begins with " SECRET_PREFIX " goes on in base64");
     }
-    return ERRC_OK;
+    return rc;
 }
 
 static enum errc lambda_open(const struct target_config *config, void **ret_link, struct error *e)
