@@ -79,20 +79,30 @@ static json_t *name_body(const struct admin_options *options)
     return admin_body_text(json_object(), "name", options->arguments[1]);
 }
 
-static int add_run(const struct admin_options *options, bool replaces)
+enum errc target_settings_read(const struct admin_options *options, unsigned url_index, json_t **ret_settings, struct error *e)
 {
-    struct error e = ERROR_INIT;
     json_t *settings = json_object();
-    enum errc rc = setting_add(settings, "url", options->arguments[3], &e);
-    for (unsigned i = 4; rc == ERRC_OK && i < options->argument_count; i++) {
+    enum errc rc = setting_add(settings, "url", options->arguments[url_index], e);
+    for (unsigned i = url_index + 1; rc == ERRC_OK && i < options->argument_count; i++) {
         const char *word = options->arguments[i];
         char *name = mem_strndup(word, strcspn(word, "="));
-        rc = word[strlen(name)] == '=' ? setting_add(settings, name, word + strlen(name) + 1, &e)
-                                       : error_set(&e, ERRC_INVALID, "argument %u is no SETTING=VALUE", i + 1);
+        rc = word[strlen(name)] == '=' ? setting_add(settings, name, word + strlen(name) + 1, e)
+                                       : error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE", i + 1);
         mem_free(name);
     }
     if (rc != ERRC_OK) {
         json_decref(settings);
+        return rc;
+    }
+    *ret_settings = settings;
+    return ERRC_OK;
+}
+
+static int add_run(const struct admin_options *options, bool replaces)
+{
+    struct error e = ERROR_INIT;
+    json_t *settings;
+    if (target_settings_read(options, 3, &settings, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     json_t *body = admin_body_text(name_body(options), "kind", options->arguments[2]);
