@@ -3,7 +3,6 @@
 #include "common/base/assert.h"
 
 #define SEND_PARTS_MAX 16    /* pieces of one write */
-#define CHECK_MS 1000        /* of a client that takes bytes slowly */
 #define SLOW_BYTES (64u << 10) /* as of uploads: less than this in each of so many checks is slow (object_writer.c) */
 #define SLOW_CHECKS_MAX 5
 
@@ -72,11 +71,11 @@ static void stream_ready(void *data)
     stream_pump(stream);
 }
 
-static void stream_broken(struct object_stream *stream, enum errc code)
+void object_stream_fail(struct object_stream *stream, enum errc code)
 {
     struct request *r = stream->request;
     struct error story = *object_reader_error(stream->reader);
-    if (stream->started) {
+    if (r->replied) {
         request_cause_errc(r, code, &story);
         request_cut(r);
         return;
@@ -146,7 +145,7 @@ static void stream_pump(struct object_stream *stream)
     enum errc code = parts_gather(stream, parts, &count);
     if (code != ERRC_OK && code != ERRC_WOULD_BLOCK) {
         parts_drop(parts, count);
-        stream_broken(stream, code);
+        object_stream_fail(stream, code);
         return;
     }
     stream->reading = code == ERRC_WOULD_BLOCK;
@@ -165,44 +164,53 @@ static void stream_pump(struct object_stream *stream)
 
 /* The memory of all downloads is bounded. Clients that hardly take what they asked for must not keep it while others have
  * nothing to send: as with slow uploads, they are cut, but only then. */
+bool object_stream_hinders(struct object_stream *stream, bool is_waiting, uint64_t taken)
+{
+    struct data_store *store = request_store(stream->request);
+    stream->slow_checks = is_waiting && taken - stream->acked < SLOW_BYTES ? stream->slow_checks + 1 : 0;
+    stream->acked = taken;
+    return stream->slow_checks >= SLOW_CHECKS_MAX &&
+           (data_budget_pressed(&store->read_budget) || data_budget_pressed(&store->small_read_budget));
+}
+
 static void stream_check(struct task *task)
 {
     struct object_stream *stream = container_of(container_of(task, struct timer, task), struct object_stream, check_timer);
     struct request *r = stream->request;
-    uint64_t acked = http_acked_bytes(r->http);
-    bool slow = (stream->writing || stream->unpaid.bytes.len > 0) && acked - stream->acked < SLOW_BYTES;
-    stream->slow_checks = slow ? stream->slow_checks + 1 : 0;
-    stream->acked = acked;
-    struct data_store *store = request_store(r);
-    if (stream->slow_checks >= SLOW_CHECKS_MAX &&
-        (data_budget_pressed(&store->read_budget) || data_budget_pressed(&store->small_read_budget))) {
+    if (object_stream_hinders(stream, stream->writing || stream->unpaid.bytes.len > 0, http_acked_bytes(r->http))) {
         request_cut(r);
         return;
     }
-    timer_start(r->executor, &stream->check_timer, CHECK_MS);
+    timer_start(r->executor, &stream->check_timer, OBJECT_STREAM_CHECK_MS);
 }
 
-static void stream_read(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
-                        uint64_t first)
+void object_stream_open(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
+                        const struct s3_range *range, void (*on_ready)(void *data), void *data)
 {
     struct request *r = stream->request;
     struct object_reader_params params = {
         .session = stream->pin.session,
         .executor = r->executor,
-        .first = first,
-        .length = stream->length,
+        .first = range->offset,
+        .length = range->len,
         .index = reply->index,
         .extent_count = reply->extent_count,
         .extents = reply->extents,
         .extents_until = reply->extents_until,
         .more = more,
-        .on_ready = stream_ready,
-        .data = stream,
+        .on_ready = on_ready,
+        .data = data,
     };
     stream->reader = object_reader_open(request_store(r), &params);
-    stream->check_timer.task.run = stream_check;
-    timer_start(r->executor, &stream->check_timer, CHECK_MS);
     object_stream_unpin(stream); /* the reader has its own */
+}
+
+static void stream_read(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
+                        const struct s3_range *range)
+{
+    object_stream_open(stream, reply, more, range, stream_ready, stream);
+    stream->check_timer.task.run = stream_check;
+    timer_start(stream->request->executor, &stream->check_timer, OBJECT_STREAM_CHECK_MS);
     stream_pump(stream);
 }
 
@@ -236,7 +244,7 @@ void object_stream_send(struct object_stream *stream, const struct meta_object_r
     if (reply->inline_bytes.len > 0) {
         stream_inline(stream, reply->inline_bytes);
     } else {
-        stream_read(stream, reply, more, range->offset);
+        stream_read(stream, reply, more, range);
     }
 }
 

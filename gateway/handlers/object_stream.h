@@ -15,6 +15,8 @@
 #include "gateway/handlers/handler_request.h"
 #include "gateway/s3/s3_range.h"
 
+#define OBJECT_STREAM_CHECK_MS 1000 /* of somebody who takes bytes slowly */
+
 struct object_stream {
     struct request *request;     /* set by the caller, the rest zero */
 
@@ -48,6 +50,16 @@ void object_stream_unpin(struct object_stream *stream);
 void object_stream_send(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
                         const struct s3_range *range, request_step *start);
 void object_stream_close(struct object_stream *stream);
+
+/* ---- for a handler that takes the bytes from stream->reader itself ---- */
+
+/* Instead of object_stream_send(), of data that are not inline. on_ready: as in object_reader.h. */
+void object_stream_open(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
+                        const struct s3_range *range, void (*on_ready)(void *data), void *data);
+/* The reader has failed: the request ends. */
+void object_stream_fail(struct object_stream *stream, enum errc code);
+/* Asked every OBJECT_STREAM_CHECK_MS, with the bytes taken so far and whether more are at hand. True: its memory is needed, end it. */
+bool object_stream_hinders(struct object_stream *stream, bool is_waiting, uint64_t taken);
 
 /* What requests for data have in common: x-amz-checksum-mode, InvalidRequest; and the answer to a Range that can't be had. */
 MUST_CHECK enum s3_error request_checksum_mode_read(struct request *r, bool *ret_enabled);
