@@ -145,6 +145,8 @@ uint64_t http_sent_bytes(const struct http_request *req);
 /* Bytes that the client's side has confirmed since the connection began, heads and TLS included: compared with an
  * earlier answer it tells whether the client takes anything. 0 once the connection is gone. */
 uint64_t http_acked_bytes(const struct http_request *req);
+/* The client has closed its side. Whether it still listens only a write can tell, so on_closed has not run for this. */
+bool http_client_has_ended(const struct http_request *req);
 
 /* Cuts the connection at once (RST where it matters): the client can't take it for a whole response.
  * on_closed is not called for it. */

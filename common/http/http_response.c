@@ -428,3 +428,9 @@ uint64_t http_acked_bytes(const struct http_request *req)
     const struct http_conn *conn = container_of(req, const struct http_exchange, req)->conn;
     return conn != NULL && conn->sock != NULL ? tcp_acked_bytes(h2o_socket_get_fd(conn->sock)) : 0;
 }
+
+bool http_client_has_ended(const struct http_request *req)
+{
+    const struct http_conn *conn = container_of(req, const struct http_exchange, req)->conn;
+    return conn != NULL && conn->is_eof;
+}

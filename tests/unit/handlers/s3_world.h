@@ -216,6 +216,12 @@ uint64_t http_acked_bytes(const struct http_request *req)
     return x->acked;
 }
 
+bool http_client_has_ended(const struct http_request *req)
+{
+    (void)req;
+    return false;
+}
+
 void http_abort(struct http_request *req)
 {
     exchange_of(req)->aborted = true;
