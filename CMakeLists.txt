@@ -52,15 +52,16 @@ cairn_module(cairn_s3 FOLDERS gateway/s3 LINK cairn_base LibXml2::LibXml2 PkgCon
 cairn_module(cairn_access FOLDERS gateway/access LINK cairn_s3 cairn_base PkgConfig::JANSSON)
 cairn_module(cairn_auth FOLDERS gateway/auth LINK cairn_access cairn_s3 cairn_base)
 cairn_module(cairn_gateway_data FOLDERS gateway/data LINK cairn_erasure cairn_rpc cairn_cluster)
-cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/events
+cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/events gateway/transform
              LINK cairn_http cairn_gateway_data cairn_auth cairn_s3)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
 cairn_module(cairn_jobs FOLDERS jobs LINK cairn_handlers PkgConfig::JANSSON)
 cairn_module(cairn_journal FOLDERS journal journal/targets journal/logs LINK cairn_jobs PkgConfig::CURL target_headers ${CMAKE_DL_LIBS})
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
+cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
 cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_server FOLDERS server server/files server/users server/cluster server/proof server/admin server/minio server/start
-             LINK cairn_handlers cairn_upkeep cairn_jobs cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
+             LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)

@@ -11,6 +11,7 @@
 #include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
+#include "tools/transform_verb.h"
 #include "tools/usage_verb.h"
 
 #include <malloc.h>
@@ -52,6 +53,7 @@ static const struct command commands[] = {
     { "usage", "show what buckets, accounts and prefixes have stored over time, and what it costs", admin_usage_run },
     { "job", "list, show, pause, resume, cancel, wait for long work", admin_job_run },
     { "changes", "print what has changed in a bucket since a reader last looked", admin_changes_run },
+    { "transform", "add, bind, list, remove the functions that a GET passes through", admin_transform_run },
     { "target", "add, list, test, remove the places that events of buckets go to", admin_target_run },
     { "journal", "show what waits for the readers of changes; say how much is kept for them", admin_journal_run },
     { "audit", "say who did what to a key or a bucket, and which policy decided", admin_audit_run },

@@ -38,6 +38,7 @@ struct server_s3 {
     struct slice domains[SERVER_DOMAINS_MAX];
     struct slice website_domains[SERVER_DOMAINS_MAX];
     struct gateway *gateway;
+    struct transform_caller *functions;
     struct loop *loops[SERVER_LOOPS_MAX];
     unsigned loop_count;
     struct executor *hashing;          /* serial: md5_feed_help() */

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/handlers/object_record.h"
+#include "gateway/handlers/transform_view.h"
 #include "gateway/handlers/write_class.h"
 
 #define SOURCE_RESTARTS_MAX 3 /* after that a 503: the client's retry starts over */
@@ -221,7 +222,7 @@ static void source_decided(struct request *r)
         access_check_run(r, &source->access, source_decided);
         return;
     }
-    if (!source_fits(r, source)) {
+    if (request_transform_forbids(r, source->from.bucket, source->from.key) || !source_fits(r, source)) {
         return;
     }
     r->has_written_size = true;

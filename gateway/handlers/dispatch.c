@@ -188,6 +188,12 @@ static bool parse_is_final(const struct request *r)
     return r->s3.is_nonsense || (code != S3_ERROR_NONE && code != S3_ERROR_NOT_IMPLEMENTED && code != S3_ERROR_METHOD_NOT_ALLOWED);
 }
 
+static bool reads_stored_bytes(enum s3_operation operation)
+{
+    return operation == S3_OPERATION_GET_OBJECT || operation == S3_OPERATION_HEAD_OBJECT || operation == S3_OPERATION_GET_PART ||
+           operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_UPLOAD_PART_COPY || operation == S3_OPERATION_RENAME_OBJECT;
+}
+
 static void handler_run(struct request *r)
 {
     int64_t body_bytes = auth_payload_is_chunked(r->auth.payload) ? (int64_t)r->auth.decoded_bytes : r->http->content_length;
@@ -198,6 +204,8 @@ static void handler_run(struct request *r)
     }
     if (!known || s3_http_headers_check(&r->s3, body_bytes, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
+    } else if (!gateway_knows_transforms(r->gateway, r->http) && reads_stored_bytes(r->s3.operation)) {
+        request_transforms_ask(r, handler_find(r->s3.operation)->start);
     } else {
         handler_find(r->s3.operation)->start(r);
     }

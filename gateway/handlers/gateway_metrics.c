@@ -153,6 +153,7 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
                "# TYPE cairn_s3_ignored_headers_total counter\ncairn_s3_ignored_headers_total %" PRIu64 "\n",
                stats.ignored_headers);
     write_quota_refusals(gateway, out);
+    transform_view_metrics_write(&gateway->transforms, out);
     bucket_meters_write(gateway->meters, out);
     enc_format(out, "# HELP cairn_s3_requests_total Requests by operation and class of status.\n"
                     "# TYPE cairn_s3_requests_total counter\n");

@@ -15,6 +15,7 @@
 #include "gateway/handlers/bucket_meters.h"
 #include "gateway/handlers/overload.h"
 #include "gateway/handlers/rate_meters.h"
+#include "gateway/handlers/transform_view.h"
 
 #include <stdatomic.h>
 
@@ -41,9 +42,16 @@ struct gateway {
     struct limits_watch *watch;          /* its executor's; NULL: none runs */
     struct rate_meters *rates;
     struct bucket_meters *meters;
+    struct transform_view transforms;
     _Atomic(const char *) not_ready;     /* static text; NULL: ready */
     atomic_bool stops;                   /* requests that wait for changes end */
 };
+
+/* Else a request that reads objects begins with request_transforms_ask(). */
+static inline bool gateway_knows_transforms(struct gateway *gateway, const struct http_request *http)
+{
+    return http->started_ns < atomic_load(&gateway->transforms.until_ns);
+}
 
 /* At the end of a request; access has all its fields. */
 void gateway_account(struct gateway *gateway, const struct gateway_access *access);

@@ -101,6 +101,7 @@ struct request {
     enum errc document_status;
     const struct s3_document *document_type;
     request_step *document_next, *cors_next;
+    request_step *transforms_next; /* transform_view.c's own */
 
     struct request_call *calls;    /* newest first */
     bool asked[OVERLOAD_KINDS];    /* its first question, its first command: overload.h */

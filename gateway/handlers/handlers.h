@@ -47,6 +47,7 @@ struct gateway_access {
 };
 
 struct request_record;
+struct transform_caller;
 
 struct gateway_config {
     struct env *env;
@@ -59,6 +60,7 @@ struct gateway_config {
     bool (*identities_are_current)(void *identities_data);
     void (*identities_refresh)(void *identities_data, void (*done)(void *data, enum errc status), void *data);
     struct account_directory accounts;    /* who canonical ids and addresses are; functions may be NULL: nobody is known */
+    struct transform_caller *transform_caller; /* NULL: there are no transforms */
     bool any_region;
     bool accepts_signature_v2;
     bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access blocked */

@@ -1,5 +1,5 @@
 /*
- *   SLEEPING -> RATES -> QUOTAS -(wants something, or did)-> TELLING -> WHO IS THERE (sessions) -> HEARING each -> SLEEPING
+ *   SLEEPING -> RATES -> TRANSFORMS -> QUOTAS -(wants something, or did)-> TELLING -> WHO IS THERE (sessions) -> HEARING each -> SLEEPING
  *
  * A question that fails ends the round.
  */
@@ -252,6 +252,22 @@ static void quotas_ask(struct limits_watch *watch)
     ask(watch, &query, on_quotas);
 }
 
+static void on_transforms(struct meta_op *op)
+{
+    struct limits_watch *watch = op->data;
+    if (op->status == ERRC_OK) {
+        enum errc rc = gateway_transforms_set(watch->gateway, setting_of(op), watch->began_ns);
+        (void)rc; /* the lease runs out, and each read says why */
+    }
+    go_on(watch, quotas_ask);
+}
+
+static void transforms_ask(struct limits_watch *watch)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(TRANSFORMS_SETTING) };
+    ask(watch, &query, on_transforms);
+}
+
 static void on_rates(struct meta_op *op)
 {
     struct limits_watch *watch = op->data;
@@ -262,7 +278,7 @@ static void on_rates(struct meta_op *op)
         }
         watch->rates_read = rc;
     }
-    go_on(watch, quotas_ask);
+    go_on(watch, watch->gateway->config.transform_caller != NULL ? transforms_ask : quotas_ask);
 }
 
 static void round_begin(struct task *task)

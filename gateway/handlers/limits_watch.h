@@ -1,6 +1,6 @@
 /*
- * limits_watch - once a second a gateway asks for the rates, and whether there are quotas; and, while somebody with a rate is served, it
- * tells the other gateways what it wants of that rate and hears what they want.
+ * limits_watch - once a second a gateway asks for the rates, the transforms, and whether there are quotas; and, while somebody with a rate
+ * is served, it tells the other gateways what it wants of that rate and hears what they want.
  *
  * While the metadata service does not answer, what was known last holds.
  * Thread: config.executor (serial). Memory: borrows the gateway until it has stopped.

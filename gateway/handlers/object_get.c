@@ -4,11 +4,13 @@
  *   ASKED -> allowed? --(suffix range or part: its place is known now)--> ASKED_AGAIN --+
  *               |                                                                        v
  *               +--> conditions -> range -> HEAD or nothing: answered; else object_stream
+ *               +--> a transform is named or bound: object_transform
  */
 #include "gateway/handlers/expiration_header.h"
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/object_stream.h"
+#include "gateway/handlers/object_transform.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/website.h"
 
@@ -267,6 +269,13 @@ static bool conditions_hold(struct request *r, struct get_state *state)
     return outcome == S3_CONDITION_PASS;
 }
 
+static bool get_transformed(struct request *r, struct get_state *state)
+{
+    const struct transform_source source = { &state->reply, &state->stream, &state->conditions, &state->overrides,
+                                             state->range_text.len > 0 || state->part_number != 0 };
+    return object_transform(r, &source);
+}
+
 static void get_allowed(struct request *r)
 {
     struct get_state *state = r->state;
@@ -276,6 +285,9 @@ static void get_allowed(struct request *r)
         return;
     }
     if (r->site != NULL && website_found(r, &state->reply.body)) {
+        return;
+    }
+    if (object_transform_may_apply(r) && get_transformed(r, state)) {
         return;
     }
     const struct meta_row *row = &state->reply.row;

@@ -11,6 +11,7 @@
 #include "gateway/handlers/expiration_header.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/transform_view.h"
 
 #include "gateway/data/object_reader.h"
 #include "gateway/s3/s3_rename.h"
@@ -189,6 +190,8 @@ static void source_decided(struct request *r)
     request_source_add(r, &state->access);
     if (!state->access.allowed) {
         access_refuse(r, &state->access);
+    } else if (request_transform_forbids(r, r->s3.bucket, state->wanted.source)) {
+        return;
     } else if (!is_object(&state->source)) {
         probe_or_refuse(r, S3_ERROR_NO_SUCH_KEY);
     } else if (s3_condition_read(&state->of_source, row->etag, row->mtime_ms, r->wall_ms, &failed) != S3_CONDITION_PASS) {

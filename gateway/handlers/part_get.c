@@ -5,6 +5,7 @@
  */
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/object_stream.h"
+#include "gateway/handlers/object_transform.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/upload_target.h"
 
@@ -87,6 +88,13 @@ static void part_send(struct request *r, struct part_state *state)
 static void part_allowed(struct request *r)
 {
     struct part_state *state = r->state;
+    if (request_transform_forbids(r, r->s3.bucket, r->s3.key)) {
+        return;
+    }
+    if (object_transform_is_named(r)) {
+        request_fail_with(r, S3_ERROR_NOT_IMPLEMENTED, "A part is not transformed.");
+        return;
+    }
     if (state->reply.outcome == META_NO_PART) {
         request_fail_with(r, S3_ERROR_NO_SUCH_PART, NULL);
         return;

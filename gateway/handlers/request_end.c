@@ -90,7 +90,7 @@ static void request_log(struct request *r, uint64_t sent_bytes)
         .status = r->status,
         .cut = r->cut,
         .cause = slice_str(r->cause != NULL ? r->cause : ""),
-        .error_code = has_code ? slice_str(s3_error_code(r->err.code)) : SLICE_EMPTY,
+        .error_code = has_code ? slice_str(s3_error_told_code(&r->err)) : SLICE_EMPTY,
         .received_bytes = r->body.seen_bytes,
         .sent_bytes = sent_bytes,
         .duration_us = (now_ns - r->http->started_ns) / 1000,
@@ -272,7 +272,7 @@ void request_cause_outcome(struct request *r, enum meta_outcome outcome)
 void request_fail(struct request *r)
 {
     ASSERT(r->err.code != S3_ERROR_NONE);
-    unsigned status = (unsigned)s3_error_status(r->err.code);
+    unsigned status = s3_error_told_status(&r->err);
     r->scratch.limit_bytes = REQUEST_SCRATCH_BYTES + REFUSAL_BYTES; /* whatever has filled it, the refusal goes out */
     if (status == 500 && r->cause == NULL) { /* whoever refused it left only what the client is told */
         request_cause(r, r->err.message != NULL ? r->err.message : s3_error_text(r->err.code));

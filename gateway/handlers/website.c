@@ -42,7 +42,7 @@ static void page_item(struct enc *out, const char *name, struct slice value)
 
 static void page_error(struct enc *out, const struct s3_error_info *err)
 {
-    page_item(out, "Code", slice_str(s3_error_code(err->code)));
+    page_item(out, "Code", slice_str(s3_error_told_code(err)));
     page_item(out, "Message", slice_str(err->message != NULL ? err->message : s3_error_text(err->code)));
     for (size_t i = 0; i < err->extra_count; i++) {
         page_item(out, err->extras[i].name, err->extras[i].value);
@@ -56,11 +56,11 @@ static void page_error(struct enc *out, const struct s3_error_info *err)
 static void answer_page(struct request *r)
 {
     const struct s3_error_info *err = &r->site->refusal;
-    unsigned status = (unsigned)s3_error_status(err->code);
+    unsigned status = s3_error_told_status(err);
     const char *message = err->message != NULL ? err->message : s3_error_text(err->code);
     char *title = arena_format(&r->scratch, "%u %s", status, http_reason(status));
     ASSERT(title != NULL);
-    request_header_str(r, "x-amz-error-code", s3_error_code(err->code));
+    request_header_str(r, "x-amz-error-code", s3_error_told_code(err));
     request_header_str(r, "x-amz-error-message", message);
     if (err->code == S3_ERROR_METHOD_NOT_ALLOWED) {
         request_header_str(r, "Allow", "GET, HEAD");
@@ -149,7 +149,7 @@ bool website_found(struct request *r, const struct meta_body *body)
 static void answer_error(struct request *r)
 {
     struct site *site = r->site;
-    unsigned status = (unsigned)s3_error_status(site->refusal.code);
+    unsigned status = s3_error_told_status(&site->refusal);
     struct s3_website_redirect redirect;
     struct slice document = s3_xml_child_text(s3_xml_child(site->configuration, "ErrorDocument"), "Key");
     if (s3_website_route(&r->scratch, site->configuration, &site->place, status, &redirect)) {
@@ -222,7 +222,11 @@ static void site_loaded(struct request *r)
 static void site_load(struct request *r)
 {
     r->site->header_count = r->header_count;
-    document_load(r, META_DOC_WEBSITE, &s3_document_website, site_loaded);
+    if (gateway_knows_transforms(r->gateway, r->http)) {
+        document_load(r, META_DOC_WEBSITE, &s3_document_website, site_loaded);
+    } else {
+        request_transforms_ask(r, site_load); /* whose answer counts for this request */
+    }
 }
 
 void website_request(void *data, struct http_request *http)

@@ -34,6 +34,16 @@ int s3_error_status(enum s3_error code)
     return s3_errors[code].status;
 }
 
+const char *s3_error_told_code(const struct s3_error_info *err)
+{
+    return err->given_code != NULL ? err->given_code : s3_error_code(err->code);
+}
+
+unsigned s3_error_told_status(const struct s3_error_info *err)
+{
+    return err->given_status != 0 ? err->given_status : (unsigned)s3_error_status(err->code);
+}
+
 enum s3_error s3_fail(struct s3_error_info *err, enum s3_error code, const char *message)
 {
     ASSERT(code != S3_ERROR_NONE);
@@ -69,7 +79,7 @@ void s3_error_add_number(struct s3_error_info *err, struct arena *arena, const c
 
 static void error_fields(struct enc *out, const struct s3_error_info *err)
 {
-    s3_xml_element_str(out, "Code", s3_error_code(err->code));
+    s3_xml_element_str(out, "Code", s3_error_told_code(err));
     s3_xml_element_str(out, "Message", err->message != NULL ? err->message : s3_error_text(err->code));
     for (size_t i = 0; i < err->extra_count; i++) {
         s3_xml_element(out, err->extras[i].name, err->extras[i].value);

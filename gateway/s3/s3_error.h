@@ -37,6 +37,8 @@ struct s3_error_info {
     const char *message; /* NULL: the default text of the code */
     struct s3_error_extra extras[S3_ERROR_EXTRAS_MAX];
     size_t extra_count;
+    const char *given_code; /* what a transform's function wants the client to be told instead; NULL and 0: the code's own */
+    unsigned given_status;
 };
 
 #define S3_ERROR_INFO_INIT { .code = S3_ERROR_NONE }
@@ -44,6 +46,8 @@ struct s3_error_info {
 const char *s3_error_code(enum s3_error code); /* "NoSuchKey" */
 const char *s3_error_text(enum s3_error code); /* "The specified key does not exist." */
 int s3_error_status(enum s3_error code);       /* 404 */
+const char *s3_error_told_code(const struct s3_error_info *err);
+unsigned s3_error_told_status(const struct s3_error_info *err);
 
 /* Sets the info (err may be NULL) and returns code. message: static text, or NULL for the default. */
 enum s3_error s3_fail(struct s3_error_info *err, enum s3_error code, const char *message);

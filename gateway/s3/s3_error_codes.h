@@ -101,6 +101,14 @@
     X(KMS_INVALID_KEY_USAGE, "KMS.InvalidKeyUsageException", 400, "The KMS key is incompatible with the operation.") \
     X(KMS_INVALID_STATE, "KMS.KMSInvalidStateException", 400, "The state of the KMS key is not valid for this request.") \
     X(KMS_NOT_FOUND, "KMS.NotFoundException", 400, "The KMS key could not be found.") \
+    X(LAMBDA_INVALID_RESPONSE, "LambdaInvalidResponse", 400, "The function's answer is not valid.") \
+    X(LAMBDA_INVOCATION_FAILED, "LambdaInvocationFailed", 400, "The function cannot be reached.") \
+    X(LAMBDA_NOT_FOUND, "LambdaNotFound", 404, "The function was not found.") \
+    X(LAMBDA_PERMISSION_ERROR, "LambdaPermissionError", 403, "The function may not be called.") \
+    X(LAMBDA_RESPONSE_NOT_RECEIVED, "LambdaResponseNotReceived", 500, "The function closed the connection without an answer.") \
+    X(LAMBDA_RUNTIME_ERROR, "LambdaRuntimeError", 500, "The function failed.") \
+    X(LAMBDA_TIMEOUT, "LambdaTimeout", 500, "The function did not finish in time.") \
+    X(RESPONSE_INTERRUPTED, "ResponseInterrupted", 500, "The function's answer broke off.") \
     X(MALFORMED_ACL, "MalformedACLError", 400, "The ACL that you provided was not well formed or did not validate against our published schema.") \
     X(MALFORMED_XML, "MalformedXML", 400, "The XML you provided was not well-formed or did not validate against our published schema") \
     X(MALFORMED_POLICY, "MalformedPolicy", 400, "Your policy contains a principal that is not valid or is not well formed.") \

@@ -16,6 +16,7 @@
 #include "server/admin/admin_journal.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
+#include "server/admin/admin_transform.h"
 #include "server/admin/admin_usage.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -123,6 +124,11 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/changes", admin_changes_open, BY_LEADER },
     { "POST", "/admin/v1/changes/ack", admin_changes_ack, BY_LEADER },
     { "POST", "/admin/v1/changes/remove", admin_changes_remove, BY_LEADER },
+    { "GET", "/admin/v1/transforms", admin_transforms, BY_LEADER },
+    { "POST", "/admin/v1/transforms", admin_transform_add, BY_LEADER },
+    { "POST", "/admin/v1/transforms/remove", admin_transform_remove, BY_LEADER },
+    { "POST", "/admin/v1/transforms/bind", admin_transform_bind, BY_LEADER },
+    { "POST", "/admin/v1/transforms/unbind", admin_transform_unbind, BY_LEADER },
     { "GET", "/admin/v1/targets", admin_targets, BY_LEADER },
     { "POST", "/admin/v1/targets", admin_target_add, BY_LEADER },
     { "POST", "/admin/v1/targets/test", admin_target_test, BY_LEADER },

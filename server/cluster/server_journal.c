@@ -23,6 +23,11 @@ void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_
     credentials_derive(&server->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);
 }
 
+void server_transforms_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
+{
+    credentials_derive(&server->credentials, "transforms", ret_key, SEALED_BOX_KEY_BYTES);
+}
+
 void server_shop_fill(struct server *server, struct journal_shop *shop)
 {
     bool alone = server->cluster == NULL;

@@ -22,6 +22,7 @@ json_t *server_journal_json(struct server_journal *journal); /* sums over all bu
 void server_journal_stop(struct server_journal *journal);
 
 void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES]); /* seals their settings */
+void server_transforms_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES]); /* likewise */
 struct journal_shop;
 void server_shop_fill(struct server *server, struct journal_shop *shop); /* all but the cipher; wipe its key */
 

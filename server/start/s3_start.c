@@ -3,7 +3,9 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/handlers/limits_watch.h"
+#include "journal/functions/function_caller.h"
 #include "server/admin/trace.h"
+#include "server/cluster/server_journal.h"
 #include "server/cluster/server_logs.h"
 #include "server/minio/minio_door.h"
 #include "server/server.h"
@@ -85,6 +87,15 @@ static void watch_await(struct server *server, void (*there)(void *data))
     (void)waiter_wait(&call.waiter); /* always OK */
 }
 
+static struct transform_caller *functions_create(const struct server *server)
+{
+    uint8_t key[SEALED_BOX_KEY_BYTES];
+    server_transforms_key(server, key);
+    struct transform_caller *caller = function_caller_create(server->env, key, server->options.forbid_targets);
+    mem_wipe(key, sizeof(key));
+    return caller;
+}
+
 enum errc server_step_gateway(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
@@ -97,8 +108,9 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     server->s3.config = (struct s3_config){ server->s3.domains, options->domain_count, slice_str(options->region) };
     server->s3.trace = trace_create(server->env);
     server->s3.access_log = access_log_create(server->s3.loops, server->s3.loop_count);
+    server->s3.functions = functions_create(server);
     struct gateway_config config = {
-        .env = server->env, .store = &server->store, .s3 = server->s3.config,
+        .env = server->env, .store = &server->store, .s3 = server->s3.config, .transform_caller = server->s3.functions,
         .identities = { users_directory_find, server->identities },
         .identities_are_current = users_directory_is_current, .identities_refresh = users_directory_refresh,
         .accounts = users_directory_accounts(server->identities),
@@ -240,6 +252,7 @@ void server_s3_free(struct server *server)
 {
     minio_door_destroy(server->s3.minio);
     gateway_destroy(server->s3.gateway);
+    function_caller_destroy(server->s3.functions);
     trace_destroy(server->s3.trace);
     access_log_destroy(server->s3.access_log);
 }

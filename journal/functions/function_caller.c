@@ -1,0 +1,159 @@
+#include "journal/functions/function_caller.h"
+
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "journal/functions/function_pipe.h"
+#include "journal/functions/function_post.h"
+
+#include <pthread.h>
+
+/* A thread outlasts its call by a moment, or by as long as a name takes to resolve. A function has this many threads beyond its calls. */
+#define THREADS_SPARE 16
+
+struct function_caller {
+    struct transform_caller door;
+    struct env *env;
+    struct function_post_shop shop;
+    pthread_mutex_t lock;  /* of what follows */
+    struct list calls;     /* that are open, or have a thread */
+    struct list workers;
+};
+
+struct function_worker {
+    struct list node;
+    struct executor *executor;
+    bool is_busy;
+};
+
+struct transform_call {
+    struct list node;
+    struct function_caller *caller;
+    struct function_worker *worker; /* under the caller's lock, like the next; NULL: the thread is through */
+    bool is_open;
+    struct task task;
+    struct function_order order;
+    struct function_pipe *pipe;
+};
+
+/* Gives the caller's lock back. */
+static void call_leave(struct transform_call *call)
+{
+    bool is_last = !call->is_open && call->worker == NULL;
+    if (is_last) {
+        list_remove(&call->node);
+    }
+    (void)pthread_mutex_unlock(&call->caller->lock);
+    if (is_last) {
+        function_pipe_release(call->pipe);
+        function_order_done(&call->order);
+        mem_free(call);
+    }
+}
+
+static void call_run(struct task *task)
+{
+    struct transform_call *call = container_of(task, struct transform_call, task);
+    function_post_run(&call->caller->shop, &call->order, call->pipe);
+    (void)pthread_mutex_lock(&call->caller->lock);
+    call->worker->is_busy = false;
+    call->worker = NULL;
+    call_leave(call);
+}
+
+/* Functions share no limit, so that none can use up another's. Under the lock, like the next. */
+static bool has_place(const struct function_caller *caller, const struct transform *transform)
+{
+    unsigned open = 0, all = 0;
+    list_for_each(node, &caller->calls) {
+        const struct transform_call *call = container_of(node, struct transform_call, node);
+        bool is_same = slice_equal(call->order.transform.name, transform->name);
+        all += is_same;
+        open += is_same && call->is_open;
+    }
+    return open < transform->parallel && all < transform->parallel + THREADS_SPARE;
+}
+
+static struct function_worker *worker_idle(struct function_caller *caller)
+{
+    list_for_each(node, &caller->workers) {
+        struct function_worker *worker = container_of(node, struct function_worker, node);
+        if (!worker->is_busy) {
+            return worker;
+        }
+    }
+    struct function_worker *worker = mem_zalloc(sizeof(*worker));
+    worker->executor = caller->env->vt->executor_create(caller->env, "function", 1);
+    list_append(&caller->workers, &worker->node);
+    return worker;
+}
+
+static struct transform_call *call_begin(struct transform_caller *door, const struct transform_order *order)
+{
+    struct function_caller *caller = container_of(door, struct function_caller, door);
+    struct transform_call *call = NULL;
+    (void)pthread_mutex_lock(&caller->lock);
+    if (has_place(caller, order->transform)) {
+        call = mem_alloc(sizeof(*call));
+        *call = (struct transform_call){ .caller = caller, .worker = worker_idle(caller), .is_open = true, .task.run = call_run,
+                                         .pipe = function_pipe_create(order->executor, order->on_news, order->data) };
+        function_order_init(&call->order, order);
+        list_append(&caller->calls, &call->node);
+        call->worker->is_busy = true;
+        executor_post(call->worker->executor, &call->task);
+    }
+    (void)pthread_mutex_unlock(&caller->lock);
+    return call;
+}
+
+static bool call_has_room(struct transform_call *call)
+{
+    return function_pipe_has_room(call->pipe);
+}
+
+static void call_give(struct transform_call *call, struct slice bytes, struct buffer *buffer)
+{
+    function_pipe_give(call->pipe, (struct function_piece){ bytes, buffer });
+}
+
+static struct transform_news call_take(struct transform_call *call)
+{
+    return function_pipe_take(call->pipe);
+}
+
+static void call_close(struct transform_call *call)
+{
+    function_pipe_close(call->pipe);
+    (void)pthread_mutex_lock(&call->caller->lock);
+    call->is_open = false;
+    call_leave(call);
+}
+
+struct transform_caller *function_caller_create(struct env *env, const uint8_t key[SEALED_BOX_KEY_BYTES], const char *forbidden)
+{
+    struct function_caller *caller = mem_zalloc(sizeof(*caller));
+    caller->door = (struct transform_caller){ call_begin, call_has_room, call_give, call_take, call_close };
+    caller->env = env;
+    caller->shop.forbidden = forbidden;
+    memcpy(caller->shop.key, key, SEALED_BOX_KEY_BYTES);
+    (void)pthread_mutex_init(&caller->lock, NULL);
+    list_init(&caller->calls);
+    list_init(&caller->workers);
+    return &caller->door;
+}
+
+void function_caller_destroy(struct transform_caller *door)
+{
+    if (door == NULL) {
+        return;
+    }
+    struct function_caller *caller = container_of(door, struct function_caller, door);
+    for (struct list *node; (node = list_pop(&caller->workers)) != NULL;) {
+        struct function_worker *worker = container_of(node, struct function_worker, node);
+        executor_destroy(worker->executor);
+        mem_free(worker);
+    }
+    ASSERT(list_empty(&caller->calls));
+    (void)pthread_mutex_destroy(&caller->lock);
+    mem_wipe(caller, sizeof(*caller));
+    mem_free(caller);
+}

@@ -1,0 +1,314 @@
+/*
+ * The thread may wait for the client, and for the object: neither depends on the function, so nothing can wait in a circle. That time is
+ * not the function's, and is added to its deadline.
+ *
+ * Each call has a connection of its own: a body that is streamed cannot be sent again when a kept connection turns out to be dead.
+ */
+#include "journal/functions/function_post.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "journal/targets/target_kind.h"
+#include "journal/targets/target_post.h"
+
+#include <inttypes.h>
+
+#define ARENA_BYTES (2u << 20) /* the context is a request's head, encoded; then a head of the answer */
+
+static const struct target_kind function_kind = {
+    .name = "transform", .schemes = "http|https", .example = "https://HOST[:PORT]/PATH",
+    .settings = (const struct target_setting[]){ { .name = "secret" }, { .name = "authorization" }, { .name = "ca-file" },
+                                                 { .name = NULL } },
+};
+
+struct exchange {
+    struct function_order *order;
+    struct function_pipe *pipe;
+    struct target_post post;
+    uint64_t deadline_ns;
+    struct function_piece piece; /* what is left of it */
+    bool is_paused;              /* the POST's body, for want of a piece */
+    struct enc lines;            /* of the head so far */
+    size_t head_bytes;           /* with those of interim answers */
+    bool has_head;
+    uint64_t answer_bytes;
+    bool is_over;                /* the pipe has been told */
+};
+
+static uint64_t now_ns(void)
+{
+    return env_now_ns(env_real());
+}
+
+static void order_fail(struct function_order *order, struct function_pipe *pipe, const char *detail)
+{
+    const struct s3_error_info *err = &order->failure;
+    const char *message = err->message != NULL ? err->message : s3_error_text(err->code);
+    const char *story = detail != NULL ? arena_format(&order->arena, "%s (%s)", message, detail) : message;
+    function_pipe_fail(pipe, err, err->given_status == 0 ? story : NULL);
+}
+
+/* The client is told the message; the detail may name hosts and files, and is for the log. Both may be NULL. */
+static void exchange_fail(struct exchange *x, enum s3_error code, const char *message, const char *detail)
+{
+    (void)s3_fail(&x->order->failure, code, message); /* returns the code that was given */
+    order_fail(x->order, x->pipe, detail);
+    x->is_over = true;
+}
+
+static void too_large(struct exchange *x)
+{
+    uint64_t most = x->order->transform.answer_bytes_max;
+    const char *message = arena_format(&x->order->arena, "The function's answer has more than %" PRIu64 " bytes.", most);
+    exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, message, NULL);
+}
+
+static void answer_write(struct exchange *x, struct slice bytes, bool is_end)
+{
+    uint64_t began_ns = now_ns();
+    function_pipe_write(x->pipe, &x->order->head, bytes, is_end);
+    x->deadline_ns += now_ns() - began_ns;
+    x->is_over = is_end;
+}
+
+/* ---- libcurl's callbacks ---- */
+
+static size_t on_body_wanted(char *room, size_t size, size_t count, void *data)
+{
+    struct exchange *x = data;
+    if (x->piece.buffer == NULL) {
+        x->piece = function_pipe_read(x->pipe, 0);
+    }
+    if (x->piece.buffer == NULL) {
+        x->is_paused = true;
+        return CURL_READFUNC_PAUSE;
+    }
+    size_t len = x->piece.bytes.len < size * count ? x->piece.bytes.len : size * count;
+    memcpy(room, x->piece.bytes.data, len);
+    x->piece.bytes = slice_skip(x->piece.bytes, len);
+    if (x->piece.bytes.len == 0) {
+        buffer_unref(x->piece.buffer);
+        x->piece.buffer = NULL;
+    }
+    return len;
+}
+
+static void head_end(struct exchange *x)
+{
+    struct function_order *order = x->order;
+    long status = 0;
+    (void)curl_easy_getinfo(x->post.curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status / 100 == 1 && status != 101) {
+        enc_reset(&x->lines);
+        return;
+    }
+    const uint8_t *first_end = x->lines.len > 0 ? memchr(x->lines.data, '\n', x->lines.len) : NULL;
+    struct slice lines = first_end != NULL ? slice_skip(enc_slice(&x->lines), (size_t)(first_end - x->lines.data) + 1) : SLICE_EMPTY;
+    x->has_head = true;
+    if (transform_head_read((unsigned)status, lines, &order->arena, &order->head, &order->failure) != S3_ERROR_NONE) {
+        order_fail(order, x->pipe, NULL);
+        x->is_over = true;
+    } else if (order->head.length != TRANSFORM_LENGTH_UNKNOWN && order->head.length > order->transform.answer_bytes_max) {
+        too_large(x);
+    } else if (order->head.length == 0) {
+        answer_write(x, SLICE_EMPTY, true);
+    }
+}
+
+static size_t on_head_line(char *line, size_t size, size_t count, void *data)
+{
+    struct exchange *x = data;
+    size_t len = size * count;
+    if (x->has_head || x->is_over) { /* a trailer */
+        return x->is_over ? 0 : len;
+    }
+    x->head_bytes += len;
+    if (x->head_bytes > TRANSFORM_HEAD_BYTES_MAX) {
+        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, "The head of the function's answer has more than 16 KiB.", NULL);
+    } else if (len == 0 || line[0] == '\r' || line[0] == '\n') {
+        head_end(x);
+    } else {
+        enc_raw(&x->lines, line, len);
+    }
+    return x->is_over ? 0 : len;
+}
+
+/* An answer that is whole ends the call, whether or not the function has taken all of the object. */
+static size_t on_answer_bytes(char *bytes, size_t size, size_t count, void *data)
+{
+    struct exchange *x = data;
+    size_t len = size * count;
+    if (x->is_over || len == 0) {
+        return 0;
+    }
+    x->answer_bytes += len;
+    if (!x->has_head || x->answer_bytes > x->order->head.length) {
+        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, NULL, "bytes that its head has not announced");
+    } else if (x->answer_bytes > x->order->transform.answer_bytes_max) {
+        too_large(x);
+    } else {
+        answer_write(x, slice_of(bytes, len), x->answer_bytes == x->order->head.length);
+    }
+    return x->is_over ? 0 : len;
+}
+
+/* ---- the POST ---- */
+
+static void post_prepare(struct exchange *x, const struct target_config *config, struct slice secret)
+{
+    const struct function_order *order = x->order;
+    struct target_post *post = &x->post;
+    target_post_init(post, config, target_config_text(config, "url", ""));
+    target_post_header(post, "Content-Type", order->content_type[0] != '\0' ? order->content_type : "application/octet-stream");
+    target_post_header(post, "Content-Encoding", order->content_encoding);
+    target_post_header(post, "Expect", "");
+    target_post_header(post, "Connection", "close");
+    target_post_header(post, "Authorization", target_config_text(config, "authorization", NULL));
+    target_post_header(post, "cairn-context", order->context);
+    target_post_header(post, "webhook-id", order->id);
+    if (secret.len > 0) {
+        target_post_sign(post, secret, order->id, slice_str(order->context));
+    }
+    (void)curl_easy_setopt(post->curl, CURLOPT_HTTPHEADER, post->headers);
+    (void)curl_easy_setopt(post->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl_easy_setopt(post->curl, CURLOPT_POST, 1L);
+    (void)curl_easy_setopt(post->curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)order->object_bytes);
+    (void)curl_easy_setopt(post->curl, CURLOPT_BUFFERSIZE, (long)FUNCTION_PIPE_BYTES);
+    (void)curl_easy_setopt(post->curl, CURLOPT_READFUNCTION, on_body_wanted);
+    (void)curl_easy_setopt(post->curl, CURLOPT_READDATA, x);
+    (void)curl_easy_setopt(post->curl, CURLOPT_HEADERFUNCTION, on_head_line);
+    (void)curl_easy_setopt(post->curl, CURLOPT_HEADERDATA, x);
+    (void)curl_easy_setopt(post->curl, CURLOPT_WRITEFUNCTION, on_answer_bytes);
+    (void)curl_easy_setopt(post->curl, CURLOPT_WRITEDATA, x);
+    if (order->object_bytes == 0) { /* there is no piece to wait for */
+        (void)curl_easy_setopt(post->curl, CURLOPT_POSTFIELDS, "");
+    }
+}
+
+static void post_ended(struct exchange *x, CURLcode code)
+{
+    long sent = 0;
+    (void)curl_easy_getinfo(x->post.curl, CURLINFO_REQUEST_SIZE, &sent);
+    bool is_mute = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR;
+    if (code == CURLE_OK && x->has_head && x->order->head.length == TRANSFORM_LENGTH_UNKNOWN) {
+        answer_write(x, SLICE_EMPTY, true);
+        return;
+    }
+    exchange_fail(x, x->has_head ? S3_ERROR_RESPONSE_INTERRUPTED
+                     : is_mute ? S3_ERROR_LAMBDA_RESPONSE_NOT_RECEIVED
+                     : sent > 0 ? S3_ERROR_LAMBDA_INVALID_RESPONSE : S3_ERROR_LAMBDA_INVOCATION_FAILED,
+                  NULL, code != CURLE_OK ? target_post_problem(&x->post, code) : NULL);
+}
+
+static void piece_await(struct exchange *x)
+{
+    uint64_t began_ns = now_ns();
+    x->piece = function_pipe_read(x->pipe, TARGET_STEP_MS);
+    x->deadline_ns += now_ns() - began_ns;
+    if (x->piece.buffer != NULL) {
+        x->is_paused = false;
+        (void)curl_easy_pause(x->post.curl, CURLPAUSE_CONT); /* what goes wrong ends the transfer */
+    }
+}
+
+static void post_perform(struct exchange *x, CURLM *multi)
+{
+    while (!x->is_over && !function_pipe_is_closed(x->pipe)) {
+        int running, left;
+        (void)curl_multi_perform(multi, &running);
+        const CURLMsg *end = curl_multi_info_read(multi, &left);
+        if (x->is_over) {
+            return;
+        }
+        if (end != NULL) {
+            post_ended(x, end->data.result);
+        } else if (now_ns() >= x->deadline_ns) {
+            exchange_fail(x, S3_ERROR_LAMBDA_TIMEOUT,
+                          arena_format(&x->order->arena, "The function has not finished in %u s.", x->order->transform.timeout_s), NULL);
+        } else if (x->is_paused) {
+            piece_await(x);
+        } else {
+            (void)curl_multi_poll(multi, NULL, 0, TARGET_STEP_MS, NULL);
+        }
+    }
+}
+
+void function_post_run(const struct function_post_shop *shop, struct function_order *order, struct function_pipe *pipe)
+{
+    struct exchange x = { .order = order, .pipe = pipe, .deadline_ns = now_ns() + order->transform.timeout_s * UINT64_C(1000000000) };
+    struct error e = ERROR_INIT;
+    struct enc secret = ENC_INIT;
+    struct target_config config;
+    (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* safe from any thread since 7.84; what fails here fails the POST */
+    enum errc rc = target_config_unseal(&function_kind, shop->key, order->transform.name, order->transform.box, &config, &e);
+    if (rc != ERRC_OK || target_post_secret(&config, &secret, &e) != ERRC_OK) {
+        exchange_fail(&x, S3_ERROR_LAMBDA_INVOCATION_FAILED, NULL, e.text);
+    } else {
+        CURLM *multi = curl_multi_init();
+        config.forbidden = shop->forbidden;
+        post_prepare(&x, &config, enc_slice(&secret));
+        if (curl_multi_add_handle(multi, x.post.curl) != CURLM_OK) {
+            exchange_fail(&x, S3_ERROR_LAMBDA_INVOCATION_FAILED, NULL, "libcurl cannot begin");
+        }
+        post_perform(&x, multi);
+        x.is_over = true;
+        (void)curl_multi_remove_handle(multi, x.post.curl);
+        curl_easy_cleanup(x.post.curl);
+        (void)curl_multi_cleanup(multi);
+        curl_slist_free_all(x.post.headers);
+    }
+    buffer_unref(x.piece.buffer);
+    enc_free(&x.lines);
+    mem_wipe(secret.data, secret.len);
+    enc_free(&secret);
+    target_config_end(&config);
+}
+
+/* ---- orders, settings ---- */
+
+static const char *text_keep(struct arena *arena, struct slice text)
+{
+    const char *kept = text.len > 0 ? arena_strndup(arena, text.data, text.len) : "";
+    ASSERT(kept != NULL);
+    return kept;
+}
+
+void function_order_init(struct function_order *order, const struct transform_order *given)
+{
+    struct arena *arena = &order->arena;
+    *order = (struct function_order){ .transform = *given->transform, .object_bytes = given->object_bytes };
+    arena_init(arena, ARENA_BYTES);
+    order->transform.name = slice_str(text_keep(arena, given->transform->name));
+    order->transform.box = slice_of(text_keep(arena, given->transform->box), given->transform->box.len);
+    order->transform.place = SLICE_EMPTY;
+    order->id = text_keep(arena, slice_str(given->id));
+    order->context = text_keep(arena, given->context);
+    order->content_type = text_keep(arena, given->content_type);
+    order->content_encoding = text_keep(arena, given->content_encoding);
+}
+
+void function_order_done(struct function_order *order)
+{
+    arena_done(&order->arena);
+}
+
+enum errc function_config_read(json_t *settings, struct target_config *ret, struct error *e)
+{
+    const char *name;
+    json_t *value;
+    struct enc secret = ENC_INIT;
+    *ret = (struct target_config){ .settings = NULL };
+    json_object_foreach(settings, name, value) { /* those that all targets have mean nothing here */
+        const struct target_setting *setting = function_kind.settings;
+        for (; setting->name != NULL && strcmp(setting->name, name) != 0; setting++) {
+        }
+        if (setting->name == NULL && strcmp(name, "url") != 0) {
+            return error_set(e, ERRC_INVALID, "a transform has no setting '%.64s': see 'cairn transform --help'", name);
+        }
+    }
+    enum errc rc = target_config_read(&function_kind, settings, ret, e);
+    rc = rc == ERRC_OK ? target_post_secret(ret, &secret, e) : rc;
+    mem_wipe(secret.data, secret.len);
+    enc_free(&secret);
+    return rc;
+}

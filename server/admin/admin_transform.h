@@ -1,0 +1,16 @@
+/*
+ * admin_transform - the verbs of transforms (docs/ADMIN-API.md). They return the HTTP status. Thread: server->admin_jobs.
+ */
+#ifndef SERVER_ADMIN_ADMIN_TRANSFORM_H
+#define SERVER_ADMIN_ADMIN_TRANSFORM_H
+
+#include "common/base/error.h"
+#include "server/admin_query.h"
+
+unsigned admin_transforms(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_transform_add(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_transform_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_transform_bind(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_transform_unbind(const struct admin_query *query, json_t **ret_json, struct error *e);
+
+#endif
