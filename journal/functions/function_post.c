@@ -8,6 +8,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/http/http_chunk.h"
 #include "journal/targets/target_kind.h"
 #include "journal/targets/target_post.h"
 
@@ -31,6 +32,7 @@ struct exchange {
     struct enc lines;            /* of the head so far */
     size_t head_bytes;           /* with those of interim answers */
     bool has_head;
+    struct http_chunk chunk;
     uint64_t answer_bytes;
     bool is_over;                /* the pipe has been told */
 };
@@ -133,23 +135,40 @@ static size_t on_head_line(char *line, size_t size, size_t count, void *data)
     return x->is_over ? 0 : len;
 }
 
-/* An answer that is whole ends the call, whether or not the function has taken all of the object. */
-static size_t on_answer_bytes(char *bytes, size_t size, size_t count, void *data)
+static void answer_take(struct exchange *x, struct slice bytes)
 {
-    struct exchange *x = data;
-    size_t len = size * count;
-    if (x->is_over || len == 0) {
-        return 0;
-    }
-    x->answer_bytes += len;
+    x->answer_bytes += bytes.len;
     if (!x->has_head || x->answer_bytes > x->order->head.length) {
         exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, NULL, "bytes that its head has not announced");
     } else if (x->answer_bytes > x->order->transform.answer_bytes_max) {
         too_large(x);
-    } else {
-        answer_write(x, slice_of(bytes, len), x->answer_bytes == x->order->head.length);
+    } else if (bytes.len > 0) {
+        answer_write(x, bytes, x->answer_bytes == x->order->head.length);
     }
-    return x->is_over ? 0 : len;
+}
+
+static void chunks_take(struct exchange *x, struct slice bytes)
+{
+    for (size_t used = 0; bytes.len > 0 && !x->is_over; bytes = slice_skip(bytes, used)) {
+        struct slice data;
+        switch (http_chunk_next(&x->chunk, bytes, &used, &data)) {
+        case CHUNK_MORE: return;
+        case CHUNK_DATA: answer_take(x, data); break;
+        case CHUNK_END: answer_write(x, SLICE_EMPTY, true); break;
+        case CHUNK_BAD: exchange_fail(x, S3_ERROR_RESPONSE_INTERRUPTED, NULL, "a malformed chunk"); break;
+        }
+    }
+}
+
+/* An answer that is whole ends the call, whether or not the function has taken all of the object. libcurl would go on sending, and
+ * tell nothing of the last chunk: so chunks come here as they are. */
+static size_t on_answer_bytes(char *bytes, size_t size, size_t count, void *data)
+{
+    struct exchange *x = data;
+    if (!x->is_over) {
+        (x->order->head.length == TRANSFORM_LENGTH_UNKNOWN ? chunks_take : answer_take)(x, slice_of(bytes, size * count));
+    }
+    return x->is_over ? 0 : size * count;
 }
 
 /* ---- the POST ---- */
@@ -171,6 +190,7 @@ static void post_prepare(struct exchange *x, const struct target_config *config,
     }
     (void)curl_easy_setopt(post->curl, CURLOPT_HTTPHEADER, post->headers);
     (void)curl_easy_setopt(post->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl_easy_setopt(post->curl, CURLOPT_HTTP_TRANSFER_DECODING, 0L);
     (void)curl_easy_setopt(post->curl, CURLOPT_POST, 1L);
     (void)curl_easy_setopt(post->curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)order->object_bytes);
     (void)curl_easy_setopt(post->curl, CURLOPT_BUFFERSIZE, (long)FUNCTION_PIPE_BYTES);
@@ -190,10 +210,6 @@ static void post_ended(struct exchange *x, CURLcode code)
     long sent = 0;
     (void)curl_easy_getinfo(x->post.curl, CURLINFO_REQUEST_SIZE, &sent);
     bool is_mute = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR;
-    if (code == CURLE_OK && x->has_head && x->order->head.length == TRANSFORM_LENGTH_UNKNOWN) {
-        answer_write(x, SLICE_EMPTY, true);
-        return;
-    }
     exchange_fail(x, x->has_head ? S3_ERROR_RESPONSE_INTERRUPTED
                      : is_mute ? S3_ERROR_LAMBDA_RESPONSE_NOT_RECEIVED
                      : sent > 0 ? S3_ERROR_LAMBDA_INVALID_RESPONSE : S3_ERROR_LAMBDA_INVOCATION_FAILED,

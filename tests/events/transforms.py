@@ -391,6 +391,8 @@ def a_silent_function_holds_up_its_own_requests_alone(world):
     for lines, status in (((), 200), (("x-amz-fwd-status: 403",), 403)):
         silent.answer = lambda call, lines=lines: (call.whole(b"enough", *lines), call.stay())
         equal(get(s3, "silent", "large").status, status, "an answer before the object is read")
+    silent.answer = lambda call: (call.head(CHUNKED), call.chunk(b"enough"), call.chunk(b""), call.stay())
+    equal(get(s3, "silent", "large").body, b"enough", "the same in chunks")
     end(up)
 
 
