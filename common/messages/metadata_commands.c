@@ -49,11 +49,12 @@ static FIELDS(meta_version_ref,
     U64(meta_version_ref, nonce),
     BOOL(meta_version_ref, null_version));
 
-/* The service decides whether a version has attributes: voters of level 1 would not read a row that says so. */
+/* The service decides whether a version has attributes, and what it is to replication: voters of level 1 would not read a row that says so. */
 static void new_row_encode(struct enc *enc, const void *part)
 {
     struct meta_row row = *(const struct meta_row *)part;
     row.has_attributes = false;
+    row.replication = (struct meta_row_replication){ .alias = 0 };
     meta_row_encode(enc, &row);
 }
 
@@ -61,7 +62,9 @@ static void new_row_decode(struct dec *dec, void *part)
 {
     struct meta_row *ret = part;
     meta_row_decode(dec, ret);
-    dec->failed = dec->failed || ret->has_attributes;
+    const struct meta_row_replication *replication = &ret->replication;
+    dec->failed = dec->failed || ret->has_attributes || replication->alias != 0 ||
+                  (replication->pending | replication->failed | replication->copied) != 0;
 }
 
 static const struct fields new_row_fields = { .encode = new_row_encode, .decode = new_row_decode, .least_bytes = 13 };
@@ -293,7 +296,7 @@ static FIELDS(meta_origin,
     BYTES(meta_origin, host_id, META_ORIGIN_BYTES_MAX));
 static FIELDS(reader_put,
     UINT(meta_reader_put, bucket_id),
-    U8(meta_reader_put, kind, META_READER_FEED, META_READER_TARGET),
+    U8(meta_reader_put, kind, META_READER_FEED, META_READER_REPLICA),
     U8(meta_reader_put, action, 0, META_READER_REMOVE),
     BYTES_IN(meta_reader_put, name, 1, META_READER_NAME_BYTES_MAX),
     UINT(meta_reader_put, id),
@@ -313,6 +316,31 @@ static FIELDS(journal_trim,
     UINT(meta_journal_trim, keep_bytes),
     UINT(meta_journal_trim, keep_ms),
     UINT(meta_journal_trim, watch_ms));
+
+/* ---- replication ---- */
+
+static FIELDS(replication_put,
+    UINT(meta_replication_put, bucket_id),
+    U8(meta_replication_put, what, 0, META_REPLICATION_RETRY),
+    U8(meta_replication_put, slots, 0, UINT8_MAX),
+    BYTES(meta_replication_put, document, META_DOCUMENT_BYTES_MAX),
+    ARRAY(meta_replication_put, count, destinations, META_SLOT_MIRROR, meta_destination));
+static FIELDS(meta_mark,
+    BYTES_IN(meta_mark, key, 1, KEY_BYTES_MAX),
+    UINT(meta_mark, seq),
+    U64(meta_mark, nonce),
+    UINT(meta_mark, stamp),
+    U8(meta_mark, state, 0, META_MARK_FAILED));
+static FIELDS(replication_ack,
+    UINT(meta_replication_ack, bucket_id),
+    BYTES(meta_replication_ack, name, META_READER_NAME_BYTES_MAX),
+    UINT(meta_replication_ack, id),
+    UINT(meta_replication_ack, cursor),
+    UINT(meta_replication_ack, dropped),
+    UINT(meta_replication_ack, edition),
+    BOOL(meta_replication_ack, walks),
+    BYTES(meta_replication_ack, progress, META_PROGRESS_BYTES_MAX),
+    ARRAY(meta_replication_ack, count, marks, META_MARKS_MAX, meta_mark));
 
 /* ---- sessions, extents, garbage ---- */
 
@@ -494,12 +522,12 @@ static bool says_level_7(const struct meta_command *in)
     return says;
 }
 
-/* META_COMMAND_LEVEL_..., META_COMMAND_ORIGIN */
+/* META_COMMAND_LEVEL_..., META_COMMAND_ORIGIN, META_COMMAND_REPLICA */
 static uint16_t level_bits(const struct meta_command *in)
 {
     return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
            (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0) | (says_level_7(in) ? META_COMMAND_LEVEL_7 : 0) |
-           (in->origin.given ? META_COMMAND_ORIGIN : 0);
+           (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
 }
 
 /* ---- the whole ---- */
@@ -515,11 +543,14 @@ void meta_command_encode(struct enc *enc, const struct meta_command *in)
         enc_uint(enc, in->request.number);
     }
     enc_u16(enc, (uint16_t)(in->type | (more ? META_COMMAND_MORE : 0) | level_bits(in)));
-    if (more || in->origin.given) {
+    if (more || in->origin.given || in->replica.given) {
         enc_u64(enc, in->leader_ms);
     }
     if (in->origin.given) {
         fields_encode(enc, &meta_origin_fields, &in->origin);
+    }
+    if (in->replica.given) {
+        fields_encode(enc, &meta_replica_fields, &in->replica);
     }
     fields_encode(enc, commands[in->type].fields, &in->bucket_create); /* where every member of the union is */
     if (adds) {
@@ -546,8 +577,9 @@ static struct command_head head_decode(struct dec *dec)
     }
     uint16_t type = dec_u16(dec);
     head.more = (type & META_COMMAND_MORE) != 0;
-    head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN);
-    head.has_time = head.more || (type & META_COMMAND_ORIGIN) != 0;
+    head.level_bits =
+        type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN | META_COMMAND_REPLICA);
+    head.has_time = head.more || (type & (META_COMMAND_ORIGIN | META_COMMAND_REPLICA)) != 0;
     head.type = type & (uint16_t)~(META_COMMAND_MORE | head.level_bits);
     return head;
 }
@@ -559,6 +591,7 @@ unsigned meta_command_level(struct slice bytes)
     unsigned level = head.type < COMMANDS_END ? commands[head.type].level : LEVEL_FIRST;
     unsigned said = (head.level_bits & META_COMMAND_LEVEL_6) != 0 ? 6 : head.level_bits != 0 ? 4 : head.more ? 2 : LEVEL_FIRST;
     said = (head.level_bits & (META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN)) != 0 ? META_JOURNAL_LEVEL : said;
+    said = (head.level_bits & META_COMMAND_REPLICA) != 0 ? META_REPLICATION_LEVEL : said;
     return said > level ? said : level;
 }
 
@@ -581,6 +614,9 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
     ret->leader_ms = head.has_time ? dec_u64(&in.dec) : 0;
     if ((head.level_bits & META_COMMAND_ORIGIN) != 0) {
         fields_decode_step(&in, &meta_origin_fields, &ret->origin);
+    }
+    if ((head.level_bits & META_COMMAND_REPLICA) != 0) {
+        fields_decode_step(&in, &meta_replica_fields, &ret->replica);
     }
     if (in.dec.failed) {
         return ERRC_CORRUPT;

@@ -9,6 +9,7 @@
 #define COMMON_MESSAGES_METADATA_JOURNAL_H
 
 #include "common/base/slice.h"
+#include "common/messages/metadata_replication.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -55,7 +56,7 @@ enum meta_change_what {
 #undef X
     META_CHANGE_END,
 };
-enum meta_cause { META_CAUSE_CLIENT, META_CAUSE_RULE, META_CAUSE_JOB, META_CAUSE_SALVAGE, META_CAUSE_END };
+enum meta_cause { META_CAUSE_CLIENT, META_CAUSE_RULE, META_CAUSE_JOB, META_CAUSE_SALVAGE, META_CAUSE_REPLICA, META_CAUSE_END };
 
 struct meta_change {
     uint64_t sequence;
@@ -66,7 +67,7 @@ struct meta_change {
     bool null_version, delete_marker;
     uint16_t part_number;
     struct slice key;
-    uint64_t version_seq, version_nonce;
+    uint64_t version_seq, version_nonce; /* meta_row_public_seq() */
     uint64_t size;
     struct slice etag;             /* of a part: its 16 bytes */
     struct slice detail;           /* PART, PART_COPY, ABORT: the upload's id; CLASS: the new one */
@@ -91,13 +92,14 @@ enum meta_reader_kind {
     META_READER_FEED = 1,          /* somebody's own */
     META_READER_WATCH,             /* of one connection: it goes when it has not been heard of */
     META_READER_TARGET,            /* of a bucket's notification configuration, named after the target */
+    META_READER_REPLICA,           /* of a destination (metadata_replication.h). From level 8 on */
 };
 struct meta_reader {
     uint8_t kind;                  /* enum meta_reader_kind */
     struct slice name;
     uint64_t id;                   /* of those with one name the lowest is meant: the others follow it */
     bool closed;                   /* it ends at `until`: other rules hold from there on, or the bucket is gone */
-    bool greets;                   /* its target is owed a test message */
+    bool greets;                   /* its target is owed a test message, its destination a walk */
     uint64_t cursor, passed;       /* passed: the number of the first change behind the cursor */
     uint64_t until, until_number;
     uint64_t dropped;              /* changes that it went on without */
@@ -168,6 +170,9 @@ struct meta_changes_reply {
     uint64_t through;              /* the cursor behind these */
     uint32_t count;
     struct meta_change *changes;
+    struct meta_destination destination; /* this and the next one: of META_READER_REPLICA; none where the bucket is gone. They may be
+                                            newer than the reader */
+    struct meta_lag lag;
 };
 
 /* Answer to META_QRY_JOURNALS: a row for each reader, or one with the kind 0 for a journal without any. A page has whole journals. */

@@ -43,7 +43,9 @@ FIELDS(meta_checksum,
     WHEN(meta_checksum, algorithm, 1, UINT8_MAX),
     SAME(checksum_value));
 
-enum row_flag { ROW_MARKER = 1, ROW_NULL = 2, ROW_CHECKSUM = 4, ROW_CLASS = 8, ROW_OWNER = 16, ROW_ATTRIBUTES = 32, ROW_FLAGS = 63 };
+enum row_flag {
+    ROW_MARKER = 1, ROW_NULL = 2, ROW_CHECKSUM = 4, ROW_CLASS = 8, ROW_OWNER = 16, ROW_ATTRIBUTES = 32, ROW_REPLICA = 64, ROW_OWED = 128,
+};
 
 static FIELDS(row_always,
     UINT(meta_row, seq),
@@ -56,11 +58,20 @@ static FIELDS(row_checksum,
     U8(meta_row, checksum_type, 0, 2));
 static FIELDS(row_class, BYTES(meta_row, storage_class, 64));
 static FIELDS(row_owner, BYTES(meta_row, owner, 128));
+static FIELDS(row_replica,
+    U64(meta_row, replication.alias),
+    U64(meta_row, replication.origin));
+static FIELDS(row_owed,
+    U8(meta_row, replication.pending, 0, UINT8_MAX),
+    U8(meta_row, replication.failed, 0, UINT8_MAX),
+    BOOL(meta_row, replication.copied));
 
 static const struct {
     enum row_flag flag;
     const struct fields *fields;
-} row_optional[] = { { ROW_CHECKSUM, &row_checksum_fields }, { ROW_CLASS, &row_class_fields }, { ROW_OWNER, &row_owner_fields } };
+} row_optional[] = { { ROW_CHECKSUM, &row_checksum_fields }, { ROW_CLASS, &row_class_fields }, { ROW_OWNER, &row_owner_fields },
+                     { ROW_REPLICA, &row_replica_fields },   { ROW_OWED, &row_owed_fields } };
+#define ROW_OPTIONAL (ROW_CHECKSUM | ROW_CLASS | ROW_OWNER | ROW_REPLICA | ROW_OWED)
 
 static void row_encode(struct enc *enc, const void *part)
 {
@@ -68,11 +79,13 @@ static void row_encode(struct enc *enc, const void *part)
     bool checksum = in->checksum_algorithm != 0 || in->checksum_type != 0;
     unsigned flags = (in->delete_marker ? ROW_MARKER : 0u) | (in->null_version ? ROW_NULL : 0u) |
                      (checksum ? ROW_CHECKSUM : 0u) | (in->storage_class.len > 0 ? ROW_CLASS : 0u) |
-                     (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u);
+                     (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
+                     (in->replication.alias != 0 ? ROW_REPLICA : 0u) |
+                     ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 ? ROW_OWED : 0u);
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);
-    for (unsigned i = 0; i < 3; i++) {
-        if ((flags & row_optional[i].flag) != 0) {
+    for (unsigned i = 0, left = flags & ROW_OPTIONAL; left != 0; left &= ~(unsigned)row_optional[i++].flag) {
+        if ((left & row_optional[i].flag) != 0) {
             fields_encode(enc, row_optional[i].fields, in);
         }
     }
@@ -86,12 +99,11 @@ static void row_decode(struct dec *dec, void *part)
     ret->null_version = (flags & ROW_NULL) != 0;
     ret->has_attributes = (flags & ROW_ATTRIBUTES) != 0;
     fields_decode_part(dec, &row_always_fields, ret);
-    for (unsigned i = 0; i < 3; i++) {
-        if ((flags & row_optional[i].flag) != 0) {
+    for (unsigned i = 0, left = flags & ROW_OPTIONAL; left != 0; left &= ~(unsigned)row_optional[i++].flag) {
+        if ((left & row_optional[i].flag) != 0) {
             fields_decode_part(dec, row_optional[i].fields, ret);
         }
     }
-    dec->failed = dec->failed || flags > ROW_FLAGS;
 }
 
 const struct fields meta_row_fields = { .encode = row_encode, .decode = row_decode, .least_bytes = 13 };
@@ -169,7 +181,7 @@ FIELDS(meta_journal,
     CHECK(journal_is_bounded));
 
 FIELDS(meta_reader,
-    U8(meta_reader, kind, 0, META_READER_TARGET),
+    U8(meta_reader, kind, 0, META_READER_REPLICA),
     BYTES(meta_reader, name, META_READER_NAME_BYTES_MAX),
     UINT(meta_reader, id),
     FLAGS,
@@ -231,15 +243,25 @@ static FIELDS(attributes_event,
     UINT(meta_attributes, event_days),
     UINT(meta_attributes, event_years));
 
+#define LOCK_STAMPS 0x40u /* beside LOCK_EVENT: they stand last */
+static FIELDS(attributes_stamps,
+    UINT(meta_attributes, stamps[META_STAMP_TAGS]),
+    UINT(meta_attributes, stamps[META_STAMP_ACL]),
+    UINT(meta_attributes, stamps[META_STAMP_RETENTION]),
+    UINT(meta_attributes, stamps[META_STAMP_HOLD]));
+
 static void attributes_encode(struct enc *enc, const void *part)
 {
     const struct meta_attributes *in = part;
-    bool event = in->event_hold != META_HOLD_UNSET;
+    bool event = in->event_hold != META_HOLD_UNSET, stamps = meta_attributes_stamp(in) != 0;
     fields_encode(enc, &attributes_texts_fields, in);
-    enc_u8(enc, (uint8_t)(in->lock_mode | (event ? LOCK_EVENT : 0)));
+    enc_u8(enc, (uint8_t)(in->lock_mode | (event ? LOCK_EVENT : 0) | (stamps ? LOCK_STAMPS : 0)));
     fields_encode(enc, &attributes_lock_fields, in);
     if (event) {
         fields_encode(enc, &attributes_event_fields, in);
+    }
+    if (stamps) {
+        fields_encode(enc, &attributes_stamps_fields, in);
     }
 }
 
@@ -248,10 +270,13 @@ static void attributes_decode(struct dec *dec, void *part)
     struct meta_attributes *ret = part;
     fields_decode_part(dec, &attributes_texts_fields, ret);
     uint8_t mode = dec_u8(dec);
-    ret->lock_mode = mode & (LOCK_EVENT - 1);
+    ret->lock_mode = mode & (LOCK_STAMPS - 1);
     fields_decode_part(dec, &attributes_lock_fields, ret);
     if ((mode & LOCK_EVENT) != 0) {
         fields_decode_part(dec, &attributes_event_fields, ret);
+    }
+    if ((mode & LOCK_STAMPS) != 0) {
+        fields_decode_part(dec, &attributes_stamps_fields, ret);
     }
     dec->failed = dec->failed || ret->lock_mode > META_LOCK_COMPLIANCE;
 }

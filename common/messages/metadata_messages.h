@@ -19,6 +19,7 @@
 #include "common/messages/metadata_jobs.h"
 #include "common/messages/metadata_journal.h"
 #include "common/messages/metadata_quotas.h"
+#include "common/messages/metadata_replication.h"
 
 #define KEY_BYTES_MAX 1024
 #define BUCKET_NAME_BYTES_MAX 63
@@ -80,6 +81,8 @@ enum meta_document_kind {
     META_DOC_NOTIFICATION,         /* this and the next one: from level 7 on, and not by DOCUMENT_PUT (metadata_journal.h) */
     META_DOC_JOURNAL,              /* there is one, empty, while changes are recorded */
     META_DOC_LOGGING,              /* from level 7 on */
+    META_DOC_REPLICATION,          /* this and the next one: from level 8 on, and not by DOCUMENT_PUT (metadata_replication.h) */
+    META_DOC_REPLICATION_PLAN,
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -156,10 +159,30 @@ struct meta_row {
     struct slice etag;            /* text without quotes */
     struct slice storage_class;   /* empty: STANDARD */
     struct slice owner;           /* canonical id; empty: the bucket's */
+    struct meta_row_replication replication; /* from level 8 on */
 };
+/* What stands for seq in its public id; a meta_version_ref may have either. */
+static inline uint64_t meta_row_public_seq(const struct meta_row *row)
+{
+    return row->replication.alias != 0 ? row->replication.alias : row->seq;
+}
+/* As S3 says it; NULL: no rule has to do with it. The mirror is the operator's business. */
+static inline const char *meta_row_replication_status(const struct meta_row *row)
+{
+    const struct meta_row_replication *in = &row->replication;
+    const unsigned rules = (1u << META_SLOT_MIRROR) - 1;
+    return in->alias != 0 ? "REPLICA" : (in->failed & rules) != 0 ? "FAILED" : (in->pending & rules) != 0 ? "PENDING" : in->copied
+           ? "COMPLETED" : NULL;
+}
+static inline bool meta_row_is(const struct meta_row *row, const struct meta_version_ref *ref)
+{
+    return ref->null_version ? row->null_version : (row->seq == ref->seq || meta_row_public_seq(row) == ref->seq) &&
+           row->nonce == ref->nonce;
+}
 
 /* What may change of a version without making a new one. */
 enum meta_hold { META_HOLD_UNSET, META_HOLD_ON, META_HOLD_OFF };
+enum meta_stamp { META_STAMP_TAGS, META_STAMP_ACL, META_STAMP_RETENTION, META_STAMP_HOLD, META_STAMP_COUNT }; /* as meta_version_part */
 struct meta_attributes {
     struct slice tags;            /* encoded: meta_pairs; empty: none */
     struct slice acl;             /* encoded by the gateway; empty: private */
@@ -168,12 +191,32 @@ struct meta_attributes {
     uint64_t retain_until_ms;     /* with a mode; 0 while an event hold alone stands for it */
     uint8_t event_hold;           /* enum meta_hold. ON, with a mode: retained until so long after it is released. From level 4 on */
     uint32_t event_days, event_years; /* one of them, while it is ON */
+    uint64_t stamps[META_STAMP_COUNT]; /* of a version that is replicated: when each part was changed, wall ms. From level 8 on */
 };
+/* Is another one after each change. */
+static inline uint64_t meta_attributes_stamp(const struct meta_attributes *in)
+{
+    return in->stamps[META_STAMP_TAGS] + in->stamps[META_STAMP_ACL] + in->stamps[META_STAMP_RETENTION] + in->stamps[META_STAMP_HOLD];
+}
 static inline bool meta_attributes_any(const struct meta_attributes *in)
 {
     return in->tags.len > 0 || in->acl.len > 0 || in->lock_mode != META_LOCK_NONE || in->hold != META_HOLD_UNSET ||
-           in->event_hold != META_HOLD_UNSET;
+           in->event_hold != META_HOLD_UNSET || meta_attributes_stamp(in) != 0;
 }
+
+/*
+ * With OBJECT_PUT, UPLOAD_COMPLETE and the OBJECT_DELETE that makes a marker: the new version is a replica, and all of this stands for what
+ * the command says. It goes where its time belongs. EXISTS: it is there, or a later null version; BUCKET_STATE: the bucket has no versions,
+ * or no lock; PRECONDITION: no seq is left for it. With VERSION_SET: these attributes are merged with those that are there.
+ */
+struct meta_replica {
+    bool given, null_version;
+    uint64_t alias, nonce;        /* its public id, read as one of this cluster */
+    uint64_t mtime_ms;
+    uint64_t origin, here;        /* meta_row_replication.origin: its own, and that of versions which were written to this bucket */
+    struct slice etag, owner;     /* empty: as the command says */
+    struct meta_attributes attributes;
+};
 
 /* Of S3's periods, with days of 24 hours and years of 365 days. */
 uint64_t meta_period_ms(uint32_t days, uint32_t years);
@@ -261,7 +304,9 @@ struct meta_body {
     X(USAGE_PUT,         42,    5,     meta_usage_put,         usage_put)         \
     X(READER_PUT,        43,    7,     meta_reader_put,        reader_put)        \
     X(NOTIFICATION_PUT,  44,    7,     meta_notification_put,  notification_put)  \
-    X(JOURNAL_TRIM,      45,    7,     meta_journal_trim,      journal_trim)
+    X(JOURNAL_TRIM,      45,    7,     meta_journal_trim,      journal_trim)      \
+    X(REPLICATION_PUT,   46,    8,     meta_replication_put,   replication_put)   \
+    X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -275,6 +320,7 @@ enum meta_command_type {
 #define META_COMMAND_LEVEL_6 0x1000 /* likewise */
 #define META_COMMAND_LEVEL_7 0x0800 /* likewise */
 #define META_COMMAND_ORIGIN 0x0400  /* likewise: leader_ms follows it, and behind that who asked; of level 7 */
+#define META_COMMAND_REPLICA 0x0200 /* likewise: leader_ms follows it, and behind the origin a meta_replica; of level 8 */
 
 /* Objects of these commands that say more than level 1 knew are encoded as a type of their own (META_COMMAND_MORE). */
 struct meta_bucket_create {
@@ -593,6 +639,7 @@ struct meta_command {
                                       meta_command_stamp() sets it; 0 in a command that says nothing of level 2: nothing has ended */
     struct meta_request request;
     struct meta_origin origin;
+    struct meta_replica replica;
     union {
 #define X(type, number, level, message, name) struct message name;
         META_COMMANDS(X)
@@ -603,7 +650,7 @@ struct meta_command {
 struct meta_result {
     uint8_t outcome;               /* enum meta_outcome */
     uint64_t index;                /* log index */
-    uint64_t seq;                  /* of the version, delete marker or upload made */
+    uint64_t seq;                  /* of the version, delete marker or upload made: meta_row_public_seq() */
     uint64_t nonce;
     uint64_t mtime_ms;
     bool null_version;
@@ -681,7 +728,8 @@ struct meta_query {
     uint16_t part_number;          /* OBJECT: only this part's data, of a finished object from 1 on; LIST_PARTS: marker */
     struct slice prefix, delimiter, marker;
     bool marker_inclusive;         /* start at the marker itself (v2 tokens carry positions) */
-    uint64_t marker_seq;           /* LIST_VERSIONS: continue after this version of `marker`; 0: after all of it */
+    uint64_t marker_seq;           /* LIST_VERSIONS: continue after this version of `marker`, whose nonce is version.nonce if this is
+                                      a replica's alias; 0: after all of it */
     uint32_t limit;                /* at most LIST_ROWS_MAX rows and common prefixes together */
     struct extent_id extent;
     struct slice ids;              /* EXTENTS_EXIST: n x 16 bytes */
@@ -869,7 +917,7 @@ void meta_command_stamp(uint8_t *command, size_t len, uint64_t leader_ms);
 #define META_PARTS(X)                                                                        \
     X(meta_row) X(meta_bucket) X(meta_attributes) X(meta_checksum) X(meta_disk) X(meta_node) \
     X(meta_token) X(meta_group) X(meta_part_ref) X(meta_upload) X(meta_part)               \
-    X(meta_journal) X(meta_reader) X(meta_change)
+    X(meta_journal) X(meta_reader) X(meta_change) X(meta_lag) X(meta_replica)
 #define X(part)                                                 \
     void part##_encode(struct enc *enc, const struct part *in); \
     void part##_decode(struct dec *dec, struct part *ret);

@@ -227,7 +227,11 @@ static FIELDS(meta_changes_reply,
     BYTES(meta_changes_reply, filter, META_FILTER_BYTES_MAX),
     BOOL(meta_changes_reply, has_gap),
     UINT(meta_changes_reply, through),
-    ARRAY(meta_changes_reply, count, changes, META_CHANGES_MAX, meta_change));
+    ARRAY(meta_changes_reply, count, changes, META_CHANGES_MAX, meta_change),
+    WHEN(meta_changes_reply, reader.kind, META_READER_REPLICA, META_READER_REPLICA),
+    PART(meta_changes_reply, destination, meta_destination),
+    WHEN(meta_changes_reply, reader.kind, META_READER_REPLICA, META_READER_REPLICA),
+    PART(meta_changes_reply, lag, meta_lag));
 
 static FIELDS(meta_reader_row,
     PART(meta_reader_row, journal, meta_journal),

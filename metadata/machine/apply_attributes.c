@@ -74,10 +74,15 @@ void apply_attributes_delete(struct apply *a, struct slice object_key, uint64_t 
 enum errc apply_version_push(struct apply *a, struct stack *stack, struct meta_row *row, const struct meta_attributes *given)
 {
     ASSERT(!row->delete_marker); /* it has no attributes, and the default retention is not for it */
+    if (a->replica != NULL) {
+        return apply_replica_place(a, stack, row);
+    }
     struct meta_attributes attributes = *given;
     apply_lock_default(a, row->mtime_ms, &attributes); /* whether there is one; from when on, stack_push decides */
     row->has_attributes = meta_attributes_any(&attributes);
-    enum errc rc = stack_push(a, stack, row);
+    row->replication = (struct meta_row_replication){ .alias = 0 }; /* not that of a copy's source */
+    enum errc rc = apply_replication_new(a, stack->key, given->tags, row);
+    rc = rc == ERRC_OK ? stack_push(a, stack, row) : rc;
     if (rc == ERRC_OK && apply_ok(a) && row->has_attributes) {
         attributes = *given;
         apply_lock_default(a, row->mtime_ms, &attributes);
@@ -109,32 +114,31 @@ static enum errc version_find(struct apply *a, const struct meta_version_set *cm
     return ERRC_OK;
 }
 
-static void texts_set(struct meta_attributes *to, const struct meta_version_set *cmd)
+/* Returns the parts that count as changed. */
+static unsigned parts_set(struct apply *a, const struct meta_version_set *cmd, const struct meta_row *row, struct meta_attributes *to)
 {
     const struct meta_attributes *from = &cmd->attributes;
-    if ((cmd->parts & META_SET_TAGS) != 0) {
-        to->tags = from->tags;
+    unsigned parts = slice_equal(to->acl, from->acl) ? cmd->parts & ~(unsigned)META_SET_ACL : cmd->parts;
+    bool is_stamped = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0 || row->replication.alias != 0 ||
+                      row->replication.copied || meta_attributes_stamp(to) != 0;
+    apply_lock_change(a, cmd, to);
+    to->tags = (parts & META_SET_TAGS) != 0 ? from->tags : to->tags;
+    to->acl = (parts & META_SET_ACL) != 0 ? from->acl : to->acl;
+    for (unsigned part = 0; is_stamped && part < META_STAMP_COUNT; part++) {
+        uint64_t later = a->leader_ms > to->stamps[part] ? a->leader_ms : to->stamps[part] + 1;
+        to->stamps[part] = (parts & 1u << part) != 0 ? later : to->stamps[part];
     }
-    if ((cmd->parts & META_SET_ACL) != 0) {
-        to->acl = from->acl;
-    }
+    return parts;
 }
 
-/* before: the attributes as they were. */
-static void changes_note(struct apply *a, const struct meta_version_set *cmd, const struct meta_row *row,
-                         const struct meta_attributes *before)
+static void changes_note(struct apply *a, unsigned parts, struct slice key, const struct meta_row *row, const struct meta_attributes *now)
 {
-    if ((cmd->parts & META_SET_TAGS) != 0) {
-        apply_journal_version(a, cmd->attributes.tags.len > 0 ? META_CHANGE_TAG : META_CHANGE_UNTAG, cmd->key, row);
-    }
-    if ((cmd->parts & META_SET_ACL) != 0 && !slice_equal(before->acl, cmd->attributes.acl)) {
-        apply_journal_version(a, META_CHANGE_ACL, cmd->key, row);
-    }
-    if ((cmd->parts & META_SET_RETENTION) != 0) {
-        apply_journal_version(a, META_CHANGE_RETENTION, cmd->key, row);
-    }
-    if ((cmd->parts & META_SET_HOLD) != 0) {
-        apply_journal_version(a, META_CHANGE_HOLD, cmd->key, row);
+    const enum meta_change_what changes[META_STAMP_COUNT] = { now->tags.len > 0 ? META_CHANGE_TAG : META_CHANGE_UNTAG, META_CHANGE_ACL,
+                                                              META_CHANGE_RETENTION, META_CHANGE_HOLD };
+    for (unsigned part = 0; part < META_STAMP_COUNT; part++) {
+        if ((parts & 1u << part) != 0) {
+            apply_journal_version(a, changes[part], key, row);
+        }
     }
 }
 
@@ -149,18 +153,18 @@ static enum errc version_set(struct apply *a, const struct meta_version_set *cmd
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
-    changes_note(a, cmd, &row, &attributes);
-    apply_lock_change(a, cmd, &attributes);
-    if (!apply_ok(a)) {
-        return ERRC_OK;
+    const struct meta_row before = row;
+    unsigned parts = a->replica != NULL ? apply_replica_merge(a, cmd->bypass, &attributes) : parts_set(a, cmd, &row, &attributes);
+    rc = apply_ok(a) && parts != 0 ? apply_replication_change(a, stack->key, &row) : ERRC_OK;
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
     }
-    texts_set(&attributes, cmd);
-    bool had = row.has_attributes;
+    changes_note(a, parts, cmd->key, &row, &attributes);
     row.has_attributes = meta_attributes_any(&attributes);
-    if (row.has_attributes != had) {
+    if (row.has_attributes != before.has_attributes || row.replication.pending != before.replication.pending) {
         stack_row_put(a, stack, &row);
     }
-    if (had && !row.has_attributes) {
+    if (before.has_attributes && !row.has_attributes) {
         apply_attributes_delete(a, stack->key, row.seq);
     }
     apply_attributes_put(a, stack->key, &row, &attributes);

@@ -304,7 +304,8 @@ enum errc apply_bucket_versioning(struct apply *a, const struct meta_bucket_vers
         return ERRC_OK;
     }
     struct meta_bucket bucket = a->bucket->bucket;
-    if (bucket.lock.enabled && cmd->versioning != META_VERSIONING_ENABLED) {
+    if ((bucket.lock.enabled || (bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) != 0) &&
+        cmd->versioning != META_VERSIONING_ENABLED) {
         apply_outcome(a, META_BUCKET_STATE);
         return ERRC_OK;
     }

@@ -16,8 +16,10 @@ static void document_key(struct key *key, uint64_t bucket, const struct meta_doc
 
 bool apply_document_valid(const struct meta_document *document)
 {
-    bool is_journals = document->kind == META_DOC_NOTIFICATION || document->kind == META_DOC_JOURNAL; /* apply_reader.c */
-    return document->kind > 0 && document->kind < META_DOC_COUNT && !is_journals &&
+    const uint32_t with_readers =
+        META_DOC_BIT(META_DOC_NOTIFICATION) | META_DOC_BIT(META_DOC_JOURNAL) | META_DOC_BIT(META_DOC_REPLICATION) |
+                                  META_DOC_BIT(META_DOC_REPLICATION_PLAN); /* apply_reader.c */
+    return document->kind > 0 && document->kind < META_DOC_COUNT && (META_DOC_BIT(document->kind) & with_readers) == 0 &&
            meta_document_named(document->kind) == (document->name.len > 0);
 }
 

@@ -23,7 +23,7 @@ void apply_journal_version(struct apply *a, enum meta_change_what what, struct s
         change->versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
         change->null_version = row->null_version;
         change->delete_marker = row->delete_marker;
-        change->version_seq = row->seq;
+        change->version_seq = meta_row_public_seq(row);
         change->version_nonce = row->nonce;
         change->size = row->size;
         change->etag = row->etag;

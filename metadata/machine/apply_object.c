@@ -5,7 +5,7 @@
 
 void apply_version_result(struct apply *a, const struct meta_row *row)
 {
-    a->result.seq = row->seq;
+    a->result.seq = meta_row_public_seq(row);
     a->result.nonce = row->nonce;
     a->result.mtime_ms = row->mtime_ms;
     a->result.null_version = row->null_version;
@@ -108,7 +108,8 @@ static enum errc version_insert(struct apply *a, struct stack *stack, struct met
     struct meta_attributes attributes = *given;
     apply_lock_default(a, row->mtime_ms, &attributes);
     row->has_attributes = meta_attributes_any(&attributes);
-    enum errc rc = stack_insert(a, stack, row);
+    enum errc rc = apply_replication_new(a, stack->key, attributes.tags, row);
+    rc = rc == ERRC_OK ? stack_insert(a, stack, row) : rc;
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_attributes_put(a, stack->key, row, &attributes);
     }
@@ -204,7 +205,8 @@ static enum errc delete_version(struct apply *a, struct stack *stack, const stru
 enum errc apply_marker_push(struct apply *a, struct stack *stack, uint64_t nonce, uint64_t mtime_ms)
 {
     struct meta_row row = { .nonce = nonce, .mtime_ms = mtime_ms, .delete_marker = true };
-    enum errc rc = stack_push(a, stack, &row);
+    enum errc rc = a->replica != NULL ? apply_replica_place(a, stack, &row) : apply_replication_new(a, stack->key, SLICE_EMPTY, &row);
+    rc = rc == ERRC_OK && a->replica == NULL ? stack_push(a, stack, &row) : rc;
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_journal_version(a, META_CHANGE_MARKER, stack->key, &row);
         apply_version_result(a, &row);
@@ -234,6 +236,10 @@ enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *
     }
     if (a->bucket->bucket.versioning != META_VERSIONING_UNSET) {
         return apply_marker_push(a, &stack, cmd->nonce, cmd->mtime_ms);
+    }
+    if (a->replica != NULL) {
+        apply_outcome(a, META_BUCKET_STATE);
+        return ERRC_OK;
     }
     if (!stack.exists) {
         return ERRC_OK;

@@ -64,6 +64,15 @@ static void reader_write(struct apply *a, const struct readers *readers, struct 
     apply_put(a, &key, value);
 }
 
+static void filter_write(struct apply *a, const struct readers *readers, const struct meta_reader *reader, struct slice filter)
+{
+    struct key key;
+    struct enc *value = machine_record(a->m);
+    journal_reader_key(&key, TABLE_READER_FILTER, readers->journal.bucket_id, reader);
+    record_bytes_encode(value, filter);
+    apply_put(a, &key, value);
+}
+
 /* With nothing to read; not written yet. NULL, and TOO_LARGE: there is no room. */
 static struct meta_reader *reader_add(struct apply *a, struct readers *readers, uint8_t kind, struct slice name)
 {
@@ -84,7 +93,7 @@ static void reader_remove(struct apply *a, struct readers *readers, struct meta_
     struct key key;
     journal_reader_key(&key, TABLE_READER, readers->journal.bucket_id, reader);
     apply_delete(a, &key);
-    if (reader->kind == META_READER_TARGET) {
+    if (reader->kind >= META_READER_TARGET) {
         journal_reader_key(&key, TABLE_READER_FILTER, readers->journal.bucket_id, reader);
         apply_delete(a, &key);
     }
@@ -300,7 +309,7 @@ static enum errc reader_ack(struct apply *a, struct readers *readers, const stru
 static void readers_remove(struct apply *a, struct readers *readers, const struct meta_reader_put *cmd)
 {
     struct meta_reader *reader = reader_find(readers, cmd->kind, cmd->name, true);
-    if (reader == NULL || (reader->kind == META_READER_TARGET && !reader->closed)) { /* that one goes with its rules */
+    if (reader == NULL || (reader->kind >= META_READER_TARGET && !reader->closed)) { /* that one goes with its rules */
         apply_outcome(a, reader == NULL ? META_NO_KEY : META_BUCKET_STATE);
         return;
     }
@@ -314,7 +323,7 @@ enum errc apply_reader_put(struct apply *a, const struct meta_reader_put *cmd)
     struct readers readers;
     uint64_t cursor = 0;
     bool opens = cmd->action != META_READER_ACK && cmd->action != META_READER_REMOVE;
-    if (opens && cmd->kind == META_READER_TARGET) {
+    if (opens && cmd->kind >= META_READER_TARGET) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
@@ -361,15 +370,11 @@ static void subscribe(struct apply *a, struct readers *readers, const struct met
 {
     struct meta_reader *reader = reader_find(readers, META_READER_TARGET, subscription->target, true);
     if (reader == NULL || reader->closed) {
-        struct key key;
         reader = reader_add(a, readers, META_READER_TARGET, subscription->target);
         if (reader == NULL) {
             return;
         }
-        struct enc *value = machine_record(a->m);
-        journal_reader_key(&key, TABLE_READER_FILTER, readers->journal.bucket_id, reader);
-        record_bytes_encode(value, subscription->filter);
-        apply_put(a, &key, value);
+        filter_write(a, readers, reader, subscription->filter);
     }
     reader->greets = reader->greets || greets;
     reader_write(a, readers, reader);
@@ -400,6 +405,61 @@ enum errc apply_notification_put(struct apply *a, const struct meta_notification
     return rc == ERRC_OK && apply_ok(a) ? settle(a, &readers, NULL) : rc;
 }
 
+/* ---- destinations ---- */
+
+static void slot_follow(struct apply *a, struct readers *readers, unsigned slot, const struct meta_destination *was,
+                        const struct meta_destination *now)
+{
+    char text[META_REPLICA_READER_BYTES];
+    struct meta_reader *reader = was->remote.len == 0 ? NULL : reader_find(readers, META_READER_REPLICA,
+                                                                           meta_replica_reader_name(was->remote, slot, text), false);
+    if (reader != NULL && !(slice_equal(was->remote, now->remote) && slice_equal(was->bucket, now->bucket))) {
+        reader_remove(a, readers, reader);
+        reader = NULL;
+    }
+    if (reader == NULL && now->remote.len > 0) {
+        reader = reader_add(a, readers, META_READER_REPLICA, arena_copy(&a->m->arena, meta_replica_reader_name(now->remote, slot, text)));
+        if (reader != NULL) {
+            filter_write(a, readers, reader, SLICE_EMPTY);
+        }
+    }
+    if (reader != NULL && was->edition != now->edition) {
+        reader->greets = true;
+        reader_write(a, readers, reader);
+    }
+}
+
+enum errc apply_readers_follow(struct apply *a, const struct meta_plan *before, const struct meta_plan *plan, uint32_t documents)
+{
+    struct readers readers;
+    enum errc rc = readers_load_live(a, a->bucket->bucket.id, &readers);
+    for (unsigned slot = 0; rc == ERRC_OK && apply_ok(a) && slot < META_SLOTS; slot++) {
+        slot_follow(a, &readers, slot, &before->slots[slot], &plan->slots[slot]);
+    }
+    readers.documents = documents;
+    readers.revises = true;
+    return rc == ERRC_OK && apply_ok(a) ? settle(a, &readers, NULL) : rc;
+}
+
+enum errc apply_reader_progress(struct apply *a, const struct meta_replication_ack *cmd, bool walks)
+{
+    const struct meta_reader_put ack = { .kind = META_READER_REPLICA, .name = cmd->name, .id = cmd->id, .cursor = cmd->cursor,
+                                         .dropped = cmd->dropped };
+    struct readers readers;
+    uint64_t cursor;
+    enum errc rc = readers_load(a, cmd->bucket_id, &readers);
+    if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
+        return rc;
+    }
+    struct meta_reader *reader = reader_find(&readers, META_READER_REPLICA, cmd->name, false);
+    if (reader != NULL) {
+        reader->greets = walks && !reader->closed;
+        filter_write(a, &readers, reader, cmd->progress);
+    }
+    rc = reader_ack(a, &readers, &ack, &cursor);
+    return rc == ERRC_OK && apply_ok(a) ? settle(a, &readers, NULL) : rc;
+}
+
 /* ---- ends ---- */
 
 enum errc apply_journal_trim(struct apply *a, const struct meta_journal_trim *cmd)
@@ -419,7 +479,15 @@ enum errc apply_journal_trim(struct apply *a, const struct meta_journal_trim *cm
     return settle(a, &readers, cmd);
 }
 
-/* Targets still get what happened in it, its last deletes above all. The others could not name it any more. */
+static bool outlives_bucket(const struct meta_reader *reader)
+{
+    struct slice remote;
+    unsigned slot;
+    return reader->kind == META_READER_TARGET ||
+           (reader->kind == META_READER_REPLICA && meta_replica_reader_parse(reader->name, &remote, &slot) && slot == META_SLOT_MIRROR);
+}
+
+/* Targets and the mirror still get what happened in it, its last deletes above all. The others could not name it any more. */
 enum errc apply_readers_bucket_end(struct apply *a, uint64_t bucket)
 {
     struct readers readers;
@@ -428,7 +496,7 @@ enum errc apply_readers_bucket_end(struct apply *a, uint64_t bucket)
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a bucket: no journal") : rc;
     }
     for (uint32_t i = readers.journal.readers; i-- > 0;) {
-        if (readers.all[i].kind != META_READER_TARGET) {
+        if (!outlives_bucket(&readers.all[i])) {
             reader_remove(a, &readers, &readers.all[i]);
         } else if (!readers.all[i].closed) {
             reader_close(a, &readers, &readers.all[i]);

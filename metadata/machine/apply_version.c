@@ -6,12 +6,15 @@
  *   delete marker)    dropped                                  another current -> older; new one is null
  *   remove current    row gone           newest older one becomes current
  *   remove older      -                  row gone; current record forgets the null version if it was that
- *   insert            -                  older than the current one, from a lost history: by its time
+ *   insert            -                  older than the current one, from a lost history or another bucket: by its time
  *
  * A key has rows in NONCURRENT only while it has one in CURRENT, whose seq is the greatest.
  */
 #include "common/base/assert.h"
 #include "metadata/machine/machine_state.h"
+
+#define REPLICA_STRIDE (UINT64_C(1) << 16) /* between versions of a key that replicas may come between */
+#define REPLICA_STEPS 4096                 /* one that does leaves all but this part of the gap to those that follow it */
 
 enum errc stack_load(struct apply *a, struct slice key, struct stack *ret_stack)
 {
@@ -78,21 +81,22 @@ static enum errc attributes_drop(struct apply *a, struct slice object_key, const
 /* Drops what a version holds besides its row. */
 static enum errc version_drop(struct apply *a, struct slice object_key, const struct meta_row *row)
 {
-    count_version(a, row, false);
-    if (row->delete_marker) {
-        return ERRC_OK;
-    }
-    if (row->has_attributes) {
-        enum errc rc = attributes_drop(a, object_key, row);
-        if (rc != ERRC_OK || !apply_ok(a)) {
-            return rc;
-        }
-    }
     struct key key;
+    count_version(a, row, false);
+    apply_lag_count(a, row, false);
+    if (row->replication.alias != 0) {
+        key_alias(&key, a->bucket->bucket.id, object_key, row->replication.alias, row->nonce);
+        apply_delete(a, &key);
+    }
+    enum errc rc = apply_replication_removal_check(a, row);
+    rc = rc == ERRC_OK && row->has_attributes ? attributes_drop(a, object_key, row) : rc;
+    if (rc != ERRC_OK || !apply_ok(a) || row->delete_marker) {
+        return rc;
+    }
     struct enc *value = machine_scratch(a->m);
     struct body_record body;
     key_version(&key, TABLE_BODY, a->bucket->bucket.id, object_key, row->seq);
-    enum errc rc = apply_body_get(a, &key, value, &body);
+    rc = apply_body_get(a, &key, value, &body);
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: no body") : rc;
     }
@@ -173,15 +177,18 @@ static enum errc null_drop(struct apply *a, struct stack *stack, uint64_t null_s
     return rc == ERRC_OK ? noncurrent_remove(a, stack->key, &old) : rc;
 }
 
-enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row)
+/* Leaves room for replicas that are older than the new version. */
+static void stride(struct apply *a, const struct stack *stack)
+{
+    uint64_t *next = &a->bucket->counts.next_seq, least = stack->current.row.seq + REPLICA_STRIDE;
+    *next = *next > least ? *next : least;
+}
+
+static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     uint64_t null_seq = 0;
-    row->null_version = a->bucket->bucket.versioning != META_VERSIONING_ENABLED;
     row->seq = a->bucket->counts.next_seq++;
     if (stack->exists) {
-        if (row->mtime_ms < stack->current.row.mtime_ms) {
-            row->mtime_ms = stack->current.row.mtime_ms;
-        }
         enum errc rc = current_displace(a, stack, row->null_version, &null_seq);
         if (rc == ERRC_OK && row->null_version && null_seq != 0) {
             rc = null_drop(a, stack, null_seq);
@@ -198,13 +205,27 @@ enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row)
     return ERRC_OK;
 }
 
+/* Where versions go elsewhere or come from there, their times alone must tell their order. */
+enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    const struct meta_row *current = &stack->current.row;
+    bool is_replicated = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0 || current->replication.alias != 0;
+    uint64_t least_ms = stack->exists ? current->mtime_ms + is_replicated : 0;
+    row->null_version = a->bucket->bucket.versioning != META_VERSIONING_ENABLED;
+    row->mtime_ms = row->mtime_ms > least_ms ? row->mtime_ms : least_ms;
+    if (is_replicated && !row->null_version) {
+        stride(a, stack);
+    }
+    return push(a, stack, row);
+}
+
 /* Two neighbours of a key, without a version between them; below all: seq and time 0. */
 struct gap {
     uint64_t below_seq, below_ms, above_seq, above_ms;
 };
 
 /* Where a version of this time belongs. Where the seqs there follow one another directly: the next ones below. */
-static enum errc gap_find(struct apply *a, const struct stack *stack, uint64_t mtime_ms, struct gap *ret_gap)
+static enum errc gap_find(struct apply *a, const struct stack *stack, const struct meta_row *row, struct gap *ret_gap)
 {
     struct kv *kv = a->m->kv;
     struct key first, end;
@@ -217,7 +238,7 @@ static enum errc gap_find(struct apply *a, const struct stack *stack, uint64_t m
     for (kv->vt->iterator_seek(it, key_slice(&first)); rc == ERRC_OK && !found && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
         struct meta_row there = { .seq = 0 };
         rc = record_row_decode(kv->vt->iterator_value(it), &there);
-        found = rc == ERRC_OK && there.mtime_ms <= mtime_ms && gap.above_seq - there.seq > 1;
+        found = rc == ERRC_OK && !apply_row_is_later(a, &there, row) && gap.above_seq - there.seq > 1;
         if (found) {
             gap.below_seq = there.seq;
             gap.below_ms = there.mtime_ms;
@@ -262,10 +283,12 @@ static enum errc seq_free(struct apply *a, const struct stack *stack, uint64_t s
 enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     struct gap gap;
-    ASSERT(stack->exists && stack->current.row.mtime_ms > row->mtime_ms);
-    enum errc rc = gap_find(a, stack, row->mtime_ms, &gap);
+    ASSERT(stack->exists && apply_row_is_later(a, &stack->current.row, row));
+    enum errc rc = gap_find(a, stack, row, &gap);
     if (rc == ERRC_OK) {
-        rc = seq_free(a, stack, gap_seq(&gap, row->mtime_ms), gap.above_seq, &row->seq);
+        uint64_t seq = a->replica != NULL ? gap.below_seq + 1 + (gap.above_seq - gap.below_seq) / REPLICA_STEPS
+            : gap_seq(&gap, row->mtime_ms);
+        rc = seq_free(a, stack, seq, gap.above_seq, &row->seq);
     }
     if (rc != ERRC_OK) {
         return rc;
@@ -274,10 +297,39 @@ enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *ro
         apply_outcome(a, META_PRECONDITION);
         return ERRC_OK;
     }
-    row->null_version = false;
+    row->null_version = row->null_version && a->replica != NULL;
     noncurrent_put(a, stack->key, row);
     count_version(a, row, true);
     return ERRC_OK;
+}
+
+/* Of a null version that has come below the current one. */
+static enum errc null_replace(struct apply *a, struct stack *stack, uint64_t seq)
+{
+    enum errc rc = stack->current.null_seq != 0 ? null_drop(a, stack, stack->current.null_seq) : ERRC_OK;
+    stack->current.null_seq = seq;
+    current_put(a, stack->key, &stack->current);
+    return rc;
+}
+
+enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    struct key key;
+    enum errc rc;
+    if (stack->exists && apply_row_is_later(a, &stack->current.row, row)) {
+        rc = stack_insert(a, stack, row);
+        rc = rc == ERRC_OK && apply_ok(a) && row->null_version ? null_replace(a, stack, row->seq) : rc;
+    } else {
+        if (a->bucket->bucket.versioning != META_VERSIONING_UNSET) {
+            stride(a, stack);
+        }
+        rc = push(a, stack, row);
+    }
+    struct enc *value = machine_record(a->m);
+    key_alias(&key, a->bucket->bucket.id, stack->key, row->replication.alias, row->nonce);
+    record_alias_encode(value, row->seq);
+    apply_put(a, &key, value);
+    return rc;
 }
 
 /* The newest older version becomes current, or the key ends. One seek, behind the rows of those that went this way before: whoever
@@ -334,25 +386,31 @@ enum errc stack_remove_current(struct apply *a, struct stack *stack)
     return ERRC_OK;
 }
 
-static bool row_is(const struct meta_row *row, const struct meta_version_ref *ref)
+static enum errc alias_get(struct apply *a, const struct stack *stack, const struct meta_version_ref *ref, uint64_t *ret_seq)
 {
-    if (ref->null_version) {
-        return row->null_version;
-    }
-    return row->seq == ref->seq && row->nonce == ref->nonce;
+    struct key key;
+    struct enc *value = machine_record(a->m);
+    key_alias(&key, stack->bucket, stack->key, ref->seq, ref->nonce);
+    enum errc rc = apply_get(a, &key, value);
+    return rc == ERRC_OK && record_alias_decode(enc_slice(value), ret_seq) != ERRC_OK ? record_error(a->e, ERRC_CORRUPT, "an alias") : rc;
 }
 
 enum errc stack_find(struct apply *a, const struct stack *stack, const struct meta_version_ref *ref, bool *ret_found,
                      struct meta_row *ret_row)
 {
-    *ret_found = stack->exists && row_is(&stack->current.row, ref);
+    *ret_found = stack->exists && meta_row_is(&stack->current.row, ref);
     if (!stack->exists || *ret_found) {
         *ret_row = stack->current.row;
         return ERRC_OK;
     }
     uint64_t seq = ref->null_version ? stack->current.null_seq : ref->seq;
     enum errc rc = seq == 0 ? ERRC_NOT_FOUND : noncurrent_get(a, stack, seq, ret_row);
-    *ret_found = rc == ERRC_OK && row_is(ret_row, ref);
+    *ret_found = rc == ERRC_OK && meta_row_is(ret_row, ref);
+    if (!*ret_found && !ref->null_version && (rc == ERRC_OK || rc == ERRC_NOT_FOUND)) {
+        rc = alias_get(a, stack, ref, &seq);
+        rc = rc == ERRC_OK ? noncurrent_get(a, stack, seq, ret_row) : rc;
+        *ret_found = rc == ERRC_OK;
+    }
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 

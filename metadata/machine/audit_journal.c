@@ -54,7 +54,7 @@ static enum errc on_row(struct audit *a, struct slice key, struct slice value, v
     } else if (key.data[0] == TABLE_READER) {
         rc = journal_reader_decode(value, &reader, a->e);
         journal->readers++;
-        journal->targets += reader.kind == META_READER_TARGET;
+        journal->targets += reader.kind >= META_READER_TARGET;
         journal->has_open = journal->has_open || !reader.closed;
     } else {
         rc = journal_change_at(a->kv, a->it, &change, a->e);

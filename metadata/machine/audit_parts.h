@@ -11,6 +11,8 @@ struct audit_bucket {
     struct bucket_counts recorded, counted;
     uint64_t bodies, live;       /* BODY rows; versions that are no delete markers */
     uint64_t attributed, attributes; /* versions whose row says that they have a row of ATTRIBUTES; those rows */
+    uint64_t replicas, aliases;  /* likewise, of ALIAS */
+    struct meta_lag lag[META_SLOTS]; /* what its rows say, less what is recorded */
     uint64_t leaving;            /* GC_BODY items: bodies without a version */
     uint32_t documents, kinds;   /* META_DOC_BIT: as its record says; of the rows in DOCUMENT */
     bool has_counts, named;      /* rows of BUCKET_COUNTS, BUCKET */

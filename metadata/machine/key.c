@@ -118,6 +118,19 @@ void key_of_upload(struct key *key, enum key_table table, uint64_t bucket, const
     key_raw(key, upload_id, 16);
 }
 
+void key_alias(struct key *key, uint64_t bucket, struct slice object_key, uint64_t alias, uint64_t nonce)
+{
+    key_object(key, TABLE_ALIAS, bucket, object_key);
+    key_u64(key, alias);
+    key_u64(key, nonce);
+}
+
+void key_plan(struct key *key, uint64_t bucket)
+{
+    key_table_u64(key, TABLE_DOCUMENT, bucket);
+    key_u8(key, META_DOC_REPLICATION_PLAN);
+}
+
 void key_quota(struct key *key, uint8_t scope, struct slice name)
 {
     key_begin(key, TABLE_QUOTA);

@@ -46,7 +46,9 @@
  *   29 RENAMED          u32 slot                         hashes of a client's token and of his request
  *   2a JOURNAL          u64 bucket                       counters of its journal
  *   2b READER           u64 bucket, u8 kind, esc(name), u64 id   a cursor in it
- *   2c READER_FILTER    likewise                         which changes a target gets
+ *   2c READER_FILTER    likewise                         which changes a target gets; how far a destination is
+ *   2d ALIAS            u64 bucket, esc(key), u64 alias, u64 nonce   seq of a replica
+ *   2e LAG              u64 bucket                       versions that wait for each destination
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -98,6 +100,8 @@ enum key_table {
     TABLE_JOURNAL,
     TABLE_READER,
     TABLE_READER_FILTER,
+    TABLE_ALIAS,
+    TABLE_LAG,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)
@@ -134,6 +138,8 @@ void key_version(struct key *key, enum key_table table, uint64_t bucket, struct 
 void key_object_after(struct key *key, enum key_table table, uint64_t bucket, struct slice object_key);
 void key_upload(struct key *key, uint64_t bucket, struct slice object_key, const uint8_t upload_id[16]);
 void key_of_upload(struct key *key, enum key_table table, uint64_t bucket, const uint8_t upload_id[16]);
+void key_alias(struct key *key, uint64_t bucket, struct slice object_key, uint64_t alias, uint64_t nonce);
+void key_plan(struct key *key, uint64_t bucket); /* META_DOC_REPLICATION_PLAN */
 void key_quota(struct key *key, uint8_t scope, struct slice name);
 void key_usage(struct key *key, struct slice series, uint32_t hour);
 void key_usage_after(struct key *key, struct slice series); /* behind all its points */

@@ -254,6 +254,7 @@ static enum errc finish_effects(struct apply *a)
 {
     enum errc rc = extent_set_flush(a);
     rc = rc == ERRC_OK ? apply_journal_flush(a) : rc;
+    rc = rc == ERRC_OK ? apply_lag_flush(a) : rc;
     if (rc == ERRC_OK) {
         apply_bucket_flush(a);
     }
@@ -314,7 +315,9 @@ static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, 
         return error_set(e, rc, "metadata command at %llu.%u: %s", (unsigned long long)index, sub, errc_text(rc));
     }
     struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters, .leader_ms = cmd.leader_ms,
-                       .lock_ms = machine_lock_ms(m, cmd.leader_ms), .origin = cmd.origin };
+                       .lock_ms = machine_lock_ms(m, cmd.leader_ms), .origin = cmd.origin,
+                       .replica = cmd.replica.given ? &cmd.replica : NULL,
+                       .cause = cmd.replica.given ? META_CAUSE_REPLICA : META_CAUSE_CLIENT };
     struct slice done = { NULL, 0 };
     rc = cmd.request.number > 0 ? request_find(&a, &cmd.request, &done) : ERRC_OK;
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {

@@ -186,6 +186,8 @@ static void row_count(struct audit *a, struct slice key, const struct meta_row *
     bucket->counted.objects += object ? 1 : 0;
     bucket->live += row->delete_marker ? 0 : 1;
     bucket->attributed += row->has_attributes ? 1 : 0;
+    bucket->replicas += row->replication.alias != 0 ? 1 : 0;
+    record_lag_count(bucket->lag, row, true);
 }
 
 static enum errc on_current(struct audit *a, struct slice key, struct slice value, void *data)
@@ -237,6 +239,27 @@ static enum errc on_attributes(struct audit *a, struct slice key, struct slice v
     bucket->attributes++;
     enum errc rc = record_attributes_decode(value, &attributes);
     return rc == ERRC_OK ? rc : record_error(a->e, rc, "a version's attributes");
+}
+
+static enum errc on_replication(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    struct meta_lag lag[META_SLOTS];
+    struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
+    (void)data;
+    if (bucket == NULL) {
+        audit_found(a, "row_orphan", "an alias or the lag of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+    } else if (key.data[0] == TABLE_ALIAS) {
+        bucket->aliases++;
+    } else if (record_lag_decode(value, lag) != ERRC_OK) {
+        return record_error(a->e, ERRC_CORRUPT, "a bucket's lag");
+    } else {
+        for (unsigned slot = 0; slot < META_SLOTS; slot++) {
+            bucket->lag[slot].pending -= lag[slot].pending;
+            bucket->lag[slot].pending_bytes -= lag[slot].pending_bytes;
+            bucket->lag[slot].failed -= lag[slot].failed;
+        }
+    }
+    return ERRC_OK;
 }
 
 static enum errc on_upload(struct audit *a, struct slice key, struct slice value, void *data)
@@ -325,7 +348,8 @@ static enum errc rows_read(struct audit *a)
         { TABLE_BUCKET_COUNTS, on_bucket_counts },                                { TABLE_GC, on_gc },
         { TABLE_CURRENT, on_current },     { TABLE_NONCURRENT, on_noncurrent },   { TABLE_BODY, on_body },
         { TABLE_UPLOAD, on_upload },       { TABLE_SESSION, on_session },         { TABLE_DOCUMENT, on_document },
-        { TABLE_ATTRIBUTES, on_attributes }, { TABLE_JOB, on_job },
+        { TABLE_ATTRIBUTES, on_attributes }, { TABLE_JOB, on_job },               { TABLE_ALIAS, on_replication },
+        { TABLE_LAG, on_replication },
     };
     enum errc rc = ERRC_OK;
     for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
@@ -360,6 +384,12 @@ static void bucket_check(struct audit *a, const struct audit_bucket *bucket)
     if (bucket->attributes != bucket->attributed) {
         audit_found(a, "version_wrong", "%s: %llu versions say that they have attributes, %llu have", whose,
                     (unsigned long long)bucket->attributed, (unsigned long long)bucket->attributes);
+    }
+    number_check(a, whose, "the number of replicas", bucket->aliases, bucket->replicas);
+    for (unsigned slot = 0; slot < META_SLOTS; slot++) {
+        if ((bucket->lag[slot].pending | bucket->lag[slot].pending_bytes | bucket->lag[slot].failed) != 0) {
+            audit_found(a, "counter_wrong", "%s: what waits for its destination %u is not what its rows say", whose, slot);
+        }
     }
     if (bucket->bodies != bucket->live + bucket->leaving) {
         audit_found(a, "version_wrong", "%s: %llu versions that are no delete markers and %llu gc items have %llu bodies",

@@ -122,9 +122,14 @@ struct apply {
     bool by_job;                        /* it stands in a JOB_STEP */
     enum quota_guard guard;
     struct meta_origin origin;
+    const struct meta_replica *replica; /* NULL: the command has none */
     enum meta_cause cause;
     unsigned change_count;              /* of m->changes */
+    bool has_lag;
+    struct meta_lag lag[META_SLOTS];    /* what it adds to the bucket's, modulo 2^64 */
 };
+
+struct stack;
 
 /* ---- machine.c ---- */
 void machine_view_lock(struct machine *m);
@@ -205,6 +210,28 @@ MUST_CHECK enum errc apply_reader_put(struct apply *a, const struct meta_reader_
 MUST_CHECK enum errc apply_notification_put(struct apply *a, const struct meta_notification_put *cmd);
 MUST_CHECK enum errc apply_journal_trim(struct apply *a, const struct meta_journal_trim *cmd);
 MUST_CHECK enum errc apply_readers_bucket_end(struct apply *a, uint64_t bucket); /* whose journal records */
+/* The readers of a->bucket's destinations come and go with its plan; it gains or loses `documents`. */
+MUST_CHECK enum errc apply_readers_follow(struct apply *a, const struct meta_plan *before, const struct meta_plan *plan,
+                                          uint32_t documents);
+MUST_CHECK enum errc apply_reader_progress(struct apply *a, const struct meta_replication_ack *cmd, bool walks);
+
+/* ---- apply_replication.c ---- */
+MUST_CHECK enum errc apply_replication_put(struct apply *a, const struct meta_replication_put *cmd);
+MUST_CHECK enum errc apply_replication_ack(struct apply *a, const struct meta_replication_ack *cmd);
+/* These set the bits of a row that is about to be written: of a new version, of one with other attributes. */
+MUST_CHECK enum errc apply_replication_new(struct apply *a, struct slice key, struct slice tags, struct meta_row *row);
+MUST_CHECK enum errc apply_replication_change(struct apply *a, struct slice key, struct meta_row *row);
+/* LOCKED: a lifecycle rule would remove what a destination has yet to get. */
+MUST_CHECK enum errc apply_replication_removal_check(struct apply *a, const struct meta_row *row);
+void apply_lag_count(struct apply *a, const struct meta_row *row, bool add);
+MUST_CHECK enum errc apply_lag_flush(struct apply *a);
+
+/* ---- apply_replica.c ---- */
+/* Makes `row` a->replica, and one of the key's versions. */
+MUST_CHECK enum errc apply_replica_place(struct apply *a, struct stack *stack, struct meta_row *row);
+/* Takes what is newer of a->replica's attributes. Returns those parts: enum meta_version_part. */
+unsigned apply_replica_merge(struct apply *a, bool bypass, struct meta_attributes *to);
+bool apply_row_is_later(const struct apply *a, const struct meta_row *there, const struct meta_row *row);
 
 /* ---- apply_quota.c ---- */
 MUST_CHECK enum errc machine_quotas_load(struct machine *m, struct error *e);
@@ -236,6 +263,8 @@ MUST_CHECK enum errc stack_load_in(struct apply *a, uint64_t bucket, struct slic
 MUST_CHECK enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row);
 /* Puts `row` below the versions that are newer than it, the current one among them: sets its seq. PRECONDITION: there is no seq left. */
 MUST_CHECK enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *row);
+/* Either of them, for a replica: its time and null_version stay. */
+MUST_CHECK enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row);
 /* These, and stack_push, set the outcome LOCKED where a lock stands against dropping a version. */
 MUST_CHECK enum errc stack_remove_current(struct apply *a, struct stack *stack);
 /* Finds and removes one; *ret_found says whether it was there, *ret_row (borrows scratch) what it was. */

@@ -37,6 +37,8 @@ MUST_CHECK enum errc read_must(struct reader *r, const struct key *key, struct e
 MUST_CHECK enum errc read_bucket(struct reader *r, struct meta_bucket *ret_bucket);
 /* A version's row by its sequence; NOT_FOUND. Borrows r->row. */
 MUST_CHECK enum errc read_row(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t seq, struct meta_row *ret_row);
+/* Where *seq is a replica's alias it becomes its sequence; else NOT_FOUND. */
+MUST_CHECK enum errc read_alias(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t nonce, uint64_t *seq);
 /* WOULD_BLOCK with cached_only. Stands at the first entry. Gives. */
 MUST_CHECK enum errc read_walk(struct reader *r, const struct key *first, const struct key *end,
                                struct kv_iterator **ret_it);

@@ -125,6 +125,30 @@ static enum errc filter_take(struct reader *r, struct meta_changes_reply *reply)
     return rc;
 }
 
+static enum errc destination_take(struct reader *r, struct meta_changes_reply *reply)
+{
+    struct key key;
+    struct meta_plan plan;
+    struct meta_lag lag[META_SLOTS] = { { 0 } };
+    struct slice remote, bytes = SLICE_EMPTY;
+    unsigned slot;
+    key_plan(&key, reply->journal.bucket_id);
+    enum errc rc = read_get(r, &key, &r->body);
+    bool is_whole = rc != ERRC_OK || record_bytes_decode(enc_slice(&r->body), &bytes) == ERRC_OK;
+    key_table_u64(&key, TABLE_LAG, reply->journal.bucket_id);
+    rc = rc == ERRC_OK ? read_get(r, &key, &r->row) : rc;
+    if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
+        return rc;
+    }
+    if (!is_whole || !meta_plan_decode(bytes, &plan) || !meta_replica_reader_parse(reply->reader.name, &remote, &slot) ||
+        (rc == ERRC_OK && record_lag_decode(enc_slice(&r->row), lag) != ERRC_OK)) {
+        return record_error(r->e, ERRC_CORRUPT, "a destination");
+    }
+    reply->destination = plan.slots[slot];
+    reply->lag = lag[slot];
+    return ERRC_OK;
+}
+
 enum errc read_changes_query(struct reader *r)
 {
     struct meta_changes_reply reply = { .outcome = META_NO_KEY };
@@ -142,7 +166,8 @@ enum errc read_changes_query(struct reader *r)
         }
     }
     rc = view_close(r, &view, rc);
-    rc = rc == ERRC_OK && reply.reader.kind == META_READER_TARGET ? filter_take(r, &reply) : rc;
+    rc = rc == ERRC_OK && reply.reader.kind >= META_READER_TARGET ? filter_take(r, &reply) : rc;
+    rc = rc == ERRC_OK && reply.reader.kind == META_READER_REPLICA ? destination_take(r, &reply) : rc;
     if (rc == ERRC_OK) {
         meta_changes_reply_encode(r->reply, &reply);
     }

@@ -10,6 +10,7 @@
 
 struct list_walk {
     struct reader *r;
+    uint64_t marker_seq;      /* the query's, or that of the replica which it names */
     struct meta_list_reply reply;
     uint32_t limit;
     struct enc entries;
@@ -55,7 +56,7 @@ static void start(const struct list_walk *w, enum key_table table, struct key *k
     if (query->marker.len == 0) {
         key_table_u64(key, table, bucket);
     } else if (table == TABLE_NONCURRENT && query->marker_seq != 0) {
-        key_version(key, table, bucket, query->marker, query->marker_seq);
+        key_version(key, table, bucket, query->marker, w->marker_seq);
     } else if (query->marker_inclusive || (w->older != NULL && query->marker_seq != 0)) {
         key_object(key, table, bucket, query->marker);
     } else {
@@ -174,7 +175,7 @@ static bool version_shown(const struct list_walk *w, uint64_t seq)
     if (query->marker_seq == 0 || !slice_equal(w->key, query->marker)) {
         return false;
     }
-    return query->marker_inclusive ? seq > query->marker_seq : seq >= query->marker_seq;
+    return query->marker_inclusive ? seq > w->marker_seq : seq >= w->marker_seq;
 }
 
 static bool version_emit(struct list_walk *w, const struct meta_row *row, bool latest)
@@ -283,6 +284,13 @@ static enum errc list(struct reader *r, bool versions)
         rc = ERRC_WOULD_BLOCK;
     }
     if (rc != ERRC_OK) {
+        return rc;
+    }
+    w.marker_seq = r->query->marker_seq;
+    rc = versions && r->query->version.nonce != 0
+        ? read_alias(r, w.reply.bucket.id, r->query->marker, r->query->version.nonce, &w.marker_seq)
+                                                  : ERRC_OK;
+    if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return rc;
     }
     w.limit = r->query->limit < LIST_ROWS_MAX ? r->query->limit : LIST_ROWS_MAX;

@@ -30,9 +30,12 @@ enum errc read_row(struct reader *r, uint64_t bucket, struct slice object_key, u
     return rc == ERRC_OK ? ERRC_OK : record_error(r->e, rc, "an older version");
 }
 
-static bool row_is(const struct meta_row *row, const struct meta_version_ref *ref)
+enum errc read_alias(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t nonce, uint64_t *seq)
 {
-    return ref->null_version ? row->null_version : row->seq == ref->seq && row->nonce == ref->nonce;
+    struct key key;
+    key_alias(&key, bucket, object_key, *seq, nonce);
+    enum errc rc = read_get(r, &key, &r->value);
+    return rc == ERRC_OK && record_alias_decode(enc_slice(&r->value), seq) != ERRC_OK ? record_error(r->e, ERRC_CORRUPT, "an alias") : rc;
 }
 
 static enum errc noncurrent_read(struct object_read *o, uint64_t seq)
@@ -56,7 +59,7 @@ static enum errc noncurrent_read(struct object_read *o, uint64_t seq)
         if (rc != ERRC_OK) {
             return record_error(r->e, rc, "an older version");
         }
-        if (row_is(&row, &r->query->version)) {
+        if (meta_row_is(&row, &r->query->version)) {
             o->reply.row = row;
             o->reply.outcome = META_OK;
         }
@@ -84,8 +87,16 @@ static enum errc version_read(struct object_read *o)
     if (rc != ERRC_OK) {
         return record_error(r->e, rc, "a current version");
     }
-    if (by_version && !row_is(&current.row, ref)) {
-        return noncurrent_read(o, ref->null_version ? current.null_seq : ref->seq);
+    if (by_version && !meta_row_is(&current.row, ref)) {
+        uint64_t seq = ref->null_version ? current.null_seq : ref->seq;
+        rc = noncurrent_read(o, seq);
+        if (rc != ERRC_OK || o->reply.outcome == META_OK || ref->null_version) {
+            return rc;
+        }
+        rc = read_alias(r, o->reply.bucket.id, r->query->key, ref->nonce, &seq);
+        rc = rc == ERRC_OK ? noncurrent_read(o, seq) : rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+        r->unsure = o->reply.outcome != META_OK;
+        return rc;
     }
     o->reply.row = current.row;
     o->reply.outcome = !by_version && current.row.delete_marker ? META_NO_KEY : META_OK;

@@ -133,6 +133,49 @@ enum errc record_counts_decode(struct slice value, struct bucket_counts *ret)
     return version == RECORD_COUNTS_PARTS && ret->part_bytes == 0 ? ERRC_CORRUPT : end(&dec);
 }
 
+void record_alias_encode(struct enc *enc, uint64_t seq)
+{
+    begin(enc);
+    enc_uint(enc, seq);
+}
+
+enum errc record_alias_decode(struct slice value, uint64_t *ret_seq)
+{
+    struct dec dec;
+    enum errc rc = record_walk(value, &dec);
+    *ret_seq = dec_uint(&dec);
+    return rc == ERRC_OK ? end(&dec) : rc;
+}
+
+void record_lag_count(struct meta_lag lag[META_SLOTS], const struct meta_row *row, bool add)
+{
+    const uint64_t sign = add ? 1 : UINT64_MAX;
+    for (unsigned slot = 0; slot < META_SLOTS; slot++) {
+        uint64_t pending = row->replication.pending >> slot & 1u, failed = row->replication.failed >> slot & 1u;
+        lag[slot].pending += sign * pending;
+        lag[slot].pending_bytes += sign * pending * row->size;
+        lag[slot].failed += sign * failed;
+    }
+}
+
+void record_lag_encode(struct enc *enc, const struct meta_lag lag[META_SLOTS])
+{
+    begin(enc);
+    for (unsigned slot = 0; slot < META_SLOTS; slot++) {
+        meta_lag_encode(enc, &lag[slot]);
+    }
+}
+
+enum errc record_lag_decode(struct slice value, struct meta_lag ret_lag[META_SLOTS])
+{
+    struct dec dec;
+    enum errc rc = record_walk(value, &dec);
+    for (unsigned slot = 0; slot < META_SLOTS; slot++) {
+        meta_lag_decode(&dec, &ret_lag[slot]);
+    }
+    return rc == ERRC_OK ? end(&dec) : rc;
+}
+
 void record_current_encode(struct enc *enc, const struct current_record *in)
 {
     begin(enc);

@@ -141,6 +141,11 @@ void record_bucket_encode(struct enc *enc, const struct meta_bucket *in); /* wit
 MUST_CHECK enum errc record_bucket_decode(struct slice value, struct meta_bucket *ret);
 void record_counts_encode(struct enc *enc, const struct bucket_counts *in);
 MUST_CHECK enum errc record_counts_decode(struct slice value, struct bucket_counts *ret);
+void record_alias_encode(struct enc *enc, uint64_t seq);
+MUST_CHECK enum errc record_alias_decode(struct slice value, uint64_t *ret_seq);
+void record_lag_count(struct meta_lag lag[META_SLOTS], const struct meta_row *row, bool add); /* modulo 2^64 */
+void record_lag_encode(struct enc *enc, const struct meta_lag lag[META_SLOTS]);
+MUST_CHECK enum errc record_lag_decode(struct slice value, struct meta_lag ret_lag[META_SLOTS]);
 void record_current_encode(struct enc *enc, const struct current_record *in);
 MUST_CHECK enum errc record_current_decode(struct slice value, struct current_record *ret);
 void record_row_encode(struct enc *enc, const struct meta_row *in);
