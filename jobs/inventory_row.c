@@ -78,7 +78,7 @@ static struct parquet_value expiry_of(const struct inventory_source *source, str
     return (struct parquet_value){ .is_there = goes && end.due_ms <= TIME_MS_MAX, .number = end.due_ms };
 }
 
-/* Nothing is replicated or encrypted. */
+/* Nothing is encrypted. */
 static void object_fill(struct inventory_row *row, const struct inventory_source *source, const struct meta_row *version,
                         const struct meta_attributes *attributes)
 {
@@ -88,6 +88,9 @@ static void object_fill(struct inventory_row *row, const struct inventory_source
     values[INVENTORY_ETAG] = text_of(version->etag);
     values[INVENTORY_CLASS] = version->storage_class.len > 0 ? text_of(version->storage_class) : word_of("STANDARD");
     values[INVENTORY_IS_MULTIPART] = number_of(s3_etag_is_of_parts(version->etag));
+    if (meta_row_replication_status(version) != NULL) {
+        values[INVENTORY_REPLICATION] = word_of(meta_row_replication_status(version));
+    }
     values[INVENTORY_ENCRYPTION] = word_of("NOT-SSE");
     values[INVENTORY_BUCKET_KEY] = word_of("DISABLED");
     values[INVENTORY_OWNER] = text_of(owner);
@@ -111,7 +114,7 @@ void inventory_row_fill(struct inventory_row *row, const struct inventory_source
     values[INVENTORY_IS_MARKER] = number_of(entry->row.delete_marker);
     values[INVENTORY_MODIFIED] = number_of(entry->row.mtime_ms / 1000 * 1000); /* as a listing has it */
     if (has(source, INVENTORY_VERSION) && !entry->row.null_version) {
-        version_id_encode(source->cipher, entry->row.seq, entry->row.nonce, false, row->version);
+        version_id_encode(source->cipher, meta_row_public_seq(&entry->row), entry->row.nonce, false, row->version);
         values[INVENTORY_VERSION] = word_of(row->version);
     }
     if (!entry->row.delete_marker) {

@@ -107,6 +107,7 @@ static bool takes_account(enum s3_operation operation)
     case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
     case S3_OPERATION_COPY_OBJECT:
     case S3_OPERATION_RENAME_OBJECT:
+    case S3_OPERATION_REPLICATE_ATTRIBUTES:
     case S3_OPERATION_UPLOAD_PART_COPY: return true;
     default: return false;
     }
@@ -170,6 +171,14 @@ static void needs_of_bypass(struct needs *needs)
 static void needs_of_match(struct needs *needs)
 {
     need_add(needs, (struct access_need){ .action = "s3:GetObject", .on = ACCESS_ON_OBJECT, .object_acl = S3_PERMISSION_READ });
+}
+
+/* Besides what the operation needs: a policy that forbids deletes forbids these too. */
+static void needs_of_replica(struct needs *needs, const char *action)
+{
+    if (has_header(needs->request, S3_REPLICA_HEADER)) {
+        need_add(needs, (struct access_need){ .action = action, .on = ACCESS_ON_OBJECT, .takes_account = true });
+    }
 }
 
 static bool has_none_match_etag(const struct s3_request *request)
@@ -257,7 +266,13 @@ size_t access_actions(const struct s3_request *request, struct access_need ret_n
     if (operation == S3_OPERATION_DELETE_OBJECT) {
         bool has_match = has_header(request, "if-match") || has_header(request, "x-amz-if-match-size") ||
                          has_header(request, "x-amz-if-match-last-modified-time");
-        return access_actions_delete(request, has_version, has_match, ret_needs);
+        needs_of_replica(&needs, "s3:ReplicateDelete");
+        struct access_need own[ACCESS_NEEDS_MAX];
+        size_t count = access_actions_delete(request, has_version, has_match, own);
+        for (size_t i = 0; i < count; i++) {
+            need_add(&needs, own[i]);
+        }
+        return needs.count;
     }
     need_add(&needs, (struct access_need){ .action = action_name(request, has_version),
                                            .on = place_of(request),
@@ -279,6 +294,9 @@ size_t access_actions(const struct s3_request *request, struct access_need ret_n
                                                .on = ACCESS_ON_OBJECT, .object_acl = S3_PERMISSION_READ });
         break;
     default: break;
+    }
+    if (operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD) {
+        needs_of_replica(&needs, "s3:ReplicateObject");
     }
     bool is_write = operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_POST_OBJECT ||
                     operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD;

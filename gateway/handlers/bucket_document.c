@@ -13,6 +13,7 @@
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
 #include "gateway/events/notification.h"
+#include "gateway/events/replication_rules.h"
 #include "gateway/handlers/inventory_check.h"
 #include "gateway/handlers/logging_check.h"
 #include "gateway/handlers/write_class.h"
@@ -26,7 +27,7 @@
 
 struct document_row {
     enum s3_operation put, get, remove, list; /* NONE: there is none */
-    uint8_t kind;                 /* enum meta_document_kind; 0: nothing is ever stored */
+    uint8_t kind;                 /* enum meta_document_kind */
     const struct s3_document *document;
     size_t bytes_max;
     bool needs_integrity;         /* Content-MD5 or a checksum (S3-SURFACE 1.8) */
@@ -67,8 +68,8 @@ static const struct document_row rows[] = {
       META_DOC_NOTIFICATION, &notification_document, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
     { S3_OPERATION_PUT_BUCKET_LOGGING, S3_OPERATION_GET_BUCKET_LOGGING, 0, 0, META_DOC_LOGGING,
       &s3_document_logging, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "", NULL },
-    { 0, S3_OPERATION_GET_BUCKET_REPLICATION, S3_OPERATION_DELETE_BUCKET_REPLICATION, 0, 0, NULL, 0, false, 0,
-      S3_ERROR_REPLICATION_CONFIGURATION_NOT_FOUND, NULL, NULL },
+    { S3_OPERATION_PUT_BUCKET_REPLICATION, S3_OPERATION_GET_BUCKET_REPLICATION, 0, 0, META_DOC_REPLICATION, &replication_document,
+      S3_XML_BYTES_MAX, true, 200, S3_ERROR_REPLICATION_CONFIGURATION_NOT_FOUND, NULL, NULL },
     { OPERATIONS_LIST(ANALYTICS), META_DOC_ANALYTICS, &s3_document_analytics, S3_XML_BYTES_MAX, false, 204,
       S3_ERROR_NO_SUCH_CONFIGURATION, NULL, "ListBucketAnalyticsConfigurationResult" },
     { OPERATIONS_LIST(METRICS), META_DOC_METRICS, &s3_document_metrics, S3_XML_BYTES_MAX, false, 204,
@@ -281,6 +282,8 @@ static void put_read(struct request *r)
         write_class_list_ask(r, classes_asked);
     } else if (row->kind == META_DOC_NOTIFICATION) {
         bucket_notification_put(r);
+    } else if (row->kind == META_DOC_REPLICATION) {
+        bucket_replication_put(r);
     } else if (row->kind == META_DOC_INVENTORY) {
         inventory_check(r, r->state, inventory_checked);
     } else {
@@ -355,7 +358,7 @@ void bucket_document_get(struct request *r)
         request_fail(r);
         return;
     }
-    if (row->kind == 0 || (r->bucket.documents & META_DOC_BIT(row->kind)) == 0) {
+    if ((r->bucket.documents & META_DOC_BIT(row->kind)) == 0) {
         absent_answer(r, row);
         return;
     }
@@ -387,10 +390,6 @@ void bucket_document_delete(struct request *r)
     struct slice id;
     if (id_read(r, row, &id) != S3_ERROR_NONE) {
         request_fail(r);
-        return;
-    }
-    if (row->kind == 0) {
-        request_reply_empty(r, 204);
         return;
     }
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };

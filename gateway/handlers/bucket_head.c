@@ -33,6 +33,10 @@ void bucket_versioning(struct request *r)
     } else if (r->bucket.versioning == META_VERSIONING_SUSPENDED) {
         versioning = S3_VERSIONING_SUSPENDED;
     }
+    struct slice asked;
+    if (s3_value_get(&r->s3, S3_REPLICA_HEADER, &asked)) { /* by another Cairn, which learns what it talks to */
+        request_header_str(r, S3_REPLICA_HEADER, "1");
+    }
     s3_result_versioning(&r->out, versioning);
     request_reply_xml(r, 200);
 }

@@ -24,7 +24,9 @@ static void versioning_decided(struct request *r)
         return;
     case META_BUCKET_STATE:
         request_fail_with(r, S3_ERROR_INVALID_BUCKET_STATE,
-                          "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.");
+                          (r->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) != 0 && !r->bucket.lock.enabled
+                              ? "A replication configuration is present on this bucket, so the versioning state cannot be changed."
+                              : "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.");
         return;
     default:
         request_fail_outcome(r, (enum meta_outcome)call->op.result.outcome);

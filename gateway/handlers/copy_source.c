@@ -454,6 +454,6 @@ void copy_source_header(struct request *r, const struct copy_source *source)
 {
     const struct meta_row *row = &source->reply.row;
     if (source->reply.bucket.versioning != META_VERSIONING_UNSET && !row->null_version) { /* S3-SURFACE A4 */
-        request_header_version(r, "x-amz-copy-source-version-id", row->seq, row->nonce, row->null_version);
+        request_header_version(r, "x-amz-copy-source-version-id", row);
     }
 }

@@ -5,6 +5,7 @@
 #include "gateway/access/acl.h"
 #include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/request_end.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_range.h"
@@ -151,12 +152,14 @@ static struct meta_origin origin_of(const struct request *r)
 
 void request_command_send(struct request *r, struct meta_op *op, const struct meta_command *command)
 {
-    if ((r->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) == 0) {
+    bool has_journal = (r->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) != 0;
+    if (!has_journal && r->replica == NULL) {
         meta_propose(request_store(r)->meta, op, command);
         return;
     }
     struct meta_command signed_by = *command;
-    signed_by.origin = origin_of(r);
+    signed_by.origin = has_journal ? origin_of(r) : command->origin;
+    signed_by.replica = r->replica != NULL ? r->replica->replica : command->replica;
     meta_propose(request_store(r)->meta, op, &signed_by);
 }
 
@@ -298,10 +301,10 @@ void request_header_time(struct request *r, const char *name, uint64_t wall_ms)
     request_header_str(r, name, text);
 }
 
-void request_header_version(struct request *r, const char *name, uint64_t seq, uint64_t nonce, bool null_version)
+void request_header_version(struct request *r, const char *name, const struct meta_row *row)
 {
     char text[VERSION_ID_TEXT_BYTES];
-    version_id_encode(r->gateway->cipher, seq, nonce, null_version, text);
+    version_id_encode(r->gateway->cipher, meta_row_public_seq(row), row->nonce, row->null_version, text);
     request_header_str(r, name, text);
 }
 
@@ -342,7 +345,7 @@ void request_opaque_etag(const struct request *r, uint8_t ret_bytes[MD5_BYTES])
 struct slice request_version_text(struct request *r, const struct meta_row *row)
 {
     char *text = request_zalloc(r, VERSION_ID_TEXT_BYTES);
-    version_id_encode(r->gateway->cipher, row->seq, row->nonce, row->null_version, text);
+    version_id_encode(r->gateway->cipher, meta_row_public_seq(row), row->nonce, row->null_version, text);
     return slice_str(text);
 }
 

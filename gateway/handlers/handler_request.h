@@ -38,6 +38,7 @@
 #define REQUEST_HOST_ID_BYTES 64
 
 struct quota_check;
+struct replica_request;
 struct s3_document;
 struct site;
 struct s3_xml_node;
@@ -93,6 +94,7 @@ struct request {
     request_step *class_next;
 
     struct quota_check *quota;     /* quota_check.c's own */
+    struct replica_request *replica; /* NULL: it brings none */
 
     struct site *site;             /* of the website endpoint (website.h); NULL: S3 */
     unsigned status_as;            /* instead of 200 and 206: the page for an error. 0: none */
@@ -164,7 +166,7 @@ void *request_try_zalloc(struct request *r, size_t bytes);
  * returns. A status other than OK reaches `next` too: request_call_failed() answers it. */
 struct request_call *request_query(struct request *r, const struct meta_query *query, request_step *next);
 struct request_call *request_propose(struct request *r, const struct meta_command *command, request_step *next);
-/* For a handler with ops of its own. In a bucket that has a journal the command says who asked. */
+/* For a handler with ops of its own. In a bucket that has a journal the command says who asked; it carries r->replica. */
 void request_command_send(struct request *r, struct meta_op *op, const struct meta_command *command);
 /* True, and the request is answered, when the call's status is not OK. */
 bool request_call_failed(struct request *r, const struct request_call *call);
@@ -185,7 +187,7 @@ void request_header_str(struct request *r, const char *name, const char *value);
 void request_header_u64(struct request *r, const char *name, uint64_t value);
 void request_header_etag(struct request *r, struct slice bare_etag);
 void request_header_time(struct request *r, const char *name, uint64_t wall_ms);
-void request_header_version(struct request *r, const char *name, uint64_t seq, uint64_t nonce, bool null_version);
+void request_header_version(struct request *r, const char *name, const struct meta_row *row);
 void request_header_checksum(struct request *r, const struct checksum_value *value); /* nothing for NONE */
 
 void request_reply_empty(struct request *r, unsigned status);

@@ -138,7 +138,7 @@ void object_attributes_headers(struct request *r, const struct meta_attributes *
 void object_marker_refuse(struct request *r, const struct meta_row *marker)
 {
     request_header_str(r, "x-amz-delete-marker", "true");
-    request_header_version(r, "x-amz-version-id", marker->seq, marker->nonce, marker->null_version);
+    request_header_version(r, "x-amz-version-id", marker);
     request_header_time(r, "Last-Modified", marker->mtime_ms);
     request_header_str(r, "Allow", "DELETE");
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
@@ -174,7 +174,7 @@ static void attributes_asked(struct request *r)
         return;
     }
     if (reply->bucket.versioning != META_VERSIONING_UNSET) {
-        request_header_version(r, "x-amz-version-id", reply->row.seq, reply->row.nonce, reply->row.null_version);
+        request_header_version(r, "x-amz-version-id", &reply->row);
     }
     state->next(r);
 }

@@ -7,6 +7,7 @@
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/replica_request.h"
 
 #include "gateway/s3/s3_time.h"
 
@@ -80,14 +81,15 @@ static void delete_decided(struct request *r)
     if (state->has_version) {
         (void)request_header(r, "x-amz-version-id", state->version_text); /* it decoded: plain text */
     } else if (result->outcome == META_OK && result->made_marker) {
-        request_header_version(r, "x-amz-version-id", result->seq, result->nonce, result->null_version);
+        request_header_version(r, "x-amz-version-id", &(struct meta_row){ .seq = result->seq, .nonce = result->nonce,
+                                                                          .null_version = result->null_version });
     }
     request_reply_empty(r, 204);
 }
 
 static enum s3_error delete_read(struct request *r, struct delete_state *state)
 {
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || replica_request_read(r) != S3_ERROR_NONE ||
         object_version_read(r, &state->has_version, &state->version) != S3_ERROR_NONE ||
         object_conditions_read(r, &state->conditions) != S3_ERROR_NONE ||
         extra_conditions_read(r, &state->conditions) != S3_ERROR_NONE) {

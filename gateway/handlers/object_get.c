@@ -59,7 +59,7 @@ static void get_refuse(struct request *r, struct get_state *state)
     }
     if (marker) {
         request_header_str(r, "x-amz-delete-marker", "true");
-        request_header_version(r, "x-amz-version-id", row->seq, row->nonce, row->null_version);
+        request_header_version(r, "x-amz-version-id", row);
     }
     request_fail_outcome(r, marker ? META_NO_KEY : (enum meta_outcome)reply->outcome);
 }
@@ -82,7 +82,7 @@ static void version_header(struct request *r, const struct get_state *state)
 {
     const struct meta_row *row = &state->reply.row;
     if (state->reply.bucket.versioning != META_VERSIONING_UNSET) {
-        request_header_version(r, "x-amz-version-id", row->seq, row->nonce, row->null_version);
+        request_header_version(r, "x-amz-version-id", row);
     }
 }
 

@@ -31,7 +31,7 @@ static void attributes_absent(struct request *r, const struct attributes_state *
     bool marker = row->delete_marker && (reply->outcome == META_NO_KEY || reply->outcome == META_OK);
     if (marker) {
         request_header_str(r, "x-amz-delete-marker", "true");
-        request_header_version(r, "x-amz-version-id", row->seq, row->nonce, row->null_version);
+        request_header_version(r, "x-amz-version-id", row);
     }
     if (marker && state->has_version) {
         request_header_time(r, "Last-Modified", row->mtime_ms);
@@ -50,7 +50,7 @@ static void attributes_headers(struct request *r, const struct attributes_state 
     const struct meta_row *row = &state->reply.row;
     request_header_time(r, "Last-Modified", row->mtime_ms);
     if (state->reply.bucket.versioning != META_VERSIONING_UNSET) {
-        request_header_version(r, "x-amz-version-id", row->seq, row->nonce, row->null_version);
+        request_header_version(r, "x-amz-version-id", row);
     }
 }
 

@@ -14,6 +14,7 @@
 #include "gateway/handlers/object_upload.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/quota_check.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/write_class.h"
 
 #include "common/base/assert.h"
@@ -152,7 +153,7 @@ void object_put(struct request *r)
     struct put_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
     r->cleanup = put_cleanup;
-    if (object_record_read(r, &state->record) != S3_ERROR_NONE ||
+    if (object_record_read(r, &state->record) != S3_ERROR_NONE || replica_request_read(r) != S3_ERROR_NONE ||
         object_attributes_read(r, &state->attributes) != S3_ERROR_NONE ||
         object_lock_integrity(r, &state->attributes) != S3_ERROR_NONE ||
         object_conditions_read(r, &state->conditions) != S3_ERROR_NONE ||

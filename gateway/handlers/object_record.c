@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/handlers/acl_request.h"
+#include "gateway/handlers/replica_request.h"
 
 /* System headers that are stored, under the names that they are sent with. */
 #define STORED_HEADERS(X)                            \
@@ -205,7 +206,7 @@ struct meta_row object_row(struct request *r, const struct object_record *record
     env_random(env, &nonce, sizeof(nonce));
     return (struct meta_row){
         .nonce = nonce,
-        .mtime_ms = env_wall_ms(env),
+        .mtime_ms = r->replica != NULL ? r->replica->replica.mtime_ms : env_wall_ms(env), /* a salvage goes by it */
         .size = size,
         .checksum_algorithm = (uint8_t)checksum->kind,
         .checksum_type = checksum->type == CHECKSUM_COMPOSITE,
@@ -246,7 +247,8 @@ void object_version_header_new(struct request *r, const struct meta_result *resu
 void object_version_header(struct request *r, const struct meta_result *result)
 {
     if (result->versioned) {
-        request_header_version(r, "x-amz-version-id", result->seq, result->nonce, result->null_version);
+        request_header_version(r, "x-amz-version-id", &(struct meta_row){ .seq = result->seq, .nonce = result->nonce,
+                                                                          .null_version = result->null_version });
     }
 }
 
@@ -313,6 +315,10 @@ void object_headers_write(struct request *r, const struct meta_row *row, const s
 {
     system_headers_write(r, body->headers, overrides);
     user_headers_write(r, body->user_metadata);
+    const char *status = meta_row_replication_status(row);
+    if (status != NULL) {
+        request_header_str(r, "x-amz-replication-status", status);
+    }
     if (row->storage_class.len > 0 && !slice_equal_str(row->storage_class, "STANDARD")) {
         (void)request_header(r, "x-amz-storage-class", row->storage_class); /* a name of S3 */
     }

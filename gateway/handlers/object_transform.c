@@ -100,7 +100,7 @@ static void answer_start(struct request *r, const struct transform_run *run, con
     object_headers_write(r, &no_row, &(struct meta_body){ .headers = head->headers }, run->source.overrides);
     request_header_str(r, "Accept-Ranges", "none");
     if (reply->bucket.versioning != META_VERSIONING_UNSET) {
-        request_header_version(r, "x-amz-version-id", reply->row.seq, reply->row.nonce, reply->row.null_version);
+        request_header_version(r, "x-amz-version-id", &reply->row);
     }
     request_reply_start(r, 200, head->length == TRANSFORM_LENGTH_UNKNOWN ? (uint64_t)HTTP_LENGTH_UNKNOWN : head->length);
 }

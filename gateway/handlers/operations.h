@@ -39,6 +39,9 @@ request_step object_retention_put;
 request_step object_legal_hold;
 request_step object_legal_hold_put;
 request_step bucket_notification_put; /* bucket_notification.c: r->state is the checked document, r->out its text */
+request_step bucket_replication_put;  /* bucket_replication.c: likewise */
+request_step bucket_replication_delete;
+request_step replica_attributes_put;  /* replica_request.c */
 request_step bucket_changes;     /* bucket_changes.c */
 request_step bucket_watch;       /* bucket_watch.c */
 request_step object_copy;        /* object_copy.c */

@@ -54,7 +54,7 @@ static void part_start(struct request *r)
     request_header_str(r, "x-amz-multipart-upload-status", reply->row.seq == 0 ? "IN_PROGRESS" : "COMPLETED");
     object_headers_write(r, &reply->row, &nothing, NULL); /* type and storage class */
     if (reply->row.seq != 0 && reply->bucket.versioning != META_VERSIONING_UNSET) {
-        request_header_version(r, "x-amz-version-id", reply->row.seq, reply->row.nonce, reply->row.null_version);
+        request_header_version(r, "x-amz-version-id", &reply->row);
     }
     if (state->checksum_mode && !state->is_partial) {
         checksum_header_write(r, &reply->part_checksum);

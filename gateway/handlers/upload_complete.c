@@ -12,6 +12,7 @@
 #include "gateway/handlers/expiration_header.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/upload_expect.h"
 #include "gateway/handlers/upload_target.h"
 
@@ -346,7 +347,7 @@ void upload_complete(struct request *r)
     struct complete_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
     upload_target_read(r, state->upload_id);
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || replica_request_read(r) != S3_ERROR_NONE ||
         object_conditions_read(r, &state->conditions) != S3_ERROR_NONE ||
         upload_body_prepare_document(r, S3_XML_COMPLETE_BYTES_MAX, false) != S3_ERROR_NONE ||
         upload_expect_read(r, &state->expect) != S3_ERROR_NONE) {

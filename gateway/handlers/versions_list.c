@@ -16,6 +16,7 @@ struct versions_state {
     struct s3_list_params params;
     struct listing_start start;
     uint64_t marker_seq;   /* 0: after all versions of the marker */
+    uint64_t marker_nonce;
 };
 
 /* The id that the version would have if it were not the null one: a place that stays when the version goes. */
@@ -25,7 +26,7 @@ static struct slice place_marker(struct request *r, const struct meta_list_entry
         return SLICE_EMPTY;
     }
     char *text = request_zalloc(r, VERSION_ID_TEXT_BYTES);
-    version_id_encode(request_cipher(r), entry->row.seq, entry->row.nonce, !versioned, text);
+    version_id_encode(request_cipher(r), meta_row_public_seq(&entry->row), entry->row.nonce, !versioned, text);
     return slice_str(text);
 }
 
@@ -80,6 +81,7 @@ static void versions_ask(struct request *r)
         .marker = state->start.marker,
         .marker_inclusive = state->start.inclusive,
         .marker_seq = state->marker_seq,
+        .version.nonce = state->marker_nonce,
         .limit = state->params.max,
     };
     (void)request_query(r, &query, versions_answered); /* found again as r->calls */
@@ -120,6 +122,7 @@ static enum s3_error id_marker_read(struct request *r, struct versions_state *st
     }
     *ret_is_null = version.null_version;
     state->marker_seq = version.seq;
+    state->marker_nonce = version.nonce;
     return S3_ERROR_NONE;
 }
 

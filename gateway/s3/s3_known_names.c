@@ -150,6 +150,13 @@ static bool is_known(struct slice name)
     return known;
 }
 
+static bool takes_replica(enum s3_operation operation)
+{
+    return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD ||
+           operation == S3_OPERATION_DELETE_OBJECT || operation == S3_OPERATION_REPLICATE_ATTRIBUTES ||
+           operation == S3_OPERATION_GET_BUCKET_VERSIONING;
+}
+
 static enum s3_error not_offered(struct s3_error_info *err, const char *kind, struct slice name)
 {
     enum s3_error code = s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, NULL);
@@ -164,7 +171,8 @@ enum s3_error s3_known_names_check(const struct s3_request *request, unsigned *r
     struct slice value;
     *ret_ignored = 0;
     for (size_t cursor = 0; s3_value_next(request, &cursor, &name, &value);) {
-        if (!s3_name_starts(name, "x-amz-") || is_known(name)) {
+        if (!s3_name_starts(name, "x-amz-") || is_known(name) ||
+            (takes_replica(request->operation) && s3_name_equal(name, S3_REPLICA_HEADER))) {
             continue;
         }
         if (!reads) {

@@ -7,7 +7,8 @@
  * row stands for both; ListDirectoryBuckets is told from ListBuckets by its page size only. With those four the
  * table covers the 119 operations of the service model, plus preflight, form upload and append, and the account's
  * public access block of S3 Control, whose names have \"Account\" in them to tell them from the bucket's, and the three calls
- * for tags that S3 Control has; and the three that read a bucket's journal, of which the first is MinIO's.
+ * for tags that S3 Control has; and the three that read a bucket's journal, of which the first is MinIO's; and the one
+ * by which another Cairn brings the tags and the lock of a replica.
  *
  * Columns: enum, name, method, resource, query that selects, second query that must be present too,
  * header that selects, wave (9: refused on purpose), whether a handler exists (else 501), action.
@@ -18,6 +19,9 @@
 #include "common/base/slice.h"
 
 #include <stdbool.h>
+
+/* Of PutObject, CompleteMultipartUpload and DeleteObject between Cairns: docs/formats/replication.md. */
+#define S3_REPLICA_HEADER "x-amz-cairn-replica"
 
 enum s3_resource {
     S3_RESOURCE_SERVICE,  /* / */
@@ -106,7 +110,7 @@ enum s3_resource {
     X(DELETE_BUCKET_LIFECYCLE, "DeleteBucketLifecycle", "DELETE", BUCKET, "lifecycle", "", "", 4, true, "s3:PutLifecycleConfiguration") \
     X(PUT_BUCKET_NOTIFICATION_CONFIGURATION, "PutBucketNotificationConfiguration", "PUT", BUCKET, "notification", "", "", 4, true, "s3:PutBucketNotification") \
     X(GET_BUCKET_NOTIFICATION_CONFIGURATION, "GetBucketNotificationConfiguration", "GET", BUCKET, "notification", "", "", 4, true, "s3:GetBucketNotification") \
-    X(PUT_BUCKET_REPLICATION, "PutBucketReplication", "PUT", BUCKET, "replication", "", "", 4, false, "s3:PutReplicationConfiguration") \
+    X(PUT_BUCKET_REPLICATION, "PutBucketReplication", "PUT", BUCKET, "replication", "", "", 4, true, "s3:PutReplicationConfiguration") \
     X(GET_BUCKET_REPLICATION, "GetBucketReplication", "GET", BUCKET, "replication", "", "", 4, true, "s3:GetReplicationConfiguration") \
     X(DELETE_BUCKET_REPLICATION, "DeleteBucketReplication", "DELETE", BUCKET, "replication", "", "", 4, true, "s3:PutReplicationConfiguration") \
     X(PUT_BUCKET_LOGGING, "PutBucketLogging", "PUT", BUCKET, "logging", "", "", 4, true, "s3:PutBucketLogging") \
@@ -153,6 +157,7 @@ enum s3_resource {
     X(LISTEN_BUCKET_NOTIFICATION, "ListenBucketNotification", "GET", BUCKET, "events", "", "", 4, true, "s3:ListenBucketNotification") \
     X(READ_BUCKET_CHANGES, "ReadBucketChanges", "POST", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
     X(DELETE_BUCKET_CHANGES_READER, "DeleteBucketChangesReader", "DELETE", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
+    X(REPLICATE_ATTRIBUTES, "ReplicateAttributes", "PUT", OBJECT, "replica", "", "", 4, true, "s3:ReplicateObject") \
     X(LIST_DIRECTORY_BUCKETS, "ListDirectoryBuckets", "GET", SERVICE, "max-directory-buckets", "", "", 9, false, "s3express:ListAllMyDirectoryBuckets") \
     X(CREATE_SESSION, "CreateSession", "GET", BUCKET, "session", "", "", 9, false, "s3express:CreateSession") \
     X(GET_OBJECT_TORRENT, "GetObjectTorrent", "GET", OBJECT, "torrent", "", "", 9, false, "s3:GetObjectTorrent") \

@@ -47,7 +47,9 @@ static int router_subresource(const struct s3_request *request, struct slice nam
             /* Only buckets are listed, or have a journal; on a key these names mean nothing. */
             bool is_buckets = op == S3_OPERATION_LIST_OBJECTS_V2 || op == S3_OPERATION_LISTEN_BUCKET_NOTIFICATION ||
                               op == S3_OPERATION_READ_BUCKET_CHANGES;
-            return is_buckets && request->key.len > 0 ? S3_OPERATION_NONE : op;
+            /* An object may have been fetched with such a parameter before it meant something. */
+            bool is_puts = op == S3_OPERATION_REPLICATE_ATTRIBUTES && !slice_equal_str(request->method, "PUT");
+            return (is_buckets && request->key.len > 0) || is_puts ? S3_OPERATION_NONE : op;
         }
     }
     return S3_OPERATION_NONE;

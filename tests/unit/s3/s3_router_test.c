@@ -114,8 +114,9 @@ static void subresources_never_fall_through(void **state)
             struct shot shot = { .header_count = 0 };
             char target[128];
             bool is_journals = strcmp(row->query, "events") == 0 || strcmp(row->query, "changes") == 0;
-            if ((op == S3_OPERATION_LIST_OBJECTS_V2 || is_journals) && i % 3 == 2) {
-                continue; /* on a key these mean nothing */
+            if (((op == S3_OPERATION_LIST_OBJECTS_V2 || is_journals) && i % 3 == 2) ||
+                (op == S3_OPERATION_REPLICATE_ATTRIBUTES && i / 3 != 1)) {
+                continue; /* on a key these mean nothing, nor that one with another method */
             }
             arena_init(&shot.arena, 1u << 16);
             (void)snprintf(target, sizeof(target), "%s?%s%s", paths[i % 3], row->query, op == S3_OPERATION_LIST_OBJECTS_V2 ? "=2" : "");

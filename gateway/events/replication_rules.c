@@ -1,0 +1,246 @@
+#include "gateway/events/replication_rules.h"
+
+#include "gateway/s3/s3_name.h"
+#include "gateway/s3/s3_tags.h"
+
+#include <stdlib.h>
+
+#define RULES_MAX 1000
+
+#define STATUS { .name = "Status", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "Enabled|Disabled" }
+#define GROUP(name_, rules) { .name = (name_), .max = 1, .kind = S3_XML_GROUP, .children = (rules) }
+#define PREFIX { .name = "Prefix", .max = 1, .kind = S3_XML_TEXT }
+
+static const struct s3_xml_rule status_rules[] = { STATUS, S3_XML_RULES_END };
+static const struct s3_xml_rule and_rules[] = {
+    PREFIX, { .name = "Tag", .max = S3_OBJECT_TAGS_MAX, .kind = S3_XML_GROUP, .children = s3_tag_fields }, S3_XML_RULES_END
+};
+static const struct s3_xml_rule filter_rules[] = { PREFIX, GROUP("Tag", s3_tag_fields), GROUP("And", and_rules), S3_XML_RULES_END };
+static const struct s3_xml_rule source_rules[] = {
+    GROUP("SseKmsEncryptedObjects", status_rules), GROUP("ReplicaModifications", status_rules), S3_XML_RULES_END
+};
+static const struct s3_xml_rule owner_rules[] = {
+    { .name = "Owner", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "Destination" }, S3_XML_RULES_END
+};
+static const struct s3_xml_rule time_rules[] = { STATUS, { .name = "Time", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
+static const struct s3_xml_rule metrics_rules[] = { STATUS, { .name = "EventThreshold", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
+static const struct s3_xml_rule destination_rules[] = {
+    { .name = "Bucket", .min = 1, .max = 1, .kind = S3_XML_TOKEN, .low = 1 },
+    { .name = "Account", .max = 1, .kind = S3_XML_TOKEN },
+    { .name = "StorageClass", .max = 1, .kind = S3_XML_TOKEN },
+    GROUP("AccessControlTranslation", owner_rules),
+    { .name = "EncryptionConfiguration", .max = 1, .kind = S3_XML_ANY },
+    GROUP("ReplicationTime", time_rules),
+    GROUP("Metrics", metrics_rules),
+    S3_XML_RULES_END
+};
+static const struct s3_xml_rule rule_rules[] = {
+    { .name = "ID", .max = 1, .kind = S3_XML_TEXT, .high = 255, .code = S3_ERROR_INVALID_ARGUMENT },
+    { .name = "Priority", .max = 1, .kind = S3_XML_INTEGER, .high = INT32_MAX },
+    PREFIX,
+    GROUP("Filter", filter_rules),
+    STATUS,
+    GROUP("SourceSelectionCriteria", source_rules),
+    GROUP("ExistingObjectReplication", status_rules),
+    { .name = "Destination", .min = 1, .max = 1, .kind = S3_XML_GROUP, .children = destination_rules },
+    GROUP("DeleteMarkerReplication", status_rules),
+    GROUP("DeleteReplication", status_rules),
+    S3_XML_RULES_END
+};
+static const struct s3_xml_rule root_rules[] = {
+    { .name = "Role", .max = 1, .kind = S3_XML_TOKEN },
+    { .name = "Rule", .min = 1, .max = RULES_MAX, .kind = S3_XML_GROUP, .children = rule_rules },
+    S3_XML_RULES_END
+};
+static const struct s3_xml_rule root_rule = { .name = "ReplicationConfiguration", .children = root_rules };
+
+/* name NULL: of the node itself. */
+static bool is_enabled(const struct s3_xml_node *node, const char *name)
+{
+    return slice_equal_str(s3_xml_child_text(name != NULL ? s3_xml_child(node, name) : node, "Status"), "Enabled");
+}
+
+/* The element that has the rule's Prefix and Tags. */
+static const struct s3_xml_node *filter_of(const struct s3_xml_node *rule)
+{
+    const struct s3_xml_node *filter = s3_xml_child(rule, "Filter"), *all = s3_xml_child(filter, "And");
+    return all != NULL ? all : filter != NULL ? filter : rule;
+}
+
+static uint64_t priority_of(const struct s3_xml_node *rule)
+{
+    return s3_xml_integer(s3_xml_child(rule, "Priority"));
+}
+
+/* ---- checks ---- */
+
+static bool class_valid(struct slice name)
+{
+    bool valid = name.len <= 64;
+    for (size_t i = 0; valid && i < name.len; i++) {
+        valid = name.data[i] > ' ' && name.data[i] < 0x7f;
+    }
+    return valid;
+}
+
+static enum s3_error rule_check(const struct s3_xml_node *rule, struct s3_error_info *err)
+{
+    const struct s3_xml_node *filter = s3_xml_child(rule, "Filter"), *destination = s3_xml_child(rule, "Destination");
+    if (filter != NULL && (s3_xml_child(rule, "Prefix") != NULL || (filter->child != NULL && filter->child->next != NULL))) {
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, "A rule has one Prefix, one Tag, or an And of both.");
+    }
+    if (s3_xml_child_text(filter_of(rule), "Prefix").len > KEY_BYTES_MAX || !class_valid(s3_xml_child_text(destination, "StorageClass"))) {
+        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A prefix is longer than a key, or a storage class has no such name.");
+    }
+    if (filter != NULL && s3_xml_child(rule, "DeleteMarkerReplication") == NULL) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule with a Filter must say DeleteMarkerReplication.");
+    }
+    if (s3_xml_child(filter_of(rule), "Tag") != NULL &&
+        (is_enabled(rule, "DeleteMarkerReplication") || is_enabled(rule, "DeleteReplication"))) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule that filters by tags cannot replicate deletes: they have none.");
+    }
+    if (s3_xml_child(destination, "Account") != NULL || s3_xml_child(destination, "EncryptionConfiguration") != NULL ||
+        is_enabled(destination, "ReplicationTime") || is_enabled(s3_xml_child(rule, "SourceSelectionCriteria"), "SseKmsEncryptedObjects")) {
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Account, ReplicationTime and keys of a KMS are not offered in replication rules.");
+    }
+    return S3_ERROR_NONE;
+}
+
+/* Between two rules of one destination it must be clear which decides. */
+static enum s3_error pair_check(const struct s3_xml_node *one, const struct s3_xml_node *other, struct s3_error_info *err)
+{
+    struct slice id = s3_xml_child_text(one, "ID"), first = s3_xml_child_text(one, "Prefix"), second = s3_xml_child_text(other, "Prefix");
+    bool has_filter = s3_xml_child(one, "Filter") != NULL;
+    if (id.len > 0 && slice_equal(id, s3_xml_child_text(other, "ID"))) {
+        return s3_fail_argument(err, "Two rules have the same ID.", "ID", id);
+    }
+    if (has_filter != (s3_xml_child(other, "Filter") != NULL)) {
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, "All rules have a Filter, or none has.");
+    }
+    if (has_filter ? priority_of(one) == priority_of(other) : slice_starts(first, second) || slice_starts(second, first)) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST,
+                       has_filter ? "Two rules have the same Priority." : "The prefixes of two rules overlap.");
+    }
+    return S3_ERROR_NONE;
+}
+
+static enum s3_error root_check(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+{
+    enum s3_error code = S3_ERROR_NONE;
+    (void)arena;
+    for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL && code == S3_ERROR_NONE; rule = s3_xml_again(rule)) {
+        code = rule_check(rule, err);
+        for (const struct s3_xml_node *other = s3_xml_again(rule); other != NULL && code == S3_ERROR_NONE; other = s3_xml_again(other)) {
+            code = pair_check(rule, other, err);
+        }
+    }
+    return code;
+}
+
+const struct s3_document replication_document = { &root_rule, NULL, root_check };
+
+/* ---- destinations ---- */
+
+/* What stands behind the last ':' or '/'; *text keeps what stands before it. */
+static struct slice last_word(struct slice *text)
+{
+    size_t at = text->len;
+    while (at > 0 && text->data[at - 1] != ':' && text->data[at - 1] != '/') {
+        at--;
+    }
+    struct slice word = slice_skip(*text, at);
+    text->len = at > 0 ? at - 1 : 0;
+    return word;
+}
+
+static enum s3_error place_read(const struct s3_xml_node *root, const struct s3_xml_node *rule, const struct target_list *remotes,
+                                struct meta_destination *ret, struct s3_error_info *err)
+{
+    const struct slice arn = s3_xml_child_text(s3_xml_child(rule, "Destination"), "Bucket");
+    struct slice rest = arn, role = s3_xml_child_text(root, "Role");
+    *ret = (struct meta_destination){ .bucket = last_word(&rest) };
+    bool is_aws = slice_equal_str(rest, "arn:aws:s3::");
+    if ((!is_aws && !slice_starts(rest, slice_str("arn:cairn:replication:")) && !slice_starts(rest, slice_str("arn:minio:replication:"))) ||
+        !s3_bucket_name_valid(ret->bucket)) {
+        return s3_fail_argument(err, "A destination is arn:cairn:replication::REMOTE:BUCKET, or arn:aws:s3:::BUCKET.", "Bucket", arn);
+    }
+    ret->remote = last_word(is_aws ? &role : &rest);
+    if (target_list_find(remotes, ret->remote) == NULL) {
+        (void)s3_fail(err, S3_ERROR_INVALID_REQUEST, is_aws ? "Role does not end in the name of a remote: see 'cairn remote list'."
+                                                            : "The destination names no remote: see 'cairn remote list'.");
+        s3_error_add(err, "Remote", ret->remote);
+    }
+    return err->code;
+}
+
+static void rule_write(struct enc *out, const struct s3_xml_node *rule)
+{
+    struct enc tags = ENC_INIT;
+    for (const struct s3_xml_node *tag = s3_xml_child(filter_of(rule), "Tag"); tag != NULL; tag = s3_xml_again(tag)) {
+        meta_pairs_append(&tags, s3_xml_child_text(tag, "Key"), s3_xml_child_text(tag, "Value"));
+    }
+    bool is_first_form = s3_xml_child(rule, "Filter") == NULL && s3_xml_child(rule, "DeleteMarkerReplication") == NULL;
+    meta_replication_rule_encode(out, &(struct meta_replication_rule){
+        .prefix = s3_xml_child_text(filter_of(rule), "Prefix"), .tags = enc_slice(&tags),
+        .storage_class = s3_xml_child_text(s3_xml_child(rule, "Destination"), "StorageClass"),
+        .markers = is_first_form || is_enabled(rule, "DeleteMarkerReplication"), .deletes = is_enabled(rule, "DeleteReplication"),
+        .existing = is_enabled(rule, "ExistingObjectReplication"),
+        .replicas = is_enabled(s3_xml_child(rule, "SourceSelectionCriteria"), "ReplicaModifications") });
+    enc_free(&tags);
+}
+
+static int priority_order(const void *a, const void *b)
+{
+    uint64_t x = priority_of(*(const struct s3_xml_node *const *)a), y = priority_of(*(const struct s3_xml_node *const *)b);
+    return (x < y) - (x > y);
+}
+
+struct drafts {
+    struct meta_destination places[META_SLOT_MIRROR];
+    struct enc rules[META_SLOT_MIRROR];
+    uint32_t count;
+};
+
+static enum s3_error draft_add(struct drafts *drafts, const struct meta_destination *place, const struct s3_xml_node *rule,
+                               struct s3_error_info *err)
+{
+    uint32_t at = 0;
+    while (at < drafts->count &&
+           !(slice_equal(drafts->places[at].remote, place->remote) && slice_equal(drafts->places[at].bucket, place->bucket))) {
+        at++;
+    }
+    if (at == META_SLOT_MIRROR) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A bucket has seven destinations at most.");
+    }
+    drafts->count += at == drafts->count;
+    drafts->places[at] = *place;
+    rule_write(&drafts->rules[at], rule);
+    return S3_ERROR_NONE;
+}
+
+enum s3_error replication_destinations(struct arena *arena, const struct s3_xml_node *root, const struct target_list *remotes,
+                                       struct meta_replication_put *ret, struct s3_error_info *err)
+{
+    const struct s3_xml_node *rules[RULES_MAX];
+    struct drafts drafts = { .count = 0 };
+    enum s3_error code = S3_ERROR_NONE;
+    size_t count = 0;
+    for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL; rule = s3_xml_again(rule)) {
+        rules[count++] = rule;
+    }
+    qsort(rules, count, sizeof(rules[0]), priority_order);
+    for (size_t i = 0; i < count && code == S3_ERROR_NONE; i++) {
+        struct meta_destination place;
+        code = place_read(root, rules[i], remotes, &place, err);
+        code = code == S3_ERROR_NONE && is_enabled(rules[i], NULL) ? draft_add(&drafts, &place, rules[i], err) : code;
+    }
+    bool fits = true;
+    for (uint32_t i = 0; i < drafts.count; i++) {
+        drafts.places[i].rules = arena_copy(arena, enc_slice(&drafts.rules[i]));
+        fits = fits && drafts.places[i].rules.data != NULL;
+        enc_free(&drafts.rules[i]);
+    }
+    ret->count = drafts.count;
+    ret->destinations = (const void *)arena_copy(arena, slice_of(drafts.places, sizeof(drafts.places))).data;
+    return code != S3_ERROR_NONE || (fits && ret->destinations != NULL) ? code : s3_fail(err, S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED, NULL);
+}

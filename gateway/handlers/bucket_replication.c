@@ -1,0 +1,56 @@
+/*
+ * The second half of PutBucketReplication (bucket_document.c), and DeleteBucketReplication.
+ *
+ *   ASKED (the remotes) -> PROPOSED (the document, its destinations and their readers) -> answered
+ *
+ * No remote is called: what is wrong there `cairn replication status` tells, and nothing is lost meanwhile.
+ */
+#include "gateway/handlers/operations.h"
+
+#include "gateway/events/replication_rules.h"
+
+static void decided(struct request *r)
+{
+    const struct meta_op *op = &r->calls->op;
+    if (op->status == ERRC_OK && op->result.outcome == META_BUCKET_STATE) {
+        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "Versioning must be 'Enabled' on the bucket to apply a replication configuration.");
+    } else if (op->status == ERRC_OK && op->result.outcome == META_TOO_LARGE) {
+        request_fail_with(r, S3_ERROR_TOO_MANY_CONFIGURATIONS, "The bucket's journal has too many readers.");
+    } else if (request_change_taken(r)) {
+        request_reply_empty(r, r->s3.operation == S3_OPERATION_PUT_BUCKET_REPLICATION ? 200 : 204);
+    }
+}
+
+static void remotes_asked(struct request *r)
+{
+    struct target_list remotes;
+    struct meta_command command = { .type = META_CMD_REPLICATION_PUT,
+                                    .replication_put = { .bucket_id = r->bucket.id, .document = enc_slice(&r->out) } };
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    enum errc rc = target_list_decode(r->calls->op.setting.value, &r->scratch, &remotes);
+    if (rc != ERRC_OK) {
+        request_fail_errc(r, rc, NULL);
+    } else if (replication_destinations(&r->scratch, r->state, &remotes, &command.replication_put, &r->err) != S3_ERROR_NONE) {
+        request_fail(r);
+    } else {
+        (void)request_propose(r, &command, decided); /* found again as r->calls */
+    }
+}
+
+void bucket_replication_put(struct request *r)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) };
+    (void)request_query(r, &query, remotes_asked); /* found again as r->calls */
+}
+
+void bucket_replication_delete(struct request *r)
+{
+    const struct meta_command command = { .type = META_CMD_REPLICATION_PUT, .replication_put.bucket_id = r->bucket.id };
+    if ((r->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) == 0) {
+        request_reply_empty(r, 204); /* at any level */
+    } else {
+        (void)request_propose(r, &command, decided); /* found again as r->calls */
+    }
+}

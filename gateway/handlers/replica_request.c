@@ -1,0 +1,102 @@
+/*
+ * ReplicateAttributes (PUT ?replica) is here too: READING (a manifest) -> PROPOSED -> answered. 404 tells the sender that the bytes are due.
+ */
+#include "gateway/handlers/replica_request.h"
+
+#include "common/base/base64.h"
+#include "gateway/handlers/operations.h"
+#include "gateway/handlers/replica_manifest.h"
+
+#define AHEAD_MS_MAX (UINT64_C(24) * 3600 * 1000) /* a later time would stand above every write to its key until then */
+
+static bool is_ahead(const struct request *r, const struct replica_manifest *manifest)
+{
+    bool ahead = manifest->mtime_ms > r->wall_ms + AHEAD_MS_MAX;
+    for (unsigned part = 0; part < META_STAMP_COUNT; part++) {
+        ahead = ahead || manifest->attributes.stamps[part] > r->wall_ms + AHEAD_MS_MAX;
+    }
+    return ahead;
+}
+
+/* What a policy denies of tags and locks is not to be had this way. */
+static bool may_set(struct request *r, const struct meta_attributes *in)
+{
+    return ((in->tags.len == 0 && in->stamps[META_STAMP_TAGS] == 0) || access_may_also(r, "s3:PutObjectTagging")) &&
+           ((in->lock_mode == META_LOCK_NONE && in->stamps[META_STAMP_RETENTION] == 0) || access_may_also(r, "s3:PutObjectRetention")) &&
+           ((in->hold == META_HOLD_UNSET && in->stamps[META_STAMP_HOLD] == 0) || access_may_also(r, "s3:PutObjectLegalHold"));
+}
+
+static enum s3_error manifest_take(struct request *r, struct slice bytes)
+{
+    struct replica_manifest manifest;
+    struct meta_version_ref id;
+    if (!replica_manifest_decode(bytes, &manifest) ||
+        version_id_decode(request_cipher(r), slice_of(manifest.id, VERSION_ID_TEXT_BYTES - 1), &id) != ERRC_OK) {
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The manifest of the replica cannot be read.");
+    }
+    if (is_ahead(r, &manifest)) {
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The replica's time is more than a day ahead of this clock.");
+    }
+    if (manifest.is_mirror ? r->auth.principal->kind != PRINCIPAL_ROOT : !may_set(r, &manifest.attributes)) {
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
+                       manifest.is_mirror ? "Only root mirrors a site." : "Its tags or its lock may not be set.");
+    }
+    r->replica = request_zalloc(r, sizeof(*r->replica));
+    r->replica->is_mirror = manifest.is_mirror;
+    r->replica->replica = (struct meta_replica){
+        .given = true, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce, .mtime_ms = manifest.mtime_ms,
+        .origin = manifest.origin, .here = request_config(r)->origin + r->bucket.id, .etag = manifest.etag, .owner = manifest.owner,
+        .attributes = manifest.attributes };
+    return S3_ERROR_NONE;
+}
+
+enum s3_error replica_request_read(struct request *r)
+{
+    struct slice text;
+    size_t len = 0;
+    if (r->s3.operation == S3_OPERATION_POST_OBJECT || !s3_value_get(&r->s3, S3_REPLICA_HEADER, &text)) {
+        return S3_ERROR_NONE;
+    }
+    uint8_t *bytes = request_zalloc(r, base64_decoded_max(text.len)); /* bounded by the head */
+    return manifest_take(r, slice_of(bytes, base64_decode((const char *)text.data, text.len, bytes, &len) ? len : 0));
+}
+
+/* ---- ReplicateAttributes ---- */
+
+static void merged(struct request *r)
+{
+    const struct meta_result *result = &r->calls->op.result;
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    if (result->outcome == META_NO_VERSION) { /* also to who may not list */
+        request_fail_with(r, S3_ERROR_NO_SUCH_VERSION, NULL);
+    } else if (result->outcome == META_OK || result->delete_marker) {
+        request_reply_empty(r, 200);
+    } else {
+        request_fail_outcome(r, (enum meta_outcome)result->outcome);
+    }
+}
+
+static void manifest_read(struct request *r)
+{
+    if (manifest_take(r, r->body.document) != S3_ERROR_NONE) {
+        request_fail(r);
+        return;
+    }
+    const struct meta_command command = { .type = META_CMD_VERSION_SET, .version_set = {
+        .bucket_id = r->bucket.id, .key = r->s3.key, .has_version = true,
+        .version = { .seq = r->replica->replica.alias, .nonce = r->replica->replica.nonce },
+        .parts = META_SET_TAGS | META_SET_ACL | META_SET_RETENTION | META_SET_HOLD,
+        .bypass = r->replica->is_mirror || access_may_also(r, "s3:BypassGovernanceRetention") } };
+    (void)request_propose(r, &command, merged); /* found again as r->calls */
+}
+
+void replica_attributes_put(struct request *r)
+{
+    if (upload_body_prepare_document(r, REPLICA_MANIFEST_BYTES_MAX, false) != S3_ERROR_NONE) {
+        request_fail(r);
+        return;
+    }
+    request_bucket_document(r, manifest_read);
+}

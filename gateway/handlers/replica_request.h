@@ -1,0 +1,20 @@
+/*
+ * replica_request - a write that brings a version of another bucket: PutObject, CompleteMultipartUpload and DeleteObject with a manifest
+ * in S3_REPLICA_HEADER. The handler goes its usual way, and its command carries r->replica (request_command_send()).
+ *
+ * Thread: the request's loop.
+ */
+#ifndef GATEWAY_HANDLERS_REPLICA_REQUEST_H
+#define GATEWAY_HANDLERS_REPLICA_REQUEST_H
+
+#include "gateway/handlers/handler_request.h"
+
+struct replica_request {
+    struct meta_replica replica;
+    bool is_mirror; /* the caller is root, and the other site */
+};
+
+/* After the operation was allowed. Sets r->replica where there is a manifest. InvalidArgument, AccessDenied. */
+MUST_CHECK enum s3_error replica_request_read(struct request *r);
+
+#endif
