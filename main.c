@@ -55,6 +55,8 @@ static const struct command commands[] = {
     { "changes", "print what has changed in a bucket since a reader last looked", admin_changes_run },
     { "transform", "add, bind, list, remove the functions that a GET passes through", admin_transform_run },
     { "target", "add, list, test, remove the places that events of buckets go to", admin_target_run },
+    { "remote", "add, list, test, remove the other S3 services that buckets replicate to", admin_remote_run },
+    { "replication", "how far the copies of buckets are; resync", admin_replication_run },
     { "journal", "show what waits for the readers of changes; say how much is kept for them", admin_journal_run },
     { "audit", "say who did what to a key or a bucket, and which policy decided", admin_audit_run },
     { "user", "list, make, disable, delete those who use S3 with keys of their own", admin_user_run },

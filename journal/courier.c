@@ -77,18 +77,6 @@ static void paused(struct task *task)
     next(courier);
 }
 
-/* A newer list may know of changes that the page did not have. */
-static void bucket_through(struct courier *courier)
-{
-    struct backlog *backlog = courier->backlog;
-    size_t kept = 0;
-    for (size_t i = 0; i < backlog->count; i++) {
-        backlog->buckets[kept] = backlog->buckets[i];
-        kept += backlog->buckets[i] != courier->bucket || backlog->edition != courier->edition;
-    }
-    backlog->count = kept;
-}
-
 /* ---- refusals ---- */
 
 static uint32_t pause_next(uint32_t pause_ms)
@@ -195,7 +183,7 @@ static void acked(struct meta_op *op)
 {
     struct courier *courier = op->data;
     if (job_call_ok(op) && courier->is_through) {
-        bucket_through(courier);
+        backlog_remove(courier->backlog, courier->bucket, courier->edition);
     }
     step_over(courier, courier->pause_ms > 0 || op->status == ERRC_OK ? courier->pause_ms : PAUSE_MS_FIRST);
 }
@@ -234,7 +222,7 @@ static void asked(struct meta_op *op)
     if (op->status != ERRC_OK || courier->stopped != NULL) {
         step_over(courier, job_call_passing(op) ? PAUSE_MS_FIRST : PAUSE_MS_MAX);
     } else if (page->outcome != META_OK || (!page->reader.greets && page->through == page->reader.cursor)) {
-        bucket_through(courier);
+        backlog_remove(courier->backlog, courier->bucket, courier->edition);
         step_over(courier, 0);
     } else {
         courier->load = (struct carrier_load){ .page = page, .greets = page->reader.greets, .done = sent };
@@ -300,26 +288,33 @@ static void next(struct courier *courier)
     }
 }
 
-/* ---- doors ---- */
+/* ---- the trade ---- */
 
-struct courier *courier_start(struct journal_shop *shop, const struct target *target, struct backlog *backlog, struct duty_record *record,
-                              void (*told)(void *data), void *data)
+static bool reads(const struct meta_reader_row *row, struct slice *ret_name, uint64_t *ret_place)
+{
+    *ret_name = row->reader.name;
+    *ret_place = row->journal.bucket_id;
+    return row->reader.kind == META_READER_TARGET;
+}
+
+static void *start(struct journal_shop *shop, const struct target *target, const struct trade_post *post)
 {
     struct courier *courier = mem_zalloc(sizeof(*courier));
-    *courier = (struct courier){ .shop = shop, .name = mem_strndup((const char *)target->name.data, target->name.len), .backlog = backlog,
-                                 .record = record, .told = told, .data = data, .carrier = carrier_create(shop, target),
-                                 .pause.task.run = paused };
+    *courier = (struct courier){ .shop = shop, .name = mem_strndup((const char *)target->name.data, target->name.len),
+                                 .backlog = post->backlog, .record = post->record, .told = post->told, .data = post->data,
+                                 .carrier = carrier_create(shop, target), .pause.task.run = paused };
     next(courier);
     return courier;
 }
 
-void courier_kick(struct courier *courier)
+static void kick(void *worker)
 {
-    next(courier);
+    next(worker);
 }
 
-void courier_stop(struct courier *courier, void (*done)(void *data))
+static void stop(void *worker, void (*done)(void *data))
 {
+    struct courier *courier = worker;
     courier->stopped = done;
     timer_stop(courier->shop->caller.executor, &courier->pause);
     carrier_hurry(courier->carrier);
@@ -327,3 +322,5 @@ void courier_stop(struct courier *courier, void (*done)(void *data))
         carrier_destroy(courier->carrier, gone, courier);
     }
 }
+
+const struct trade courier_trade = { TARGETS_SETTING, reads, start, kick, stop };

@@ -2,7 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "journal/courier.h"
+#include "journal/trade.h"
 
 #define BEAT_MS 1500
 #define LEASE_MS 6000
@@ -21,8 +21,8 @@ struct duty {
     uint64_t generation;       /* of the row */
     struct job_call call;
     struct timer timer;
-    struct courier *courier;
-    bool holds, is_busy;       /* is_busy: a call is under way, or the courier stops */
+    void *worker;              /* of the shop's trade */
+    bool holds, is_busy;       /* is_busy: a call is under way, or the worker stops */
     bool has_news;             /* the record is worth saving at once */
     bool sleeps;               /* nothing waits, and no timer runs */
     uint64_t since_ns;         /* another's row has been seen as it is; this one's has been held */
@@ -65,10 +65,10 @@ static void left(struct meta_op *op)
     again(duty, duty->backlog.count > 0 ? ABSTAIN_MS : 0);
 }
 
-static void courier_stopped(void *data)
+static void worker_stopped(void *data)
 {
     struct duty *duty = data;
-    duty->courier = NULL;
+    duty->worker = NULL;
     duty->holds = duty->record.is_held = false;
     (void)atomic_fetch_sub(&duty->shop->metrics.duties, 1);
     row_write(duty, META_ROW_SAVE, left); /* refused where another has it by now */
@@ -77,7 +77,7 @@ static void courier_stopped(void *data)
 static void leave(struct duty *duty)
 {
     duty->is_busy = true;
-    courier_stop(duty->courier, courier_stopped);
+    duty->shop->trade->stop(duty->worker, worker_stopped);
 }
 
 static void beaten(struct meta_op *op)
@@ -120,7 +120,8 @@ static void taken(struct meta_op *op)
     if (duty->holds) {
         duty->since_ns = now_ns(duty);
         (void)atomic_fetch_add(&duty->shop->metrics.duties, 1);
-        duty->courier = courier_start(duty->shop, &duty->target, &duty->backlog, &duty->record, told, duty);
+        duty->worker = duty->shop->trade->start(duty->shop, &duty->target,
+                                                &(struct trade_post){ &duty->backlog, &duty->record, told, duty });
     }
     again(duty, duty->holds ? BEAT_MS : LOOK_MS);
 }
@@ -189,8 +190,8 @@ static void wake(struct duty *duty)
         return;
     }
     duty->wanted_ns = now_ns(duty);
-    if (duty->courier != NULL) {
-        courier_kick(duty->courier);
+    if (duty->worker != NULL) {
+        duty->shop->trade->kick(duty->worker);
     } else if (duty->sleeps) {
         duty->sleeps = false;
         timer_start(duty->shop->caller.executor, &duty->timer, 0);

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "journal/duty.h"
+#include "journal/trade.h"
 
 #define TARGETS_MS 1000
 #define LOOK_MS 100
@@ -12,7 +13,7 @@
 
 struct post {
     struct duty *duty;
-    struct enc waiting; /* u64: the buckets that the look under way has found */
+    struct enc waiting; /* u64: the places that the look under way has found */
 };
 
 struct journal_delivery {
@@ -54,12 +55,14 @@ static void journals_ask(struct journal_delivery *delivery, uint64_t after);
 static void row_take(struct journal_delivery *delivery, const struct meta_reader_row *row)
 {
     const struct meta_reader *reader = &row->reader;
-    bool waits = reader->kind == META_READER_TARGET && (reader->greets || reader->cursor < meta_reader_end(&row->journal, reader));
-    struct post *post = waits ? post_find(delivery, reader->name) : NULL;
-    const uint64_t *bucket = &row->journal.bucket_id;
+    struct slice name;
+    uint64_t place;
+    bool waits = delivery->shop->trade->reads(row, &name, &place) &&
+        (reader->greets || reader->cursor < meta_reader_end(&row->journal, reader));
+    struct post *post = waits ? post_find(delivery, name) : NULL;
     if (post != NULL &&
-        (post->waiting.len == 0 || memcmp(post->waiting.data + post->waiting.len - sizeof(*bucket), bucket, sizeof(*bucket)) != 0)) {
-        enc_raw(&post->waiting, bucket, sizeof(*bucket));
+        (post->waiting.len == 0 || memcmp(post->waiting.data + post->waiting.len - sizeof(place), &place, sizeof(place)) != 0)) {
+        enc_raw(&post->waiting, &place, sizeof(place));
     }
 }
 
@@ -164,7 +167,7 @@ static void end_step(struct journal_delivery *delivery)
 static void step(struct task *task)
 {
     struct journal_delivery *delivery = container_of(container_of(task, struct timer, task), struct journal_delivery, timer);
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) };
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(delivery->shop->trade->setting) };
     delivery->is_busy = delivery->stopped == NULL;
     if (delivery->stopped != NULL) {
         end_step(delivery);

@@ -1,5 +1,5 @@
 /*
- * journal_shop - what delivery, its duties and their couriers share in one process. Fixed once it runs, but for the counters.
+ * journal_shop - what delivery, its duties and their workers share in one process. Fixed once it runs, but for the counters.
  */
 #ifndef JOURNAL_JOURNAL_SHOP_H
 #define JOURNAL_JOURNAL_SHOP_H
@@ -10,11 +10,15 @@
 #include "journal/targets/target_kind.h"
 
 struct journal_metrics {
-    _Atomic uint64_t delivered, failures, passed_over;
+    _Atomic uint64_t delivered, delivered_bytes, failures, passed_over;
     _Atomic unsigned duties; /* that this process holds */
 };
 
+struct data_store;
+struct trade;
+
 struct journal_shop {
+    const struct trade *trade;
     struct job_caller caller;
     const struct block_cipher *cipher;   /* of version ids */
     uint8_t key[SEALED_BOX_KEY_BYTES];   /* of the targets' settings */
@@ -25,6 +29,8 @@ struct journal_shop {
     struct slice region;
     const char *forbidden;               /* targets/target_address.h */
     const struct target_kind *(*kind_find)(struct slice name);
+    struct data_store *store;            /* this and the next one: for replication */
+    uint64_t origin;                     /* gateway_config.origin */
     struct journal_metrics metrics;
 };
 

@@ -1,4 +1,5 @@
 /* What every room needs of the composition. */
+#include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "metadata/voter/voter.h"
@@ -18,6 +19,11 @@ struct block_cipher *server_version_cipher(const struct server *server)
     struct block_cipher *cipher = block_cipher_create(key);
     mem_wipe(key, sizeof(key));
     return cipher;
+}
+
+uint64_t server_origin(const struct server *server)
+{
+    return load_le64(server->credentials.cluster.bytes);
 }
 
 bool server_ready(struct server *server)

@@ -121,6 +121,7 @@ MUST_CHECK enum errc server_map_await(struct server *server, struct error *e);
 /* For the log: voter's events. */
 void server_on_voter_event(void *data, const char *event, const char *path, const char *text);
 struct block_cipher *server_version_cipher(const struct server *server); /* of version ids. Gives */
+uint64_t server_origin(const struct server *server); /* gateway_config.origin */
 bool server_ready(struct server *server); /* requests are served; of one process alone: its metadata can be read. Any thread */
 
 #endif

@@ -65,6 +65,7 @@ serving() {
     suite changes tests/events/changes.py
     suite events tests/events/events.py
     suite logs tests/events/logs.py
+    suite replication tests/events/replication.py
     suite transforms tests/events/transforms.py
     suite s3_cluster tests/s3/run_s3.py --cluster
     suite gateways tests/clients/run_clients.py --cluster gateways smoke boto3 botocore_current awscli rclone

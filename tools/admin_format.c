@@ -211,6 +211,7 @@ void format_status(const json_t *json)
     format_lifecycle(json);
     format_quota_warnings(json);
     format_journal_status(json);
+    format_replication_status(json);
     (void)printf("Disks\n");
     format_disks(json);
 }

@@ -63,11 +63,11 @@ static void format_readers(const json_t *json)
     format_limits(json);
 }
 
-static int list_run(const struct admin_options *options)
+int journal_list_print(const struct admin_options *options, const char *path, void (*format)(const json_t *json))
 {
     char *bucket = admin_escape(options->argument_count == 2 ? options->arguments[1] : "");
-    char *target = mem_format("/admin/v1/journal%s%s", bucket[0] != '\0' ? "?bucket=" : "", bucket);
-    int status = admin_request_print(options, "GET", target, NULL, format_readers);
+    char *target = mem_format("%s%s%s", path, bucket[0] != '\0' ? "?bucket=" : "", bucket);
+    int status = admin_request_print(options, "GET", target, NULL, format);
     mem_free(target);
     mem_free(bucket);
     return status;
@@ -102,5 +102,6 @@ int admin_journal_run(int argc, char **argv)
         return limit_run(&options, size, age);
     }
     return strcmp(verb, "list") == 0 && options.argument_count <= 2 && size == NULL && age == NULL
-               ? list_run(&options) : admin_usage_fail("usage: cairn journal list [BUCKET]; limit [--size SIZE] [--age TIME]");
+               ? journal_list_print(&options, "/admin/v1/journal", format_readers)
+               : admin_usage_fail("usage: cairn journal list [BUCKET]; limit [--size SIZE] [--age TIME]");
 }

@@ -149,12 +149,12 @@ static void format_targets(const json_t *json)
 /* ---- test ---- */
 
 /* *ret_row: the target, once a gateway has made that test; else it stays NULL. Gives. */
-static enum errc test_look(const struct admin_options *options, long long test, json_t **ret_row, struct error *e)
+static enum errc test_look(const struct admin_options *options, const char *path, long long test, json_t **ret_row, struct error *e)
 {
     json_t *list = NULL, *row;
     size_t index;
-    enum errc rc = admin_request(options, "GET", "/admin/v1/targets", NULL, &list, e);
-    json_array_foreach(json_object_get(list, "targets"), index, row) {
+    enum errc rc = admin_request(options, "GET", path, NULL, &list, e);
+    json_array_foreach(json_object_get(list, strrchr(path, '/') + 1), index, row) {
         if (strcmp(format_text(row, "name"), options->arguments[1]) == 0 && format_number(row, "tests_made") >= test) {
             *ret_row = json_incref(row);
         }
@@ -170,22 +170,29 @@ static void format_tested(const json_t *row)
     }
 }
 
-static int test_run(const struct admin_options *options)
+int target_test_run(const struct admin_options *options, const char *list, void (*format)(const json_t *row))
 {
     struct error e = ERROR_INIT;
+    char path[32], test_path[40];
+    int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    (void)snprintf(path, sizeof(path), "/admin/v1/%s", list);
+    (void)snprintf(test_path, sizeof(test_path), "%s/test", path);
     json_t *body = name_body(options), *asked = NULL, *row = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
-    enum errc rc = admin_request(options, "POST", "/admin/v1/targets/test", text, &asked, &e);
+    enum errc rc = admin_request(options, "POST", test_path, text, &asked, &e);
     for (unsigned polls = 0; rc == ERRC_OK && row == NULL; polls++) {
         (void)nanosleep(&(struct timespec){ .tv_nsec = TEST_POLL_MS * 1000000 }, NULL);
-        rc = polls < TEST_POLLS ? test_look(options, format_number(asked, "tests_asked"), &row, &e)
+        rc = polls < TEST_POLLS ? test_look(options, path, format_number(asked, "tests_asked"), &row, &e)
                                 : error_set(&e, ERRC_TIMEOUT, "no gateway has made the test in 90 s: does one run? See 'cairn node list'");
     }
     if (json_is_string(json_object_get(row, "test_error"))) {
         rc = error_set(&e, ERRC_UNAVAILABLE, "%s: %s", format_text(row, "url"), format_text(row, "test_error"));
     }
     if (row != NULL) {
-        (void)admin_answer_print(options, row, format_tested);
+        (void)admin_answer_print(options, row, format);
     }
     json_decref(asked);
     json_decref(body);
@@ -219,8 +226,7 @@ static int verb_run(const struct admin_options *options, bool replaces)
         return admin_request_print(options, "GET", "/admin/v1/targets", NULL, format_targets);
     }
     if (strcmp(verb, "test") == 0 && count == 2) {
-        int status = admin_keys_check(options);
-        return status != 0 ? status : test_run(options);
+        return target_test_run(options, "targets", format_tested);
     }
     if (strcmp(verb, "skip") == 0 && count == 3) {
         return admin_post_print(options, "/admin/v1/targets/skip", admin_body_text(name_body(options), "bucket", options->arguments[2]),

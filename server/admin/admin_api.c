@@ -14,6 +14,7 @@
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
+#include "server/admin/admin_replication.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/admin_transform.h"
@@ -134,6 +135,12 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/targets/test", admin_target_test, BY_LEADER },
     { "POST", "/admin/v1/targets/skip", admin_target_skip, BY_LEADER },
     { "POST", "/admin/v1/targets/remove", admin_target_remove, BY_LEADER },
+    { "GET", "/admin/v1/remotes", admin_remotes, BY_LEADER },
+    { "POST", "/admin/v1/remotes", admin_remote_add, BY_LEADER },
+    { "POST", "/admin/v1/remotes/test", admin_remote_test, BY_LEADER },
+    { "POST", "/admin/v1/remotes/remove", admin_remote_remove, BY_LEADER },
+    { "GET", "/admin/v1/replication", admin_replication, BY_LEADER },
+    { "POST", "/admin/v1/replication/resync", admin_replication_resync, BY_LEADER },
     { "GET", "/admin/v1/explain", admin_explain, BY_LEADER },
     { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER },
     { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER },

@@ -107,7 +107,8 @@ struct listing {
 
 static unsigned row_add(void *data, const struct meta_reader_row *row, struct error *e)
 {
-    static const char *const kinds[] = { [META_READER_FEED] = "feed", [META_READER_WATCH] = "watch", [META_READER_TARGET] = "target" };
+    static const char *const kinds[] = { [META_READER_FEED] = "feed", [META_READER_WATCH] = "watch", [META_READER_TARGET] = "target",
+                                         [META_READER_REPLICA] = "replica" };
     const struct listing *listing = data;
     const struct meta_reader *reader = &row->reader;
     (void)e;

@@ -1,5 +1,5 @@
 /*
- * admin_journal - the verbs of journals, of their feed, and of the targets of events (docs/ADMIN-API.md), and what they share.
+ * admin_journal - the verbs of journals, of their feed, of the targets of events and of remotes (docs/ADMIN-API.md), and what they share.
  *
  * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
  */
@@ -34,6 +34,10 @@ unsigned admin_target_add(const struct admin_query *query, json_t **ret_json, st
 unsigned admin_target_test(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_remotes(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_remote_test(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_remote_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
 json_t *admin_targets_failing(struct server *server); /* as admin_targets() shows them. Gives */
 
 #endif

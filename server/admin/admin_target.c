@@ -1,16 +1,34 @@
-/* All targets are one setting, which is read, changed and written in one job of admin_jobs. Gateways look at it each second. */
+/* All targets are one setting, all remotes another. Each is read, changed and written in one job of admin_jobs. Gateways look at them each
+ * second. */
 #include "common/base/mem.h"
 #include "gateway/events/change_json.h"
 #include "gateway/events/target_list.h"
-#include "journal/duty_record.h"
+#include "journal/courier.h"
 #include "journal/targets/target_kind.h"
 #include "server/admin/admin_journal.h"
+#include "server/admin/limit_verbs.h"
 #include "server/cluster/server_journal.h"
 #include "server/json_set.h"
+#include "server/replication/remote_config.h"
+#include "server/replication/replicator.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
+struct book {
+    const struct trade *trade;
+    const char *noun;
+    const char *use;     /* by a bucket, and how to end that */
+    uint64_t ids_from;
+};
+
+static const struct book of_targets = { &courier_trade, "target", "sends events to it: put a notification configuration without it first",
+                                        0 };
+static const struct book of_remotes = { &replicator_trade, "remote",
+                                        "is replicated to it: put a replication configuration without it first",
+                                        REMOTE_IDS_FROM };
+
 struct targets {
+    const struct book *book;
     struct server *server;
     struct job_call call; /* that the list borrows */
     struct target_list list;
@@ -18,36 +36,38 @@ struct targets {
 };
 
 /* To be ended in any case. The list has room for one more. */
-static unsigned targets_get(struct server *server, struct targets *ret, struct error *e)
+static unsigned targets_get(struct server *server, const struct book *book, struct targets *ret, struct error *e)
 {
     struct target_list stored = { .count = 0 };
-    *ret = (struct targets){ .server = server };
-    unsigned status = journal_ask(server, &ret->call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) },
+    *ret = (struct targets){ .book = book, .server = server };
+    unsigned status = journal_ask(server, &ret->call,
+                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(book->trade->setting) },
                                   e);
     if (status == 200 && target_list_decode(ret->call.op.setting.value, &ret->call.arena, &stored) != ERRC_OK) {
-        return server_fail(e, 500, "the list of targets cannot be read");
+        return identity_fail(e, 500, "the list of %ss cannot be read", book->noun);
     }
-    ret->list = (struct target_list){ stored.ids_given, stored.count, mem_alloc((stored.count + 1) * sizeof(*stored.targets)) };
+    ret->list = (struct target_list){ stored.ids_given > 0 ? stored.ids_given : book->ids_from, stored.count,
+                                      mem_alloc((stored.count + 1) * sizeof(*stored.targets)) };
     for (uint32_t i = 0; i < stored.count; i++) {
         ret->list.targets[i] = stored.targets[i];
     }
     return status;
 }
 
-static unsigned targets_get_meant(const struct admin_query *query, struct targets *ret, struct error *e)
+static unsigned targets_get_meant(const struct admin_query *query, const struct book *book, struct targets *ret, struct error *e)
 {
     const char *name = identity_body_text(query, "name");
-    unsigned status = targets_get(query->server, ret, e);
+    unsigned status = targets_get(query->server, book, ret, e);
     ret->meant = target_list_find(&ret->list, slice_str(name));
     return status != 200 || ret->meant != NULL ? status
-           : identity_fail(e, 404, "there is no target '%.64s': see 'cairn target list'", name);
+           : identity_fail(e, 404, "there is no %s '%.64s': see 'cairn %s list'", book->noun, name, book->noun);
 }
 
 static unsigned targets_put(const struct targets *targets, struct error *e)
 {
     struct enc value = ENC_INIT;
     target_list_encode(&value, &targets->list);
-    unsigned status = journal_setting_put(targets->server, TARGETS_SETTING, enc_slice(&value), e);
+    unsigned status = journal_setting_put(targets->server, targets->book->trade->setting, enc_slice(&value), e);
     enc_free(&value);
     return status;
 }
@@ -59,12 +79,23 @@ static unsigned targets_end(struct targets *targets, unsigned status)
     return status;
 }
 
-static json_t *target_json(const struct server *server, const struct target *target)
+static json_t *target_json(const struct targets *targets, const struct target *target)
 {
-    json_t *arn = json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", server->options.region, (int)target->name.len, (const char *)target->name.data,
-                               (int)target->kind.len, (const char *)target->kind.data);
+    const int len = (int)target->name.len;
+    const char *name = (const char *)target->name.data;
+    json_t *arn = targets->book == &of_remotes ? json_sprintf("arn:cairn:replication::%.*s:BUCKET", len, name)
+                                               : json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", targets->server->options.region, len, name,
+                                                              (int)target->kind.len, (const char *)target->kind.data);
     return json_pack("{s:o,s:o,s:o,s:o,s:I}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind),
                      "url", identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests);
+}
+
+/* NULL: it is the reader of none of them. */
+static const struct target *reader_target(const struct targets *targets, const struct meta_reader_row *row)
+{
+    struct slice name;
+    uint64_t place;
+    return targets->book->trade->reads(row, &name, &place) ? target_list_find(&targets->list, name) : NULL;
 }
 
 /* ---- list ---- */
@@ -92,7 +123,7 @@ static unsigned rows_make(const struct targets *targets, json_t *rows, struct er
     struct job_call call = { .op.client = NULL };
     unsigned status = targets->list.count > 0 ? journal_ask(targets->server, &call, &query, e) : 200;
     for (uint32_t i = 0; status == 200 && i < targets->list.count; i++) {
-        json_t *json = target_json(targets->server, &targets->list.targets[i]);
+        json_t *json = target_json(targets, &targets->list.targets[i]);
         struct duty_record record;
         struct slice value = SLICE_EMPTY;
         for (uint32_t k = 0; k < call.op.jobs.count; k++) {
@@ -112,8 +143,8 @@ static unsigned rows_make(const struct targets *targets, json_t *rows, struct er
 }
 
 struct listing {
-    const struct target_list *list;
-    json_t *rows; /* in its order */
+    const struct targets *targets;
+    json_t *rows; /* in their order */
 };
 
 static void number_add(json_t *json, const char *name, uint64_t more)
@@ -124,8 +155,8 @@ static void number_add(json_t *json, const char *name, uint64_t more)
 static unsigned reader_count(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct listing *listing = data;
-    const struct target *target = row->reader.kind == META_READER_TARGET ? target_list_find(listing->list, row->reader.name) : NULL;
-    json_t *json = target != NULL ? json_array_get(listing->rows, (size_t)(target - listing->list->targets)) : NULL;
+    const struct target *target = reader_target(listing->targets, row);
+    json_t *json = target != NULL ? json_array_get(listing->rows, (size_t)(target - listing->targets->list.targets)) : NULL;
     (void)e;
     if (json != NULL) {
         number_add(json, "waiting", meta_reader_waiting(&row->journal, &row->reader));
@@ -137,11 +168,11 @@ static unsigned reader_count(void *data, const struct meta_reader_row *row, stru
     return 200;
 }
 
-static unsigned targets_list(struct server *server, json_t *rows, struct error *e)
+static unsigned targets_list(struct server *server, const struct book *book, json_t *rows, struct error *e)
 {
     struct targets targets;
-    struct listing listing = { &targets.list, rows };
-    unsigned status = targets_get(server, &targets, e);
+    struct listing listing = { &targets, rows };
+    unsigned status = targets_get(server, book, &targets, e);
     status = status == 200 ? rows_make(&targets, rows, e) : status;
     return targets_end(&targets, status == 200 && targets.list.count > 0 ? journal_rows_visit(server, reader_count, &listing, e) : status);
 }
@@ -149,7 +180,13 @@ static unsigned targets_list(struct server *server, json_t *rows, struct error *
 unsigned admin_targets(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     *ret_json = json_pack("{s:[]}", "targets");
-    return targets_list(query->server, json_object_get(*ret_json, "targets"), e);
+    return targets_list(query->server, &of_targets, json_object_get(*ret_json, "targets"), e);
+}
+
+unsigned admin_remotes(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    *ret_json = json_pack("{s:[]}", "remotes");
+    return targets_list(query->server, &of_remotes, json_object_get(*ret_json, "remotes"), e);
 }
 
 /* One that nothing waits for any more is nobody's worry. */
@@ -157,7 +194,7 @@ json_t *admin_targets_failing(struct server *server)
 {
     struct error e = ERROR_INIT;
     json_t *rows = json_array();
-    (void)targets_list(server, rows, &e); /* the status has said that the metadata answer */
+    (void)targets_list(server, &of_targets, rows, &e); /* the status has said that the metadata answer */
     for (size_t i = json_array_size(rows); i-- > 0;) {
         const json_t *row = json_array_get(rows, i);
         if (json_is_null(json_object_get(row, "failing_since")) || json_integer_value(json_object_get(row, "waiting")) == 0) {
@@ -175,11 +212,11 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     struct target *place = target_list_find(list, target->name);
     if (place != NULL && (!replaces || !slice_equal(place->kind, target->kind))) {
         return identity_fail(e, 409,
-                             "there is a %.*s target of this name: --replace gives it another URL and other settings, but no other kind",
-                             (int)place->kind.len, (const char *)place->kind.data);
+                             "there is a %.*s %s of this name: --replace gives it another URL and other settings, but no other kind",
+                             (int)place->kind.len, (const char *)place->kind.data, targets->book->noun);
     }
     if (place == NULL && list->count == TARGETS_MAX) {
-        return identity_fail(e, 409, "there are %d targets already: remove some", TARGETS_MAX);
+        return identity_fail(e, 409, "there are %d %ss already: remove some", TARGETS_MAX, targets->book->noun);
     }
     if (place == NULL) {
         for (place = &list->targets[list->count++]; place > list->targets && slice_compare(place[-1].name, target->name) > 0; place--) {
@@ -206,9 +243,9 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     target_config_seal(config, query->server->env, key, target.name, &box);
     mem_wipe(key, sizeof(key));
     target.box = enc_slice(&box);
-    unsigned status = targets_get(query->server, &targets, e);
+    unsigned status = targets_get(query->server, kind == &remote_kind ? &of_remotes : &of_targets, &targets, e);
     status = status == 200 ? target_place(&targets, &target, json_is_true(json_object_get(query->body, "replace")), e) : status;
-    *ret_json = status == 200 ? target_json(query->server, targets.meant) : NULL;
+    *ret_json = status == 200 ? target_json(&targets, targets.meant) : NULL;
     enc_free(&box);
     return targets_end(&targets, status);
 }
@@ -229,18 +266,45 @@ unsigned admin_target_add(const struct admin_query *query, json_t **ret_json, st
     return status;
 }
 
+unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const struct slice name = slice_str(identity_body_text(query, "name"));
+    json_t *settings = json_object_get(query->body, "settings");
+    struct remote_config config;
+    if (!target_name_valid(name) || name.len > META_REMOTE_NAME_BYTES_MAX || !json_is_object(settings)) {
+        return server_fail(e, 400, "a remote has a URL and keys, and a name of 1 to 62 letters, digits, '-', '_' and '.'");
+    }
+    unsigned status = limit_level_check(query->server, "remotes and replication", META_REPLICATION_LEVEL, e);
+    if (status != 200) {
+        return status;
+    }
+    status = remote_config_read(settings, &config, e) == ERRC_OK ? target_add(query, &remote_kind, &config.target, ret_json, e) : 400;
+    remote_config_end(&config);
+    return status;
+}
+
 /* ---- test, skip ---- */
 
-unsigned admin_target_test(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned test_ask(const struct admin_query *query, const struct book *book, json_t **ret_json, struct error *e)
 {
     struct targets targets;
-    unsigned status = targets_get_meant(query, &targets, e);
+    unsigned status = targets_get_meant(query, book, &targets, e);
     if (status == 200) {
         targets.meant->tests++;
         status = targets_put(&targets, e);
-        *ret_json = target_json(query->server, targets.meant);
+        *ret_json = target_json(&targets, targets.meant);
     }
     return targets_end(&targets, status);
+}
+
+unsigned admin_target_test(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return test_ask(query, &of_targets, ret_json, e);
+}
+
+unsigned admin_remote_test(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return test_ask(query, &of_remotes, ret_json, e);
 }
 
 struct skip {
@@ -287,41 +351,37 @@ unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, s
 {
     struct skip skip = { query->server, slice_str(identity_body_text(query, "name")), identity_body_text(query, "bucket"), 0 };
     struct targets targets;
-    unsigned status = targets_end(&targets, targets_get_meant(query, &targets, e));
+    unsigned status = targets_end(&targets, targets_get_meant(query, &of_targets, &targets, e));
     status = status == 200 ? journal_rows_visit(query->server, waiting_find, &skip, e) : status;
     return status == 200 ? first_skip(&skip, ret_json, e) : status;
 }
 
 /* ---- remove ---- */
 
-static bool is_of(const struct targets *targets, const struct meta_reader_row *row)
-{
-    return row->reader.kind == META_READER_TARGET && slice_equal(row->reader.name, targets->meant->name);
-}
-
 static unsigned use_refuse(void *data, const struct meta_reader_row *row, struct error *e)
 {
-    return !is_of(data, row) || row->reader.closed
-               ? 200 : identity_fail(e, 409, "the bucket %.*s sends events to it: put a notification configuration without it first",
-                                     (int)row->journal.bucket.len, (const char *)row->journal.bucket.data);
+    const struct targets *targets = data;
+    return reader_target(targets, row) != targets->meant || row->reader.closed
+               ? 200 : identity_fail(e, 409, "the bucket %.*s %s", (int)row->journal.bucket.len, (const char *)row->journal.bucket.data,
+                                     targets->book->use);
 }
 
 static unsigned rest_remove(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct targets *targets = data;
     const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
-        .bucket_id = row->journal.bucket_id, .kind = META_READER_TARGET, .action = META_READER_REMOVE, .name = targets->meant->name } };
+        .bucket_id = row->journal.bucket_id, .kind = row->reader.kind, .action = META_READER_REMOVE, .name = row->reader.name } };
     struct job_call call = { .op.client = NULL };
-    unsigned status = is_of(targets, row) ? journal_propose(targets->server, &call, &command, e) : 200;
+    unsigned status = reader_target(targets, row) == targets->meant ? journal_propose(targets->server, &call, &command, e) : 200;
     job_call_end(&call);
     return status;
 }
 
 /* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
-unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned target_remove(const struct admin_query *query, const struct book *book, json_t **ret_json, struct error *e)
 {
     struct targets targets;
-    unsigned status = targets_get_meant(query, &targets, e);
+    unsigned status = targets_get_meant(query, book, &targets, e);
     status = status == 200 ? journal_rows_visit(query->server, use_refuse, &targets, e) : status;
     status = status == 200 ? journal_rows_visit(query->server, rest_remove, &targets, e) : status;
     if (status != 200) {
@@ -329,8 +389,18 @@ unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json,
     }
     const struct meta_job_change change = { META_ROW_CLEAR, { .kind = META_JOB_DUTY, .id = targets.meant->id }, targets.meant->id + 1 };
     const struct meta_command command = { .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } };
-    *ret_json = target_json(query->server, targets.meant);
+    *ret_json = target_json(&targets, targets.meant);
     memmove(targets.meant, targets.meant + 1, (size_t)(&targets.list.targets[--targets.list.count] - targets.meant) * sizeof(*targets.meant));
     status = targets_put(&targets, e);
     return targets_end(&targets, status == 200 ? journal_propose(query->server, &targets.call, &command, e) : status);
+}
+
+unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return target_remove(query, &of_targets, ret_json, e);
+}
+
+unsigned admin_remote_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return target_remove(query, &of_remotes, ret_json, e);
 }

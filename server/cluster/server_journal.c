@@ -2,18 +2,20 @@
 
 #include "common/base/mem.h"
 #include "gateway/handlers/metric_text.h"
+#include "journal/courier.h"
 #include "journal/journal_delivery.h"
 #include "journal/journal_keeper.h"
 #include "server/cluster/cluster.h"
 #include "server/json_set.h"
+#include "server/replication/replicator.h"
 #include "server/server.h"
 
 struct server_journal {
     struct server *server;
     struct block_cipher *cipher;
-    struct journal_shop shop;
+    struct journal_shop shop, remotes_shop;
     struct journal_keeper *keeper;     /* NULL where the process has none, like the next */
-    struct journal_delivery *delivery;
+    struct journal_delivery *delivery, *replication;
     unsigned running;                  /* the executor's */
     struct waiter stopped;
 };
@@ -34,7 +36,7 @@ void server_shop_fill(struct server *server, struct journal_shop *shop)
     *shop = (struct journal_shop){ .caller = { &server->meta, server->env, server->completions }, .cluster = server->credentials.cluster,
                                    .node = server->node_id, .name = alone ? "server" : server->cluster->identity.name, .alone = alone,
                                    .region = slice_str(server->options.region), .forbidden = server->options.forbid_targets,
-                                   .kind_find = target_kind_find };
+                                   .kind_find = target_kind_find, .store = &server->store, .origin = server_origin(server) };
     server_targets_key(server, shop->key);
 }
 
@@ -55,6 +57,11 @@ static void start_there(void *data)
         journal->cipher = server_version_cipher(server);
         server_shop_fill(server, &journal->shop);
         journal->shop.cipher = journal->cipher;
+        journal->shop.trade = &courier_trade;
+        server_shop_fill(server, &journal->remotes_shop);
+        journal->remotes_shop.cipher = journal->cipher;
+        journal->remotes_shop.trade = &replicator_trade;
+        journal->replication = journal_delivery_start(&journal->remotes_shop);
         journal->delivery = journal_delivery_start(&journal->shop);
     }
 }
@@ -93,6 +100,12 @@ void server_journal_metrics_write(struct server_journal *journal, struct enc *te
         single(text, "cairn_events_delivered_total", "counter", "Events that targets have taken from this process.", metrics->delivered);
         single(text, "cairn_event_failures_total", "counter", "Attempts of this process that a target did not take.", metrics->failures);
         single(text, "cairn_events_passed_over_total", "counter", "Events that a function failed on three times.", metrics->passed_over);
+        metrics = &journal->remotes_shop.metrics;
+        single(text, "cairn_replication_remotes", "gauge", "Remotes that this process copies to now.", metrics->duties);
+        single(text, "cairn_replication_copied_total", "counter", "Versions that remotes have taken from this process.", metrics->delivered);
+        single(text, "cairn_replication_copied_bytes_total", "counter", "Their bytes.", metrics->delivered_bytes);
+        single(text, "cairn_replication_waits_total", "counter", "Attempts of this process after which a destination had to wait.", metrics->failures);
+        single(text, "cairn_replication_failed_total", "counter", "Versions and deletes that a remote refused, or that cannot be read.", metrics->passed_over);
     }
 }
 
@@ -123,12 +136,13 @@ static void on_stopped(void *data)
 static void stop_there(void *data)
 {
     struct server_journal *journal = data;
-    journal->running = (journal->keeper != NULL ? 1u : 0) + (journal->delivery != NULL ? 1u : 0);
+    journal->running = (journal->keeper != NULL ? 1u : 0) + (journal->delivery != NULL ? 2u : 0);
     if (journal->keeper != NULL) {
         journal_keeper_stop(journal->keeper, on_stopped, journal);
     }
     if (journal->delivery != NULL) {
         journal_delivery_stop(journal->delivery, on_stopped, journal);
+        journal_delivery_stop(journal->replication, on_stopped, journal);
     }
 }
 
@@ -140,6 +154,7 @@ void server_journal_stop(struct server_journal *journal)
         (void)waiter_wait(&journal->stopped); /* always OK */
         block_cipher_destroy(journal->cipher);
         mem_wipe(journal->shop.key, sizeof(journal->shop.key));
+        mem_wipe(journal->remotes_shop.key, sizeof(journal->remotes_shop.key));
         mem_free(journal);
     }
 }

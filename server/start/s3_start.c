@@ -123,6 +123,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .access_log = on_access, .access_log_data = server, .overload_changed = on_overload_changed,
         .record = server_logs_record, .record_data = server->logs, .records_all = server_logs_audits(server->logs),
     };
+    config.origin = server_origin(server);
     credentials_derive(&server->credentials, "version id", config.version_key, sizeof(config.version_key));
     credentials_derive(&server->credentials, "list token", config.token_key, sizeof(config.token_key));
     server->s3.gateway = gateway_create(&config);

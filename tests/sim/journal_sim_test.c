@@ -13,6 +13,7 @@
 #include "gateway/events/event_filter.h"
 #include "gateway/events/event_names.h"
 #include "gateway/events/target_list.h"
+#include "journal/courier.h"
 #include "journal/journal_delivery.h"
 #include "journal/journal_keeper.h"
 #include "tests/sim/lib/cluster_faults.h"
@@ -204,6 +205,7 @@ static void begin(unsigned gateway)
 {
     w->shops[gateway] = (struct journal_shop){ .caller = caller_of(w->c.gateways[gateway]), .cipher = w->cipher, .name = "gateway",
                                                .node = { { (uint8_t)(1 + gateway), (uint8_t)below(2) } }, .kind_find = mock_find };
+    w->shops[gateway].trade = &courier_trade;
     w->deliveries[gateway] = journal_delivery_start(&w->shops[gateway]);
 }
 

@@ -1,0 +1,240 @@
+#include "server/replication/lane.h"
+
+#include "gateway/s3/s3_operations.h"
+#include "journal/duty_record.h"
+#include "server/wait.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define ARENA_BYTES (8u << 20)
+
+enum reason lane_fail(struct lane *lane, enum reason reason, const char *format, ...)
+{
+    char text[ERROR_TEXT_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    duty_record_text(lane->problem, sizeof(lane->problem), slice_str(text));
+    return reason;
+}
+
+/* ---- here ---- */
+
+enum reason lane_ask(struct lane *lane, struct job_call *call, const struct meta_query *query)
+{
+    const struct job_caller *caller = &lane->partner->shop->caller;
+    struct error e = ERROR_INIT;
+    job_call_end(call);
+    arena_init(&call->arena, ARENA_BYTES);
+    return wait_query(caller->meta, caller->executor, &call->arena, &call->op, query, &e) == ERRC_OK ? REASON_NONE
+                                                                                                     : lane_fail(lane, REASON_SOURCE, "%s",
+                                                                                                                 e.text);
+}
+
+enum reason lane_look(struct lane *lane, const struct meta_version_ref *version)
+{
+    struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = lane->errand->bucket_id, .key = lane->key,
+                                .has_version = version != NULL, .want_body = true };
+    query.version = version != NULL ? *version : query.version;
+    return lane_ask(lane, &lane->version, &query);
+}
+
+/* ---- there ---- */
+
+void lane_call_init(const struct lane *lane, struct s3_call *call, const char *method)
+{
+    s3_call_init(call, method, lane->errand->far_bucket, lane->key);
+}
+
+static enum reason answer_judge(long status, struct slice code)
+{
+    static const struct {
+        const char *code;
+        enum reason reason;
+    } known[] = {
+        { "InvalidAccessKeyId", REASON_KEYS },  { "SignatureDoesNotMatch", REASON_KEYS },  { "RequestTimeTooSkewed", REASON_KEYS },
+        { "ExpiredToken", REASON_KEYS },        { "AuthorizationHeaderMalformed", REASON_KEYS },
+        { "NoSuchBucket", REASON_BUCKET },      { "QuotaExceeded", REASON_FULL },          { "XMinioAdminBucketQuotaExceeded", REASON_FULL },
+        { "BadDigest", REASON_DAMAGED },        { "XAmzContentChecksumMismatch", REASON_DAMAGED },
+        { "RequestTimeout", REASON_BUSY },      { "IncompleteBody", REASON_BUSY },         { "InternalError", REASON_BUSY },
+        { "NoSuchUpload", REASON_BUSY },        { "OperationAborted", REASON_BUSY },
+    };
+    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+        if (slice_equal_str(code, known[i].code)) {
+            return known[i].reason;
+        }
+    }
+    if (status < 400) { /* a redirect, or an error in the body of a 200 */
+        return status >= 300 ? REASON_BUCKET : REASON_BUSY;
+    }
+    return status == 507 ? REASON_FULL : status == 401 ? REASON_KEYS : status == 403 ? REASON_DENIED
+           : status == 408 || status == 429 || (status >= 500 && status != 501) ? REASON_BUSY : REASON_REFUSED;
+}
+
+enum reason lane_call(struct lane *lane, struct s3_call *call)
+{
+    struct error e = ERROR_INIT;
+    enum errc rc = s3_call_run(lane->link, call, &e);
+    if (rc == ERRC_CANCELED) { /* by a stop, or by the source, which has said why */
+        return REASON_SOURCE;
+    }
+    if (rc != ERRC_OK) {
+        return lane_fail(lane, rc == ERRC_LIMIT ? REASON_REFUSED : REASON_AWAY, "%s", e.text);
+    }
+    struct slice code = s3_call_answer_text(call, "Code"), message = s3_call_answer_text(call, "Message");
+    if (call->status >= 200 && call->status < 300 && code.len == 0) {
+        return REASON_NONE;
+    }
+    return lane_fail(lane, answer_judge(call->status, code), "%ld %.*s%s%.*s", call->status, (int)code.len, (const char *)code.data,
+                     message.len > 0 ? ": " : "", (int)message.len, (const char *)message.data);
+}
+
+enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
+{
+    const struct slice bucket = lane->errand->far_bucket;
+    struct s3_call call;
+    s3_call_init(&call, "GET", bucket, SLICE_EMPTY);
+    s3_call_param(&call, "versioning", SLICE_EMPTY);
+    s3_call_header(&call, S3_REPLICA_HEADER, slice_str("1"));
+    enum reason reason = lane_call(lane, &call);
+    *ret_is_cairn = s3_call_answer_header(&call, S3_REPLICA_HEADER).len > 0;
+    bool is_mirror = lane->errand->slot == META_SLOT_MIRROR;
+    if (reason == REASON_NONE && (is_mirror ? !*ret_is_cairn : !slice_equal_str(s3_call_answer_text(&call, "Status"), "Enabled"))) {
+        reason = lane_fail(lane, REASON_BUCKET, is_mirror ? "the bucket %.*s is not one of a Cairn that takes replicas"
+                                                          : "versioning is not enabled in its bucket %.*s", (int)bucket.len,
+                                                          (const char *)bucket.data);
+    } else if (reason == REASON_DENIED) {
+        reason = lane_fail(lane, REASON_KEYS, "these keys may not s3:GetBucketVersioning of its bucket %.*s", (int)bucket.len,
+                           (const char *)bucket.data);
+    }
+    s3_call_end(&call);
+    return reason == REASON_NONE || reason_waits(reason) ? reason : REASON_BUCKET;
+}
+
+/* ---- one item ---- */
+
+/* Would a null version that is there by now go instead? It is asked for by the bucket's name: another one may have that. */
+static enum reason null_is_newer(struct lane *lane, bool *ret_is_newer)
+{
+    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket = lane->errand->bucket, .key = lane->key, .has_version = true,
+                                      .version.null_version = true };
+    enum reason reason = lane_ask(lane, &lane->version, &query);
+    const struct meta_row_replication *now = &lane_version(lane)->row.replication;
+    *ret_is_newer = reason == REASON_NONE && lane_version(lane)->outcome == META_OK && ((now->pending | now->failed) >> META_SLOT_MIRROR) == 0;
+    return reason;
+}
+
+static enum reason delete_work(struct lane *lane, const struct item *item)
+{
+    bool is_newer = false;
+    enum reason reason = item->was_null && lane->errand->slot == META_SLOT_MIRROR ? null_is_newer(lane, &is_newer) : REASON_NONE;
+    if (reason != REASON_NONE || is_newer) {
+        return reason;
+    }
+    return lane->errand->is_cairn ? cairn_partner_delete(lane, item) : plain_partner_delete(lane, item);
+}
+
+static bool is_owed(const struct lane *lane, unsigned bits)
+{
+    return (bits >> lane->errand->slot & 1u) != 0;
+}
+
+/* Sets sending->rule unless no rule has the key. */
+static void sending_plan(const struct lane *lane, struct meta_replication_rule *rule, struct sending *sending)
+{
+    const struct meta_object_reply *version = lane_version(lane);
+    bool fits = meta_replication_rule_find(lane->errand->rules, lane->key, &version->attributes.tags, rule);
+    sending->may_make = fits && (!version->row.delete_marker || rule->markers) &&
+                        (version->row.replication.alias == 0 || lane->errand->slot == META_SLOT_MIRROR);
+    sending->rule = fits || meta_replication_rule_find(lane->errand->rules, lane->key, NULL, rule) ? rule : NULL;
+}
+
+static enum reason version_work(struct lane *lane, struct item *item)
+{
+    struct meta_replication_rule rule;
+    const struct meta_object_reply *version = lane_version(lane);
+    enum reason reason = lane_look(lane, &item->version);
+    if (reason != REASON_NONE || version->outcome != META_OK) {
+        return reason;
+    }
+    const struct meta_row_replication *bits = &version->row.replication;
+    struct sending sending = { .is_new = item->is_new && lane->errand->is_smooth,
+                               .is_owed = is_owed(lane, bits->pending | (item->walk != WALK_NONE ? bits->failed : 0u)) };
+    sending_plan(lane, &rule, &sending);
+    bool is_offered = sending.may_make && (item->walk == WALK_ALL || (item->walk == WALK_EXISTING && rule.existing));
+    if (!sending.is_owed && !is_offered) {
+        return REASON_NONE;
+    }
+    item->mark = (struct meta_mark){ lane->key, version->row.seq, version->row.nonce, meta_attributes_stamp(&version->attributes),
+                                     META_MARK_NONE };
+    item->size = version->row.size;
+    if (sending.rule != NULL) {
+        reason = lane->errand->is_cairn ? cairn_partner_send(lane, &sending) : plain_partner_send(lane, &sending);
+    }
+    item->was_sent = lane->has_made;
+    item->mark.state = reason != REASON_NONE ? META_MARK_FAILED : sending.is_there ? META_MARK_COPIED : META_MARK_NONE;
+    item->has_mark = sending.is_owed || reason != REASON_NONE || (!bits->copied && lane->errand->slot != META_SLOT_MIRROR);
+    return reason;
+}
+
+/* ---- one key ---- */
+
+/* Who knows no version's time takes the last one that came for the newest. */
+static enum reason current_restore(struct lane *lane, const struct batch *batch, const struct item *last_made)
+{
+    struct meta_replication_rule rule;
+    struct sending sending = { .is_new = true, .is_owed = true };
+    const struct meta_row *current = &lane_version(lane)->row;
+    enum reason reason = lane_look(lane, NULL);
+    if (reason != REASON_NONE || current->seq == 0 || current->seq == last_made->mark.seq) {
+        return reason;
+    }
+    bool is_to_come = is_owed(lane, current->replication.pending);
+    for (size_t i = 0; i < batch->count; i++) {
+        is_to_come = is_to_come && batch->items[i].mark.seq != current->seq;
+    }
+    sending_plan(lane, &rule, &sending);
+    return sending.may_make && !is_to_come ? plain_partner_send(lane, &sending) : REASON_NONE;
+}
+
+static bool must_wait(const struct lane *lane, const struct item *item, enum reason reason)
+{
+    bool may_be_its_own = !item->is_delete && (reason == REASON_BUSY || reason == REASON_SOURCE || reason == REASON_AWAY) && item->has_mark;
+    return reason != REASON_NONE &&
+           (atomic_load(&lane->partner->stops) || (reason_waits(reason) && (lane->errand->is_patient || !may_be_its_own)));
+}
+
+enum reason lane_work(struct lane *lane, struct batch *batch)
+{
+    const struct item *last_made = NULL;
+    enum reason reason = REASON_NONE;
+    lane->key = batch->key;
+    for (size_t i = 0; i < batch->count && reason == REASON_NONE; i++) {
+        struct item *item = &batch->items[i];
+        lane->has_made = false;
+        reason = item->is_delete ? delete_work(lane, item) : version_work(lane, item);
+        last_made = lane->has_made ? item : last_made;
+        if (must_wait(lane, item, reason)) {
+            item->has_mark = false;
+        } else {
+            item->reason = (uint8_t)reason;
+            if (reason != REASON_NONE) {
+                memcpy(lane->passed_problem, lane->problem, sizeof(lane->problem));
+            }
+            reason = REASON_NONE;
+        }
+    }
+    if (reason == REASON_NONE && last_made != NULL && !lane->errand->is_cairn) {
+        reason = current_restore(lane, batch, last_made);
+        reason = reason_waits(reason) ? reason : REASON_NONE;
+    }
+    for (size_t i = 0; reason != REASON_NONE && !lane->errand->is_cairn && i < batch->count; i++) {
+        batch->items[i].has_mark = false; /* so that their order is looked at again */
+    }
+    batch->is_done = reason == REASON_NONE;
+    plain_partner_forget(lane);
+    job_call_end(&lane->version);
+    return reason;
+}
