@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos brokers large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -80,6 +80,9 @@ brokers: install build ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQ
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)
+
+chaos-replication: build ## two clusters that replicate to each other, likewise, for five minutes
+	@tests/events/replication_chaos.py --seconds 300
 
 large: build ## a disk's index and metadata of 2 GB, restarted, damaged and read (ten minutes, 10 GB of disk)
 	@tools/build.sh release large_index

@@ -265,7 +265,8 @@ enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *
         return error_set(e, ERRC_LIMIT, "its request has too many headers");
     }
     char *url = mem_format("%s%.*s", link->config->endpoint, (int)call->target.len, (const char *)call->target.data);
-    *link = (struct s3_link){ .config = link->config, .curl = link->curl, .call = call, .unsent = call->body, .moved_ns = env_now_ns(env_real()) };
+    *link = (struct s3_link){ .config = link->config, .curl = link->curl, .call = call, .unsent = call->body,
+                              .moved_ns = env_now_ns(env_real()) };
     enc_reset(&call->answer);
     enc_reset(&call->answer_headers);
     options_set(link, url, head);

@@ -1,4 +1,4 @@
-/* journal_verb - `cairn journal`, `cairn changes`, `cairn target`, `cairn remote`, `cairn replication`, as admin.h has the others; and their lines of `cairn status`. */
+/* journal_verb - the verbs of the journal and of its readers, as admin.h has the others; and their lines of `cairn status`. */
 #ifndef TOOLS_JOURNAL_VERB_H
 #define TOOLS_JOURNAL_VERB_H
 

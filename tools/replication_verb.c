@@ -96,7 +96,7 @@ static int remote_run(const struct admin_options *options, bool replaces)
         return admin_post_print(options, "/admin/v1/remotes/remove", admin_body_text(json_object(), "name", options->arguments[1]),
                                 format_removed);
     }
-    return admin_usage_fail("usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE [SETTING=VALUE]...; list; test | remove NAME");
+    return admin_usage_fail("usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE; list; test | remove NAME");
 }
 
 int admin_remote_run(int argc, char **argv)

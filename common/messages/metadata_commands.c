@@ -49,7 +49,7 @@ static FIELDS(meta_version_ref,
     U64(meta_version_ref, nonce),
     BOOL(meta_version_ref, null_version));
 
-/* The service decides whether a version has attributes, and what it is to replication: voters of level 1 would not read a row that says so. */
+/* The service decides whether a version has attributes, and what it is to replication: older voters would not read that. */
 static void new_row_encode(struct enc *enc, const void *part)
 {
     struct meta_row row = *(const struct meta_row *)part;

@@ -161,5 +161,8 @@ void object_put(struct request *r)
         request_fail(r);
         return;
     }
+    if (r->replica != NULL) { /* for the footer: a salvage keeps its lock */
+        state->attributes = r->replica->replica.attributes;
+    }
     write_class_ask(r, state->record.storage_class, true, put_classed);
 }

@@ -184,6 +184,10 @@ void object_write_refused(struct request *r, const struct meta_conditions *condi
         request_fail_outcome(r, outcome);
         return;
     }
+    if (r->replica != NULL && !object_conditions_any(conditions)) {
+        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "The key has later versions from before it was replicated, and no room below them.");
+        return;
+    }
     const char *name = "If-None-Match"; /* beside If-Match it is the one that failed: there is an object */
     if (conditions->if_match.len > 0 && conditions->if_none_match.len == 0) {
         name = "If-Match";

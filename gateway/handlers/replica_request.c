@@ -1,5 +1,5 @@
 /*
- * ReplicateAttributes (PUT ?replica) is here too: READING (a manifest) -> PROPOSED -> answered. 404 tells the sender that the bytes are due.
+ * ReplicateAttributes (PUT ?replica) is here too: READING (a manifest) -> PROPOSED -> answered. After a 404 the sender brings the bytes.
  */
 #include "gateway/handlers/replica_request.h"
 

@@ -27,6 +27,7 @@ unsigned destinations_visit(struct server *server, unsigned (*visit)(void *data,
 
 unsigned admin_replication(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_json, struct error *e);
-json_t *admin_replication_troubled(struct server *server); /* those that wait, or have failed versions, as admin_replication() shows them. Gives */
+/* Those that wait, or have failed versions, as admin_replication() shows them. Gives. */
+json_t *admin_replication_troubled(struct server *server);
 
 #endif

@@ -122,7 +122,8 @@ static enum reason null_is_newer(struct lane *lane, bool *ret_is_newer)
                                       .version.null_version = true };
     enum reason reason = lane_ask(lane, &lane->version, &query);
     const struct meta_row_replication *now = &lane_version(lane)->row.replication;
-    *ret_is_newer = reason == REASON_NONE && lane_version(lane)->outcome == META_OK && ((now->pending | now->failed) >> META_SLOT_MIRROR) == 0;
+    *ret_is_newer = reason == REASON_NONE && lane_version(lane)->outcome == META_OK &&
+                    ((now->pending | now->failed) >> META_SLOT_MIRROR) == 0;
     return reason;
 }
 

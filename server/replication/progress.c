@@ -26,7 +26,8 @@ bool reason_waits(enum reason reason)
     return reasons[reason].waits;
 }
 
-#define NUMBERS(X) X(edition) X(resyncs) X(walked) X(retry_ms) X(retries) X(copied) X(copied_bytes) X(copied_ms) X(deletes_refused) X(waiting_ms)
+#define NUMBERS(X) \
+    X(edition) X(resyncs) X(walked) X(retry_ms) X(retries) X(copied) X(copied_bytes) X(copied_ms) X(deletes_refused) X(waiting_ms)
 
 void progress_encode(struct enc *out, const struct progress *in)
 {

@@ -1,4 +1,5 @@
 """What the tests of replication share: stores that keep their ports, a link that can be cut, rules, and what makes two buckets equal."""
+import datetime
 import hashlib
 import os
 import socket
@@ -15,6 +16,10 @@ from s3http import md5_base64
 from server_world import equal, true
 
 MIB = 1 << 20
+
+
+def days(count):
+    return datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=count)
 
 
 def client(port, access, secret, timeout=60):

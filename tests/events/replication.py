@@ -13,7 +13,21 @@ import subprocess
 import time
 
 from event_world import free_port, within
-from replica_world import MIB, Link, Store, assert_equal, client, code_of, content, replicate, rule, rules_put, upload, versioned
+from replica_world import (
+    MIB,
+    Link,
+    Store,
+    assert_equal,
+    client,
+    code_of,
+    content,
+    days,
+    replicate,
+    rule,
+    rules_put,
+    upload,
+    versioned,
+)
 
 # isort: split
 from conda import programs
@@ -23,10 +37,6 @@ from server_world import equal, has, run_cases, true
 B = {"Bucket": "bucket"}
 TAG = "<Tag><Key>copy</Key><Value>yes</Value></Tag>"
 ODD_KEYS = ("a b+c&d=e?f#g%41", "ü/€/😀", "../dots/./x", "//slashes//", "k" * 1024)
-
-
-def days(count):
-    return datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(days=count)
 
 
 def pair(world, *more, lock=False):
@@ -180,12 +190,14 @@ def what_is_wrong_is_refused(world):
 
 def manifest(flags=0, time_ms=1, attributes=bytes(5)):
     when = bytes((time_ms >> shift & 0x7f) | (0x80 if time_ms >> shift + 7 else 0) for shift in range(0, time_ms.bit_length(), 7))
-    return {"x-amz-cairn-replica": base64.b64encode(bytes([1, flags]) + os.urandom(16).hex().encode() + when + bytes(10) + attributes).decode()}
+    whole = bytes([1, flags]) + os.urandom(16).hex().encode() + when + bytes(10) + attributes
+    return {"x-amz-cairn-replica": base64.b64encode(whole).decode()}
 
 
 def a_replica_takes_rights(world):
     here = Store(world, "here")
     versioned(here.s3, lock=True)
+    put(here.s3, "first")
     version = put(here.s3, "k")
 
     def user(name, allowed, denied="s3:GetObjectTorrent"):
@@ -208,6 +220,7 @@ def a_replica_takes_rights(world):
             ("a mirror that is not root", careful.put("bucket", "k", b"x", manifest(flags=1)), 403),
             ("a null version of no mirror", here.up.s3().put("bucket", "k", b"x", manifest(flags=2)), 400),
             ("of next week", careful.put("bucket", "k", b"x", manifest(time_ms=int(days(7).timestamp() * 1000))), 400),
+            ("with no room below the first version", careful.put("bucket", "first", b"x", manifest()), 400),
             ("of long ago", careful.put("bucket", "k", b"x", manifest()), 200)):
         equal(answer.status, wanted, f"{what}: {answer.body}")
     equal(here.s3.head_object(**B, Key="k")["VersionId"], version, "the current version")
@@ -307,7 +320,7 @@ def a_refusal_holds_up_no_other(world):
 
 
 def bandwidth_is_kept(world):
-    hour = datetime.datetime.now(datetime.timezone.utc).hour
+    hour = datetime.datetime.now(datetime.UTC).hour
     here, there, link = pair(world, f"bandwidth={(hour + 3) % 24}-{(hour + 4) % 24}=10kB,{hour}-{(hour + 2) % 24}=1MiB,1GiB")
     for number in range(6):
         put(here.s3, f"{number}", bytes(MIB // 2))

@@ -1,4 +1,5 @@
 """What a set holds beyond plain objects: versions, locks, tags, documents of buckets, storage classes, packed objects, users."""
+import base64
 import hashlib
 import json
 import time
@@ -150,6 +151,23 @@ def put_level_7(s3, cli):
     return json.loads(s3.request("POST", "/golden-journal", "changes=&reader=r").body)["changes"]
 
 
+def put_level_8(s3, cli):
+    """A version that is owed to a remote where nothing listens, with a tag, above a replica. Returns their ids."""
+    cli("remote", "add", "golden", "http://127.0.0.1:1", "access-key=golden", "secret-key=golden")
+    cli("transform", "add", "golden", "http://127.0.0.1:1/golden")
+    bucket, replica = "/golden-replicas", "0123456789abcdef" * 2
+    manifest = base64.b64encode(b"\1\0" + replica.encode() + b"\1" + bytes(15)).decode()
+    documents = {
+        "versioning=": b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
+        "replication=": b"<ReplicationConfiguration><Role>golden</Role><Rule><Prefix/><Status>Enabled</Status>"
+                        b"<Destination><Bucket>arn:aws:s3:::far</Bucket></Destination></Rule></ReplicationConfiguration>"}
+    answers = [s3.make_bucket(bucket[1:]), *(s3.request("PUT", bucket, query, body, {"content-md5": md5_base64(body)}) for query, body in documents.items()),
+               s3.put(bucket[1:], "k", b"own"), s3.put(bucket[1:], "k", b"replica", {"x-amz-cairn-replica": manifest}),
+               s3.request("PUT", f"{bucket}/k", "tagging=", b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>")]
+    equal([answer.status for answer in answers], [200] * 6, "replication")
+    return [answers[3].headers["x-amz-version-id"], replica]
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -160,6 +178,7 @@ def put_features(s3, cli):
     said["jobs"] = put_level_5(s3, cli)
     said["opaque"] = put_level_6(s3, cli)
     said["journal"] = put_level_7(s3, cli)
+    said["replicas"] = put_level_8(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -228,10 +247,19 @@ def level_7_is_there(s3, changes):
     true(s3.request("GET", "/golden-journal", "notification=").value("Queue").endswith(":golden:webhook"), "the rules")
 
 
+def level_8_is_there(s3, ids):
+    got = [s3.request("GET", "/golden-replicas/k", f"versionId={one}") for one in ids]
+    equal([(one.body, one.headers.get("x-amz-replication-status"), one.headers.get("x-amz-tagging-count")) for one in got],
+          [(b"own", "PENDING", "1"), (b"replica", "REPLICA", None)], "a version that is owed, and a replica")
+
+
 def jobs_go_on(s3, cli, said):
     """cli(*words): a verb's JSON."""
     if "journal" in said.get("features", ()):
         equal([(target["name"], target["buckets"]) for target in cli("target", "list")["targets"]], [("golden", ["golden-journal"])], "targets")
+    if "replicas" in said.get("features", ()):
+        equal([(row["remote"], row["pending"], row["pending_bytes"]) for row in cli("replication", "status")["destinations"]], [("golden", 1, 3)], "lag")
+        equal([row["name"] for row in cli("transform", "list")["transforms"]], ["golden"], "transforms")
     if "jobs" in said.get("features", ()):
         jobs = said["features"]["jobs"]
         equal(cli("job", "show", jobs["ended"])["done"], 1, "a job that has ended")
@@ -240,7 +268,7 @@ def jobs_go_on(s3, cli, said):
 
 
 def feature_buckets(said):
-    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque", "journal")
+    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque", "journal", "replicas")
                                                                      if name in said]
 
 
@@ -255,6 +283,8 @@ def features_are_there(s3, said):
         level_6_is_there(s3, said["opaque"])
     if "journal" in said:
         level_7_is_there(s3, said["journal"])
+    if "replicas" in said:
+        level_8_is_there(s3, said["replicas"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")

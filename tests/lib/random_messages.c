@@ -723,6 +723,57 @@ static void journal_trim_draw(struct meta_journal_trim *to)
     to->watch_ms = number();
 }
 
+static void replication_put_draw(struct meta_replication_put *to)
+{
+    struct meta_destination *destinations = array(&to->count, sizeof(*destinations));
+    for (uint32_t i = 0; i < to->count; i++) {
+        destinations[i].remote = text(META_REMOTE_NAME_BYTES_MAX);
+        destinations[i].bucket = text(BUCKET_NAME_BYTES_MAX);
+        destinations[i].rules = text(500);
+    }
+    to->destinations = destinations;
+    to->bucket_id = number();
+    to->what = small(0, META_REPLICATION_RETRY);
+    to->slots = (uint8_t)draw();
+    to->document = text(META_DOCUMENT_BYTES_MAX);
+}
+
+static void replication_ack_draw(struct meta_replication_ack *to)
+{
+    struct meta_mark *marks = array(&to->count, sizeof(*marks));
+    for (uint32_t i = 0; i < to->count; i++) {
+        marks[i].key = some_text(KEY_BYTES_MAX);
+        marks[i].seq = number();
+        marks[i].nonce = draw();
+        marks[i].stamp = number();
+        marks[i].state = small(0, META_MARK_FAILED);
+    }
+    to->marks = marks;
+    to->bucket_id = number();
+    to->name = text(META_READER_NAME_BYTES_MAX);
+    to->id = number();
+    to->cursor = number();
+    to->dropped = number();
+    to->edition = number();
+    to->walks = flag();
+    to->progress = text(META_PROGRESS_BYTES_MAX);
+}
+
+void random_replica(struct meta_replica *to)
+{
+    to->given = true;
+    to->null_version = flag();
+    to->alias = draw();
+    to->nonce = draw();
+    to->mtime_ms = number();
+    to->origin = draw();
+    to->here = draw();
+    to->etag = text(ETAG_BYTES_MAX);
+    to->owner = text(128);
+    attributes_draw(&to->attributes);
+    to->attributes.stamps[below(META_STAMP_COUNT)] = number();
+}
+
 void random_origin(struct meta_origin *to)
 {
     to->given = true;

@@ -16,6 +16,7 @@ void random_begin(struct arena *memory, uint64_t seed);
 
 void random_command(struct meta_command *to, uint16_t type);
 void random_origin(struct meta_origin *to);
+void random_replica(struct meta_replica *to);
 #define X(message) void random_##message(struct message *to);
 META_TABLES(X) NODE_MESSAGES(X) CLUSTER_MESSAGES(X)
 #undef X

@@ -179,9 +179,21 @@ def delete_no_replication(world):
     answered(delete(world, world.bucket(), "replication"), 204)
 
 
-@case("PutBucketReplication", "not offered: 501", "Choice")
+@case("PutBucketReplication", "without rules 400 MalformedXML; to no remote 400 InvalidRequest", "API_PutBucketReplication",
+      differs="the destination is at a remote that the operator has added; what names one: tests/events")
 def put_replication(world):
-    answered(put(world, world.bucket(), "replication", "<ReplicationConfiguration/>"), 501, "NotImplemented")
+    bucket = world.bucket()
+    rule = "<Rule><Prefix/><Status>Enabled</Status><Destination><Bucket>arn:aws:s3:::there</Bucket></Destination></Rule>"
+    for rules, code in (("", "MalformedXML"), (rule, "InvalidRequest")):
+        answered(put(world, bucket, "replication", f"<ReplicationConfiguration><Role>r</Role>{rules}</ReplicationConfiguration>"), 400, code)
+
+
+@case("ReplicateAttributes", "a body that is no manifest is 400 InvalidArgument, and makes no object", "Choice",
+      differs="Cairn's own: docs/formats/replication.md")
+def replicate_attributes(world):
+    bucket = world.bucket()
+    answered(world.raw.request("PUT", f"/{bucket}/k", "replica=", b"x"), 400, "InvalidArgument")
+    answered(world.raw.request("GET", f"/{bucket}/k", "replica="), 404, "NoSuchKey")
 
 
 @case("PutBucketNotificationConfiguration", "an empty document switches off", "API_PutBucketNotificationConfiguration",

@@ -271,6 +271,18 @@ def journals_wait(upgrade, new_leads):
         cluster.shown["admin"] = admins
 
 
+def replication_waits(upgrade, new_leads):
+    cluster = upgrade.cluster
+    if "gateway1" in upgrade.upgraded:
+        equal(cluster.s3(0).request("DELETE", "/first", "replication=").status, 204, "no rules")
+    if new_leads:
+        admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the routes
+        for words in (("remote", "add", "r", "http://127.0.0.1:1", "access-key=a", "secret-key=s"),
+                      ("transform", "add", "t", "http://127.0.0.1:1/")):
+            has(cluster.cli(*words, status=1), ["need level 8", "upgrade every process"], words[0])
+        cluster.shown["admin"] = admins
+
+
 def from_previous(cluster, old, level):
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
@@ -281,7 +293,9 @@ def from_previous(cluster, old, level):
             limits_wait(upgrade, new_leads)
         if level < 6:
             level_6_waits(upgrade, new_leads)
-        journals_wait(upgrade, new_leads)
+        if level < 7:
+            journals_wait(upgrade, new_leads)
+        replication_waits(upgrade, new_leads)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())

@@ -39,6 +39,9 @@ static const struct {
     { "BUCKET_USER", 0xf1127d79 }, { "USAGE_PUT", 0xc2c664f8 }, { "meta_quotas_reply", 0x8bb068ed }, { "meta_usage_reply", 0xb5c3881a },
     { "READER_PUT", 0xc85915ee }, { "NOTIFICATION_PUT", 0x1e97f13b }, { "JOURNAL_TRIM", 0x328e8ff8 },
     { "OBJECT_PUT with an origin", 0x4414b783 }, { "meta_changes_reply", 0xa42e134e }, { "meta_journals_reply", 0x35cfb369 },
+    { "REPLICATION_PUT", 0x625db425 },
+    { "REPLICATION_ACK", 0xc158813c },
+    { "OBJECT_PUT of a replica", 0x4214aeb3 },
     { "meta_result", 0x92ff00d7 }, { "meta_query", 0x893ba641 },
     { "meta_object_reply", 0x2321e387 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
     { "meta_parts_reply", 0xd9d9e319 }, { "meta_buckets_reply", 0xc9ef6e75 }, { "meta_extent_reply", 0xcc4cba0d },
@@ -97,7 +100,7 @@ META_MESSAGES(MESSAGE_CHECK)
 NODE_MESSAGES(MESSAGE_CHECK)
 CLUSTER_MESSAGES(MESSAGE_CHECK)
 
-static void command_check(const char *name, uint16_t type, bool has_origin)
+static void command_check(const char *name, uint16_t type, bool has_origin, bool has_replica)
 {
     uint32_t crc = 0;
     random_begin(&arena, SEED);
@@ -106,6 +109,9 @@ static void command_check(const char *name, uint16_t type, bool has_origin)
         random_command(&in, type);
         if (has_origin) {
             random_origin(&in.origin);
+        }
+        if (has_replica) {
+            random_replica(&in.replica);
         }
         crc = meta_command_check(crc, &in);
     }
@@ -116,10 +122,11 @@ static void command_check(const char *name, uint16_t type, bool has_origin)
 static void commands(void **state)
 {
     (void)state;
-#define X(type, number, level, message, name) command_check(#type, META_CMD_##type, false);
+#define X(type, number, level, message, name) command_check(#type, META_CMD_##type, false, false);
     META_COMMANDS(X)
 #undef X
-    command_check("OBJECT_PUT with an origin", META_CMD_OBJECT_PUT, true);
+    command_check("OBJECT_PUT with an origin", META_CMD_OBJECT_PUT, true, false);
+    command_check("OBJECT_PUT of a replica", META_CMD_OBJECT_PUT, true, true);
 }
 
 #define X(message)                                         \
