@@ -113,6 +113,11 @@ static bool answer_take(struct request *r, struct transform_run *run)
         call_failed(r, &news);
         return false;
     }
+    if (news.head != NULL && !r->replied && news.head->length == TRANSFORM_LENGTH_UNKNOWN && r->http->minor_version == 0) {
+        (void)s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "The function tells no length: that needs HTTP/1.1."); /* sent now */
+        run_fail(r, TRANSFORM_REFUSED);
+        return false;
+    }
     if (news.head != NULL && !r->replied) {
         answer_start(r, run, news.head);
     }
@@ -292,7 +297,8 @@ static void run_begin(struct request *r, const struct transform_source *source, 
 
 bool object_transform_is_named(const struct request *r)
 {
-    return r->site == NULL && (s3_param_get(&r->s3, NAME_PARAM) != NULL || s3_param_get(&r->s3, ARN_PARAM) != NULL);
+    return r->site == NULL && (s3_param_get(&r->s3, NAME_PARAM) != NULL || s3_param_get(&r->s3, ARN_PARAM) != NULL) &&
+           r->auth.principal->kind != PRINCIPAL_ANONYMOUS; /* a CDN may pass such a parameter on; anybody could leave it out */
 }
 
 static enum s3_error name_read(struct request *r, struct slice *ret_name)
@@ -303,9 +309,8 @@ static enum s3_error name_read(struct request *r, struct slice *ret_name)
         return s3_fail_argument(&r->err, "Name one function: transform=NAME, or lambdaArn=arn:minio:s3-object-lambda::NAME:webhook",
                                 plain != NULL ? NAME_PARAM : ARN_PARAM, param->value);
     }
-    if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS || r->s3.is_presigned_v2) { /* whoever has such a URL can leave the name out */
-        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST,
-                       "A request that names a transform must be signed, a URL with signature version 4.");
+    if (r->s3.is_presigned_v2) { /* whoever has such a URL can leave the name out */
+        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A URL that names a transform must have signature version 4.");
     }
     return S3_ERROR_NONE;
 }
@@ -320,6 +325,11 @@ static enum s3_error request_judge(struct request *r, const struct transform_sou
     }
     if (name.len > 0 && !slice_equal(name, transform->name)) {
         return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "The object lies below a path that is bound to another transform.");
+    }
+    for (size_t i = 0; r->s3.is_presigned_v2 && i < r->s3.param_count; i++) {
+        if (slice_starts(r->s3.params[i].name, slice_str(OWN_PARAMS))) { /* the function would take it for the signer's word */
+            return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A URL with parameters for a function must have signature version 4.");
+        }
     }
     if (r->http->is_head || source->is_partial) {
         return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED, "A transformed object is read whole, by a GET without Range and partNumber.");

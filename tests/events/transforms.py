@@ -252,7 +252,9 @@ def what_function_and_client_are_told(world):
     refused(s3.raw(s3.head("GET", s3.presign("GET", "/bucket/key", 60, query="transform=f").replace("transform=f&", ""), host)),
             403, "SignatureDoesNotMatch", "a URL that has lost the name")
     ok(s3.put("bucket", "public", b"x", {"x-amz-acl": "public-read"}))
-    refused(s3.raw(s3.head("GET", "/bucket/public?transform=f", host)), 400, "InvalidRequest", "anonymous")
+    equal(s3.raw(s3.head("GET", "/bucket/public?transform=f", host)).body, b"x", "anonymous")
+    verb(up, "transform", "bind", "f", "bucket/key")
+    refused(s3.raw(s3.head("GET", f"{url.path}?{url.query}&transform-redact=off", host)), 400, "InvalidRequest", "a parameter that is added")
     equal(len(function.calls), calls, "calls for what was refused")
     true("hush-hush" not in up.log + text(up, "transform", "list") + json.dumps(verb(up, "transform", "list")), "the secret is shown")
     end(up)
@@ -393,6 +395,8 @@ def a_silent_function_holds_up_its_own_requests_alone(world):
         equal(get(s3, "silent", "large").status, status, "an answer before the object is read")
     silent.answer = lambda call: (call.head(CHUNKED), call.chunk(b"enough"), call.chunk(b""), call.stay())
     equal(get(s3, "silent", "large").body, b"enough", "the same in chunks")
+    old = s3.head("GET", s3.presign("GET", "/bucket/large", 60, query="transform=silent"), {"host": f"{s3.host}:{s3.port}"})
+    refused(s3.raw(old.replace(b"HTTP/1.1", b"HTTP/1.0")), 400, "InvalidRequest", "chunks for a client that has none")
     end(up)
 
 
