@@ -64,7 +64,7 @@ static void new_row_decode(struct dec *dec, void *part)
     meta_row_decode(dec, ret);
     const struct meta_row_replication *replication = &ret->replication;
     dec->failed = dec->failed || ret->has_attributes || replication->alias != 0 ||
-                  (replication->pending | replication->failed | replication->copied) != 0;
+                  (replication->pending | replication->failed | replication->copied) != 0 || replication->by_rule;
 }
 
 static const struct fields new_row_fields = { .encode = new_row_encode, .decode = new_row_decode, .least_bytes = 13 };

@@ -64,7 +64,8 @@ static FIELDS(row_replica,
 static FIELDS(row_owed,
     U8(meta_row, replication.pending, 0, UINT8_MAX),
     U8(meta_row, replication.failed, 0, UINT8_MAX),
-    BOOL(meta_row, replication.copied));
+    U8(meta_row, replication.copied, 0, UINT8_MAX),
+    BOOL(meta_row, replication.by_rule));
 
 static const struct {
     enum row_flag flag;
@@ -81,7 +82,7 @@ static void row_encode(struct enc *enc, const void *part)
                      (checksum ? ROW_CHECKSUM : 0u) | (in->storage_class.len > 0 ? ROW_CLASS : 0u) |
                      (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
                      (in->replication.alias != 0 ? ROW_REPLICA : 0u) |
-                     ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 ? ROW_OWED : 0u);
+                     ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);
     for (unsigned i = 0, left = flags & ROW_OPTIONAL; left != 0; left &= ~(unsigned)row_optional[i++].flag) {

@@ -171,8 +171,8 @@ static inline const char *meta_row_replication_status(const struct meta_row *row
 {
     const struct meta_row_replication *in = &row->replication;
     const unsigned rules = (1u << META_SLOT_MIRROR) - 1;
-    return in->alias != 0 ? "REPLICA" : (in->failed & rules) != 0 ? "FAILED" : (in->pending & rules) != 0 ? "PENDING" : in->copied
-           ? "COMPLETED" : NULL;
+    return in->alias != 0 ? "REPLICA" : (in->failed & rules) != 0 ? "FAILED" : (in->pending & rules) != 0 ? "PENDING"
+           : (in->copied & rules) != 0 ? "COMPLETED" : NULL;
 }
 static inline bool meta_row_is(const struct meta_row *row, const struct meta_version_ref *ref)
 {
@@ -211,6 +211,7 @@ static inline bool meta_attributes_any(const struct meta_attributes *in)
  */
 struct meta_replica {
     bool given, null_version;
+    bool is_mirror;               /* it gets no default retention; others that have none get it from leader_ms on */
     uint64_t alias, nonce;        /* its public id, read as one of this cluster */
     uint64_t mtime_ms;
     uint64_t origin, here;        /* meta_row_replication.origin: its own, and that of versions which were written to this bucket */

@@ -64,7 +64,8 @@ FIELDS(meta_destination,
     BYTES(meta_destination, bucket, BUCKET_NAME_BYTES_MAX),
     BYTES(meta_destination, rules, META_DOCUMENT_BYTES_MAX),
     UINT(meta_destination, edition),
-    UINT(meta_destination, resyncs));
+    UINT(meta_destination, resyncs),
+    UINT(meta_destination, since));
 
 FIELDS(meta_lag,
     UINT(meta_lag, pending),
@@ -109,7 +110,9 @@ bool meta_replica_reader_parse(struct slice name, struct slice *ret_remote, unsi
 
 FIELDS(meta_replica,
     IMPLIED(meta_replica, given),
-    BOOL(meta_replica, null_version),
+    FLAGS,
+    FLAG(meta_replica, null_version),
+    FLAG(meta_replica, is_mirror),
     U64(meta_replica, alias),
     U64(meta_replica, nonce),
     UINT(meta_replica, mtime_ms),

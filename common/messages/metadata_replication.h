@@ -21,8 +21,8 @@
 struct meta_row_replication {
     uint64_t alias;                   /* not 0: a replica; this stands for seq in its public id, which is that of the original */
     uint64_t origin;                  /* of a replica: the bucket that it was written to; orders versions of one millisecond */
-    uint8_t pending, failed;          /* bits of slots */
-    bool copied;                      /* some destination has taken it */
+    uint8_t pending, failed, copied;  /* bits of slots */
+    bool by_rule;                     /* a delete marker of a lifecycle rule: for the mirror alone */
 };
 
 struct meta_replication_rule {
@@ -41,8 +41,9 @@ bool meta_replication_rules_want_existing(struct slice rules);
 struct meta_destination {
     struct slice remote, bucket;      /* no remote: the slot is free */
     struct slice rules;               /* the highest priority first */
-    uint64_t edition;                 /* this and the next one are the state machine's: grows with each change */
+    uint64_t edition;                 /* from here on the state machine's. Grows with each change */
     uint64_t resyncs;                 /* that were asked for */
+    uint64_t since;                   /* the bits of rows with a lower seq may be those of the slot's last destination */
 };
 struct meta_plan { struct meta_destination slots[META_SLOTS]; }; /* META_DOC_REPLICATION_PLAN */
 void meta_plan_encode(struct enc *enc, const struct meta_plan *in);
@@ -77,7 +78,7 @@ struct meta_replication_put {
 
 /* REPLICATION_ACK: what has come of some versions, and how far the reader is. NO_KEY: it is not there; NO_BUCKET: with marks. */
 enum meta_mark_state { META_MARK_NONE, META_MARK_COPIED, META_MARK_FAILED };
-struct meta_mark {                    /* passed over where the version is gone, or has changed since */
+struct meta_mark {                    /* passed over where the version is gone; pending where it has changed since */
     struct slice key;
     uint64_t seq, nonce;
     uint64_t stamp;                   /* meta_attributes_stamp() of what was sent */

@@ -35,7 +35,7 @@ void bucket_versioning(struct request *r)
     }
     struct slice asked;
     if (s3_value_get(&r->s3, S3_REPLICA_HEADER, &asked)) { /* by another Cairn, which learns what it talks to */
-        request_header_str(r, S3_REPLICA_HEADER, "1");
+        request_header_u64(r, S3_REPLICA_HEADER, request_config(r)->origin + r->bucket.id);
     }
     s3_result_versioning(&r->out, versioning);
     request_reply_xml(r, 200);

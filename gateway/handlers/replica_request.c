@@ -18,10 +18,17 @@ static bool is_ahead(const struct request *r, const struct replica_manifest *man
     return ahead;
 }
 
-/* What a policy denies of tags and locks is not to be had this way. */
+/* What a policy denies of tags and locks is not to be had this way: its conditions see them as if they stood in headers. */
 static bool may_set(struct request *r, const struct meta_attributes *in)
 {
-    return ((in->tags.len == 0 && in->stamps[META_STAMP_TAGS] == 0) || access_may_also(r, "s3:PutObjectTagging")) &&
+    struct access_document *document = request_zalloc(r, sizeof(*document));
+    document->attributes = in;
+    r->sent = document;
+    r->sent_tags = NULL;
+    r->sent_tag_count = 0;
+    bool makes = r->s3.operation == S3_OPERATION_PUT_OBJECT || r->s3.operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD;
+    return (!makes || access_may_also(r, "s3:PutObject")) &&
+           ((in->tags.len == 0 && in->stamps[META_STAMP_TAGS] == 0) || access_may_also(r, "s3:PutObjectTagging")) &&
            ((in->lock_mode == META_LOCK_NONE && in->stamps[META_STAMP_RETENTION] == 0) || access_may_also(r, "s3:PutObjectRetention")) &&
            ((in->hold == META_HOLD_UNSET && in->stamps[META_STAMP_HOLD] == 0) || access_may_also(r, "s3:PutObjectLegalHold"));
 }
@@ -37,16 +44,17 @@ static enum s3_error manifest_take(struct request *r, struct slice bytes)
     if (is_ahead(r, &manifest)) {
         return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The replica's time is more than a day ahead of this clock.");
     }
-    if (manifest.is_mirror ? r->auth.principal->kind != PRINCIPAL_ROOT : !may_set(r, &manifest.attributes)) {
-        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
-                       manifest.is_mirror ? "Only root mirrors a site." : "Its tags or its lock may not be set.");
-    }
     r->replica = request_zalloc(r, sizeof(*r->replica));
     r->replica->is_mirror = manifest.is_mirror;
     r->replica->replica = (struct meta_replica){
-        .given = true, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce, .mtime_ms = manifest.mtime_ms,
+        .given = true, .is_mirror = manifest.is_mirror, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce,
+        .mtime_ms = manifest.mtime_ms,
         .origin = manifest.origin, .here = request_config(r)->origin + r->bucket.id, .etag = manifest.etag, .owner = manifest.owner,
         .attributes = manifest.attributes };
+    if (manifest.is_mirror ? r->auth.principal->kind != PRINCIPAL_ROOT : !may_set(r, &r->replica->replica.attributes)) {
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
+                       manifest.is_mirror ? "Only root mirrors a site." : "Its tags or its lock may not be set.");
+    }
     return S3_ERROR_NONE;
 }
 

@@ -48,8 +48,9 @@ enum errc apply_replica_place(struct apply *a, struct stack *stack, struct meta_
     row->owner = replica->owner.len > 0 ? replica->owner : row->owner;
     row->replication = (struct meta_row_replication){ .alias = replica->alias, .origin = replica->origin };
     apply_lock_new_check(a, &attributes);
-    if (!row->delete_marker && attributes.stamps[META_STAMP_RETENTION] == 0) { /* else somebody has taken it away */
-        apply_lock_default(a, row->mtime_ms, &attributes);
+    if (!row->delete_marker && !replica->is_mirror && attributes.lock_mode == META_LOCK_NONE) {
+        apply_lock_default(a, a->leader_ms, &attributes);
+        attributes.stamps[META_STAMP_RETENTION] *= attributes.lock_mode == META_LOCK_NONE; /* without a stamp it stays on this side */
     }
     row->has_attributes = meta_attributes_any(&attributes);
     enum errc rc = apply_ok(a) ? arrival_check(a, stack, row) : ERRC_OK;
@@ -100,6 +101,20 @@ static bool retention_wins(const struct apply *a, const struct meta_attributes *
                                                                                : retention_binds(a, META_LOCK_COMPLIANCE, from, to);
 }
 
+/* An event hold is released here no sooner than now, whenever that is said to have been. The later end goes back under a later stamp. */
+static void retention_take(const struct apply *a, bool bypass, const struct meta_attributes *from, struct meta_attributes *to)
+{
+    bool is_held = to->event_hold == META_HOLD_ON && (to->lock_mode == META_LOCK_COMPLIANCE || !bypass);
+    uint64_t least_ms = is_held ? meta_retained_until(to, a->leader_ms) : 0;
+    bool is_short = meta_retained_until(from, a->leader_ms) < least_ms;
+    to->lock_mode = is_short ? to->lock_mode : from->lock_mode;
+    to->retain_until_ms = is_short ? least_ms : from->retain_until_ms;
+    to->event_hold = from->event_hold;
+    to->event_days = from->event_days;
+    to->event_years = from->event_years;
+    to->stamps[META_STAMP_RETENTION] = from->stamps[META_STAMP_RETENTION] + is_short;
+}
+
 unsigned apply_replica_merge(struct apply *a, bool bypass, struct meta_attributes *to)
 {
     const struct meta_attributes *from = &a->replica->attributes;
@@ -116,15 +131,11 @@ unsigned apply_replica_merge(struct apply *a, bool bypass, struct meta_attribute
     to->tags = (parts & META_SET_TAGS) != 0 ? from->tags : to->tags;
     to->acl = (parts & META_SET_ACL) != 0 ? from->acl : to->acl;
     to->hold = (parts & META_SET_HOLD) != 0 ? from->hold : to->hold;
-    if ((parts & META_SET_RETENTION) != 0) {
-        to->lock_mode = from->lock_mode;
-        to->retain_until_ms = from->retain_until_ms;
-        to->event_hold = from->event_hold;
-        to->event_days = from->event_days;
-        to->event_years = from->event_years;
-    }
     for (unsigned part = 0; part < META_STAMP_COUNT; part++) {
         to->stamps[part] = (parts & 1u << part) != 0 ? from->stamps[part] : to->stamps[part];
+    }
+    if ((parts & META_SET_RETENTION) != 0) {
+        retention_take(a, bypass, from, to);
     }
     return parts;
 }

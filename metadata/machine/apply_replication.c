@@ -1,8 +1,8 @@
 /*
  * What a bucket owes its destinations: their plan, the bits in its rows, and the counts of those bits (LAG).
  *
- * A bucket without a plan costs one test of a bit. Bits of a destination that was taken away stay until its slot has another one, whose
- * first walk clears them.
+ * A bucket without a plan costs one test of a bit. Bits of a destination that was taken away stay. The next one in its slot gets those of
+ * the pending versions that its rules name, and clears the rest.
  */
 #include "metadata/machine/machine_state.h"
 
@@ -85,7 +85,8 @@ enum errc apply_replication_new(struct apply *a, struct slice key, struct slice 
     if (!has_plan(a)) {
         return ERRC_OK;
     }
-    bool is_clients = a->replica == NULL && !(row->delete_marker && a->cause == META_CAUSE_RULE);
+    row->replication.by_rule = row->delete_marker && a->cause == META_CAUSE_RULE;
+    bool is_clients = a->replica == NULL && !row->replication.by_rule;
     enum errc rc = plan_get(a, &plan);
     for (unsigned slot = is_clients ? 0 : META_SLOT_MIRROR; rc == ERRC_OK && slot < META_SLOTS; slot++) {
         bool wants = meta_replication_rule_find(plan.slots[slot].rules, key, &tags, &rule) && (!row->delete_marker || rule.markers);
@@ -108,7 +109,7 @@ enum errc apply_replication_change(struct apply *a, struct slice key, struct met
     enum errc rc = plan_get(a, &plan);
     for (unsigned slot = 0; rc == ERRC_OK && slot < META_SLOTS; slot++) {
         bool wants = meta_replication_rule_find(plan.slots[slot].rules, key, NULL, &rule) &&
-                     (was->alias != 0 ? rule.replicas : was->copied || ((was->pending | was->failed) & 1u << slot) != 0);
+                     (was->alias != 0 ? rule.replicas : ((was->pending | was->failed | was->copied) & 1u << slot) != 0);
         pending |= wants || (slot == META_SLOT_MIRROR && plan.slots[slot].remote.len > 0) ? 1u << slot : 0;
     }
     bits_set(a, row, was->pending | pending, was->failed & ~pending);
@@ -133,21 +134,30 @@ enum errc apply_replication_removal_check(struct apply *a, const struct meta_row
 
 /* ---- REPLICATION_PUT ---- */
 
+static uint64_t edition_next(const struct apply *a)
+{
+    return a->bucket->bucket.revision + 1;
+}
+
 static bool is_same_place(const struct meta_destination *x, const struct meta_destination *y)
 {
     return slice_equal(x->remote, y->remote) && slice_equal(x->bucket, y->bucket);
 }
 
-static void slot_fill(struct meta_destination *slot, const struct meta_destination *was, const struct meta_destination *wanted,
-                      uint64_t edition)
+static void slot_fill(const struct apply *a, struct meta_destination *slot, const struct meta_destination *was,
+                      const struct meta_destination *wanted)
 {
-    bool stays = is_same_place(was, wanted);
-    *slot = (struct meta_destination){ wanted->remote, wanted->bucket, wanted->rules,
-                                       stays && slice_equal(was->rules, wanted->rules) ? was->edition : edition, stays ? was->resyncs : 0 };
+    *slot = is_same_place(was, wanted) ? *was
+                                       : (struct meta_destination){ wanted->remote, wanted->bucket, .since = a->bucket->counts.next_seq };
+    if (slot->edition == 0 || !slice_equal(slot->rules, wanted->rules)) {
+        slot->rules = wanted->rules;
+        slot->edition = edition_next(a);
+    }
 }
 
 /* Those that stay first, in their slots; then the new ones. */
-static void rules_plan(const struct meta_replication_put *cmd, const struct meta_plan *before, uint64_t edition, struct meta_plan *plan)
+static void rules_plan(const struct apply *a, const struct meta_replication_put *cmd, const struct meta_plan *before,
+                       struct meta_plan *plan)
 {
     bool placed[META_SLOT_MIRROR] = { false };
     memset(plan->slots, 0, META_SLOT_MIRROR * sizeof(plan->slots[0]));
@@ -156,28 +166,28 @@ static void rules_plan(const struct meta_replication_put *cmd, const struct meta
             for (unsigned slot = 0; slot < META_SLOT_MIRROR && !placed[i]; slot++) {
                 placed[i] = plan->slots[slot].remote.len == 0 && (round == 1 || is_same_place(&before->slots[slot], &cmd->destinations[i]));
                 if (placed[i]) {
-                    slot_fill(&plan->slots[slot], &before->slots[slot], &cmd->destinations[i], edition);
+                    slot_fill(a, &plan->slots[slot], &before->slots[slot], &cmd->destinations[i]);
                 }
             }
         }
     }
 }
 
-static void plan_make(const struct meta_replication_put *cmd, const struct meta_plan *before, uint64_t edition, struct meta_plan *plan)
+static void plan_make(const struct apply *a, const struct meta_replication_put *cmd, const struct meta_plan *before, struct meta_plan *plan)
 {
     struct meta_destination mirror = meta_mirror_destination();
     *plan = *before;
     if (cmd->what == META_REPLICATION_RULES) {
-        rules_plan(cmd, before, edition, plan);
+        rules_plan(a, cmd, before, plan);
     } else if (cmd->what == META_REPLICATION_MIRROR && cmd->count == 0) {
         plan->slots[META_SLOT_MIRROR] = (struct meta_destination){ .edition = 0 };
     } else if (cmd->what == META_REPLICATION_MIRROR) {
         mirror.remote = cmd->destinations[0].remote;
-        slot_fill(&plan->slots[META_SLOT_MIRROR], &before->slots[META_SLOT_MIRROR], &mirror, edition);
+        slot_fill(a, &plan->slots[META_SLOT_MIRROR], &before->slots[META_SLOT_MIRROR], &mirror);
     }
     for (unsigned slot = 0; cmd->what >= META_REPLICATION_RESYNC && slot < META_SLOTS; slot++) {
         if ((cmd->slots & 1u << slot) != 0 && plan->slots[slot].remote.len > 0) {
-            plan->slots[slot].edition = edition;
+            plan->slots[slot].edition = edition_next(a);
             plan->slots[slot].resyncs += cmd->what == META_REPLICATION_RESYNC;
         }
     }
@@ -216,7 +226,7 @@ enum errc apply_replication_put(struct apply *a, const struct meta_replication_p
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
-    plan_make(cmd, &before, a->bucket->bucket.revision + 1, &plan);
+    plan_make(a, cmd, &before, &plan);
     meta_plan_encode(bytes, &plan);
     for (unsigned slot = 0; slot < META_SLOTS; slot++) {
         any = any || plan.slots[slot].remote.len > 0;
@@ -241,10 +251,13 @@ static enum errc mark_set(struct apply *a, const struct meta_mark *mark, unsigne
     enum errc rc = stack_load(a, mark->key, &stack);
     rc = rc == ERRC_OK ? stack_find(a, &stack, &(struct meta_version_ref){ .seq = mark->seq, .nonce = mark->nonce }, &found, &row) : rc;
     rc = rc == ERRC_OK && found ? apply_attributes_get(a, mark->key, &row, &attributes) : rc;
-    if (rc == ERRC_OK && found && meta_attributes_stamp(&attributes) == mark->stamp) {
-        bits_set(a, &row, row.replication.pending & ~bit, mark->state == META_MARK_FAILED ? row.replication.failed | bit
-                                                                                          : row.replication.failed & ~bit);
-        row.replication.copied = row.replication.copied || (mark->state == META_MARK_COPIED && bit != 1u << META_SLOT_MIRROR);
+    if (rc == ERRC_OK && found) { /* a change since then is still ahead in the journal */
+        const struct meta_row_replication was = row.replication;
+        bool has_changed = meta_attributes_stamp(&attributes) != mark->stamp;
+        bits_set(a, &row, has_changed ? was.pending | bit : was.pending & ~bit,
+                 !has_changed && mark->state == META_MARK_FAILED ? was.failed | bit : was.failed & ~bit);
+        row.replication.copied = (uint8_t)(mark->state == META_MARK_COPIED ? was.copied | bit
+                                           : mark->state == META_MARK_NONE ? was.copied & ~bit : was.copied);
         stack_row_put(a, &stack, &row);
     }
     return rc;

@@ -25,6 +25,11 @@ static struct replica_manifest manifest_of(const struct lane *lane)
         manifest.attributes.acl = SLICE_EMPTY;
         manifest.attributes.stamps[META_STAMP_ACL] = 0;
     }
+    if (!is_mirror && row->replication.alias != 0 && version->attributes.stamps[META_STAMP_RETENTION] == 0) { /* it may be our default */
+        manifest.attributes.lock_mode = META_LOCK_NONE;
+        manifest.attributes.event_hold = META_HOLD_UNSET;
+        manifest.attributes.retain_until_ms = manifest.attributes.event_days = manifest.attributes.event_years = 0;
+    }
     return manifest;
 }
 

@@ -4,6 +4,7 @@
 #include "journal/duty_record.h"
 #include "server/wait.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -94,7 +95,9 @@ enum reason lane_call(struct lane *lane, struct s3_call *call)
 enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
 {
     const struct slice bucket = lane->errand->far_bucket;
+    char origin[24];
     struct s3_call call;
+    (void)snprintf(origin, sizeof(origin), "%" PRIu64, lane->partner->shop->origin + lane->errand->bucket_id);
     s3_call_init(&call, "GET", bucket, SLICE_EMPTY);
     s3_call_param(&call, "versioning", SLICE_EMPTY);
     s3_call_header(&call, S3_REPLICA_HEADER, slice_str("1"));
@@ -105,6 +108,8 @@ enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
         reason = lane_fail(lane, REASON_BUCKET, is_mirror ? "the bucket %.*s is not one of a Cairn that takes replicas"
                                                           : "versioning is not enabled in its bucket %.*s", (int)bucket.len,
                                                           (const char *)bucket.data);
+    } else if (slice_equal_str(s3_call_answer_header(&call, S3_REPLICA_HEADER), origin)) {
+        reason = lane_fail(lane, REASON_BUCKET, "the destination is this very bucket");
     } else if (reason == REASON_DENIED) {
         reason = lane_fail(lane, REASON_KEYS, "these keys may not s3:GetBucketVersioning of its bucket %.*s", (int)bucket.len,
                            (const char *)bucket.data);
@@ -137,19 +142,23 @@ static enum reason delete_work(struct lane *lane, const struct item *item)
     return lane->errand->is_cairn ? cairn_partner_delete(lane, item) : plain_partner_delete(lane, item);
 }
 
-static bool is_owed(const struct lane *lane, unsigned bits)
+static bool has_slot(const struct lane *lane, unsigned bits)
 {
     return (bits >> lane->errand->slot & 1u) != 0;
 }
 
-/* Sets sending->rule unless no rule has the key. */
+/* Sets sending->rule unless no rule has the key. What is owed was judged by the tags that it had when it was written. */
 static void sending_plan(const struct lane *lane, struct meta_replication_rule *rule, struct sending *sending)
 {
     const struct meta_object_reply *version = lane_version(lane);
+    const struct meta_row *row = &version->row;
     bool fits = meta_replication_rule_find(lane->errand->rules, lane->key, &version->attributes.tags, rule);
-    sending->may_make = fits && (!version->row.delete_marker || rule->markers) &&
-                        (version->row.replication.alias == 0 || lane->errand->slot == META_SLOT_MIRROR);
-    sending->rule = fits || meta_replication_rule_find(lane->errand->rules, lane->key, NULL, rule) ? rule : NULL;
+    bool is_named = fits || meta_replication_rule_find(lane->errand->rules, lane->key, NULL, rule);
+    bool was_judged = has_slot(lane, row->replication.pending | row->replication.failed) && row->seq >= lane->errand->since;
+    bool is_clients = row->replication.alias == 0 && !row->replication.by_rule;
+    sending->may_make = is_named && (fits || was_judged) && (!row->delete_marker || rule->markers) &&
+                        (is_clients || lane->errand->slot == META_SLOT_MIRROR);
+    sending->rule = is_named ? rule : NULL;
 }
 
 static enum reason version_work(struct lane *lane, struct item *item)
@@ -162,7 +171,7 @@ static enum reason version_work(struct lane *lane, struct item *item)
     }
     const struct meta_row_replication *bits = &version->row.replication;
     struct sending sending = { .is_new = item->is_new && lane->errand->is_smooth,
-                               .is_owed = is_owed(lane, bits->pending | (item->walk != WALK_NONE ? bits->failed : 0u)) };
+                               .is_owed = has_slot(lane, bits->pending | (item->walk != WALK_NONE ? bits->failed : 0u)) };
     sending_plan(lane, &rule, &sending);
     bool is_offered = sending.may_make && (item->walk == WALK_ALL || (item->walk == WALK_EXISTING && rule.existing));
     if (!sending.is_owed && !is_offered) {
@@ -171,28 +180,29 @@ static enum reason version_work(struct lane *lane, struct item *item)
     item->mark = (struct meta_mark){ lane->key, version->row.seq, version->row.nonce, meta_attributes_stamp(&version->attributes),
                                      META_MARK_NONE };
     item->size = version->row.size;
+    item->was_marker = version->row.delete_marker;
     if (sending.rule != NULL) {
         reason = lane->errand->is_cairn ? cairn_partner_send(lane, &sending) : plain_partner_send(lane, &sending);
     }
     item->was_sent = lane->has_made;
     item->mark.state = reason != REASON_NONE ? META_MARK_FAILED : sending.is_there ? META_MARK_COPIED : META_MARK_NONE;
-    item->has_mark = sending.is_owed || reason != REASON_NONE || (!bits->copied && lane->errand->slot != META_SLOT_MIRROR);
+    item->has_mark = sending.is_owed || reason != REASON_NONE || (!has_slot(lane, bits->copied) && lane->errand->slot != META_SLOT_MIRROR);
     return reason;
 }
 
 /* ---- one key ---- */
 
 /* Who knows no version's time takes the last one that came for the newest. */
-static enum reason current_restore(struct lane *lane, const struct batch *batch, const struct item *last_made)
+static enum reason current_restore(struct lane *lane, const struct batch *batch, const struct item *top)
 {
     struct meta_replication_rule rule;
     struct sending sending = { .is_new = true, .is_owed = true };
     const struct meta_row *current = &lane_version(lane)->row;
     enum reason reason = lane_look(lane, NULL);
-    if (reason != REASON_NONE || current->seq == 0 || current->seq == last_made->mark.seq) {
+    if (reason != REASON_NONE || current->seq == 0 || current->seq == top->mark.seq || (current->delete_marker && top->was_marker)) {
         return reason;
     }
-    bool is_to_come = is_owed(lane, current->replication.pending);
+    bool is_to_come = has_slot(lane, current->replication.pending);
     for (size_t i = 0; i < batch->count; i++) {
         is_to_come = is_to_come && batch->items[i].mark.seq != current->seq;
     }
@@ -207,29 +217,36 @@ static bool must_wait(const struct lane *lane, const struct item *item, enum rea
            (atomic_load(&lane->partner->stops) || (reason_waits(reason) && (lane->errand->is_patient || !may_be_its_own)));
 }
 
+static enum reason pass_over(struct lane *lane, struct item *item, enum reason reason)
+{
+    item->reason = (uint8_t)reason;
+    memcpy(lane->passed_problem, lane->problem, sizeof(lane->problem));
+    return REASON_NONE;
+}
+
 enum reason lane_work(struct lane *lane, struct batch *batch)
 {
-    const struct item *last_made = NULL;
+    struct item *top = NULL; /* whose copy is the current version there */
     enum reason reason = REASON_NONE;
     lane->key = batch->key;
     for (size_t i = 0; i < batch->count && reason == REASON_NONE; i++) {
         struct item *item = &batch->items[i];
-        lane->has_made = false;
+        lane->has_made = lane->has_found_top = false;
         reason = item->is_delete ? delete_work(lane, item) : version_work(lane, item);
-        last_made = lane->has_made ? item : last_made;
+        top = lane->has_made || (lane->has_found_top && (top == NULL || !top->was_sent)) ? item : top;
         if (must_wait(lane, item, reason)) {
             item->has_mark = false;
         } else {
-            item->reason = (uint8_t)reason;
-            if (reason != REASON_NONE) {
-                memcpy(lane->passed_problem, lane->problem, sizeof(lane->problem));
-            }
-            reason = REASON_NONE;
+            reason = reason != REASON_NONE ? pass_over(lane, item, reason) : reason;
         }
     }
-    if (reason == REASON_NONE && last_made != NULL && !lane->errand->is_cairn) {
-        reason = current_restore(lane, batch, last_made);
-        reason = reason_waits(reason) ? reason : REASON_NONE;
+    if (reason == REASON_NONE && top != NULL && !lane->errand->is_cairn) {
+        reason = current_restore(lane, batch, top);
+        if (reason != REASON_NONE && !reason_waits(reason)) { /* it counts as failed, until the current one is above it */
+            top->mark.state = META_MARK_FAILED;
+            top->has_mark = true;
+            reason = pass_over(lane, top, reason);
+        }
     }
     for (size_t i = 0; reason != REASON_NONE && !lane->errand->is_cairn && i < batch->count; i++) {
         batch->items[i].has_mark = false; /* so that their order is looked at again */

@@ -26,6 +26,7 @@ struct errand {
     uint64_t bucket_id;
     struct slice bucket, far_bucket;
     struct slice rules;
+    uint64_t since;                 /* meta_destination.since */
     unsigned slot;
     bool is_cairn;
     bool is_smooth;                 /* nothing was broken off since the cursor: what is new here is not there */
@@ -36,8 +37,8 @@ struct errand {
 struct item {
     struct meta_version_ref version;
     uint64_t size;
-    bool is_delete;                 /* it is gone here; then the next two say what it was */
-    bool was_null, was_marker;
+    bool is_delete;                 /* it is gone here */
+    bool was_null, was_marker;      /* of others than deletes the lane finds out the second one */
     bool is_new;                    /* the journal tells of its making */
     uint8_t walk;                   /* enum walk: that offers it */
 
@@ -66,6 +67,7 @@ struct lane {
     struct job_call version;        /* of lane_look() */
     struct far_versions *far;       /* plain_partner.c's, of this key */
     bool has_made;                  /* the last version that it worked on is a new one there */
+    bool has_found_top;             /* or it was the current one there when the key was listed */
     char problem[ERROR_TEXT_BYTES];
     char passed_problem[ERROR_TEXT_BYTES]; /* of the last item that was passed over */
 };

@@ -20,9 +20,11 @@
 #define SOURCE_HEADER "x-amz-meta-" SOURCE_NAME
 #define METADATA_BYTES_MAX 2048
 #define PAGE "100"
+#define PAGES_MAX 1000
+#define ID_BYTES_MAX 1024
 
 struct far_version {
-    char *id;
+    char *id, *etag;
     uint64_t size;
     bool is_asked;
     char source[VERSION_ID_TEXT_BYTES];
@@ -40,6 +42,7 @@ void plain_partner_forget(struct lane *lane)
 {
     for (size_t i = 0; lane->far != NULL && i < lane->far->count; i++) {
         mem_free(lane->far->all[i].id);
+        mem_free(lane->far->all[i].etag);
     }
     if (lane->far != NULL) {
         mem_free(lane->far->all);
@@ -54,7 +57,7 @@ void plain_partner_forget(struct lane *lane)
 static char *text_of(const struct s3_xml_node *node, const char *name)
 {
     struct slice text = s3_xml_child_text(node, name);
-    return mem_format("%.*s", (int)text.len, text.len > 0 ? (const char *)text.data : "");
+    return mem_format("%.*s", (int)(text.len < ID_BYTES_MAX ? text.len : ID_BYTES_MAX), text.len > 0 ? (const char *)text.data : "");
 }
 
 /* Returns whether the page had this key alone. */
@@ -73,7 +76,8 @@ static bool page_take(struct lane *lane, struct arena *arena, const struct s3_xm
         } else if (!is_marker) {
             char *size = text_of(node, "Size");
             far->all = mem_realloc(far->all, (far->count + 1) * sizeof(*far->all));
-            far->all[far->count++] = (struct far_version){ .id = text_of(node, "VersionId"), .size = strtoull(size, NULL, 10) };
+            far->all[far->count++] = (struct far_version){ .id = text_of(node, "VersionId"), .etag = text_of(node, "ETag"),
+                                                           .size = strtoull(size, NULL, 10) };
             mem_free(size);
         } else if (far->top_marker == NULL && slice_equal_str(s3_xml_child_text(node, "IsLatest"), "true")) {
             far->top_marker = text_of(node, "VersionId");
@@ -104,9 +108,6 @@ static enum reason page_ask(struct lane *lane, char **after)
     bool more = reason == REASON_NONE && page_take(lane, &call.arena, root) &&
         slice_equal_str(s3_xml_child_text(root, "IsTruncated"), "true");
     char *next = more ? text_of(root, "NextVersionIdMarker") : NULL;
-    if (next != NULL && *after != NULL && strcmp(next, *after) == 0) {
-        reason = lane_fail(lane, REASON_BUSY, "its list of versions does not go on");
-    }
     mem_free(*after);
     *after = next;
     s3_call_end(&call);
@@ -119,9 +120,11 @@ static enum reason far_list(struct lane *lane)
     char *after = NULL;
     if (lane->far == NULL) {
         lane->far = mem_zalloc(sizeof(*lane->far));
-        do {
-            reason = page_ask(lane, &after);
-        } while (reason == REASON_NONE && after != NULL);
+        for (unsigned pages = 0; reason == REASON_NONE && (pages == 0 || after != NULL); pages++) {
+            reason = pages < PAGES_MAX && lane->far->count < PAGES_MAX * 100 ? page_ask(lane, &after)
+                                                                             : lane_fail(lane, REASON_REFUSED,
+                                                                                         "its list of one key's versions does not end");
+        }
         mem_free(after);
     }
     if (reason != REASON_NONE) {
@@ -136,8 +139,10 @@ static void version_call_init(const struct lane *lane, struct s3_call *call, con
     s3_call_param(call, "versionId", slice_str(id));
 }
 
-/* The copies of a version one by one, from *at on: a crash may have left several. *ret NULL: there is no more. */
-static enum reason far_find(struct lane *lane, const struct meta_version_ref *version, uint64_t size, size_t *at, struct far_version **ret)
+/* The copies of a version one by one, from *at on: a crash may have left several. *ret NULL: there is no more.
+ * etag: what tells one that names no original; may be empty. */
+static enum reason far_find(struct lane *lane, const struct meta_version_ref *version, uint64_t size, struct slice etag, size_t *at,
+                            struct far_version **ret)
 {
     char source[VERSION_ID_TEXT_BYTES];
     enum reason reason = far_list(lane);
@@ -153,7 +158,9 @@ static enum reason far_find(struct lane *lane, const struct meta_version_ref *ve
             duty_record_text(far->source, sizeof(far->source), s3_call_answer_header(&call, SOURCE_HEADER));
             s3_call_end(&call);
         }
-        *ret = strcmp(far->source, source) == 0 ? far : NULL;
+        bool is_alike = far->is_asked && far->size == size && far->source[0] == '\0' && etag.len > 0 &&
+            memmem(far->etag, strlen(far->etag), etag.data, etag.len) != NULL;
+        *ret = is_alike || strcmp(far->source, source) == 0 ? far : NULL;
     }
     return reason;
 }
@@ -169,20 +176,24 @@ static bool retention_text(const struct lane *lane, char ret_until[S3_TIME_ISO_B
     return attributes->lock_mode != META_LOCK_NONE && until_ms > wall_ms + lane->partner->config.link.timeout_ms;
 }
 
+static bool has_room(const struct lane *lane)
+{
+    return lane_version(lane)->body.user_metadata.len + sizeof(SOURCE_HEADER) + VERSION_ID_TEXT_BYTES <= METADATA_BYTES_MAX;
+}
+
 static void head_write(struct lane *lane, struct s3_call *call)
 {
     const struct meta_object_reply *version = lane_version(lane);
     char source[VERSION_ID_TEXT_BYTES], until[S3_TIME_ISO_BYTES];
     struct enc tags = ENC_INIT;
     struct meta_pair pair;
-    bool has_room = version->body.user_metadata.len + sizeof(SOURCE_HEADER) + sizeof(source) <= METADATA_BYTES_MAX;
     for (size_t i = 0; i < call->header_count && i < S3_CALL_HEADERS_MAX; i++) { /* of a copy that has come back */
         if (s3_name_equal(call->headers[i].name, SOURCE_HEADER)) {
             call->headers[i] = call->headers[--call->header_count % S3_CALL_HEADERS_MAX];
         }
     }
     version_id_encode(lane->partner->shop->cipher, meta_row_public_seq(&version->row), version->row.nonce, false, source);
-    if (has_room) {
+    if (has_room(lane)) {
         s3_call_header(call, SOURCE_HEADER, slice_str(source));
     }
     for (size_t at = 0; meta_pairs_next(version->attributes.tags, &at, &pair);) {
@@ -216,6 +227,10 @@ static enum reason document_put(struct lane *lane, const char *id, const char *n
     s3_call_header(&call, "Content-MD5", slice_of(text, base64_encode(md5, sizeof(md5), text)));
     call.body = enc_slice(document);
     enum reason reason = lane_call(lane, &call);
+    if ((reason == REASON_DENIED || reason == REASON_REFUSED) && strcmp(name, "retention") == 0) { /* a shorter one; not all keys may */
+        s3_call_header(&call, "x-amz-bypass-governance-retention", slice_str("true"));
+        reason = lane_call(lane, &call);
+    }
     s3_call_end(&call);
     enc_free(document);
     return reason;
@@ -238,10 +253,15 @@ static enum reason attributes_send(struct lane *lane, const char *id)
         s3_result_tagging(&document, tags, count);
         reason = document_put(lane, id, "tagging", &document);
     }
-    if (reason == REASON_NONE && attributes->stamps[META_STAMP_RETENTION] != 0 && retention_text(lane, until)) {
+    bool is_retained = retention_text(lane, until);
+    if (reason == REASON_NONE && attributes->stamps[META_STAMP_RETENTION] != 0 &&
+        (is_retained || attributes->lock_mode == META_LOCK_NONE)) {
         s3_xml_root(&document, "Retention");
-        enc_format(&document, "<Mode>%s</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>",
-                   s3_lock_mode_name((enum s3_lock_mode)attributes->lock_mode), until);
+        if (is_retained) {
+            enc_format(&document, "<Mode>%s</Mode><RetainUntilDate>%s</RetainUntilDate>",
+                       s3_lock_mode_name((enum s3_lock_mode)attributes->lock_mode), until);
+        }
+        s3_xml_close(&document, "Retention");
         reason = document_put(lane, id, "retention", &document);
     }
     if (reason == REASON_NONE && attributes->stamps[META_STAMP_HOLD] != 0) {
@@ -278,6 +298,10 @@ static enum reason marker_send(struct lane *lane, struct sending *sending)
     }
     reason = reason == REASON_NONE && is_on_top ? delete_send(lane, NULL) : reason;
     lane->has_made = reason == REASON_NONE && is_on_top;
+    lane->has_found_top = lane->far != NULL && lane->far->top_marker != NULL;
+    if (lane->has_made && lane->far != NULL) {
+        lane->far->has_grown = true;
+    }
     sending->is_there = reason == REASON_NONE;
     return reason;
 }
@@ -293,7 +317,8 @@ enum reason plain_partner_send(struct lane *lane, struct sending *sending)
         return sending->may_make ? marker_send(lane, sending) : REASON_NONE;
     }
     for (size_t at = 0; !sending->is_new && reason == REASON_NONE && (at == 0 || far != NULL);) {
-        reason = far_find(lane, &version, row->size, &at, &far);
+        reason = far_find(lane, &version, row->size, has_room(lane) ? SLICE_EMPTY : row->etag, &at, &far);
+        lane->has_found_top = lane->has_found_top || (far != NULL && far == lane->far->all && lane->far->top_marker == NULL);
         reason = reason == REASON_NONE && far != NULL ? attributes_send(lane, far->id) : reason;
         sending->is_there = sending->is_there || far != NULL;
         at += at == 0;
@@ -318,7 +343,7 @@ enum reason plain_partner_delete(struct lane *lane, const struct item *item)
         reason = reason == REASON_NONE && !lane_version(lane)->row.delete_marker ? delete_send(lane, lane->far->top_marker) : reason;
     }
     for (size_t at = 0; reason == REASON_NONE && !item->was_marker && at < lane->far->count;) {
-        reason = far_find(lane, &item->version, item->size, &at, &far);
+        reason = far_find(lane, &item->version, item->size, SLICE_EMPTY, &at, &far);
         reason = reason == REASON_NONE && far != NULL ? delete_send(lane, far->id) : reason;
     }
     plain_partner_forget(lane);

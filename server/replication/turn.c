@@ -377,6 +377,7 @@ static bool errand_make(struct run *run)
     const struct turn *turn = run->turn;
     const struct meta_destination destination = page->reader.closed ? meta_mirror_destination() : page->destination;
     run->errand = (struct errand){ .bucket_id = turn->bucket_id, .bucket = page->journal.bucket, .rules = destination.rules,
+                                   .since = destination.since,
                                    .slot = turn->slot,
                                    .far_bucket = destination.bucket.len > 0 ? destination.bucket : page->journal.bucket,
                                    .is_smooth = turn->habit.is_smooth, .is_patient = turn->habit.strikes < STRIKES_MAX };

@@ -126,7 +126,7 @@ def a_version_is_the_same_there(world):
 
 
 def rules_choose(world):
-    here, there, _ = pair(world)
+    here, there, link = pair(world)
     versioned(there.s3, "second")
     put(here.s3, "logs/old")
     put(here.s3, "tagged/old", Tagging="copy=yes")
@@ -144,13 +144,17 @@ def rules_choose(world):
             more in (("logs/a", {}), ("logs/both", {"Tagging": "copy=yes&x=y"}), ("logs/cold/b", {}),
                                                              ("logs/cold/c", {}), ("other", {"Tagging": "copy=no"}), ("logs/gone", {}))}
     here.becomes("current")
+    link.cut()
+    tag(here.s3, "retagged", put(here.s3, "retagged", Tagging="copy=yes"), copy="before it has gone")
+    link.cut(False)
+    tag(here.s3, "logs/a", made["logs/a"], copy="yes")
     tag(here.s3, "other", made["other"], copy="yes")
     tag(here.s3, "logs/both", made["logs/both"], copy="no more")
     here.s3.delete_object(**B, Key="logs/a")
     here.s3.delete_object(**B, Key="logs/cold/c")
     here.s3.delete_object(**B, Key="logs/gone", VersionId=made["logs/gone"])
     here.becomes("current")
-    equal((keys(there.s3), keys(there.s3, "second")), (["logs/a", "logs/both", "logs/cold/b", "logs/gone", "logs/old"], ["logs/both"]), "there")
+    equal((keys(there.s3), keys(there.s3, "second")), (["logs/a", "logs/both", "logs/cold/b", "logs/gone", "logs/old"], ["logs/both", "retagged"]), "there")
     equal(there.s3.get_object_tagging(Bucket="second", Key="logs/both")["TagSet"], [{"Key": "copy", "Value": "no more"}], "its tags")
     equal((there.s3.head_object(**B, Key="logs/cold/b")["StorageClass"], state(here.s3, "other")), ("STANDARD_IA", None), "class, status")
     equal(code_of(here.s3.put_bucket_versioning, **B, VersioningConfiguration={"Status": "Suspended"}), "InvalidBucketState", "suspend")
@@ -182,41 +186,57 @@ def what_is_wrong_is_refused(world):
                         ([rule("far", f"bucket{number}", priority=number) for number in range(8)], "InvalidRequest")):
         equal(rules_put(raw, *rules).code, code, f"{rules}")
     has(text(here.up, "replication", "resync", "bucket", status=1), "no such destination")
+    here.remote("far", here.url, here.keys, "--replace")
+    replicate(raw, rule("far"))
+    put(here.s3, "k")
+    within(20, "it is told", lambda: "this very bucket" in (here.shown()["error"] or ""))
     for header in ("", "AAAA", "not base64"):
         equal(raw.put("bucket", "k", b"x", {"x-amz-cairn-replica": header}).code, "InvalidArgument", f"the manifest {header!r}")
     equal(raw.request("PUT", "/bucket/k", "tagging=", b"", {"x-amz-cairn-replica": "AAAA"}).code, "NotImplemented", "where none belongs")
     here.stop()
 
 
+def uint(number):
+    return bytes((number >> shift & 0x7f) | (0x80 if number >> shift + 7 else 0) for shift in range(0, number.bit_length(), 7))
+
+
 def manifest(flags=0, time_ms=1, attributes=bytes(5)):
-    when = bytes((time_ms >> shift & 0x7f) | (0x80 if time_ms >> shift + 7 else 0) for shift in range(0, time_ms.bit_length(), 7))
-    whole = bytes([1, flags]) + os.urandom(16).hex().encode() + when + bytes(10) + attributes
+    whole = bytes([1, flags]) + os.urandom(16).hex().encode() + uint(time_ms) + bytes(10) + attributes
     return {"x-amz-cairn-replica": base64.b64encode(whole).decode()}
+
+
+def locked(count):
+    return manifest(attributes=bytes([0, 0, 2, 0]) + uint(int(days(count).timestamp() * 1000)))
 
 
 def a_replica_takes_rights(world):
     here = Store(world, "here")
     versioned(here.s3, lock=True)
     put(here.s3, "first")
+    put(here.s3, "between")
     version = put(here.s3, "k")
 
-    def user(name, allowed, denied="s3:GetObjectTorrent"):
+    def user(name, allowed, denied="s3:GetObjectTorrent", **condition):
         path = os.path.join(world.base, f"{name}.json")
         with open(path, "w", encoding="utf-8") as file:
             json.dump({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": allowed, "Resource": "*"},
-                                                              {"Effect": "Deny", "Action": denied, "Resource": "*"}]}, file)
+                                                              {"Effect": "Deny", "Action": denied, "Resource": "*", **condition}]}, file)
         here.verb("policy", "put", name, path)
         made = here.verb("user", "create", name, "--policy", name, "--account", "root")
         return here.up.s3(made["access_key"], made["secret_key"])
 
     writer, careful = user("writer", ["s3:PutObject", "s3:DeleteObject"]), user("careful", "s3:*",
                                                                                 ["s3:DeleteObjectVersion", "s3:PutObjectLegalHold"])
+    modest = user("modest", "s3:*", "s3:PutObjectRetention",
+                  Condition={"NumericGreaterThan": {"s3:object-lock-remaining-retention-days": "30"}})
     for what, answer, wanted in (
             ("no replica", writer.put("bucket", "other", b"x"), 200),
             ("no s3:ReplicateObject", writer.put("bucket", "k", b"x", manifest()), 403),
             ("no s3:ReplicateDelete", writer.request("DELETE", "/bucket/k", "", b"", manifest()), 403),
             ("a delete that is denied", careful.request("DELETE", "/bucket/k", f"versionId={version}", b"", manifest()), 403),
             ("a hold that is denied", careful.put("bucket", "k", b"x", manifest(attributes=bytes([0, 0, 0, 1, 0]))), 403),
+            ("a lock of 29 days", modest.put("bucket", "k", b"x", locked(29)), 200),
+            ("a lock of 32 days", modest.put("bucket", "k", b"x", locked(32)), 403),
             ("a mirror that is not root", careful.put("bucket", "k", b"x", manifest(flags=1)), 403),
             ("a null version of no mirror", here.up.s3().put("bucket", "k", b"x", manifest(flags=2)), 400),
             ("of next week", careful.put("bucket", "k", b"x", manifest(time_ms=int(days(7).timestamp() * 1000))), 400),
@@ -262,6 +282,30 @@ def both_sides_write(world):
     for store in (here, there):
         store.verb("fsck")
         store.stop()
+
+
+def each_side_keeps_its_own_rules(world):
+    here, there = Store(world, "here", "--lifecycle-day", "1s"), Store(world, "there")
+    for store, other in ((here, there), (there, here)):
+        versioned(store.s3, lock=store is there)
+        store.remote("other", other.url, other.keys)
+    there.s3.put_object_lock_configuration(**B, ObjectLockConfiguration={
+        "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 30}}})
+    for store in (here, there):
+        replicate(store.up.s3(), rule("other", everything=True))
+    version = put(here.s3, "k")
+    here.becomes("current")
+    tag(there.s3, "k", version, by="there")
+    there.becomes("current")
+    equal([(row["tags"], row.get("ObjectLockMode")) for store in (here, there) for row in content(store.s3)["k"]],
+          [([("by", "there")], None), ([("by", "there")], "COMPLIANCE")], "a default retention")
+    here.s3.put_bucket_lifecycle_configuration(**B, LifecycleConfiguration={"Rules": [
+        {"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]})
+    within(30, "it expires", lambda: not keys(here.s3))
+    here.verb("replication", "resync", "bucket")
+    here.becomes("current")
+    equal(keys(there.s3), ["k"], "after a marker of lifecycle")
+    here.stop()
 
 
 def it_converges_alone(world):
@@ -358,12 +402,15 @@ def to_minio(world):
         here, there = Store(world, "here"), client(port, *names)
         versioned(here.s3, lock=True)
         old = [put(here.s3, "old", f"{number}".encode()) for number in range(3)]
-        here.remote("minio", f"http://127.0.0.1:{port}", names)
+        link = Link(port)
+        here.remote("minio", link.url, names)
         replicate(here.up.s3(), rule("minio", everything=True))
         put(here.s3, "old", b"newest")
         within(60, "MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
         versioned(there, lock=True)
         of_every_kind(here.s3)
+        crowded = put(here.s3, "crowded", Metadata={"much": "m" * 2000})
+        shorter, ended = (put(here.s3, key, ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(9)) for key in ("shorter", "ended"))
         shown = here.becomes("incomplete")
         refused = [key for key in ODD_KEYS if state(here.s3, key) == "FAILED"]
         true(shown["failed"] == len(refused) and ODD_KEYS[0] not in refused, f"keys that MinIO takes: {shown}")
@@ -376,6 +423,11 @@ def to_minio(world):
         here.s3.delete_object(**B, Key="copied")
         retain(here.s3, "locked", found["locked"][0]["id"], "GOVERNANCE", 2)
         here.s3.put_object_legal_hold(**B, Key="locked", LegalHold={"Status": "OFF"})
+        tag(here.s3, "crowded", crowded, other="tag")
+        retain(here.s3, "shorter", shorter, "GOVERNANCE", 1, BypassGovernanceRetention=True)
+        here.s3.put_object_retention(**B, Key="ended", VersionId=ended, Retention={}, BypassGovernanceRetention=True)
+        puts = []  # the way is cut when the old ones are there, and the newest is not yet above them
+        link.watch = lambda data: not data.startswith(b"PUT /bucket/old ") or puts.append(data) or len(puts) != len(old) + 1
         for _ in range(2):
             here.becomes("current")
             here.verb("replication", "resync", "bucket")
@@ -390,7 +442,8 @@ def to_minio(world):
 
 
 CASES = {case.__name__: case for case in (
-    a_version_is_the_same_there, rules_choose, what_is_wrong_is_refused, a_replica_takes_rights, both_sides_write, it_converges_alone,
+    a_version_is_the_same_there, rules_choose, what_is_wrong_is_refused, a_replica_takes_rights, both_sides_write,
+    each_side_keeps_its_own_rules, it_converges_alone,
     a_refusal_holds_up_no_other, bandwidth_is_kept, to_minio)}
 
 if __name__ == "__main__":

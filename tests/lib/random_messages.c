@@ -763,6 +763,7 @@ void random_replica(struct meta_replica *to)
 {
     to->given = true;
     to->null_version = flag();
+    to->is_mirror = flag();
     to->alias = draw();
     to->nonce = draw();
     to->mtime_ms = number();

@@ -239,6 +239,24 @@ static void a_stamp_of_the_future_ends_no_retention(void **state)
     fixture_close(&site.f);
 }
 
+static void an_event_hold_is_released_no_sooner_than_now(void **state)
+{
+    struct site site;
+    const struct meta_version_ref version = { .seq = 1 };
+    const struct meta_attributes held = { .lock_mode = META_LOCK_COMPLIANCE, .event_hold = META_HOLD_ON, .event_days = 1 };
+    const struct meta_attributes long_ago = { .lock_mode = META_LOCK_COMPLIANCE, .event_hold = META_HOLD_OFF,
+                                              .retain_until_ms = 25 * HOUR_MS,
+                                              .stamps[META_STAMP_RETENTION] = 1 };
+    (void)state;
+    begin(&site, 1);
+    (void)arrive(&site, (struct meta_replica){ .alias = 1, .attributes = held }, false);
+    for (unsigned again = 0; again < 2; again++) {
+        assert_int_equal(merge(&site, version, long_ago, (100 + again) * HOUR_MS).outcome, META_OK);
+        assert_int_equal(look(&site, version).attributes.retain_until_ms, 124 * HOUR_MS);
+    }
+    fixture_close(&site.f);
+}
+
 /* ---- what is owed ---- */
 
 static void mark(struct site *site, const char *reader, const struct meta_result *version, uint64_t stamp, enum meta_mark_state state)
@@ -280,6 +298,20 @@ static void a_version_is_owed_until_each_destination_has_it_as_it_is(void **stat
     fixture_close(&site.f);
 }
 
+static void what_changes_while_a_walk_sends_it_is_owed(void **state)
+{
+    struct site site;
+    (void)state;
+    begin(&site, 1);
+    const struct meta_result version = fixture_put(&site.f, site.bucket, "key", "x");
+    (void)rules_put(&site, 2, (const char *[]){ "one", "late" }, "k");
+    (void)fixture_set(&site.f, site.bucket, "key", NULL, META_SET_HOLD, (struct meta_attributes){ .hold = META_HOLD_ON });
+    assert_int_equal(page(&site, "late/1").lag.pending, 0);
+    mark(&site, "late/1", &version, 0, META_MARK_COPIED);
+    assert_int_equal(page(&site, "late/1").lag.pending, 1);
+    fixture_close(&site.f);
+}
+
 static void lifecycle_waits_for_a_destination(void **state)
 {
     struct site site;
@@ -307,6 +339,8 @@ int main(void)
         cmocka_unit_test(attributes_merge_alike_and_compliance_only_grows),
         cmocka_unit_test(a_stamp_of_the_future_ends_no_retention),
         cmocka_unit_test(a_version_is_owed_until_each_destination_has_it_as_it_is),
+        cmocka_unit_test(an_event_hold_is_released_no_sooner_than_now),
+        cmocka_unit_test(what_changes_while_a_walk_sends_it_is_owed),
         cmocka_unit_test(lifecycle_waits_for_a_destination),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
