@@ -71,6 +71,7 @@ void apply_journal_put(struct apply *a, const struct meta_journal *journal)
         apply_put(a, &key, value);
     }
     a->m->journals_changed = true;
+    a->m->journals[journal->bucket_id % BUCKET_SLOTS].bucket_id = 0;
 }
 
 /* A request that began before its bucket had a reader brings no time, nor does a salvage: the journal has just begun then, or was
@@ -96,7 +97,10 @@ enum errc apply_journal_flush(struct apply *a)
     if (a->change_count == 0) {
         return ERRC_OK;
     }
-    enum errc rc = apply_journal_get(a, a->bucket->bucket.id, &journal);
+    struct meta_journal *kept = &a->m->journals[a->bucket->bucket.id % BUCKET_SLOTS];
+    journal = *kept;
+    journal.bucket = a->bucket->bucket.name;
+    enum errc rc = kept->bucket_id == a->bucket->bucket.id ? ERRC_OK : apply_journal_get(a, a->bucket->bucket.id, &journal);
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a bucket: no journal") : rc;
     }
@@ -110,6 +114,8 @@ enum errc apply_journal_flush(struct apply *a)
         append(a, &journal, change);
     }
     apply_journal_put(a, &journal);
+    *kept = journal; /* the command is decided: only an error that stops the machine can take it back */
+    kept->bucket = SLICE_EMPTY;
     return ERRC_OK;
 }
 

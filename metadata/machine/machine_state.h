@@ -77,6 +77,7 @@ struct machine {
     unsigned scratch_used;
     struct enc record; /* built and put at once */
     struct bucket_slot buckets[BUCKET_SLOTS];
+    struct meta_journal journals[BUCKET_SLOTS]; /* as the last change has left them, by bucket id; without names */
     struct session_slot sessions[SESSION_SLOTS];
     struct client_slot clients[CLIENTS_KEPT]; /* by number */
     unsigned client_count, client_last;

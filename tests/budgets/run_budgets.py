@@ -92,6 +92,17 @@ class Suite:
             requests = Requests(server)
             for verb, size in rows:
                 self.counter.case(f"{verb} {size}: {', '.join(meter.WHAT)}", self.check, meter, requests, verb, size)
+            if "instructions" in self.figures.get(("PUT", "4KiB"), ()) and isinstance(meter, Instructions):
+                self.counter.case("PUT 4KiB: a reader of the journal costs a tenth more, within the margin", self.with_reader, meter, requests)
+
+    def with_reader(self, meter, requests):
+        def instructions():
+            return min(sum(counts.values()) for counts in meter.each(requests.pid, requests.sender("PUT", "4KiB"), SIZES["4KiB"][1]))
+        without = instructions()
+        equal(requests.s3.request("POST", f"/{BUCKET}", "changes=&reader=r").status, 200, "a reader")
+        ratio = instructions() / without
+        print(f"  {ratio:.3f} times {without} instructions")
+        true(ratio <= 1.1 + self.margins["instructions"] / 100, f"{ratio:.3f} times the instructions")
 
     def check(self, meter, requests, verb, size):
         send = requests.sender(verb, size)
