@@ -54,6 +54,8 @@ enum meta_outcome {
     META_FENCED,            /* JOB_STEP: a row has another generation. This and the next ones from level 5 on */
     META_QUOTA,             /* the write would pass one; `detail` says which */
     META_TOO_LARGE,         /* VERSION_COPY: more than META_COPY_REFS_MAX references */
+    META_STAND_BY,          /* this site is one, and the change is not its mirror's. This and the next one from level 8 on */
+    META_NO_STAND_BY,       /* the change is a mirror's, and this site is no stand-by */
     META_OUTCOME_COUNT,
 };
 
@@ -211,7 +213,8 @@ static inline bool meta_attributes_any(const struct meta_attributes *in)
  */
 struct meta_replica {
     bool given, null_version;
-    bool is_mirror;               /* it gets no default retention; others that have none get it from leader_ms on */
+    bool is_mirror;               /* it gets no default retention; others that have none get it from leader_ms on.
+                                     Any command may have it, with nothing else: it comes from the first site (META_SETTING_SITE) */
     uint64_t alias, nonce;        /* its public id, read as one of this cluster */
     uint64_t mtime_ms;
     uint64_t origin, here;        /* meta_row_replication.origin: its own, and that of versions which were written to this bucket */
@@ -623,6 +626,10 @@ struct meta_identity_put { struct slice access_key; struct slice record; bool re
  * one, no retention ends by a clock that is further ahead of it than META_LOCK_MARGIN_MS: it is saved every ten minutes. */
 #define META_SETTING_RULE_CLOCK "rule-clock"
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)
+/* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */
+#define META_SETTING_SITE "site"
+enum meta_site_role { META_SITE_NONE, META_SITE_FIRST, META_SITE_STAND_BY, META_SITE_PROMOTED, META_SITE_LEAVING, META_SITE_ROLE_END };
+#define META_SETTING_BLOCKS "public-access-block/" /* and an account's canonical id */
 struct meta_setting_put { struct slice name; struct slice value; };
 
 /* Names one command of one process, so that it can be proposed again when its answer was lost: it is done once, and the

@@ -33,7 +33,9 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_TOKEN_ROLE:
     case META_NODE_TAKEN:
     case META_NODE_REMOVED: return S3_ERROR_INTERNAL_ERROR;
+    case META_STAND_BY:
     case META_LOCKED: return S3_ERROR_ACCESS_DENIED;
+    case META_NO_STAND_BY: return S3_ERROR_SERVICE_UNAVAILABLE; /* what is owed stays owed there */
     case META_BUCKET_STATE: return S3_ERROR_INVALID_BUCKET_STATE;
     case META_QUOTA: return S3_ERROR_QUOTA_EXCEEDED;
     case META_TOO_LARGE: return S3_ERROR_ENTITY_TOO_LARGE;
@@ -45,7 +47,12 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
 
 const char *outcome_message(enum meta_outcome outcome)
 {
-    return outcome == META_LOCKED ? "Access Denied because object protected by object lock." : NULL;
+    switch (outcome) {
+    case META_LOCKED: return "Access Denied because object protected by object lock.";
+    case META_STAND_BY: return "This site is a stand-by: write to the first site or, if that is lost, run 'cairn site promote' here.";
+    case META_NO_STAND_BY: return "This site is no stand-by, or has been promoted: it takes nothing from a mirror.";
+    default: return NULL;
+    }
 }
 
 /* Why our own command was refused: for the log. */
@@ -53,6 +60,7 @@ static const char *outcome_story(enum meta_outcome outcome)
 {
     switch (outcome) {
     case META_STALE: return "metadata: a session, extent, epoch or record that the command names has changed";
+    case META_NO_STAND_BY: return "metadata: another site mirrors to this one, which is no stand-by";
     case META_INVALID: return "metadata: the command contradicts itself";
     default: return "metadata: an outcome that is none of this command";
     }

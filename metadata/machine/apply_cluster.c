@@ -444,6 +444,9 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
     if (slice_equal_str(cmd->name, META_SETTING_RULE_CLOCK)) {
         a->m->rule_clock_ms = rule_clock_of(cmd->value);
     }
+    if (slice_equal_str(cmd->name, META_SETTING_SITE)) {
+        machine_site_set(a->m, cmd->value);
+    }
     key_table_raw(&key, TABLE_SETTING, cmd->name.data, cmd->name.len);
     struct enc *record = machine_record(a->m);
     record_bytes_encode(record, cmd->value);

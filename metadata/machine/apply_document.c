@@ -77,16 +77,17 @@ static enum errc changed(struct apply *a, const struct meta_document *document, 
     struct meta_bucket bucket = a->bucket->bucket;
     bucket.documents = has ? bucket.documents | META_DOC_BIT(kind) : bucket.documents & ~META_DOC_BIT(kind);
     bucket.revision++;
+    bool acts = !apply_is_mirrors(a); /* rules and inventories of the first site sleep here: what they do there is mirrored */
     apply_bucket_put(a, &bucket);
     if (kind == META_DOC_LIFECYCLE && machine_level(a->m) >= META_JOB_LEVEL) {
-        if (has) {
+        if (has && acts) {
             apply_lifecycle_begin(a, bucket.id, bucket.revision);
         } else {
             apply_job_delete(a, META_JOB_LIFECYCLE, bucket.id);
         }
     }
     bool is_scheduled = kind == META_DOC_INVENTORY && machine_level(a->m) >= META_JOB_STEP_LEVEL;
-    return is_scheduled ? apply_inventory_schedule(a, bucket.id, document->name, is_there ? bucket.revision : 0) : ERRC_OK;
+    return is_scheduled ? apply_inventory_schedule(a, bucket.id, document->name, is_there && acts ? bucket.revision : 0) : ERRC_OK;
 }
 
 static enum errc document_set(struct apply *a, const struct meta_document *document, bool known)

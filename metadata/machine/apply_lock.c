@@ -62,7 +62,8 @@ static bool retained(const struct apply *a, const struct meta_attributes *attrib
 void apply_lock_removal_check(struct apply *a, const struct meta_attributes *attributes)
 {
     bool retention = retained(a, attributes) && !(attributes->lock_mode == META_LOCK_GOVERNANCE && a->bypass);
-    if (retention || attributes->hold == META_HOLD_ON) {
+    /* A mirror cannot tell of a hold that was lifted from a version which is gone by now. */
+    if (retention || (attributes->hold == META_HOLD_ON && !apply_is_mirrors(a))) {
         apply_outcome(a, META_LOCKED);
     }
 }

@@ -142,6 +142,9 @@ enum errc machine_open(struct kv *kv, struct machine **ret_machine, struct error
         rc = machine_rule_clock_load(m, e);
     }
     if (rc == ERRC_OK) {
+        rc = machine_site_load(m, e);
+    }
+    if (rc == ERRC_OK) {
         rc = machine_quotas_load(m, e);
     }
     if (rc == ERRC_OK) {
@@ -236,6 +239,12 @@ static enum errc (*const runs[])(struct apply *a, const struct meta_command *cmd
 
 enum errc machine_run(struct apply *a, const struct meta_command *cmd)
 {
+    if (a->m->is_stand_by != apply_is_mirrors(a)) {
+        apply_site_check(a, cmd);
+        if (!apply_ok(a)) {
+            return ERRC_OK;
+        }
+    }
     return runs[cmd->type](a, cmd); /* decoded: there is one */
 }
 

@@ -90,6 +90,7 @@ struct machine {
     uint32_t group_count, group_capacity;
 
     _Atomic unsigned level;      /* the cluster's: common/base/level.h */
+    bool is_stand_by;            /* META_SETTING_SITE */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
@@ -226,6 +227,15 @@ MUST_CHECK enum errc apply_replication_change(struct apply *a, struct slice key,
 MUST_CHECK enum errc apply_replication_removal_check(struct apply *a, const struct meta_row *row);
 void apply_lag_count(struct apply *a, const struct meta_row *row, bool add);
 MUST_CHECK enum errc apply_lag_flush(struct apply *a);
+
+/* ---- apply_site.c ---- */
+MUST_CHECK enum errc machine_site_load(struct machine *m, struct error *e);
+void machine_site_set(struct machine *m, struct slice setting);
+static inline bool apply_is_mirrors(const struct apply *a)
+{
+    return a->replica != NULL && a->replica->is_mirror;
+}
+void apply_site_check(struct apply *a, const struct meta_command *cmd); /* STAND_BY, NO_STAND_BY */
 
 /* ---- apply_replica.c ---- */
 /* Makes `row` a->replica, and one of the key's versions. */
