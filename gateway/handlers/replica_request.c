@@ -44,10 +44,11 @@ static enum s3_error manifest_take(struct request *r, struct slice bytes)
     if (is_ahead(r, &manifest)) {
         return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The replica's time is more than a day ahead of this clock.");
     }
+    bool is_mirror = manifest.is_mirror || (r->replica != NULL && r->replica->is_mirror); /* it has passed a policy as one */
     r->replica = request_zalloc(r, sizeof(*r->replica));
-    r->replica->is_mirror = manifest.is_mirror;
+    r->replica->is_mirror = is_mirror;
     r->replica->replica = (struct meta_replica){
-        .given = true, .is_mirror = manifest.is_mirror, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce,
+        .given = true, .is_mirror = is_mirror, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce,
         .mtime_ms = manifest.mtime_ms,
         .origin = manifest.origin, .here = request_config(r)->origin + r->bucket.id, .etag = manifest.etag, .owner = manifest.owner,
         .attributes = manifest.attributes };
@@ -67,6 +68,33 @@ enum s3_error replica_request_read(struct request *r)
     }
     uint8_t *bytes = request_zalloc(r, base64_decoded_max(text.len)); /* bounded by the head */
     return manifest_take(r, slice_of(bytes, base64_decode((const char *)text.data, text.len, bytes, &len) ? len : 0));
+}
+
+static bool mirrors_use(enum s3_operation operation)
+{
+    return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_DELETE_OBJECT ||
+           operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART ||
+           operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD || operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD ||
+           operation == S3_OPERATION_REPLICATE_ATTRIBUTES || operation == S3_OPERATION_GET_BUCKET_VERSIONING;
+}
+
+bool replica_request_mirror_mark(struct request *r)
+{
+    bool has_header = false;
+    if (r->auth.principal->kind != PRINCIPAL_ROOT || !mirrors_use(r->s3.operation)) {
+        return false;
+    }
+    for (size_t i = 0; i < r->s3.header_count; i++) {
+        has_header = has_header || s3_name_equal(r->s3.headers[i].name, S3_MIRROR_HEADER);
+    }
+    if (has_header && r->replica == NULL) {
+        r->replica = request_zalloc(r, sizeof(*r->replica));
+        r->replica->replica = (struct meta_replica){ .given = true, .mtime_ms = r->wall_ms };
+    }
+    if (has_header) {
+        r->replica->is_mirror = r->replica->replica.is_mirror = true;
+    }
+    return has_header;
 }
 
 /* ---- ReplicateAttributes ---- */

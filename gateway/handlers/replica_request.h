@@ -16,5 +16,10 @@ struct replica_request {
 
 /* After the operation was allowed. Sets r->replica where there is a manifest. InvalidArgument, AccessDenied. */
 MUST_CHECK enum s3_error replica_request_read(struct request *r);
+/*
+ * Is it root's, with S3_MIRROR_HEADER? Then its commands are marked as a mirror's, which only a stand-by takes: so no policy need judge
+ * it a second time, that the first site's client has passed.
+ */
+bool replica_request_mirror_mark(struct request *r);
 
 #endif

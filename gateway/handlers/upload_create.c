@@ -6,6 +6,7 @@
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/upload_target.h"
 #include "gateway/handlers/write_class.h"
 
@@ -60,6 +61,7 @@ void upload_create(struct request *r)
     struct create_state *state = request_zalloc(r, sizeof(*state));
     struct s3_checksum_request wanted;
     r->state = state;
+    (void)replica_request_mirror_mark(r); /* any other one goes unmarked */
     if (object_record_read(r, &state->record) != S3_ERROR_NONE ||
         object_attributes_read(r, &state->attributes) != S3_ERROR_NONE ||
         s3_checksum_request_read(&r->s3, &wanted, &r->err) != S3_ERROR_NONE ||
