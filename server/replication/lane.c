@@ -44,9 +44,17 @@ enum reason lane_look(struct lane *lane, const struct meta_version_ref *version)
 
 /* ---- there ---- */
 
+static void call_init(const struct lane *lane, struct s3_call *call, const char *method, struct slice key)
+{
+    s3_call_init(call, method, lane->errand->far_bucket, key);
+    if (lane->errand->slot == META_SLOT_MIRROR) {
+        s3_call_header(call, S3_MIRROR_HEADER, slice_str("1"));
+    }
+}
+
 void lane_call_init(const struct lane *lane, struct s3_call *call, const char *method)
 {
-    s3_call_init(call, method, lane->errand->far_bucket, lane->key);
+    call_init(lane, call, method, lane->key);
 }
 
 static enum reason answer_judge(long status, struct slice code)
@@ -88,7 +96,10 @@ enum reason lane_call(struct lane *lane, struct s3_call *call)
     if (call->status >= 200 && call->status < 300 && code.len == 0) {
         return REASON_NONE;
     }
-    return lane_fail(lane, answer_judge(call->status, code), "%ld %.*s%s%.*s", call->status, (int)code.len, (const char *)code.data,
+    /* A stand-by hears of versioning and locks a moment after the versions that need them. */
+    bool is_early = slice_equal_str(code, "InvalidBucketState") && lane->errand != NULL && lane->errand->slot == META_SLOT_MIRROR;
+    enum reason reason = is_early ? REASON_BUCKET : answer_judge(call->status, code);
+    return lane_fail(lane, reason, "%ld %.*s%s%.*s", call->status, (int)code.len, (const char *)code.data,
                      message.len > 0 ? ": " : "", (int)message.len, (const char *)message.data);
 }
 
@@ -98,7 +109,7 @@ enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
     char origin[24];
     struct s3_call call;
     (void)snprintf(origin, sizeof(origin), "%" PRIu64, lane->partner->shop->origin + lane->errand->bucket_id);
-    s3_call_init(&call, "GET", bucket, SLICE_EMPTY);
+    call_init(lane, &call, "GET", SLICE_EMPTY);
     s3_call_param(&call, "versioning", SLICE_EMPTY);
     s3_call_header(&call, S3_REPLICA_HEADER, slice_str("1"));
     enum reason reason = lane_call(lane, &call);
@@ -120,12 +131,10 @@ enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
 
 /* ---- one item ---- */
 
-/* Would a null version that is there by now go instead? It is asked for by the bucket's name: another one may have that. */
+/* Would a null version that is there by now go instead? A new bucket of this name is mirrored only when this one is through. */
 static enum reason null_is_newer(struct lane *lane, bool *ret_is_newer)
 {
-    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket = lane->errand->bucket, .key = lane->key, .has_version = true,
-                                      .version.null_version = true };
-    enum reason reason = lane_ask(lane, &lane->version, &query);
+    enum reason reason = lane_look(lane, &(struct meta_version_ref){ .null_version = true });
     const struct meta_row_replication *now = &lane_version(lane)->row.replication;
     *ret_is_newer = reason == REASON_NONE && lane_version(lane)->outcome == META_OK &&
                     ((now->pending | now->failed) >> META_SLOT_MIRROR) == 0;
@@ -161,13 +170,39 @@ static void sending_plan(const struct lane *lane, struct meta_replication_rule *
     sending->rule = is_named ? rule : NULL;
 }
 
-static enum reason version_work(struct lane *lane, struct item *item)
+/*
+ * A null version was replaced or deleted before its turn, and the stand-by may have a still older one. So that the reader's cursor stands
+ * for "this or something later is there", the key's null version goes as it is now. Its bit stays for its own change.
+ */
+static enum reason successor_send(struct lane *lane, const struct item *item)
+{
+    struct meta_replication_rule rule;
+    struct sending sending = { .is_owed = true };
+    enum reason reason = lane_look(lane, &(struct meta_version_ref){ .null_version = true });
+    if (reason != REASON_NONE || lane_version(lane)->outcome != META_OK) {
+        return reason != REASON_NONE ? reason : cairn_partner_delete(lane, item);
+    }
+    sending_plan(lane, &rule, &sending);
+    return sending.rule != NULL ? cairn_partner_send(lane, &sending) : REASON_NONE;
+}
+
+static bool is_last_null(const struct batch *batch, const struct item *item)
+{
+    const struct item *later = item + 1;
+    while (later < batch->items + batch->count && !later->was_null) {
+        later++;
+    }
+    return item->was_null && later == batch->items + batch->count;
+}
+
+static enum reason version_work(struct lane *lane, const struct batch *batch, struct item *item)
 {
     struct meta_replication_rule rule;
     const struct meta_object_reply *version = lane_version(lane);
     enum reason reason = lane_look(lane, &item->version);
     if (reason != REASON_NONE || version->outcome != META_OK) {
-        return reason;
+        bool is_followed = reason == REASON_NONE && lane->errand->slot == META_SLOT_MIRROR && is_last_null(batch, item);
+        return is_followed ? successor_send(lane, item) : reason;
     }
     const struct meta_row_replication *bits = &version->row.replication;
     struct sending sending = { .is_new = item->is_new && lane->errand->is_smooth,
@@ -232,7 +267,7 @@ enum reason lane_work(struct lane *lane, struct batch *batch)
     for (size_t i = 0; i < batch->count && reason == REASON_NONE; i++) {
         struct item *item = &batch->items[i];
         lane->has_made = lane->has_found_top = false;
-        reason = item->is_delete ? delete_work(lane, item) : version_work(lane, item);
+        reason = item->is_delete ? delete_work(lane, item) : version_work(lane, batch, item);
         top = lane->has_made || (lane->has_found_top && (top == NULL || !top->was_sent)) ? item : top;
         if (must_wait(lane, item, reason)) {
             item->has_mark = false;

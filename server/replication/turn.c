@@ -328,7 +328,8 @@ static bool rows_read(struct run *run, struct progress *end)
             if (row_counts(run, entry)) {
                 bool is_known = work->count > 0 && slice_equal(work->batches[work->count - 1].key, entry->key);
                 item_add(is_known ? &work->batches[work->count - 1] : batch_add(work, entry->key, end->walked),
-                         &(struct item){ .version = { .seq = entry->row.seq, .nonce = entry->row.nonce }, .walk = end->walk });
+                         &(struct item){ .version = { .seq = entry->row.seq, .nonce = entry->row.nonce }, .walk = end->walk,
+                                         .was_null = entry->row.null_version });
             }
             end->key_len = (uint16_t)entry->key.len;
             memcpy(end->key, entry->key.data, entry->key.len);
