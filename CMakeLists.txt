@@ -61,7 +61,7 @@ cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON PkgCon
 cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
 cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_server FOLDERS server server/files server/users server/replication server/cluster server/proof server/admin server/minio
-                                  server/start
+                                  server/site server/start
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)

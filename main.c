@@ -11,6 +11,7 @@
 #include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
+#include "tools/site_verb.h"
 #include "tools/transform_verb.h"
 #include "tools/usage_verb.h"
 
@@ -57,6 +58,7 @@ static const struct command commands[] = {
     { "target", "add, list, test, remove the places that events of buckets go to", admin_target_run },
     { "remote", "add, list, test, remove the other S3 services that buckets replicate to", admin_remote_run },
     { "replication", "how far the copies of buckets are; resync", admin_replication_run },
+    { "site", "mirror all of this store to a stand-by; see how far that is; promote it", admin_site_run },
     { "journal", "show what waits for the readers of changes; say how much is kept for them", admin_journal_run },
     { "audit", "say who did what to a key or a bucket, and which policy decided", admin_audit_run },
     { "user", "list, make, disable, delete those who use S3 with keys of their own", admin_user_run },

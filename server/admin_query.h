@@ -9,6 +9,8 @@
 
 #include <jansson.h>
 
+#define ADMIN_STAND_BY "this site is a stand-by: do it at the first site or, if that is lost, run 'cairn site promote' here"
+
 struct server;
 
 struct admin_query {

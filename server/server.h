@@ -43,6 +43,7 @@ struct server_s3 {
     unsigned loop_count;
     struct executor *hashing;          /* serial: md5_feed_help() */
     struct minio_door *minio;          /* between the port and the gateway */
+    struct site_door *site;            /* in front of that */
     struct http_front *front;
     struct http_front *website;        /* NULL: not asked for */
     struct trace *trace;
@@ -56,6 +57,7 @@ struct server_admin {
     struct auth_config auth;           /* used on the loop only */
     struct block_cipher *version_cipher;
     struct quota_watch *quotas;        /* of a voter */
+    struct site_watch *site;           /* likewise */
     atomic_uint verbs;                 /* begun and not yet ended there */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;

@@ -15,6 +15,7 @@
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/admin_replication.h"
+#include "server/admin/admin_site.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/admin_transform.h"
@@ -141,6 +142,10 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/remotes/remove", admin_remote_remove, BY_LEADER },
     { "GET", "/admin/v1/replication", admin_replication, BY_LEADER },
     { "POST", "/admin/v1/replication/resync", admin_replication_resync, BY_LEADER },
+    { "GET", "/admin/v1/site", admin_site, BY_LEADER },
+    { "POST", "/admin/v1/site", admin_site_add, BY_LEADER },
+    { "POST", "/admin/v1/site/promote", admin_site_promote, BY_LEADER },
+    { "POST", "/admin/v1/site/remove", admin_site_remove, BY_LEADER },
     { "GET", "/admin/v1/explain", admin_explain, BY_LEADER },
     { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER },
     { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER },

@@ -10,6 +10,7 @@
 #include "gateway/s3/s3_time.h"
 #include "jobs/job_submit.h"
 #include "server/admin/admin_job.h"
+#include "server/admin/admin_site.h"
 #include "server/admin/bucket_clone.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/server_jobs.h"
@@ -292,6 +293,7 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         return server_fail(e, 400, "there is no such kind of job: see 'cairn batch --help'");
     }
     unsigned status = admin_job_level_check(b.server, e);
+    status = status == 200 ? admin_site_writes_check(b.server, e) : status;
     status = status == 200 ? members_check(&b) : status;
     status = status == 200 ? batch_read(&b) : status;
     if (status == 200 && b.head.kind == JOB_CLONE && !b.head.dry_run) {

@@ -27,6 +27,8 @@ static unsigned reader_visit(void *data, const struct meta_reader_row *row, stru
         state.far_bucket = page->destination.bucket.len > 0 ? page->destination.bucket : state.bucket;
         state.is_closed = page->reader.closed;
         state.lag = page->lag;
+        state.cursor = page->reader.cursor;
+        state.last = page->journal.last;
         state.missed = page->reader.dropped + meta_reader_lost(&page->journal, &page->reader);
         state.is_catching_up = !state.is_closed &&
             (!is_known || state.progress.walk != WALK_NONE || state.progress.is_due || page->has_gap);

@@ -16,6 +16,7 @@ struct destination_state {
     bool is_closed;           /* its bucket is gone; deletes are left */
     struct meta_lag lag;
     uint64_t oldest_ms;       /* of the first change that it has not been through; 0: none */
+    uint64_t cursor, last;    /* of its reader, and of the journal */
     uint64_t missed;          /* changes that the journal has dropped: deletes among them are not made there */
     bool is_catching_up;      /* a walk is under way or due: something older than oldest_ms may be missing there */
     struct progress progress;

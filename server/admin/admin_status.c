@@ -4,6 +4,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/admin_replication.h"
+#include "server/admin/admin_site.h"
 #include "server/admin/quota_rows.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -252,6 +253,7 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
         (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
         (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
+        (void)json_object_set_new(json, "site", admin_site_json(server));
     }
     rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
     return rc == ERRC_OK ? 200 : 503;

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/quota_watch.h"
+#include "server/admin/site_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_jobs.h"
@@ -222,6 +223,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         stored_write(view, text);
         fsck_write(server, text);
         quota_watch_write(server->admin.quotas, names, text);
+        site_watch_write(server->admin.site, text);
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",

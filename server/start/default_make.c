@@ -8,6 +8,7 @@
 #include "server/admin/admin_api.h"
 #include "server/files/default_things.h"
 #include "server/server.h"
+#include "server/site/site_state.h"
 #include "server/start/server_steps.h"
 
 #include <string.h>
@@ -145,6 +146,14 @@ enum errc server_step_defaults(struct server *server, struct error *e)
     enum errc rc = default_things_read(&things, e);
     if (rc != ERRC_OK) {
         return rc;
+    }
+    struct site_state site = { .role = META_SITE_NONE };
+    if (things.bucket_count + things.user_count > 0 && site_state_get(server, &site, e) != 200) {
+        rc = ERRC_UNAVAILABLE;
+    }
+    if (site.role == META_SITE_STAND_BY) { /* it has those of the first site */
+        default_things_free(&things);
+        return ERRC_OK;
     }
     for (unsigned i = 0; rc == ERRC_OK && i < things.bucket_count; i++) {
         rc = bucket_make(server, &things.buckets[i], e);

@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "gateway/handlers/limits_watch.h"
 #include "journal/functions/function_caller.h"
+#include "server/admin/site_door.h"
 #include "server/admin/trace.h"
 #include "server/cluster/server_journal.h"
 #include "server/cluster/server_logs.h"
@@ -171,6 +172,7 @@ enum errc server_step_front(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
     server->s3.minio = minio_door_create(server, gateway_handler(server->s3.gateway));
+    server->s3.site = site_door_create(server, minio_door_handler(server->s3.minio));
     struct http_front_options front = {
         .env = server->env,
         .loops = server->s3.loops,
@@ -178,7 +180,7 @@ enum errc server_step_front(struct server *server, struct error *e)
         .address = options->s3_listen.host,
         .port = options->s3_listen.port,
         .tls = server->tls,
-        .handler = minio_door_handler(server->s3.minio),
+        .handler = site_door_handler(server->s3.site),
     };
     enum errc rc = http_front_start(&front, &server->s3.front, e);
     if (rc != ERRC_OK || options->website_listen.host[0] == '\0') {
@@ -251,6 +253,7 @@ void server_s3_end(struct server *server)
 
 void server_s3_free(struct server *server)
 {
+    site_door_destroy(server->s3.site);
     minio_door_destroy(server->s3.minio);
     gateway_destroy(server->s3.gateway);
     function_caller_destroy(server->s3.functions);

@@ -77,8 +77,12 @@ static unsigned target_write(struct users_change *change, bool *ret_stale)
     rc = wait_propose(&server->meta, server->completions, &op, &command, change->e);
     *ret_stale = rc == ERRC_OK && op.result.outcome == META_STALE;
     bool taken = rc == ERRC_OK && op.result.outcome == META_OK;
+    bool is_stand_by = rc == ERRC_OK && op.result.outcome == META_STAND_BY;
     meta_op_release(&op);
     enc_free(&record);
+    if (is_stand_by) {
+        return server_fail(change->e, 409, ADMIN_STAND_BY);
+    }
     return taken || *ret_stale ? 200 : rc == ERRC_OK ? server_fail(change->e, 500, "the change was not taken") : 503;
 }
 
