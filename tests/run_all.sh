@@ -95,6 +95,7 @@ repairing() {
     suite usage tests/server/usage.py
     suite classes tests/server/classes.py
     suite quotas tests/server/quotas.py
+    suite sites tests/events/sites.py
     suite runbooks tests/server/runbooks.py
     suite backup tests/server/backup.py
     suite convert tests/server/convert.py
