@@ -60,8 +60,11 @@ def now_ms():
 
 def site_of(store, what, holds):
     """Its status, once that holds."""
+    def look():
+        time.sleep(0.15)  # each look is a process
+        return holds(shown := store.verb("site", "status")) and shown
     try:
-        return within(30, what, lambda: holds(shown := store.verb("site", "status")) and shown)
+        return within(30, what, look)
     except AssertionError as error:
         raise AssertionError(f"{error}: {store.verb('site', 'status')}") from None
 
@@ -177,7 +180,8 @@ def everything_is_mirrored(world):
     first.verb("group", "delete", "staff")
     true(held(first, "does not answer")["cursor_ms"] <= moment, "the cursor stands while the link is cut")
     link.cut(False)
-    equal([reached(second)[name] for name in ("deletes_lost", "buckets_left", "failed")], [0, 0, 0], "what did not go well")
+    shown = reached(second)
+    equal([shown[name] for name in ("deletes_lost", "buckets_left", "failed")], [0, 0, 0], "what did not go well")
     assert_alike(first, second)
     equal(code_of(client(second.port, *bob).list_buckets), "InvalidAccessKeyId", "a deleted user")
     sent = b"".join(seen) + (first.up.log + second.up.log).encode()
@@ -259,8 +263,9 @@ def it_converges_alone(world):
 
     second.stop()
     s3.put_object(**PLAIN, Key="old", Body=b"while it was away")
-    versioned(s3, "kept")
-    s3.put_object(**KEPT, Key="new", Body=b"new")
+    s3.create_bucket(**KEPT)
+    versioning(s3, KEPT, "Suspended")
+    s3.put_object(**KEPT, Key="key", Body=b"stale")
     user(first, "ann", "readonly")
     first.up.kill_group()
     second.keys = ("other-root", "other-root-secret")
@@ -273,8 +278,24 @@ def it_converges_alone(world):
     first.remote("far", link.url, second.keys, "--replace")
     reached(second)
     assert_alike(first, second)
+    an_overwrite_hides_nothing(first, second, link)
     first.stop()
     second.stop()
+
+
+def an_overwrite_hides_nothing(first, second, link):
+    """A null version is replaced before its turn, by one that is a page of the journal further on and does not get through either."""
+    s3, stopped = first.s3, []
+    link.watch = lambda data: b"no way" not in data or stopped.append(data)
+    s3.put_object(**KEPT, Key="key", Body=b"no way")
+    acknowledged = now_ms()
+    held(second, "waits")
+    s3.delete_objects(**KEPT, Delete={"Objects": [{"Key": "filler"}] * 500})
+    s3.put_object(**KEPT, Key="key", Body=b"no way either")
+    within(20, "the later one is tried", lambda: any(b"either" in data for data in stopped))
+    contacts = set()
+    shown = site_of(second, "two more rounds", lambda shown: contacts.add(shown["last_contact"]) or len(contacts) > 2)
+    true(shown["cursor_ms"] <= acknowledged, "the cursor has passed a write, and the stand-by has what was before it")
 
 
 def write_on(s3, writer, history):
@@ -308,7 +329,7 @@ def history_check(s3, history, cursor_ms):
 
 
 def the_first_site_is_lost(world):
-    with_cluster(lambda cluster: rehearsal(world, Big(cluster)), nodes=3, disks=2, gateways=1)
+    with_cluster(lambda cluster: rehearsal(world, Big(cluster)), nodes=3, disks=1, gateways=1)
 
 
 def rehearsal(world, second):
