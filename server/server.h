@@ -3,7 +3,8 @@
  *
  * Threads: main (start-up, signals, shutdown), one loop for each S3 listener, the admin loop, `meta` (the voter's
  * serial executor), `meta-read` (queries that must go to disk), `server` (completions of waited calls and background
- * jobs), `admin` (admin verbs, may block), `fsck` (idle but for a run of it), and those of each disk (storage-node/README.md).
+ * jobs), `admin` (admin verbs, may block), `fsck` (idle but for a run of it), `site` (admin/site_watch.h), and those of each
+ * disk (storage-node/README.md).
  * Start-up order and what a crash leaves at each step: server/README.md.
  */
 #ifndef SERVER_SERVER_H
