@@ -93,7 +93,8 @@ class Suite:
             for verb, size in rows:
                 self.counter.case(f"{verb} {size}: {', '.join(meter.WHAT)}", self.check, meter, requests, verb, size)
             if "instructions" in self.figures.get(("PUT", "4KiB"), ()) and isinstance(meter, Instructions):
-                self.counter.case("PUT 4KiB: a reader of the journal costs a tenth more, within the margin", self.with_reader, meter, requests)
+                self.counter.case("PUT 4KiB: a reader of the journal costs a tenth more, within the margin", self.with_reader, meter,
+                                  requests)
 
     def with_reader(self, meter, requests):
         def instructions():

@@ -16,7 +16,17 @@ import types
 
 import botocore.exceptions
 from event_world import within
-from replica_world import MIB, Link, Store, assert_equal, client, code_of, content, upload, versioned
+from replica_world import (
+    MIB,
+    Link,
+    Store,
+    assert_equal,
+    client,
+    code_of,
+    content,
+    upload,
+    versioned,
+)
 
 # isort: split
 from cluster import with_cluster
