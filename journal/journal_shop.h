@@ -15,7 +15,12 @@ struct journal_metrics {
 };
 
 struct data_store;
+struct remote_config;
+struct s3_link;
 struct trade;
+
+/* May a mirror send over this link now? Else it says why not. Blocks. */
+typedef bool mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e);
 
 struct journal_shop {
     const struct trade *trade;
@@ -29,8 +34,10 @@ struct journal_shop {
     struct slice region;
     const char *forbidden;               /* targets/target_address.h */
     const struct target_kind *(*kind_find)(struct slice name);
-    struct data_store *store;            /* this and the next one: for replication */
+    struct data_store *store;            /* from here on: for replication */
     uint64_t origin;                     /* gateway_config.origin */
+    mirror_check *mirror_check;
+    void *mirror_data;
     struct journal_metrics metrics;
 };
 

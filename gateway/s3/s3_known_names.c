@@ -150,11 +150,15 @@ static bool is_known(struct slice name)
     return known;
 }
 
-static bool takes_replica(enum s3_operation operation)
+/* Of what one Cairn sends to another. */
+static bool is_own(enum s3_operation operation, struct slice name)
 {
-    return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD ||
-           operation == S3_OPERATION_DELETE_OBJECT || operation == S3_OPERATION_REPLICATE_ATTRIBUTES ||
-           operation == S3_OPERATION_GET_BUCKET_VERSIONING;
+    bool takes_replica = operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD ||
+                         operation == S3_OPERATION_DELETE_OBJECT || operation == S3_OPERATION_REPLICATE_ATTRIBUTES ||
+                         operation == S3_OPERATION_GET_BUCKET_VERSIONING;
+    bool is_of_upload = operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART ||
+                        operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD;
+    return s3_name_equal(name, S3_MIRROR_HEADER) ? takes_replica || is_of_upload : takes_replica && s3_name_equal(name, S3_REPLICA_HEADER);
 }
 
 static enum s3_error not_offered(struct s3_error_info *err, const char *kind, struct slice name)
@@ -171,8 +175,7 @@ enum s3_error s3_known_names_check(const struct s3_request *request, unsigned *r
     struct slice value;
     *ret_ignored = 0;
     for (size_t cursor = 0; s3_value_next(request, &cursor, &name, &value);) {
-        if (!s3_name_starts(name, "x-amz-") || is_known(name) ||
-            (takes_replica(request->operation) && s3_name_equal(name, S3_REPLICA_HEADER))) {
+        if (!s3_name_starts(name, "x-amz-") || is_known(name) || is_own(request->operation, name)) {
             continue;
         }
         if (!reads) {

@@ -293,9 +293,10 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         return server_fail(e, 400, "there is no such kind of job: see 'cairn batch --help'");
     }
     unsigned status = admin_job_level_check(b.server, e);
-    status = status == 200 ? admin_site_writes_check(b.server, e) : status;
     status = status == 200 ? members_check(&b) : status;
     status = status == 200 ? batch_read(&b) : status;
+    bool only_reads = (b.head.kind == JOB_VERIFY || b.head.dry_run) && b.head.report.bucket_id == 0;
+    status = status == 200 && !only_reads ? admin_site_writes_check(b.server, e) : status;
     if (status == 200 && b.head.kind == JOB_CLONE && !b.head.dry_run) {
         status = bucket_clone_make(b.server, b.source.id, b.head.target.bucket, strcmp(b.kind->name, "snapshot") == 0,
                                    &b.head.target.bucket_id, e);

@@ -24,7 +24,7 @@ struct book {
 static const struct book of_targets = { &courier_trade, "target", "sends events to it: put a notification configuration without it first",
                                         0 };
 static const struct book of_remotes = { &replicator_trade, "remote",
-                                        "is replicated to it: put a replication configuration without it first",
+                                        "is replicated to it: put a replication configuration without it, or 'cairn site remove', first",
                                         REMOTE_IDS_FROM };
 
 struct targets {

@@ -103,10 +103,13 @@ static unsigned report_take(struct server *server, struct slice value, struct er
 static unsigned message_answer(struct server *server, const struct site_message *message, struct enc *ret_answer, struct error *e)
 {
     struct site_state state;
+    struct site_beat beat;
     unsigned status = site_state_get(server, &state, e);
+    status = status == 200 ? site_beat_get(server, &beat, e) : status;
     if (status != 200 || message->ask == SITE_JOIN) {
         enc_raw(ret_answer, server->credentials.cluster.bytes, sizeof(server->credentials.cluster.bytes));
-        return status == 200 ? join(server, &state, message->from, e) : status;
+        status = status == 200 ? join(server, &state, message->from, e) : status;
+        return status == 200 ? site_beat_put(server, &beat, message->beat, e) : status;
     }
     if (!is_same(message->to, server->credentials.cluster)) {
         return server_fail(e, 409, "it is another store than the one that was added: mend the remote, or 'cairn site remove' and add it");
@@ -114,9 +117,17 @@ static unsigned message_answer(struct server *server, const struct site_message 
     if (state.role != META_SITE_STAND_BY || !is_same(state.partner, message->from)) {
         return server_fail(e, SITE_REPLACED, "it has been promoted"); /* nothing else ends a stand-by */
     }
+    if (beat.count != message->beat && beat.count != message->beat + 1) {
+        return server_fail(e, 409, beat.count > message->beat
+                                       ? "it is ahead of this site, which was restored or rebuilt: promote it, or 'cairn site remove'"
+                                       : "it was restored or rebuilt, and lacks what it had: begin with an empty stand-by");
+    }
     switch (message->ask) {
+    case SITE_CHECK: return 200;
     case SITE_INDEX: return index_write(server, &message->place, ret_answer, e);
-    case SITE_TELL: return report_take(server, message->value, e);
+    case SITE_TELL:
+        status = site_beat_put(server, &beat, message->beat + 1, e);
+        return status == 200 ? report_take(server, message->value, e) : status;
     default: return site_item_take(server, &message->place, message->name, message->ask == SITE_PUT ? &message->value : NULL, e);
     }
 }

@@ -259,7 +259,7 @@ static unsigned tell(struct round *round)
     enc_free(&value);
     round->report.told_ms = env_wall_ms(watch->server->env);
     watch->memory.told_ns = env_now_ns(watch->server->env);
-    return status;
+    return status == 200 ? site_beat_put(watch->server, &watch->link.beat, watch->link.beat.count + 1, &round->e) : status;
 }
 
 static unsigned round_run(struct round *round)

@@ -13,6 +13,7 @@
 struct server_journal {
     struct server *server;
     struct block_cipher *cipher;
+    mirror_check *mirror_check;
     struct journal_shop shop, remotes_shop;
     struct journal_keeper *keeper;     /* NULL where the process has none, like the next */
     struct journal_delivery *delivery, *replication;
@@ -61,15 +62,18 @@ static void start_there(void *data)
         server_shop_fill(server, &journal->remotes_shop);
         journal->remotes_shop.cipher = journal->cipher;
         journal->remotes_shop.trade = &replicator_trade;
+        journal->remotes_shop.mirror_check = journal->mirror_check;
+        journal->remotes_shop.mirror_data = server;
         journal->replication = journal_delivery_start(&journal->remotes_shop);
         journal->delivery = journal_delivery_start(&journal->shop);
     }
 }
 
-struct server_journal *server_journal_start(struct server *server)
+struct server_journal *server_journal_start(struct server *server, mirror_check *check)
 {
     struct server_journal *journal = mem_zalloc(sizeof(*journal));
     journal->server = server;
+    journal->mirror_check = check;
     wait_run(server->completions, start_there, journal);
     return journal;
 }

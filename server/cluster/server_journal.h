@@ -8,13 +8,14 @@
 
 #include "common/base/codec.h"
 #include "common/base/sealed_box.h"
+#include "journal/journal_shop.h"
 
 #include <jansson.h>
 
 struct server;
 struct server_journal;
 
-struct server_journal *server_journal_start(struct server *server); /* from the main thread */
+struct server_journal *server_journal_start(struct server *server, mirror_check *check); /* from the main thread */
 /* These from any thread; NULL is fine. */
 void server_journal_metrics_write(struct server_journal *journal, struct enc *text);
 json_t *server_journal_json(struct server_journal *journal); /* sums over all buckets, a second old at most. Gives */

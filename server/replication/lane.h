@@ -19,6 +19,7 @@ struct partner {
     struct remote_config config;
     atomic_bool stops;
     _Atomic uint64_t paid_ns;       /* until when the bytes that were sent use up the bandwidth */
+    uint64_t checked_ns;            /* the driver's: until then it counts as the stand-by */
 };
 
 /* One destination of one bucket, for one turn. */

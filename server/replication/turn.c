@@ -10,6 +10,7 @@
 #define PAGE_CHANGES 500
 #define PAGE_ROWS 500
 #define STRIKES_MAX 10
+#define CHECK_NS UINT64_C(500000000)
 #define TURN_NS UINT64_C(5000000000) /* then no further key is begun: what is done is told, and other buckets have their turns */
 
 /* Keys with their items, in the order in which they are begun. */
@@ -133,10 +134,28 @@ static void shift_run(struct task *task)
     }
 }
 
+/* A mirror deletes and overwrites: it must not reach another site than its own, nor one that is further than this one. */
+static enum reason stand_by_check(struct lane *lane)
+{
+    struct partner *partner = lane->partner;
+    const struct journal_shop *shop = partner->shop;
+    struct error e = ERROR_INIT;
+    uint64_t now_ns = env_now_ns(shop->caller.env);
+    if (now_ns < partner->checked_ns) {
+        return REASON_NONE;
+    }
+    if (!shop->mirror_check(shop->mirror_data, lane->link, &partner->config, &e)) {
+        return lane_fail(lane, REASON_AWAY, "%s", e.text);
+    }
+    partner->checked_ns = now_ns + CHECK_NS;
+    return REASON_NONE;
+}
+
 static bool probe(struct run *run)
 {
     struct turn *turn = run->turn;
-    enum reason reason = turn->habit.is_probed ? REASON_NONE : lane_probe(&turn->lanes[0], &turn->habit.is_cairn);
+    enum reason reason = turn->slot == META_SLOT_MIRROR ? stand_by_check(&turn->lanes[0]) : REASON_NONE;
+    reason = reason != REASON_NONE || turn->habit.is_probed ? reason : lane_probe(&turn->lanes[0], &turn->habit.is_cairn);
     turn->habit.is_probed = reason == REASON_NONE;
     run->errand.is_cairn = turn->habit.is_cairn;
     if (reason != REASON_NONE) {

@@ -56,7 +56,7 @@ unsigned site_link_open(struct site_link *link, struct server *server, const str
     link->server = server;
     link->partner = state->partner;
     job_call_end(&call);
-    return status;
+    return status == 200 ? site_beat_get(server, &link->beat, e) : status;
 }
 
 /* ---- a message ---- */
@@ -83,6 +83,7 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     unsigned status = 200;
     message.from = link->server->credentials.cluster;
     message.to = link->partner;
+    message.beat = link->beat.count;
     site_message_seal(link->server->env, secret, &message, &box);
     id_hex(message.from.bytes, from);
     s3_call_init(&call, "POST", slice_str(SITE_PATH), SLICE_EMPTY);
@@ -97,6 +98,19 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     s3_call_end(&call);
     enc_free(&box);
     return status;
+}
+
+bool site_mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e)
+{
+    struct site_link borrowed = { .server = data, .config = *config, .link = link };
+    struct site_state state;
+    unsigned status = site_state_get(data, &state, e);
+    borrowed.partner = state.partner;
+    status = status != 200 || state.role == META_SITE_FIRST ? status : server_fail(e, 409, "this site is not mirrored any more");
+    status = status == 200 ? site_beat_get(data, &borrowed.beat, e) : status;
+    status = status == 200 ? site_link_ask(&borrowed, (struct site_message){ .ask = SITE_CHECK }, e) : status;
+    enc_free(&borrowed.text);
+    return status == 200;
 }
 
 /* ---- a place ---- */

@@ -12,6 +12,7 @@
 struct site_link {
     struct server *server;
     struct cluster_id partner;
+    struct site_beat beat;      /* as it was opened */
     struct enc box;             /* of the remote, as it was opened */
     struct remote_config config;
     struct s3_link *link;
@@ -23,7 +24,9 @@ struct site_link {
 unsigned site_link_open(struct site_link *link, struct server *server, const struct site_state *state, const atomic_bool *stops,
                         struct error *e);
 void site_link_close(struct site_link *link);
-/* Fills in `from` and `to`. The stand-by's status with its reason, or 502. */
+/* Is this the stand-by, and has neither site gone back in time? As journal_shop.mirror_check; data: the server. */
+bool site_mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e);
+/* Fills in `from`, `to` and `beat`. The stand-by's status with its reason, or 502. */
 unsigned site_link_ask(struct site_link *link, struct site_message message, struct error *e);
 
 /*

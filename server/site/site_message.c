@@ -52,6 +52,7 @@ void site_message_seal(struct env *env, const char *secret, const struct site_me
     enc_u8(&text, message->ask);
     enc_raw(&text, message->from.bytes, sizeof(message->from.bytes));
     enc_raw(&text, message->to.bytes, sizeof(message->to.bytes));
+    enc_u64(&text, message->beat);
     enc_u8(&text, message->place.scope);
     enc_bytes(&text, message->place.bucket);
     enc_bytes(&text, message->name);
@@ -65,6 +66,7 @@ bool site_message_open(const char *secret, struct slice box, struct enc *ret_tex
     *ret = (struct site_message){ .ask = dec_u8(&dec) };
     dec_copy(&dec, ret->from.bytes, sizeof(ret->from.bytes));
     dec_copy(&dec, ret->to.bytes, sizeof(ret->to.bytes));
+    ret->beat = dec_u64(&dec);
     ret->place.scope = dec_u8(&dec);
     ret->place.bucket = dec_bytes(&dec);
     ret->name = dec_bytes(&dec);

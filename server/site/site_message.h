@@ -19,12 +19,14 @@ enum site_ask {
     SITE_PUT,
     SITE_REMOVE,
     SITE_TELL,   /* the value is a report */
+    SITE_CHECK,  /* nothing but what every message is checked for: objects may follow */
     SITE_ASK_END,
 };
 
 struct site_message {
     uint8_t ask; /* enum site_ask */
     struct cluster_id from, to;
+    uint64_t beat; /* the sender's: struct site_beat */
     struct site_place place;
     struct slice name, value;
 };

@@ -1,8 +1,10 @@
 #include "server/site/site_state.h"
 
+#include "server/replication/remote_config.h"
 #include "server/server.h"
 
 #define VERSION 1
+#define BEAT_ROW REMOTE_IDS_FROM /* no remote has it */
 #define ARENA_BYTES (8u << 20)
 
 unsigned site_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e)
@@ -84,6 +86,34 @@ unsigned site_state_put(struct server *server, const struct site_state *state, b
     enc_uint(&value, state->since_ms);
     enc_bytes(&value, slice_str(state->remote));
     return setting_put(server, META_SETTING_SITE, &value, false, e);
+}
+
+/* ---- the beat ---- */
+
+unsigned site_beat_get(struct server *server, struct site_beat *ret, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    const struct meta_query query = job_row_query(META_JOB_DUTY, BEAT_ROW);
+    unsigned status = site_ask(server, &call, &query, e);
+    const struct meta_job *row = job_row_found(&call.op, BEAT_ROW);
+    struct dec dec = dec_of(row != NULL ? row->value : SLICE_EMPTY);
+    *ret = (struct site_beat){ .count = dec_uint(&dec), .generation = row != NULL ? row->generation : 0 };
+    job_call_end(&call);
+    return status;
+}
+
+unsigned site_beat_put(struct server *server, const struct site_beat *was, uint64_t count, struct error *e)
+{
+    struct enc value = ENC_INIT;
+    uint8_t outcome = META_OK;
+    enc_uint(&value, count);
+    const struct meta_job_change change = { .action = META_ROW_PUT,
+                                            .job = { META_JOB_DUTY, BEAT_ROW, was->generation, enc_slice(&value) } };
+    unsigned status = site_propose(server, (struct meta_command){ .type = META_CMD_JOB_STEP,
+                                                                  .job_step = { .count = 1, .changes = &change } }, false,
+                                   &outcome, e);
+    enc_free(&value);
+    return status != 200 || outcome == META_OK ? status : server_fail(e, 503, "another process has counted meanwhile");
 }
 
 /* ---- the report ---- */

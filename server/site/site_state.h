@@ -31,6 +31,14 @@ struct site_report {
     char held_by[ERROR_TEXT_BYTES];  /* why the cursor stands; empty: it moves */
 };
 
+/*
+ * Counts the reports that the stand-by has heard: first there, then at the first site. A site that was restored from a copy, or rebuilt,
+ * has fallen behind in it, and stays so. It is a row of jobs: those go with a rebuild, and a leader of the past cannot set it back.
+ */
+struct site_beat { uint64_t count, generation; };
+unsigned site_beat_get(struct server *server, struct site_beat *ret, struct error *e);
+unsigned site_beat_put(struct server *server, const struct site_beat *was, uint64_t count, struct error *e);
+
 unsigned site_state_get(struct server *server, struct site_state *ret, struct error *e);
 /* With is_new the report of an earlier pair goes first. */
 unsigned site_state_put(struct server *server, const struct site_state *state, bool is_new, struct error *e);

@@ -21,6 +21,7 @@
 #include "server/files/first_start.h"
 #include "server/proof/disk_logs.h"
 #include "server/server.h"
+#include "server/site/site_link.h"
 #include "server/start/server_steps.h"
 #include "server/start/stop_watch.h"
 #include "server/users/users_lookup.h"
@@ -295,7 +296,7 @@ enum errc server_step_session(struct server *server, struct error *e)
     }
     atomic_store(&server->background, background_start(server, disk_logs_kick));
     atomic_store(&server->jobs, server_jobs_start(server));
-    atomic_store(&server->journal, server_journal_start(server));
+    atomic_store(&server->journal, server_journal_start(server, site_mirror_check));
     return ERRC_OK;
 }
 

@@ -10,6 +10,8 @@ import itertools
 import json
 import os
 import random
+import shutil
+import subprocess
 import threading
 import time
 import types
@@ -197,7 +199,7 @@ def everything_is_mirrored(world):
     sent = b"".join(seen) + (first.up.log + second.up.log).encode()
     true(b"/_cairn/site" in sent and all(secret.encode() not in sent for secret in (ann[1], bob[1], second.keys[1])), "secrets")
     has(second.up.http("/metrics")[1], 'cairn_site_role{role="stand-by"} 1')
-    equal(first.up.s3().request("PUT", "/kept/x", "", b"x", {"cairn-mirror": "1"}).status, 503, "the mirror's header, past a Deny")
+    equal(first.up.s3().request("PUT", "/kept/x", "", b"x", {"x-amz-cairn-mirror": "1"}).status, 503, "the mirror's header, past a Deny")
     first.stop()
     second.stop()
 
@@ -338,6 +340,67 @@ def history_check(s3, history, cursor_ms):
     return sum(ms < cursor_ms for ms in times), sum(ms >= cursor_ms for ms in times)
 
 
+def copy_of(store):
+    """Returns what puts the store back to now."""
+    store.stop()
+    for folder in store.dirs:
+        subprocess.run(["cp", "-a", "--sparse=always", folder, folder + ".copy"], check=True)
+    store.start()
+
+    def restore():
+        store.stop()
+        for folder in store.dirs:
+            shutil.rmtree(folder)
+            os.rename(folder + ".copy", folder)
+        store.start()
+    return restore
+
+
+def pair(world, name):
+    first, second = Store(world, name), Store(world, f"{name}-second")
+    link = Link(second.port)
+    first.s3.create_bucket(**PLAIN)
+    first.s3.put_object(**PLAIN, Key="k", Body=name.encode())
+    join(first, second, link.url)
+    reached(second)
+    return first, second, link
+
+
+def waits_for(store, words):
+    within(30, words, lambda: words in (store.shown("plain")["error"] or ""))
+
+
+def a_site_that_goes_back_destroys_nothing(world):
+    first, second, link = pair(world, "first")
+    link.cut()
+    first.s3.delete_object(**PLAIN, Key="k")
+    first_back = copy_of(first)
+    link.cut(False)
+    first.s3.put_object(**PLAIN, Key="k", Body=b"later")
+    user(first, "ann", "readonly")
+    for _ in range(2):
+        first.s3.put_object(**PLAIN, Key="more", Body=b"x")
+        reached(second)
+    first_back()
+    held(first, "ahead of this site")
+    waits_for(first, "ahead of this site")
+    equal((second.s3.get_object(**PLAIN, Key="k")["Body"].read(), len(second.verb("user", "list")["users"])), (b"later", 1), "the stand-by")
+    second.verb("batch", "verify", "s3://plain")
+
+    other, its_second, _ = pair(world, "other")
+    its_back = copy_of(its_second)
+    first.remote("far", its_second.url, its_second.keys, "--replace")
+    waits_for(first, "another store")
+    equal(its_second.s3.get_object(**PLAIN, Key="k")["Body"].read(), b"other", "the stand-by of another site")
+    moment = now_ms()
+    for _ in range(2):
+        other.s3.put_object(**PLAIN, Key="lost", Body=b"x")
+        reached(other)
+    its_back()
+    held(other, "lacks what it had")
+    true(its_second.verb("site", "promote")["cursor_ms"] < moment, "a cursor past what it has")
+
+
 def the_first_site_is_lost(world):
     with_cluster(lambda cluster: rehearsal(world, Big(cluster)), nodes=3, disks=1, gateways=1)
 
@@ -391,7 +454,8 @@ def rehearsal(world, second):
     third.stop()
 
 
-CASES = {case.__name__: case for case in (everything_is_mirrored, a_stand_by_only_reads, it_converges_alone, the_first_site_is_lost)}
+CASES = {case.__name__: case for case in (everything_is_mirrored, a_stand_by_only_reads, it_converges_alone,
+                                          a_site_that_goes_back_destroys_nothing, the_first_site_is_lost)}
 
 if __name__ == "__main__":
     run_cases("sites", CASES)
