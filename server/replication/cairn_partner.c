@@ -102,6 +102,7 @@ enum reason cairn_partner_send(struct lane *lane, struct sending *sending)
     }
     reason = transfer_run(lane, &transfer);
     sending->is_there = lane->has_made;
+    sending->is_gone = transfer.is_gone;
     return reason == REASON_NONE && (transfer.is_there || is_long(&version->attributes)) ? offer(lane, sending) : reason;
 }
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #define ARENA_BYTES (8u << 20)
+#define SUCCESSORS_MAX 3
 
 enum reason lane_fail(struct lane *lane, enum reason reason, const char *format, ...)
 {
@@ -171,28 +172,34 @@ static void sending_plan(const struct lane *lane, struct meta_replication_rule *
 }
 
 /*
- * A null version was replaced or deleted before its turn, and the stand-by may have a still older one. So that the reader's cursor stands
- * for "this or something later is there", the key's null version goes as it is now. Its bit stays for its own change.
+ * A null version was replaced or deleted before it was read, and the stand-by may have a still older one. So that the reader's cursor
+ * stands for "this or something later is there", the key's null version goes as it is now. Its bit stays for its own change.
  */
 static enum reason successor_send(struct lane *lane, const struct item *item)
 {
-    struct meta_replication_rule rule;
-    struct sending sending = { .is_owed = true };
-    enum reason reason = lane_look(lane, &(struct meta_version_ref){ .null_version = true });
-    if (reason != REASON_NONE || lane_version(lane)->outcome != META_OK) {
-        return reason != REASON_NONE ? reason : cairn_partner_delete(lane, item);
+    for (unsigned tries = 0; tries < SUCCESSORS_MAX; tries++) {
+        struct meta_replication_rule rule;
+        struct sending sending = { .is_owed = true };
+        enum reason reason = lane_look(lane, &(struct meta_version_ref){ .null_version = true });
+        if (reason != REASON_NONE || lane_version(lane)->outcome != META_OK) {
+            return reason != REASON_NONE ? reason : cairn_partner_delete(lane, item);
+        }
+        sending_plan(lane, &rule, &sending);
+        reason = sending.rule != NULL ? cairn_partner_send(lane, &sending) : REASON_NONE;
+        if (!sending.is_gone) {
+            return reason;
+        }
     }
-    sending_plan(lane, &rule, &sending);
-    return sending.rule != NULL ? cairn_partner_send(lane, &sending) : REASON_NONE;
+    return lane_fail(lane, REASON_SOURCE, "it is overwritten faster than it is read");
 }
 
-static bool is_last_null(const struct batch *batch, const struct item *item)
+static bool needs_successor(const struct lane *lane, const struct batch *batch, const struct item *item)
 {
     const struct item *later = item + 1;
     while (later < batch->items + batch->count && !later->was_null) {
         later++;
     }
-    return item->was_null && later == batch->items + batch->count;
+    return lane->errand->slot == META_SLOT_MIRROR && item->was_null && later == batch->items + batch->count;
 }
 
 static enum reason version_work(struct lane *lane, const struct batch *batch, struct item *item)
@@ -201,8 +208,7 @@ static enum reason version_work(struct lane *lane, const struct batch *batch, st
     const struct meta_object_reply *version = lane_version(lane);
     enum reason reason = lane_look(lane, &item->version);
     if (reason != REASON_NONE || version->outcome != META_OK) {
-        bool is_followed = reason == REASON_NONE && lane->errand->slot == META_SLOT_MIRROR && is_last_null(batch, item);
-        return is_followed ? successor_send(lane, item) : reason;
+        return reason == REASON_NONE && needs_successor(lane, batch, item) ? successor_send(lane, item) : reason;
     }
     const struct meta_row_replication *bits = &version->row.replication;
     struct sending sending = { .is_new = item->is_new && lane->errand->is_smooth,
@@ -218,6 +224,9 @@ static enum reason version_work(struct lane *lane, const struct batch *batch, st
     item->was_marker = version->row.delete_marker;
     if (sending.rule != NULL) {
         reason = lane->errand->is_cairn ? cairn_partner_send(lane, &sending) : plain_partner_send(lane, &sending);
+    }
+    if (sending.is_gone && needs_successor(lane, batch, item)) {
+        return successor_send(lane, item);
     }
     item->was_sent = lane->has_made;
     item->mark.state = reason != REASON_NONE ? META_MARK_FAILED : sending.is_there ? META_MARK_COPIED : META_MARK_NONE;

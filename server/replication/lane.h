@@ -98,6 +98,7 @@ struct transfer {
     void (*commit)(struct lane *lane, struct s3_call *call); /* likewise to PutObject or CompleteMultipartUpload */
     struct slice storage_class;                              /* empty: the version's, where the other side knows that */
     bool is_there;                                           /* set: the other side has answered that it has the version */
+    bool is_gone;                                            /* set: the version was deleted or replaced before it was read */
 };
 /* The bytes of lane_version(), with its headers, in the parts that it has. A version that is deleted meanwhile is no failure. */
 enum reason transfer_run(struct lane *lane, struct transfer *transfer);
@@ -110,6 +111,7 @@ struct sending {
     bool is_new;                    /* it cannot be there */
     bool is_owed;                   /* else it is only offered, and may never have been there */
     bool is_there;                  /* set: afterwards */
+    bool is_gone;                   /* set, by a Cairn's: it was deleted or replaced here before it was read */
 };
 enum reason cairn_partner_send(struct lane *lane, struct sending *sending);
 enum reason cairn_partner_delete(struct lane *lane, const struct item *item);

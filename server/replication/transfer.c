@@ -236,5 +236,6 @@ enum reason transfer_run(struct lane *lane, struct transfer *transfer)
         reason = send(&run);
     }
     lane->has_made = reason == REASON_NONE;
+    transfer->is_gone = run.is_gone;
     return run.is_gone || transfer->is_there ? REASON_NONE : reason;
 }

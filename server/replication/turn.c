@@ -400,7 +400,9 @@ static bool errand_make(struct run *run)
                                    .since = destination.since,
                                    .slot = turn->slot,
                                    .far_bucket = destination.bucket.len > 0 ? destination.bucket : page->journal.bucket,
-                                   .is_smooth = turn->habit.is_smooth, .is_patient = turn->habit.strikes < STRIKES_MAX };
+                                   .is_smooth = turn->habit.is_smooth,
+                                   /* a site's cursor would not notice a version that is passed over and then overwritten */
+                                   .is_patient = turn->slot == META_SLOT_MIRROR || turn->habit.strikes < STRIKES_MAX };
     run->cursor = page->reader.cursor;
     run->dropped = meta_reader_lost(&page->journal, &page->reader);
     return page->outcome == META_OK && (page->reader.closed || slice_equal_str(destination.remote, turn->partner->name));

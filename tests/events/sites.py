@@ -290,20 +290,34 @@ def it_converges_alone(world):
     first.remote("far", link.url, second.keys, "--replace")
     reached(second)
     assert_alike(first, second)
-    an_overwrite_hides_nothing(first, second, link)
+    an_overwrite_hides_nothing(first, second, link, in_its_turn=False)
+    link.watch = lambda _data: True
+    reached(second)
+    an_overwrite_hides_nothing(first, second, link, in_its_turn=True)
     first.stop()
     second.stop()
 
 
-def an_overwrite_hides_nothing(first, second, link):
-    """A null version is replaced before its turn, by one that is a page of the journal further on and does not get through either."""
-    s3, stopped = first.s3, []
-    link.watch = lambda data: b"no way" not in data or stopped.append(data)
+def an_overwrite_hides_nothing(first, second, link, in_its_turn):
+    """A null version is replaced by one that is a page of the journal further on and does not get through either: before its turn, or
+    between the offer and the reading of its bytes."""
+    s3, stopped, arm, offered, go_on = first.s3, [], threading.Event(), threading.Event(), threading.Event()
+
+    def watch(data):
+        if arm.is_set() and b"/kept/key?replica" in data:
+            offered.set()
+            go_on.wait(20)
+        return b"no way" not in data or stopped.append(data)
+    link.watch = watch
     s3.put_object(**KEPT, Key="key", Body=b"no way")
     acknowledged = now_ms()
     held(second, "waits")
+    if in_its_turn:
+        arm.set()
+        true(offered.wait(20), "it is offered again")
     s3.delete_objects(**KEPT, Delete={"Objects": [{"Key": "filler"}] * 500})
     s3.put_object(**KEPT, Key="key", Body=b"no way either")
+    go_on.set()
     within(20, "the later one is tried", lambda: any(b"either" in data for data in stopped))
     contacts = set()
     shown = site_of(second, "two more rounds", lambda shown: contacts.add(shown["last_contact"]) or len(contacts) > 2)
