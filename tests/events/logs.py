@@ -188,6 +188,12 @@ def found(up, *words):
     return [json.loads(line) for line in text(up, "audit", "find", "--json", *words).splitlines()]
 
 
+def apart(answer):
+    """Records of one millisecond are in no order: the next request begins in a later one."""
+    time.sleep(0.002)
+    return answer
+
+
 def who_deleted_this_key(world):
     path = os.path.join(world.dir("audit"), "audit.json")
     dirs, up, s3 = begin(world, "--audit-file", path)
@@ -198,11 +204,11 @@ def who_deleted_this_key(world):
         {"Sid": "Open", "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::bucket/*"},
         {"Sid": "Keep", "Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::bucket/kept"}]})))
     key = 'a "b"\n/ü'
-    version = ok(s3.put("bucket", key, b"12")).headers["x-amz-version-id"]
-    ok(s3.raw(s3.head("GET", "/bucket/a%20%22b%22%0A/%C3%BC", {"host": "anybody"})))
-    marker = ok(document(ann, "/bucket", "delete=", deletion("kept", key), "POST")).value("DeleteMarkerVersionId")
+    version = apart(ok(s3.put("bucket", key, b"12"))).headers["x-amz-version-id"]
+    apart(ok(s3.raw(s3.head("GET", "/bucket/a%20%22b%22%0A/%C3%BC", {"host": "anybody"}))))
+    marker = apart(ok(document(ann, "/bucket", "delete=", deletion("kept", key), "POST"))).value("DeleteMarkerVersionId")
     ok(ann.request("DELETE", "/bucket/a%20%22b%22%0A/%C3%BC", f"versionId={version}"))
-    equal(up.s3(made["access_key"], "wrong").get("bucket", "kept").status, 403, "a wrong secret")
+    equal(apart(up.s3(made["access_key"], "wrong").get("bucket", "kept")).status, 403, "a wrong secret")
     equal(s3.raw(s3.head("PUT", "/bucket/kept", {"host": "anybody", "content-length": "0"})).status, 403, "nobody")
     url = s3.presign("GET", "/bucket/signed", 60)
     equal(s3.raw(s3.head("GET", url, {"host": f"{s3.host}:{s3.port}"})).status, 404, "presigned")
@@ -261,10 +267,10 @@ def the_refusal_is_what_is_recorded(world):
     ok(document(s3, "/bucket", "website=", "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument>"
                 "<ErrorDocument><Key>error.html</Key></ErrorDocument></WebsiteConfiguration>"))
     answer = S3("127.0.0.1", port, "", "").raw(s3.head("GET", "/secret", {"host": "bucket", "user-agent": "browser"}))
-    equal((answer.status, answer.body), (403, b"no"), "the error document")
+    equal((apart(answer).status, answer.body), (403, b"no"), "the error document")
     ok(document(s3, "/bucket", "publicAccessBlock=", "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls>"
                 "</PublicAccessBlockConfiguration>"))
-    equal(s3.put("bucket", "open", b"", {"x-amz-acl": "public-read"}).status, 403, "a public ACL")
+    equal(apart(s3.put("bucket", "open", b"", {"x-amz-acl": "public-read"})).status, 403, "a public ACL")
     ok(document(s3, "/bucket", "delete=", deletion("k" * 100000), "POST"))
     within(10, "written", lambda: len(found(up, "--refused")) == 3)
     page, blocked, entry = found(up, "--refused")
