@@ -21,7 +21,7 @@ struct run {
     struct lane *lane;
     struct transfer *transfer;
     struct slice storage_class;
-    bool is_gone, class_is_unknown;
+    bool class_is_unknown;
 
     /* of an upload */
     struct enc upload_id, list;
@@ -82,7 +82,7 @@ static enum reason call_run(struct run *run, struct s3_call *call, uint64_t leng
     enum reason reason = lane_call(run->lane, call);
     source_stream_close(&stream);
     struct slice code = s3_call_answer_text(call, "Code");
-    run->is_gone = stream.is_gone;
+    run->transfer->is_gone = stream.is_gone;
     run->class_is_unknown = slice_equal_str(code, "InvalidStorageClass");
     run->transfer->is_there = run->lane->errand->is_cairn && slice_equal_str(code, "ConditionalRequestConflict");
     return stream.reason != REASON_NONE ? stream.reason : reason;
@@ -122,8 +122,8 @@ static enum reason parts_ask(struct run *run, uint16_t after)
     const struct meta_query query = { .type = META_QRY_OBJECT_PARTS, .bucket_id = run->lane->errand->bucket_id, .key = run->lane->key,
                                       .version.seq = lane_version(run->lane)->row.seq, .has_version = true, .part_number = after };
     enum reason reason = lane_ask(run->lane, &run->parts, &query);
-    run->is_gone = reason == REASON_NONE && (run->parts.op.parts.outcome != META_OK || run->parts.op.parts.count == 0);
-    return run->is_gone ? REASON_SOURCE : reason;
+    run->transfer->is_gone = reason == REASON_NONE && (run->parts.op.parts.outcome != META_OK || run->parts.op.parts.count == 0);
+    return run->transfer->is_gone ? REASON_SOURCE : reason;
 }
 
 static enum reason upload_begin(struct run *run)
@@ -168,7 +168,7 @@ static enum reason part_send(struct run *run, const struct meta_part *part)
         base64_header(&call, checksum_header(run->algorithm), part->checksum.value);
     }
     enum reason reason = call_run(run, &call, part->size);
-    for (unsigned tries = 1; tries < PART_TRIES && (reason == REASON_AWAY || reason == REASON_BUSY) && !run->is_gone; tries++) {
+    for (unsigned tries = 1; tries < PART_TRIES && (reason == REASON_AWAY || reason == REASON_BUSY) && !run->transfer->is_gone; tries++) {
         for (unsigned pauses = 0; pauses < 1u << tries && !atomic_load(&run->lane->partner->stops); pauses++) {
             (void)nanosleep(&(struct timespec){ .tv_nsec = PART_PAUSE_MS * 1000000L }, NULL);
         }
@@ -236,6 +236,5 @@ enum reason transfer_run(struct lane *lane, struct transfer *transfer)
         reason = send(&run);
     }
     lane->has_made = reason == REASON_NONE;
-    transfer->is_gone = run.is_gone;
-    return run.is_gone || transfer->is_there ? REASON_NONE : reason;
+    return transfer->is_gone || transfer->is_there ? REASON_NONE : reason;
 }
