@@ -124,7 +124,8 @@ class ControlPlane:
                      "-addext", f"subjectAltName=IP:{self.address},IP:10.96.0.1,DNS:kubernetes.default.svc",
                      "-keyout", key, "-out", self.certificate], None)
         store, peers = f"http://127.0.0.1:{client}", f"http://127.0.0.1:{peer}"
-        self.spawn("etcd", program("etcd"), "--data-dir", self.path("etcd"), "--listen-client-urls", store, "--advertise-client-urls", store,
+        self.spawn("etcd", program("etcd"), "--data-dir", self.path("etcd"), "--listen-client-urls", store,
+                   "--advertise-client-urls", store,
                    "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", f"default={peers}")
         tokens = self.write("tokens", f"{self.token},admin,admin,system:masters\n")
         on_loopback = ["--endpoint-reconciler-type=none"] if self.address.startswith("127.") else []  # an endpoint may not be there
