@@ -58,6 +58,7 @@ struct server_admin {
     struct auth_config auth;           /* used on the loop only */
     struct block_cipher *version_cipher;
     struct quota_watch *quotas;        /* of a voter */
+    struct name_watch *names;          /* likewise */
     struct site_watch *site;           /* likewise */
     atomic_uint verbs;                 /* begun and not yet ended there */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */

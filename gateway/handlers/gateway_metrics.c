@@ -41,6 +41,10 @@ void gateway_account(struct gateway *gateway, const struct gateway_access *acces
     } else {
         count(&counters->canceled, 1);
     }
+    /* 501 is the client's, and so is the SlowDown of a rate, which has no cause. */
+    if (access->cause.len > 0 && (access->cut || (access->status >= 500 && access->status != 501))) {
+        count(&gateway->failed, 1);
+    }
     count(&counters->latency_us_sum, access->duration_us);
     count(&counters->latency[latency_bucket(access->duration_us)], 1);
     count(&gateway->received_bytes, access->received_bytes);
@@ -152,6 +156,8 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
                "# HELP cairn_s3_ignored_headers_total Unknown x-amz- headers of reads; a write that has one is refused.\n"
                "# TYPE cairn_s3_ignored_headers_total counter\ncairn_s3_ignored_headers_total %" PRIu64 "\n",
                stats.ignored_headers);
+    metric_text_family(out, "cairn_s3_requests_failed_total", "counter", "Requests that got 5xx or were cut for a reason inside the store.");
+    enc_format(out, "cairn_s3_requests_failed_total %" PRIu64 "\n", atomic_load(&gateway->failed));
     write_quota_refusals(gateway, out);
     transform_view_metrics_write(&gateway->transforms, out);
     bucket_meters_write(gateway->meters, out);

@@ -36,7 +36,7 @@ struct gateway {
     struct overload overload[GATEWAY_LOOPS_MAX];    /* likewise */
     struct data_budget documents[2];                /* upload_body.h: of users, of those without credentials */
     struct gateway_counters counters[S3_OPERATION_COUNT];
-    _Atomic uint64_t received_bytes, sent_bytes, active, refused, ignored_headers;
+    _Atomic uint64_t received_bytes, sent_bytes, active, refused, failed, ignored_headers;
     _Atomic uint64_t quota_refused[META_QUOTA_USER + 1]; /* by scope */
     atomic_bool has_quotas;              /* as the watch saw last */
     struct limits_watch *watch;          /* its executor's; NULL: none runs */

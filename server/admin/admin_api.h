@@ -27,6 +27,8 @@ bool admin_authenticate(struct server *server, struct admin_call *call);
 void admin_request_read(struct server *server, struct http_request *http, admin_on_call *on_call);
 /* Who has changed what, and whether it was done: before the answer, in the log and the file of --audit-log. On server->admin_jobs. */
 void admin_change_log(const struct server *server, const char *peer, const struct admin_request *request, unsigned status);
+/* admin_status.c, on voters: would a new object of an ordinary bucket find a place? NULL: yes; else why not. Any thread */
+const char *server_writes_refused(struct server *server);
 /* server_observe.c: what /metrics says of this process. for_root: the caller has proved the root keys, and is told names */
 void server_metrics_write(struct server *server, bool for_root, struct enc *text);
 json_t *server_mirrors_json(struct server *server);

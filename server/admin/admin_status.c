@@ -171,8 +171,7 @@ static json_t *repair_json(struct server *server, const struct strength *strengt
     return json;
 }
 
-/* Would a new object of an ordinary bucket find a place? NULL: yes. */
-static const char *writes_refused(struct server *server)
+const char *server_writes_refused(struct server *server)
 {
     static const struct extent_id any;
     struct cluster_map_placement placed;
@@ -202,7 +201,7 @@ static void status_fill(struct server *server, const struct meta_status *status,
     uint64_t degraded = strength->stripes - strength->stripes_full + voter.replicas_behind;
     (void)snprintf(code, sizeof(code), "%u+%u", server->class_k, server->class_m);
     unsigned doubts = disk_logs_doubts(server->proof.disk_logs, NULL);
-    const char *refused = writes_refused(server);
+    const char *refused = server_writes_refused(server);
     (void)json_object_set_new(json, "state", json_string(state_text(strength, degraded + doubts + (refused != NULL ? 1 : 0))));
     (void)json_object_set_new(json, "writes_refused", refused != NULL ? json_string(refused) : json_null());
     (void)json_object_set_new(json, "version", json_string(CAIRN_VERSION));

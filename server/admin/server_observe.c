@@ -2,6 +2,8 @@
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/name_watch.h"
+#include "server/admin/process_metrics.h"
 #include "server/admin/quota_watch.h"
 #include "server/admin/site_watch.h"
 #include "server/cluster/cluster.h"
@@ -96,6 +98,7 @@ static void metadata_write(struct server *server, struct enc *text)
 {
     struct voter_status status;
     voter_status(server->voter, &status);
+    single(text, "cairn_metadata_leader", "gauge", "1 while this voter leads.", status.leading ? 1 : 0);
     single(text, "cairn_raft_term", "gauge", "Current raft term.", status.term);
     single(text, "cairn_raft_commit_index", "gauge", "Highest committed log index.", status.commit_index);
     single(text, "cairn_raft_applied_index", "gauge", "Highest applied log index.", status.applied_index);
@@ -131,6 +134,8 @@ static void stored_write(const struct server_poll_view *view, struct enc *text)
     single(text, "cairn_stripes", "gauge", "Stripes.", meta->stripes);
     single(text, "cairn_stripes_to_repair", "gauge",
            "Stripes with a shard marked missing or in a smaller code than their class.", meta->stripes_degraded);
+    single(text, "cairn_extents_unreadable", "gauge", "Extents with more shards marked missing than their code makes up for.",
+           meta->extents_unreadable);
     single(text, "cairn_repair_queue_extents", "gauge", "Extents that wait for repair.",
            meta->extents - meta->extents_full);
     single(text, "cairn_gc_queue_items", "gauge", "Deleted extents and objects that wait to be freed.", meta->gc_items);
@@ -202,6 +207,23 @@ static void front_write(struct server *server, struct enc *text)
     single(text, "cairn_http_timeouts_total", "counter", "Head, body and write deadlines that passed.", stats.timeouts);
 }
 
+static void process_write(struct server *server, struct enc *text)
+{
+    char id[ID_HEX_BYTES];
+    id_hex(server->dirs.cluster.bytes, id);
+    family(text, "cairn_process_info", "gauge", "1, with the role of this process and the id of its store.");
+    enc_format(text, "cairn_process_info{role=\"%s\",cluster_id=\"%s\"} 1\n", server_command_name(server->options.command), id);
+    process_metrics_write(text);
+}
+
+static void price_write(double price, struct enc *text)
+{
+    if (price > 0) {
+        family(text, "cairn_cost_per_gib_month", "gauge", "What a GiB costs for 730 hours: --cost-per-gib-month.");
+        enc_format(text, "cairn_cost_per_gib_month %.15g\n", price);
+    }
+}
+
 void server_metrics_write(struct server *server, bool for_root, struct enc *text)
 {
     bool names = for_root || server->options.metrics_names;
@@ -210,6 +232,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     family(text, "cairn_build_info", "gauge", "Version of the program.");
     enc_format(text, "cairn_build_info{version=\"%s\"} 1\n", CAIRN_VERSION);
     single(text, "cairn_ready", "gauge", "1 while requests are served.", server_ready(server) ? 1 : 0);
+    process_write(server, text);
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);
     }
@@ -222,6 +245,9 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         metadata_write(server, text);
         stored_write(view, text);
         fsck_write(server, text);
+        single(text, "cairn_writes_refused", "gauge", "1 while a new object would find no place.", server_writes_refused(server) != NULL);
+        name_watch_write(server->admin.names, names, text);
+        price_write(names ? server->options.cost_per_gib_month : 0, text);
         quota_watch_write(server->admin.quotas, names, text);
         site_watch_write(server->admin.site, text);
     }

@@ -1,6 +1,7 @@
 /* Start and end of the admin port, and of what its verbs prove. */
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/name_watch.h"
 #include "server/admin/quota_watch.h"
 #include "server/admin/site_watch.h"
 #include "server/proof/disk_logs.h"
@@ -36,6 +37,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->proof.disk_logs = server->voter != NULL ? disk_logs_create(server) : NULL;
         server->proof.salvage = server->voter != NULL && server->cluster != NULL ? salvage_create(server) : NULL;
         server->admin.quotas = quota_watch_start(server);
+        server->admin.names = name_watch_start(server);
         server->admin.site = site_watch_start(server);
         const struct http_front_options front = {
             .env = server->env,
@@ -94,5 +96,6 @@ void server_admin_end(struct server *server)
         loop_destroy(server->admin.loop);
     }
     quota_watch_stop(server->admin.quotas);
+    name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);
 }
