@@ -15,6 +15,7 @@
 #define NAMESPACE_HEADER "x-amz-bucket-namespace"
 #define LOCK_HEADER "x-amz-bucket-object-lock-enabled"
 #define OWNERSHIP_HEADER "x-amz-object-ownership"
+#define OWNER_HEADER "x-amz-cairn-owner" /* ours; named so that a signature must cover it */
 #define DOCUMENTS_MAX 5
 #define ROOTS_BUCKET "minio" /* its keys are the paths of health checks and of MinIO's admin API (server/minio/minio_door.h) */
 
@@ -22,6 +23,7 @@ struct create_state {
     struct meta_document documents[DOCUMENTS_MAX];
     uint32_t document_count;
     struct meta_command command;
+    struct slice owner; /* canonical id */
     struct slice acl; /* empty: private */
     struct s3_create_bucket_request wanted;
     struct access_document document;
@@ -130,7 +132,7 @@ static void create_decided(struct request *r)
         return;
     }
     const struct meta_result *result = &call->op.result;
-    if (result->outcome == META_BUCKET_EXISTS && !slice_equal(result->bucket.owner, r->auth.principal->account.canonical_id)) {
+    if (result->outcome == META_BUCKET_EXISTS && !slice_equal(result->bucket.owner, state->owner)) {
         request_fail_with(r, S3_ERROR_BUCKET_ALREADY_EXISTS, NULL);
         return;
     }
@@ -191,10 +193,11 @@ static void create_propose(struct request *r)
 {
     const struct gateway_config *config = request_config(r);
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE };
+    struct create_state *state = r->state;
     bool lock = wants_lock(r);
     command.bucket_create.bucket = (struct meta_bucket){
         .name = r->s3.bucket,
-        .owner = r->auth.principal->account.canonical_id,
+        .owner = state->owner,
         .region = config->s3.region,
         .created_ms = r->wall_ms,
         .versioning = lock ? META_VERSIONING_ENABLED : META_VERSIONING_UNSET, /* a lock is one of versions */
@@ -202,7 +205,6 @@ static void create_propose(struct request *r)
         .class_k = config->class_k,
         .class_m = config->class_m,
     };
-    struct create_state *state = r->state;
     const struct s3_create_bucket_request *wanted = &state->wanted;
     if (wanted->tag_count > 0) {
         struct enc text = ENC_INIT;
@@ -297,8 +299,7 @@ static void block_add(struct request *r, struct create_state *state)
 
 static enum s3_error documents_make(struct request *r, struct create_state *state)
 {
-    struct slice id = r->auth.principal->account.canonical_id;
-    struct acl_place place = { .is_bucket = true, .owner = id, .bucket_owner = id };
+    struct acl_place place = { .is_bucket = true, .owner = state->owner, .bucket_owner = state->owner };
     enum bucket_ownership ownership = request_config(r)->buckets_as_aws ? OWNERSHIP_BUCKET_OWNER_ENFORCED : OWNERSHIP_OBJECT_WRITER;
     struct slice name;
     bool is_named = s3_value_get(&r->s3, OWNERSHIP_HEADER, &name);
@@ -323,6 +324,24 @@ static enum s3_error documents_make(struct request *r, struct create_state *stat
     return S3_ERROR_NONE;
 }
 
+/* The operator has no user's secret, and yet makes buckets for them. */
+static enum s3_error owner_choose(struct request *r, struct create_state *state)
+{
+    state->owner = r->auth.principal->account.canonical_id;
+    if (!s3_value_get(&r->s3, OWNER_HEADER, &state->owner)) {
+        return S3_ERROR_NONE;
+    }
+    if (r->auth.principal->kind != PRINCIPAL_ROOT) {
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only the root keys make a bucket for another account.");
+    }
+    bool is_id = state->owner.len == CANONICAL_ID_BYTES;
+    for (size_t i = 0; is_id && i < state->owner.len; i++) {
+        uint8_t c = state->owner.data[i];
+        is_id = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    }
+    return is_id ? S3_ERROR_NONE : s3_fail_argument(&r->err, "The value is no canonical id.", OWNER_HEADER, state->owner);
+}
+
 /* Settings of a new bucket that are not offered are refused: a lock or a namespace must not be dropped. */
 static enum s3_error create_headers(struct request *r)
 {
@@ -336,7 +355,8 @@ static enum s3_error create_headers(struct request *r)
     if (s3_value_get(&r->s3, LOCK_HEADER, &value) && !s3_name_equal(value, "true") && !s3_name_equal(value, "false")) {
         return s3_fail_argument(&r->err, "The value is neither true nor false.", LOCK_HEADER, value);
     }
-    return namespace_check(r) == S3_ERROR_NONE ? documents_make(r, r->state) : r->err.code;
+    bool is_fine = owner_choose(r, r->state) == S3_ERROR_NONE && namespace_check(r) == S3_ERROR_NONE;
+    return is_fine ? documents_make(r, r->state) : r->err.code;
 }
 
 void bucket_create(struct request *r)
