@@ -6,6 +6,7 @@
  */
 #include "server/start/server_command.h"
 #include "tools/admin.h"
+#include "tools/apply/apply_verb.h"
 #include "tools/bench/bench.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
@@ -37,6 +38,7 @@ static const struct command commands[] = {
     { "metadata", "run a voter of a cluster's metadata service; list, promote, remove, back up, rebuild voters", metadata_command_run },
     { "storage-node", "keep a cluster's shards on this machine's disks", storage_node_run },
     { "gateway", "serve S3 from a cluster", gateway_run },
+    { "apply", "make a cluster, its users and its buckets what one file says", apply_run },
     { "status", "show what a running server stores, and what is degraded", admin_status_run },
     { "durability", "count the stripes at each strength, exactly", admin_durability_run },
     { "repair", "show, pause, resume or hasten the rebuilding of what is missing", admin_repair_run },

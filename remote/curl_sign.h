@@ -14,5 +14,8 @@ struct curl_signer {
 /* `target`: path and query as they will be sent. The caller frees the list; NULL: the target cannot be signed. */
 struct curl_slist *curl_sign(const struct curl_signer *signer, const char *method, const char *target,
                              const uint8_t body_sha256[SHA256_BYTES]);
+/* The same with one more header, which is signed and is in the list. `name` NULL: none. */
+struct curl_slist *curl_sign_with(const struct curl_signer *signer, const char *method, const char *target,
+                                  const uint8_t body_sha256[SHA256_BYTES], const char *name, const char *value);
 
 #endif

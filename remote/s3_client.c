@@ -19,6 +19,7 @@
 struct s3_call {
     const char *method;
     char *target;            /* path and query */
+    const char *header_name, *header_value; /* one more; NULL: none */
     FILE *upload, *download; /* NULL: no body; the answer goes to `text` */
     uint64_t size;
     uint8_t sha256[SHA256_BYTES];
@@ -55,6 +56,11 @@ enum errc s3_client_init(struct s3_client *client, const char *place, const char
     if (client->access_key == NULL || client->secret_key == NULL) {
         return error_set(e, ERRC_INVALID, "no keys of the backup's bucket: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
+    return s3_client_endpoint_set(client, endpoint, e);
+}
+
+enum errc s3_client_endpoint_set(struct s3_client *client, const char *endpoint, struct error *e)
+{
     size_t len = endpoint != NULL ? strlen(endpoint) : 0;
     while (len > 0 && endpoint[len - 1] == '/') {
         len--;
@@ -64,6 +70,7 @@ enum errc s3_client_init(struct s3_client *client, const char *place, const char
         return error_set(e, ERRC_INVALID, "--endpoint wants http://HOST:PORT or https://HOST");
     }
     memcpy(client->endpoint, endpoint, len);
+    client->endpoint[len] = '\0';
     return ERRC_OK;
 }
 
@@ -143,7 +150,7 @@ static CURLcode call_once(const struct s3_client *client, struct s3_call *call)
     const struct curl_signer signer = { client->access_key, client->secret_key, client->region, client->endpoint };
     char *url = mem_format("%s%s", client->endpoint, call->target);
     CURL *curl = curl_easy_init();
-    struct curl_slist *headers = curl_sign(&signer, call->method, call->target, call->sha256);
+    struct curl_slist *headers = curl_sign_with(&signer, call->method, call->target, call->sha256, call->header_name, call->header_value);
     CURLcode code = CURLE_FAILED_INIT;
     if (curl != NULL && headers != NULL && call_rewind(call)) {
         call_set(curl, client, call, url, headers);
@@ -310,5 +317,23 @@ enum errc s3_client_list(const struct s3_client *client, const char *under, void
         rc = list_page(client, under, &last, visit, data, e);
     } while (rc == ERRC_OK && last != NULL);
     mem_free(last);
+    return rc;
+}
+
+enum errc s3_client_ask(const struct s3_client *client, const struct s3_question *question, struct enc *ret_answer, struct error *e)
+{
+    char *body = mem_strdup(question->body != NULL ? question->body : "");
+    struct s3_call call = { .method = question->method, .target = mem_strdup(question->target), .header_name = question->header_name,
+                            .header_value = question->header_value, .size = strlen(body) };
+    sha256_once(body, call.size, call.sha256);
+    call.upload = question->body != NULL ? fmemopen(body, call.size + 1, "r") : NULL;
+    enum errc rc = question->body != NULL && call.upload == NULL ? error_set(e, ERRC_LIMIT, "no memory for a request")
+                                                                 : call_run(client, &call, e);
+    enc_raw(ret_answer, call.text.data, call.text.len);
+    if (call.upload != NULL) {
+        (void)fclose(call.upload); /* read only */
+    }
+    call_done(&call);
+    mem_free(body);
     return rc;
 }

@@ -43,4 +43,17 @@ MUST_CHECK enum errc s3_client_delete(const struct s3_client *client, const char
 MUST_CHECK enum errc s3_client_list(const struct s3_client *client, const char *under,
                                     void (*visit)(void *data, const char *key), void *data, struct error *e);
 
+/* For a client that is filled in by hand. INVALID. */
+MUST_CHECK enum errc s3_client_endpoint_set(struct s3_client *client, const char *endpoint, struct error *e);
+
+/* Any other request; the client's bucket and prefix are not looked at. */
+struct s3_question {
+    const char *method, *target;            /* path and query, percent-encoded */
+    const char *body;                       /* NULL: none */
+    const char *header_name, *header_value; /* NULL: none */
+};
+/* The answer's body is appended, that of a refusal too. NOT_FOUND, DENIED. */
+MUST_CHECK enum errc s3_client_ask(const struct s3_client *client, const struct s3_question *question, struct enc *ret_answer,
+                                   struct error *e);
+
 #endif

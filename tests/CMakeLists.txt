@@ -12,7 +12,7 @@ foreach(source ${test_sources})
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_compile_options(${name} PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_server cairn_tools PkgConfig::CMOCKA)
+    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_server cairn_apply cairn_tools PkgConfig::CMOCKA)
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
@@ -87,7 +87,7 @@ add_executable(cairn_next EXCLUDE_FROM_ALL ${next_copies} ${CMAKE_SOURCE_DIR}/ma
 target_include_directories(cairn_next BEFORE PRIVATE ${next_dir})
 set_target_properties(cairn_next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_compile_options(cairn_next PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(cairn_next PRIVATE cairn_server cairn_tools)
+target_link_libraries(cairn_next PRIVATE cairn_server cairn_apply cairn_tools)
 
 # What the hardware allows, for tools/bench/limits.py.
 foreach(name limits echo)

@@ -9,6 +9,7 @@
 #include "gateway/auth/auth_request.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
+#include "server/admin/admin_apply.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_inventory.h"
@@ -87,6 +88,7 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/usage/tracked", admin_usage_tracked, BY_LEADER },
     { "POST", "/admin/v1/usage/track", admin_usage_track, BY_LEADER },
     { "POST", "/admin/v1/usage/untrack", admin_usage_untrack, BY_LEADER },
+    { "POST", "/admin/v1/apply/turn", admin_apply_turn, BY_LEADER },
     { "GET", "/admin/v1/classes", admin_classes, BY_LEADER },
     { "POST", "/admin/v1/classes", admin_class_set, BY_LEADER },
     { "POST", "/admin/v1/classes/remove", admin_class_remove, BY_LEADER },

@@ -1,0 +1,211 @@
+#!/usr/bin/env python3
+"""`cairn apply` against a real server: what the file names comes to be, as S3 and the other verbs see it, and a second run does nothing.
+
+    tests/code/apply.py
+"""
+import http.client
+import json
+import os
+import pty
+import select
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
+from counter import Counter, equal, true
+from s3http import S3
+from server import Server, binary
+
+REGION = "eu-central-1"  # not the one that is tried first
+SECRET, NEXT_SECRET = "anns-first-secret-4711", "anns-second-secret-0815"
+WHOLE = """\
+classes: {COPIES: "1+1"}
+policies:
+  read-logs:
+    Version: 2012-10-17
+    Statement:
+      - {Effect: Allow, Action: [s3:GetObject], Resource: "arn:aws:s3:::logs/*"}
+users:
+  backup: {account: ann}
+  ann:
+    policies: [%(policies)s]
+    access_key: 0123456789
+    secret_key_file: ann.secret
+    quota: {size: 1TB}
+groups:
+  readers: {policies: [read-logs], members: [%(members)s]}
+buckets:
+  logs:
+    owner: ann
+    versioning: %(versioning)s
+    class: COPIES
+    quota: {size: 100GB, objects: %(objects)s}
+    tags: %(tags)s
+    policy: %(policy)s
+  vault: {object_lock: true}
+"""
+PUBLIC = json.dumps({"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::logs/*"}]})
+FIRST = dict(policies="read-logs, writeonly", members="backup", versioning="true", objects="1e+06", tags="{country: no, v: 1.10}",
+             policy=PUBLIC)
+SECOND = dict(policies="readwrite", members="ann", versioning="false", objects="none", tags="{}", policy="none")
+
+
+class Place:
+    def __init__(self, server):
+        self.server, self.path = server, os.path.join(server.base, "cairn.yaml")
+        self.root = self.client(server.access, server.secret)
+
+    def client(self, access, secret):
+        return S3("127.0.0.1", self.server.port, access, secret, region=REGION)
+
+    def write(self, name, text):
+        with open(os.path.join(self.server.base, name), "wb") as file:
+            file.write(text if isinstance(text, bytes) else text.encode())
+
+    def command(self, *args):
+        return [binary(), "apply", self.path, "--admin", f"127.0.0.1:{self.server.admin_port}", "--endpoint", self.server.url, *args]
+
+    def apply(self, text, *args, status=0):
+        self.write("cairn.yaml", text)
+        run = subprocess.run(self.command(*args), env=self.server.client_environment(), stdin=subprocess.DEVNULL, capture_output=True,
+                             text=True)
+        said = run.stdout + run.stderr
+        equal(run.returncode, status, f"the status of: {said}")
+        true(not any(secret in said for secret in (SECRET, NEXT_SECRET, self.server.secret)), f"a secret is printed: {said}")
+        return json.loads(run.stdout) if "--json" in args else said
+
+    def users(self):
+        return [user["name"] for user in self.server.cli("user", "list")["users"]]
+
+    def turn(self, seconds):
+        admin = S3("127.0.0.1", self.server.admin_port, self.server.access, self.server.secret)
+        return json.loads(admin.request("POST", "/admin/v1/apply/turn",
+                                        body=json.dumps({"holder": "a test", "seconds": seconds}).encode()).body)
+
+    def anonymous_status(self, path):
+        connection = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=60)
+        connection.request("GET", path)
+        status = connection.getresponse().status
+        connection.close()
+        return status
+
+
+def makes_all_once(place):
+    place.write("ann.secret", SECRET + "\r\n")
+    shown = place.apply(WHOLE % FIRST, "--dry-run")
+    true("+ user ann: quota of size 1TB" in shown and '+ {"Effect": "Allow", "Principal": "*"' in shown, shown)
+    true("--yes" in place.apply(WHOLE % FIRST, status=2), "without a terminal it says what to do")
+    equal(place.users(), [], "users before anybody has agreed")
+    place.apply(WHOLE % FIRST, "--yes")
+    logs, cli = place.server.cli("bucket", "show", "logs"), place.server.cli
+    equal([logs[name] for name in ("owner", "quota_user", "versioning", "erasure")], ["ann", "ann", "enabled", "1+1"])
+    equal({tag["key"]: tag["value"] for tag in logs["tags"]}, {"country": "no", "v": "1.10"})
+    equal([(quota["max_bytes"], quota["max_objects"]) for quota in logs["quotas"]], [(10**11, 10**6), (10**12, None)])
+    equal([cli("bucket", "show", "vault")[name] for name in ("owner", "object_lock")], ["root", True])
+    backup = cli("user", "show", "backup")
+    equal((backup["account"], backup["groups"], backup["keys"]), (cli("user", "show", "ann")["account"], ["readers"], []))
+    equal(place.client("0123456789", SECRET).put("logs", "a", b"x").status, 200, "ann's write")
+    equal(place.anonymous_status("/logs/a"), 200, "a stranger's read")
+    equal(place.apply(WHOLE % FIRST, "--json")["changes"], [], "the second run")
+
+
+def changes_what_differs(place):
+    place.write("ann.secret", NEXT_SECRET)
+    place.server.cli("user", "create", "by-hand")
+    done = place.apply(WHOLE % SECOND, "--yes", "--json")
+    equal(done["done"], len(done["changes"]))
+    logs, ann = place.server.cli("bucket", "show", "logs"), place.server.cli("user", "show", "ann")
+    equal((logs["versioning"], logs["tags"], logs["quotas"][0]["max_objects"]), ("suspended", [], None))
+    equal((ann["policies"], ann["groups"], place.server.cli("user", "show", "backup")["groups"]), (["readwrite"], ["readers"], []))
+    equal(place.anonymous_status("/logs/a"), 403, "a stranger's read")
+    equal([place.client("0123456789", secret).get("logs", "a").status for secret in (SECRET, NEXT_SECRET)], [403, 200])
+    true("Nothing to do" in place.apply(WHOLE % SECOND), "the second run")
+    true("by-hand" in place.users(), "what the file does not name stays")
+    for enabled, status in (("false", 403), ("true", 200)):
+        place.apply(f"users: {{ann: {{enabled: {enabled}, access_key: '0123456789', secret_key_file: ann.secret}}}}", "--yes")
+        equal(place.client("0123456789", NEXT_SECRET).get("logs", "a").status, status)
+
+
+def refuses_bad_files(place):
+    before = place.users()
+    for rest, line, words in [
+        ("bukets: {}", 3, "unknown key 'bukets'"),
+        ("users: {}", 3, "given twice"),
+        ("  NEW: {}", 3, "given twice"),
+        ("  bob: {policies: readwrite}", 3, "wants a list"),
+        ("  bob:\n    policies:\n      - nowhere", 5, "no policy nowhere"),
+        (f"  bob: {{access_key: BOB, secret_key: {SECRET}}}", 3, "secret_key_file"),
+        (f"  bob: {{access_key: BOB, secret_key_file: {SECRET}}}", 3, "cannot be read"),
+        ("  bob: {access_key: '0123456789', secret_key_file: ann.secret}", 3, "that of ann"),
+        ("  bob: {account: backup}", 3, "account of its own"),
+        ("\tbob: {}", 3, "not with tabs"),
+        ("buckets:\n  abc:\n    versioning: maybe", 5, "true or false"),
+        ("buckets:\n  abc: {quota: {size: 10 apples}}", 4, "a size"),
+        ("buckets:\n  Abc: {}", 4, "no name here"),
+        ("buckets:\n  abc: {object_lock: true, versioning: false}", 4, "needs versioning"),
+        ("buckets:\n  vault: {object_lock: false}", 4, "can ever end"),
+        ("buckets:\n  logs: {owner: root}", 4, "belongs to the account of ann"),
+        ("buckets:\n  abc:\n    policy: " + PUBLIC, 5, "the policy is refused"),
+        ("policies:\n  p: &p {Statement: *p}", 4, "hold itself"),
+        ("---\nusers: {}", 4, "second document"),
+        ("cluster: " + "0" * 32, 3, place.server.cli("status")["cluster_id"]),
+    ]:
+        said = place.apply("users:\n  new: {}\n" + rest + "\n", "--yes", status=2)
+        true(f"{place.path}:{line}: " in said and words in said, f"{rest!r}: {said}")
+    equal(place.users(), before)
+
+
+def reads_what_editors_save(place):
+    text = WHOLE % SECOND
+    for saved in (text.replace("\n", "\r\n").encode("utf-8-sig"), text.encode("utf-16"), f"---\n{text}---\n# the end\n", text.rstrip()):
+        equal(place.apply(saved, "--json")["changes"], [])
+
+
+def one_at_a_time(place):
+    true(place.turn(600)["granted"], "runs that have ended have given their turn back")
+    true("another 'cairn apply'" in place.apply("users: {second: {}}", "--yes", status=1), "it says why")
+    true("second" not in place.users(), "the second one changes nothing")
+    place.turn(0)
+    place.apply("users: {second: {}}", "--yes")
+
+
+def asks_at_a_terminal(place):
+    def answered(answer, meanwhile=lambda: None):
+        ours, theirs = pty.openpty()
+        with subprocess.Popen(place.command(), env=place.server.client_environment(), stdin=theirs, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE) as child:
+            true(select.select([child.stderr], [], [], 120)[0] and b"[y/N]" in os.read(child.stderr.fileno(), 100), "it asks")
+            meanwhile()
+            os.write(ours, answer)
+            said = child.stderr.read().decode()
+        os.close(ours)
+        os.close(theirs)
+        return child.returncode, said
+
+    place.write("cairn.yaml", "users: {asked: {}, other: {}}")
+    equal(answered(b"\n")[0], 1)
+    status, said = answered(b"y\n", lambda: place.server.cli("user", "create", "other"))
+    true(status == 1 and "has changed since" in said and "asked" not in place.users(), said)
+    equal(answered(b"y\n")[0], 0)
+    true("asked" in place.users(), "a yes does it")
+
+
+def only_root_names_an_owner(place):
+    owner = {"x-amz-cairn-owner": place.server.cli("user", "show", "by-hand")["canonical_id"]}
+    equal(place.client("0123456789", NEXT_SECRET).request("PUT", "/gift", headers=owner).code, "AccessDenied")
+    equal(place.root.request("PUT", "/gift", headers={"x-amz-cairn-owner": "ann"}).code, "InvalidArgument")
+    equal(place.root.request("PUT", "/logs", headers=owner).code, "BucketAlreadyExists")
+
+
+def main():
+    counter = Counter("apply")
+    with Server(disks=2, args=["--region", REGION]) as server:
+        place = Place(server)
+        for case in (makes_all_once, changes_what_differs, refuses_bad_files, reads_what_editors_save, one_at_a_time, asks_at_a_terminal,
+                     only_root_names_an_owner):
+            counter.case(case.__name__, case, place)
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()

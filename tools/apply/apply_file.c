@@ -1,0 +1,376 @@
+#include "tools/apply/apply_file.h"
+
+#include "common/base/mem.h"
+#include "common/base/storage_class.h"
+#include "gateway/access/identity_record.h"
+#include "gateway/access/policy.h"
+#include "gateway/s3/s3_name.h"
+#include "gateway/s3/s3_tags.h"
+#include "tools/apply/apply_yaml.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define FILE_BYTES_MAX (4u << 20)
+#define KEY_BYTES_MAX 128
+#define ACCESS_KEY_BYTES_LEAST 3
+#define SECRET_KEY_BYTES_LEAST 8
+#define CLUSTER_ID_DIGITS 32
+#define IAM_NAME "letters, digits and _+=,.@-"
+#define ACCESS_KEY_FORM "3 to 128 printable characters without space, '/', ',' and '='"
+
+/* ---- the keys ---- */
+
+static bool is_printable(const char *text, size_t least_bytes)
+{
+    size_t len = 0;
+    while (text[len] > ' ' && text[len] < 0x7f) {
+        len++;
+    }
+    return text[len] == '\0' && len >= least_bytes && len <= KEY_BYTES_MAX;
+}
+
+static bool is_access_key(const char *text)
+{
+    return is_printable(text, ACCESS_KEY_BYTES_LEAST) && strpbrk(text, "/,=") == NULL;
+}
+
+static bool is_secret_key(const char *text)
+{
+    return is_printable(text, SECRET_KEY_BYTES_LEAST);
+}
+
+static bool is_account(const char *text)
+{
+    return identity_name_valid(IDENTITY_USER, slice_str(text));
+}
+
+static bool is_user(const char *text)
+{
+    return is_account(text) && strcasecmp(text, ACCOUNT_ROOT_NAME) != 0;
+}
+
+static bool is_policy(const char *text)
+{
+    return identity_name_valid(IDENTITY_POLICY, slice_str(text));
+}
+
+static bool is_bucket(const char *text)
+{
+    return s3_bucket_name_valid(slice_str(text));
+}
+
+static bool is_class(const char *text)
+{
+    return storage_class_name_valid(slice_str(text));
+}
+
+static bool is_own_class(const char *text)
+{
+    return is_class(text) && strcmp(text, "STANDARD") != 0;
+}
+
+static bool is_code(const char *text)
+{
+    uint8_t k, m;
+    return storage_class_code_parse(text, &k, &m, NULL) == ERRC_OK && m > 0 && text[0] != '0' && strstr(text, "+0") == NULL;
+}
+
+static bool is_cluster(const char *text)
+{
+    return strlen(text) == CLUSTER_ID_DIGITS && strspn(text, "0123456789abcdefABCDEF") == CLUSTER_ID_DIGITS;
+}
+
+static bool is_endpoint(const char *text)
+{
+    const char *host = strncmp(text, "http://", 7) == 0 ? text + 7 : strncmp(text, "https://", 8) == 0 ? text + 8 : "";
+    size_t len = strcspn(host, "/@");
+    return is_printable(host, 1) && len > 0 && (host[len] == '\0' || strcmp(host + len, "/") == 0);
+}
+
+#define CODE_FORM "a code K+M, as \"4+2\": K from 1 to 16, M from 1 to 6"
+static const struct shape any_text = { .kind = SHAPE_TEXT };
+static const struct shape document = { .kind = SHAPE_DOCUMENT };
+static const struct shape code = { NULL, SHAPE_TEXT, NULL, is_code, CODE_FORM };
+static const struct shape policy_name_shape = { NULL, SHAPE_TEXT, NULL, is_policy, "names of policies" };
+static const struct shape user_name_shape = { NULL, SHAPE_TEXT, NULL, is_user, "names of users" };
+
+static const struct shape quota_keys[] = {
+    { .key = "size", .kind = SHAPE_SIZE },
+    { .key = "objects", .kind = SHAPE_COUNT },
+    { .key = "soft_size", .kind = SHAPE_SIZE },
+    { .key = "soft_objects", .kind = SHAPE_COUNT },
+    { .key = NULL },
+};
+
+static const struct shape user_keys[] = {
+    { .key = "policies", .kind = SHAPE_LIST, .inner = &policy_name_shape },
+    { "account", SHAPE_TEXT, NULL, is_account, "the name of a user, or root" },
+    { .key = "enabled", .kind = SHAPE_FLAG },
+    { "access_key", SHAPE_TEXT, NULL, is_access_key, ACCESS_KEY_FORM },
+    { .key = "access_key_file", .kind = SHAPE_TEXT },
+    { .key = "secret_key_file", .kind = SHAPE_TEXT },
+    { .key = "secret_key", .kind = SHAPE_REFUSED, .wants = "a secret lies in a file of its own, which secret_key_file names" },
+    { .key = "quota", .kind = SHAPE_RECORD, .inner = quota_keys },
+    { .key = NULL },
+};
+
+static const struct shape group_keys[] = {
+    { .key = "policies", .kind = SHAPE_LIST, .inner = &policy_name_shape },
+    { .key = "members", .kind = SHAPE_LIST, .inner = &user_name_shape },
+    { .key = NULL },
+};
+
+static const struct shape bucket_keys[] = {
+    { "owner", SHAPE_TEXT, NULL, is_account, "the name of a user, or root" },
+    { .key = "versioning", .kind = SHAPE_FLAG },
+    { .key = "object_lock", .kind = SHAPE_FLAG },
+    { "class", SHAPE_TEXT, NULL, is_class, "the name of a storage class" },
+    { .key = "quota", .kind = SHAPE_RECORD, .inner = quota_keys },
+    { .key = "policy", .kind = SHAPE_DOCUMENT },
+    { .key = "tags", .kind = SHAPE_TABLE, .inner = &any_text },
+    { .key = NULL },
+};
+
+static const struct shape user_shape = { .kind = SHAPE_RECORD, .inner = user_keys };
+static const struct shape group_shape = { .kind = SHAPE_RECORD, .inner = group_keys };
+static const struct shape bucket_shape = { .kind = SHAPE_RECORD, .inner = bucket_keys };
+
+static const struct shape file_keys[] = {
+    { "cluster", SHAPE_TEXT, NULL, is_cluster, "the 32 digits of cluster_id in 'cairn status --json'" },
+    { "s3", SHAPE_TEXT, NULL, is_endpoint, "http://HOST:PORT or https://HOST" },
+    { "classes", SHAPE_TABLE, &code, is_own_class, "a class has 1 to 32 of A-Z, 0-9, '_' and '-', and is not STANDARD" },
+    { "policies", SHAPE_TABLE, &document, is_policy, "a policy has up to 128 " IAM_NAME },
+    { "users", SHAPE_TABLE, &user_shape, is_user, "a user has up to 64 " IAM_NAME ", and is not root" },
+    { "groups", SHAPE_TABLE, &group_shape, is_policy, "a group has up to 128 " IAM_NAME },
+    { "buckets", SHAPE_TABLE, &bucket_shape, is_bucket, "a bucket has 3 to 63 of a-z, 0-9, '.' and '-', as S3 wants them" },
+    { .key = NULL },
+};
+static const struct shape file_shape = { .key = "the file", .kind = SHAPE_RECORD, .inner = file_keys };
+
+/* ---- what one value alone does not show ---- */
+
+/* With a zero behind it. Returns an errno. */
+static int bytes_read(const char *path, size_t bytes_max, struct enc *ret_text)
+{
+    FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (stream == NULL) {
+        return errno;
+    }
+    uint8_t *room = enc_reserve(ret_text, bytes_max + 1);
+    ret_text->len = fread(room, 1, bytes_max + 1, stream);
+    int failure = ferror(stream) ? errno : ret_text->len > bytes_max ? EFBIG : 0;
+    room[failure == 0 ? ret_text->len : 0] = '\0';
+    if (stream != stdin) {
+        (void)fclose(stream); /* read only */
+    }
+    return failure;
+}
+
+/* Editors add a mark before the text and a line's end behind it. */
+static char *trimmed(char *text, size_t len)
+{
+    while (len > 0 && text[len - 1] != '\0' && strchr(" \t\r\n", text[len - 1]) != NULL) {
+        text[--len] = '\0';
+    }
+    return strlen(text) != len ? text + len : strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text;
+}
+
+static enum errc key_read(const struct apply_file *file, json_t *user, bool is_secret, struct error *e)
+{
+    const char *member = is_secret ? "secret_key_file" : "access_key_file";
+    const json_t *named = json_object_get(user, member);
+    if (named == NULL) {
+        return ERRC_OK;
+    }
+    struct enc text = ENC_INIT;
+    char *path = apply_file_path(file, json_string_value(named));
+    int failure = bytes_read(path, 2 * KEY_BYTES_MAX, &text);
+    const char *key = failure == 0 ? trimmed((char *)text.data, text.len) : "";
+    enum errc rc = ERRC_OK;
+    if (failure != 0) { /* without the path: it may be the secret itself */
+        rc = apply_file_fail(file, named, e, "what %s names cannot be read: %s", member, strerror(failure));
+    } else if (!(is_secret ? is_secret_key : is_access_key)(key)) {
+        rc = apply_file_fail(file, named, e, "what %s names must hold %s", member,
+                             is_secret ? "8 to 128 printable characters without space" : ACCESS_KEY_FORM);
+    } else {
+        (void)json_object_set_new(user, is_secret ? "secret_key" : "access_key", json_string(key));
+    }
+    if (text.data != NULL) {
+        mem_wipe(text.data, text.len);
+    }
+    enc_free(&text);
+    mem_free(path);
+    return rc;
+}
+
+static enum errc quota_check(const struct apply_file *file, const json_t *holder, struct error *e)
+{
+    static const char *const pairs[][2] = { { "soft_size", "size" }, { "soft_objects", "objects" } };
+    const json_t *quota = json_object_get(holder, "quota");
+    for (size_t i = 0; i < 2; i++) {
+        const json_t *soft = json_object_get(quota, pairs[i][0]), *most = json_object_get(quota, pairs[i][1]);
+        if (json_is_integer(most) && json_integer_value(soft) > json_integer_value(most)) {
+            return apply_file_fail(file, soft, e, "'%s' is above '%s', and would never warn", pairs[i][0], pairs[i][1]);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc user_check(const struct apply_file *file, const char *name, json_t *user, struct error *e)
+{
+    int access_count = (apply_text(user, "access_key") != NULL) + (apply_text(user, "access_key_file") != NULL);
+    if (access_count != (apply_text(user, "secret_key_file") != NULL)) {
+        return apply_file_fail(file, user, e, "%s: secret_key_file goes with one of access_key and access_key_file", name);
+    }
+    enum errc rc = key_read(file, user, false, e);
+    rc = rc == ERRC_OK ? key_read(file, user, true, e) : rc;
+    return rc == ERRC_OK ? quota_check(file, user, e) : rc;
+}
+
+/* By the parser that the server will use. */
+static enum errc document_check(const struct apply_file *file, const json_t *policy, const struct policy_scope *scope, struct error *e)
+{
+    struct error why = ERROR_INIT;
+    struct policy *parsed = NULL;
+    char *text = json_dumps(policy, JSON_COMPACT);
+    enum errc rc = policy_parse(slice_str(text), scope, &parsed, &why);
+    policy_destroy(parsed);
+    free(text);
+    return rc == ERRC_OK ? rc : apply_file_fail(file, policy, e, "the policy is refused: %s", why.text);
+}
+
+static enum errc policy_check(const struct apply_file *file, const char *name, json_t *policy, struct error *e)
+{
+    const json_t *policies = json_object_get(file->root, "policies");
+    if (json_is_null(policy)) {
+        return apply_file_fail(file, policies, e, "the policy %s is empty; 'cairn policy delete' deletes one", name);
+    }
+    return document_check(file, policy, &(struct policy_scope){ .kind = POLICY_IDENTITY }, e);
+}
+
+static enum errc tags_check(const struct apply_file *file, json_t *table, struct error *e)
+{
+    struct s3_tag tags[S3_BUCKET_TAGS_MAX];
+    struct s3_error_info why = { .code = S3_ERROR_NONE };
+    size_t count = 0;
+    const char *key;
+    json_t *value;
+    json_object_foreach(table, key, value) {
+        if (count == S3_BUCKET_TAGS_MAX) {
+            return apply_file_fail(file, table, e, "a bucket has at most %d tags", S3_BUCKET_TAGS_MAX);
+        }
+        tags[count++] = (struct s3_tag){ slice_str(key), slice_str(json_string_value(value)) };
+        if (s3_tags_check(tags, count, S3_BUCKET_TAGS_MAX, S3_ERROR_INVALID_TAG, &why) != S3_ERROR_NONE) {
+            return apply_file_fail(file, value, e,
+                                   "a tag has up to 128 and 256 of letters, digits, spaces and +-=._:/@, and no aws: in front");
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc bucket_check(const struct apply_file *file, const char *name, json_t *bucket, struct error *e)
+{
+    const json_t *policy = json_object_get(bucket, "policy");
+    const struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = slice_str(name), .is_new = true };
+    if (json_is_true(json_object_get(bucket, "object_lock")) && json_is_false(json_object_get(bucket, "versioning"))) {
+        return apply_file_fail(file, bucket, e, "%s: object_lock needs versioning", name);
+    }
+    enum errc rc = json_is_object(policy) ? document_check(file, policy, &scope, e) : ERRC_OK;
+    rc = rc == ERRC_OK ? tags_check(file, json_object_get(bucket, "tags"), e) : rc;
+    return rc == ERRC_OK ? quota_check(file, bucket, e) : rc;
+}
+
+static enum errc table_check(const struct apply_file *file, const char *table_name,
+                             enum errc (*check)(const struct apply_file *, const char *, json_t *, struct error *), struct error *e)
+{
+    json_t *table = json_object_get(file->root, table_name), *entry;
+    const char *name;
+    json_object_foreach(table, name, entry) {
+        if (apply_named(table, name) != entry) {
+            return apply_file_fail(file, entry, e, "'%s' is given twice: the case of letters makes no difference", name);
+        }
+        if (check != NULL && check(file, name, entry, e) != ERRC_OK) {
+            return ERRC_INVALID;
+        }
+    }
+    return ERRC_OK;
+}
+
+/* ---- the door ---- */
+
+enum errc apply_file_parse(struct apply_file *file, const char *path, struct slice text, struct error *e)
+{
+    struct error why = ERROR_INIT;
+    *file = (struct apply_file){ .path = path };
+    if (apply_yaml_read(text, &file_shape, &file->root, &file->lines, &why) != ERRC_OK) {
+        return error_set(e, ERRC_INVALID, "%s:%s", path, why.text);
+    }
+    enum errc rc = table_check(file, "policies", policy_check, e);
+    rc = rc == ERRC_OK ? table_check(file, "users", user_check, e) : rc;
+    rc = rc == ERRC_OK ? table_check(file, "groups", NULL, e) : rc;
+    return rc == ERRC_OK ? table_check(file, "buckets", bucket_check, e) : rc;
+}
+
+enum errc apply_file_read(struct apply_file *file, const char *path, struct error *e)
+{
+    struct enc text = ENC_INIT;
+    *file = (struct apply_file){ .path = path };
+    int failure = bytes_read(path, FILE_BYTES_MAX, &text);
+    enum errc rc = failure == 0 ? apply_file_parse(file, path, enc_slice(&text), e)
+                                : error_set(e, ERRC_INVALID, "cannot read %s: %s", path, strerror(failure));
+    enc_free(&text);
+    return rc;
+}
+
+void apply_file_done(struct apply_file *file)
+{
+    json_decref(file->root);
+    json_decref(file->lines);
+}
+
+enum errc apply_file_fail(const struct apply_file *file, const json_t *value, struct error *e, const char *format, ...)
+{
+    char text[ERROR_TEXT_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    return error_set(e, ERRC_INVALID, "%s:%u: %s", file->path, apply_yaml_line(file->lines, value), text);
+}
+
+char *apply_file_path(const struct apply_file *file, const char *path)
+{
+    const char *slash = strrchr(file->path, '/');
+    return path[0] == '/' ? mem_strdup(path) : slash == NULL ? mem_format("./%s", path)
+                                                             : mem_format("%.*s/%s", (int)(slash - file->path), file->path, path);
+}
+
+const char *apply_text(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+json_t *apply_named(const json_t *table, const char *name)
+{
+    const char *key;
+    json_t *entry;
+    json_object_foreach((json_t *)table, key, entry) {
+        if (strcasecmp(key, name) == 0) {
+            return entry;
+        }
+    }
+    return NULL;
+}
+
+bool apply_listed(const json_t *names, const char *name)
+{
+    size_t i = 0;
+    while (i < json_array_size(names) && strcasecmp(json_string_value(json_array_get(names, i)), name) != 0) {
+        i++;
+    }
+    return i < json_array_size(names);
+}

@@ -1,0 +1,66 @@
+/*
+ * apply_plan - the difference between a file and a cluster, as steps in the order in which they are done.
+ *
+ * Making a plan only reads. A step's words are for people and never hold a secret; its data may.
+ */
+#ifndef TOOLS_APPLY_APPLY_PLAN_H
+#define TOOLS_APPLY_APPLY_PLAN_H
+
+#include "remote/s3_client.h"
+#include "tools/admin_http.h"
+#include "tools/apply/apply_file.h"
+
+/* One run of the verb. */
+struct apply {
+    struct admin_options admin;
+    struct apply_file file;
+    struct s3_client s3; /* with the root keys; without an endpoint where none is known */
+};
+
+enum apply_action { APPLY_ADD, APPLY_CHANGE, APPLY_REMOVE };
+
+typedef enum errc (*apply_step_fn)(struct apply *apply, const json_t *data, struct error *e);
+
+struct apply_step {
+    enum apply_action action;
+    const char *kind;
+    char *name, *what;
+    apply_step_fn run;
+    json_t *data;
+};
+
+struct apply_plan {
+    struct apply *apply;
+    struct apply_step *steps;
+    size_t count;
+    json_t *notes;           /* what differs and is left so */
+    const char *kind, *name; /* what the steps that are added now are about */
+    json_t *users, *classes; /* of the cluster, by name */
+};
+
+void apply_plan_init(struct apply_plan *plan, struct apply *apply);
+void apply_plan_done(struct apply_plan *plan);
+
+void apply_plan_about(struct apply_plan *plan, const char *kind, const char *name);
+/* Takes `data`. */
+__attribute__((format(printf, 5, 6))) void apply_plan_add(struct apply_plan *plan, enum apply_action action, apply_step_fn run,
+                                                          json_t *data,
+                                                          const char *format, ...);
+__attribute__((format(printf, 2, 3))) void apply_plan_note(struct apply_plan *plan, const char *format, ...);
+
+void apply_step_print(const struct apply_step *step);
+json_t *apply_plan_json(const struct apply_plan *plan); /* the steps' words; gives */
+
+/* ---- the admin port; paths are those below /admin/v1/ ---- */
+
+/* GET of PATH, with ?name= unless that is NULL. Gives. */
+MUST_CHECK enum errc apply_ask(const struct apply *apply, const char *path, const char *name, json_t **ret_json, struct error *e);
+/* The list that has its path's name, by the member `key` of each entry. Gives, on an error too. */
+MUST_CHECK enum errc apply_ask_table(const struct apply *apply, const char *path, const char *key, json_t **ret_table, struct error *e);
+/* Takes `body`; `ret_json` may be NULL. */
+MUST_CHECK enum errc apply_post(const struct apply *apply, const char *path, json_t *body, json_t **ret_json, struct error *e);
+/* A step that is one POST, and its data, which take `body`. */
+enum errc apply_post_step(struct apply *apply, const json_t *data, struct error *e);
+json_t *apply_post_data(const char *path, json_t *body);
+
+#endif

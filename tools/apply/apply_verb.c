@@ -1,0 +1,225 @@
+/*
+ *   plan -> shown -> asked -> the turn taken -> planned again, the same? -> step by step -> planned again, empty?
+ *
+ * Each step leaves a cluster from which a new plan goes on: nothing is kept between runs.
+ */
+#include "tools/apply/apply_verb.h"
+
+#include "tools/admin_run.h"
+#include "tools/apply/apply_parts.h"
+#include "tools/apply/apply_turn.h"
+
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#define ANSWER_BYTES 16
+
+static const char help[] =
+    "Usage: cairn apply FILE [--yes] [--dry-run] [--endpoint URL] [OPTION]...\n"
+    "Make the cluster what FILE (YAML or JSON; '-': the standard input) says: show the difference, ask, do it.\n"
+    "Only what is named is managed; no bucket, user or policy is ever deleted. All keys: man cairn-apply\n\n"
+    "  s3: http://127.0.0.1:9000\n"
+    "  users:\n"
+    "    ann: {policies: [readwrite], access_key: ANNKEY123456, secret_key_file: ann.secret}\n"
+    "  buckets:\n"
+    "    logs: {owner: ann, versioning: true, quota: {size: 100GB}}\n\n"
+    "  --yes           do not ask; needed without a terminal\n"
+    "  --dry-run       show the difference only\n"
+    "  --endpoint URL  the S3 port, in place of the file's 's3'\n";
+
+struct run {
+    struct apply apply;
+    bool yes, dry_run;
+    const char *endpoint;
+    struct apply_turn *turn;
+    json_t *cluster_id;
+    size_t done_count;
+};
+
+/* ---- the plan ---- */
+
+static enum errc cluster_check(struct run *run, struct error *e)
+{
+    const json_t *named = json_object_get(run->apply.file.root, "cluster");
+    json_t *status = NULL;
+    enum errc rc = apply_ask(&run->apply, "status", NULL, &status, e);
+    const char *id = apply_text(status, "cluster_id");
+    if (rc == ERRC_OK && named != NULL && (id == NULL || strcasecmp(id, json_string_value(named)) != 0)) {
+        rc = apply_file_fail(&run->apply.file, named, e, "this file is for the cluster %s, but %s is the cluster %s. Nothing was changed",
+                             json_string_value(named), run->apply.admin.admins[0], id != NULL ? id : "?");
+    }
+    json_decref(run->cluster_id);
+    run->cluster_id = json_incref(json_object_get(status, "cluster_id"));
+    json_decref(status);
+    return rc;
+}
+
+/* On any result the plan is for apply_plan_done(). */
+static enum errc plan_make(struct run *run, struct apply_plan *plan, struct error *e)
+{
+    apply_plan_init(plan, &run->apply);
+    enum errc rc = cluster_check(run, e);
+    rc = rc == ERRC_OK ? apply_classes_plan(plan, e) : rc;
+    rc = rc == ERRC_OK ? apply_identities_plan(plan, e) : rc;
+    return rc == ERRC_OK ? apply_buckets_plan(plan, e) : rc;
+}
+
+static void plan_print(const struct run *run, const struct apply_plan *plan)
+{
+    size_t index;
+    json_t *note;
+    for (size_t i = 0; i < plan->count; i++) {
+        apply_step_print(&plan->steps[i]);
+    }
+    json_array_foreach(plan->notes, index, note) {
+        (void)printf("  note: %s\n", json_string_value(note));
+    }
+    if (plan->count == 0) {
+        (void)printf("Nothing to do: the cluster %s is as %s says.\n", json_string_value(run->cluster_id), run->apply.file.path);
+    } else {
+        (void)printf("\n%zu change%s to the cluster %s%s.\n", plan->count, plan->count == 1 ? "" : "s", json_string_value(run->cluster_id),
+                     run->dry_run ? "; none is made (--dry-run)" : "");
+    }
+    (void)fflush(stdout); /* before whatever goes to the standard error */
+}
+
+/* ---- doing it ---- */
+
+static enum errc consent_get(const struct run *run, struct error *e)
+{
+    char answer[ANSWER_BYTES] = "";
+    if (run->yes) {
+        return ERRC_OK;
+    }
+    if (run->apply.admin.json || !isatty(STDIN_FILENO) || strcmp(run->apply.file.path, "-") == 0) {
+        return error_set(e, ERRC_INVALID, "nothing was changed: there is no terminal to ask at. --yes does it, --dry-run only shows it");
+    }
+    (void)fprintf(stderr, "Make them? [y/N] ");
+    answer[fgets(answer, sizeof(answer), stdin) != NULL ? strcspn(answer, "\r\n") : 0] = '\0';
+    return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0 ? ERRC_OK : error_set(e, ERRC_CANCELED, "nothing was changed");
+}
+
+/* What was agreed to is done only if it is still what has to be done, now that nobody else has the turn. */
+static enum errc plan_confirm(struct run *run, const struct apply_plan *shown, struct error *e)
+{
+    struct apply_plan now;
+    enum errc rc = plan_make(run, &now, e);
+    json_t *before = apply_plan_json(shown), *after = apply_plan_json(&now);
+    if (rc == ERRC_OK && !json_equal(before, after)) {
+        rc = error_set(e, ERRC_CONFLICT, "the cluster has changed since the difference was shown, perhaps by another 'cairn apply'. "
+                       "This one has changed nothing: run it again");
+    }
+    json_decref(before);
+    json_decref(after);
+    apply_plan_done(&now);
+    return rc;
+}
+
+static enum errc steps_run(struct run *run, const struct apply_plan *plan, struct error *e)
+{
+    for (; run->done_count < plan->count; run->done_count++) {
+        const struct apply_step *step = &plan->steps[run->done_count];
+        if (!run->apply.admin.json) {
+            (void)printf("[%zu/%zu] %s %s%s%.*s\n", run->done_count + 1, plan->count, step->kind, step->name,
+                         step->what[0] != '\0' ? ": " : "",
+                         (int)strcspn(step->what, "\n"), step->what);
+            (void)fflush(stdout);
+        }
+        if (apply_turn_check(run->turn, e) != ERRC_OK || step->run(&run->apply, step->data, e) != ERRC_OK) {
+            return error_wrap(e, "%s %s", step->kind, step->name);
+        }
+    }
+    return ERRC_OK;
+}
+
+/* Every 200 was believed; this looks. */
+static enum errc result_check(struct run *run, struct error *e)
+{
+    struct apply_plan left;
+    enum errc rc = plan_make(run, &left, e);
+    if (rc == ERRC_OK && left.count > 0) {
+        rc = error_set(e, ERRC_CONFLICT, "%s %s still differs from the file: somebody else changes it, or 's3' is another cluster's",
+                       left.steps[0].kind, left.steps[0].name);
+    }
+    apply_plan_done(&left);
+    return rc;
+}
+
+static enum errc plan_run(struct run *run, const struct apply_plan *plan, struct error *e)
+{
+    enum errc rc = consent_get(run, e);
+    rc = rc == ERRC_OK ? apply_turn_take(&run->apply, &run->turn, e) : rc;
+    rc = rc == ERRC_OK ? plan_confirm(run, plan, e) : rc;
+    rc = rc == ERRC_OK ? steps_run(run, plan, e) : rc;
+    rc = rc == ERRC_OK ? result_check(run, e) : rc;
+    apply_turn_end(run->turn);
+    if (rc == ERRC_OK && !run->apply.admin.json) {
+        (void)printf("Done: the cluster %s is as %s says.\n", json_string_value(run->cluster_id), run->apply.file.path);
+    }
+    return rc;
+}
+
+/* ---- the door ---- */
+
+static enum errc endpoint_choose(struct run *run, struct error *e)
+{
+    struct apply *apply = &run->apply;
+    const char *endpoint = run->endpoint != NULL ? run->endpoint : apply_text(apply->file.root, "s3");
+    apply->s3 = (struct s3_client){ .region = "us-east-1", .access_key = apply->admin.access_key, .secret_key = apply->admin.secret_key,
+                                    .ca_file = apply->admin.ca_file };
+    return endpoint != NULL ? s3_client_endpoint_set(&apply->s3, endpoint, e) : ERRC_OK;
+}
+
+static int file_apply(struct run *run)
+{
+    struct apply_plan plan;
+    struct error e = ERROR_INIT;
+    if (plan_make(run, &plan, &e) != ERRC_OK) {
+        apply_plan_done(&plan);
+        return admin_fail(&e);
+    }
+    if (!run->apply.admin.json) {
+        plan_print(run, &plan);
+    }
+    enum errc rc = plan.count > 0 && !run->dry_run ? plan_run(run, &plan, &e) : ERRC_OK;
+    if (run->apply.admin.json) {
+        json_t *json = json_pack("{s:O?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", run->cluster_id, "changes", apply_plan_json(&plan), "notes",
+                                 plan.notes, "dry_run", run->dry_run, "done", (json_int_t)run->done_count, "error",
+                                 rc != ERRC_OK ? e.text : NULL);
+        (void)admin_answer_print(&run->apply.admin, json, NULL);
+    }
+    int status = rc == ERRC_OK ? 0 : admin_fail(&e);
+    if (rc != ERRC_OK && run->done_count > 0) {
+        (void)fprintf(stderr, "cairn: %zu of %zu changes were made; the same command goes on from there\n", run->done_count, plan.count);
+        status = EXIT_FAILED;
+    }
+    apply_plan_done(&plan);
+    return status;
+}
+
+int apply_run(int argc, char **argv)
+{
+    struct run run = { .yes = false };
+    struct apply *apply = &run.apply;
+    struct error e = ERROR_INIT;
+    const struct admin_own_option own[] = {
+        { "--yes", NULL, &run.yes }, { "--dry-run", NULL, &run.dry_run }, { "--endpoint", &run.endpoint, NULL }, { NULL, NULL, NULL },
+    };
+    if (admin_options_parse_own(argc, argv, own, &apply->admin, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (apply->admin.help) {
+        (void)printf("%s%s", help, admin_common_help);
+        return 0;
+    }
+    if (apply->admin.argument_count != 1) {
+        return admin_usage_fail("usage: cairn apply FILE [--yes] [--dry-run]");
+    }
+    bool is_read = apply_file_read(&apply->file, apply->admin.arguments[0], &e) == ERRC_OK && endpoint_choose(&run, &e) == ERRC_OK;
+    int status = is_read ? admin_keys_check(&apply->admin) : admin_fail(&e);
+    status = status == 0 ? file_apply(&run) : status;
+    json_decref(run.cluster_id);
+    apply_file_done(&apply->file);
+    return status;
+}
