@@ -8,6 +8,7 @@
 #include "tools/admin.h"
 #include "tools/apply/apply_verb.h"
 #include "tools/bench/bench.h"
+#include "tools/cluster_verb.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
@@ -30,11 +31,12 @@ struct command {
 
 static int help_run(int argc, char **argv);
 static int version_run(int argc, char **argv);
+static int cluster_command_run(int argc, char **argv);
 static int metadata_command_run(int argc, char **argv);
 
 static const struct command commands[] = {
     { "server", "store and serve objects on the given directories: the whole system in one process", server_run },
-    { "cluster", "make a new cluster of several machines", cluster_run },
+    { "cluster", "make a new cluster of several machines; let a scheduler form and resize one", cluster_command_run },
     { "metadata", "run a voter of a cluster's metadata service; list, promote, remove, back up, rebuild voters", metadata_command_run },
     { "storage-node", "keep a cluster's shards on this machine's disks", storage_node_run },
     { "gateway", "serve S3 from a cluster", gateway_run },
@@ -124,6 +126,15 @@ static int unknown_command(const char *name)
 {
     (void)fprintf(stderr, "cairn: unknown command '%s'\nTry 'cairn --help'.\n", name);
     return 2;
+}
+
+static int cluster_command_run(int argc, char **argv)
+{
+    const char *verb = argc > 1 ? argv[1] : "";
+    return strcmp(verb, "enter") == 0    ? cluster_enter_run(argc, argv)
+           : strcmp(verb, "attend") == 0 ? cluster_attend_run(argc, argv)
+           : strcmp(verb, "resize") == 0 ? cluster_resize_run(argc, argv)
+                                         : cluster_run(argc, argv);
 }
 
 /* 'cairn metadata --data DIR' is a process, 'cairn metadata list' a verb. */

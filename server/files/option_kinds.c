@@ -120,7 +120,7 @@ static enum errc address_parse(const struct option_row *row, const char *value, 
 static enum errc reachable_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
 {
     struct server_address *address = at_offset(options, row->member);
-    enum errc rc = server_address_parse(value, address, e);
+    enum errc rc = server_address_parse_named(value, address, e);
     if (rc == ERRC_OK && (address->port == 0 || server_address_is_any(address))) {
         return error_set(e, ERRC_INVALID, "'%s' is no address that others could reach", value);
     }
@@ -141,7 +141,7 @@ static enum errc addresses_parse(const struct option_row *row, const char *value
         }
         memcpy(text, at, len);
         text[len] = '\0';
-        rc = server_address_parse(text, &addresses[(*count)++], e);
+        rc = server_address_parse_named(text, &addresses[(*count)++], e);
         at = comma != NULL ? comma + 1 : NULL;
     }
     return rc;

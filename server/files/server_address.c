@@ -1,11 +1,28 @@
 #include "server/files/server_address.h"
 
+#include "common/messages/cluster_messages.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum errc server_address_parse(const char *text, struct server_address *ret_address, struct error *e)
+/* Labels of letters, digits and '-'. The last one does not begin with a digit: 10.0.0.256 is a mistake, not a name. */
+static bool is_name(const char *host)
+{
+    for (const char *label = host;; label++) {
+        size_t len = strspn(label, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-");
+        if (len == 0 || label[0] == '-' || label[len - 1] == '-') {
+            return false;
+        }
+        if (label[len] != '.') {
+            return label[len] == '\0' && (label[0] < '0' || label[0] > '9');
+        }
+        label += len;
+    }
+}
+
+static enum errc address_parse(const char *text, bool takes_name, struct server_address *ret_address, struct error *e)
 {
     const char *colon = strrchr(text, ':');
     if (colon == NULL || colon[1] == '\0') {
@@ -33,10 +50,25 @@ enum errc server_address_parse(const char *text, struct server_address *ret_addr
         (void)snprintf(address.host, sizeof(address.host), "127.0.0.1");
     }
     if (inet_pton(AF_INET, address.host, binary) != 1 && inet_pton(AF_INET6, address.host, binary) != 1) {
-        return error_set(e, ERRC_INVALID, "'%s': the address must be numeric", text);
+        if (!takes_name || !is_name(address.host)) {
+            return error_set(e, ERRC_INVALID, "'%s': the address must be numeric%s", text, takes_name ? ", or the name of a host" : "");
+        }
+        if (strlen(text) > CLUSTER_ADDRESS_BYTES_MAX) {
+            return error_set(e, ERRC_INVALID, "'%s': name and port may have %d characters together", text, CLUSTER_ADDRESS_BYTES_MAX);
+        }
     }
     *ret_address = address;
     return ERRC_OK;
+}
+
+enum errc server_address_parse(const char *text, struct server_address *ret_address, struct error *e)
+{
+    return address_parse(text, false, ret_address, e);
+}
+
+enum errc server_address_parse_named(const char *text, struct server_address *ret_address, struct error *e)
+{
+    return address_parse(text, true, ret_address, e);
 }
 
 void server_address_text(const struct server_address *address, char ret_text[SERVER_ADDRESS_TEXT_BYTES])

@@ -1,4 +1,4 @@
-/* server_address - where a process listens or is reached: a numeric address and a port. Thread: any. */
+/* server_address - where a process listens or is reached: an address and a port. Thread: any. */
 #ifndef SERVER_FILES_SERVER_ADDRESS_H
 #define SERVER_FILES_SERVER_ADDRESS_H
 
@@ -10,12 +10,14 @@
 #define SERVER_HOST_BYTES 64
 
 struct server_address {
-    char host[SERVER_HOST_BYTES]; /* numeric IPv4 or IPv6 address, without brackets */
+    char host[SERVER_HOST_BYTES]; /* numeric IPv4 or IPv6 address, without brackets; of server_address_parse_named() also a name */
     uint16_t port;
 };
 
 /* "127.0.0.1:9000", "[::1]:9000", ":9000" (all interfaces). */
 MUST_CHECK enum errc server_address_parse(const char *text, struct server_address *ret_address, struct error *e);
+/* The same, or "NAME:PORT", of a process that is called: the name is looked up for each connection, so its address may change. */
+MUST_CHECK enum errc server_address_parse_named(const char *text, struct server_address *ret_address, struct error *e);
 
 /* "ADDR:PORT", IPv6 in brackets. */
 #define SERVER_ADDRESS_TEXT_BYTES (SERVER_HOST_BYTES + 9)

@@ -11,14 +11,17 @@
 #include "server/start/stop_watch.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
 #define EXIT_FAILED 1
 #define EXIT_USAGE 2
+#define CERTIFICATE_LOOK_S 5
 
 /* Connections, segments and tables are all open files: take what the machine allows. */
 static void file_limit_raise(void)
@@ -40,7 +43,7 @@ static void core_forbid(void)
     }
 }
 
-/* All threads inherit the mask, so that only those who ask see these: start_watch.c, then sigwait() below. */
+/* All threads inherit the mask, so that only those who ask see these: start_watch.c, then signals_serve() below. */
 static void signals_block(sigset_t *ret_set)
 {
     (void)sigemptyset(ret_set);
@@ -53,18 +56,30 @@ static void signals_block(sigset_t *ret_set)
     (void)sigaction(SIGPIPE, &ignore, NULL);
 }
 
-/* The one that ends the process. */
-static int signals_serve(struct server *server, const sigset_t *set)
+/* Does the certificate's path lead to another file than `known`? Kubernetes renews by turning a link, and sends no signal. A file that
+ * is written in place waits for SIGHUP: its key may not be there yet. */
+static bool certificate_moved(const char *path, char known[PATH_MAX])
 {
+    char now[PATH_MAX];
+    if (path == NULL || realpath(path, now) == NULL || strcmp(now, known) == 0) {
+        return false;
+    }
+    (void)snprintf(known, PATH_MAX, "%s", now);
+    return true;
+}
+
+/* The one that ends the process. */
+static int signals_serve(struct server *server, const sigset_t *set, char certificate[PATH_MAX])
+{
+    const struct timespec look = { .tv_sec = CERTIFICATE_LOOK_S };
+    const char *path = server->options.tls_cert;
     for (;;) {
-        int number = 0;
-        if (sigwait(set, &number) != 0) {
-            continue;
-        }
-        if (number == SIGHUP) {
-            server_reload(server);
-        } else {
+        int number = sigtimedwait(set, NULL, path != NULL ? &look : NULL);
+        if (number > 0 && number != SIGHUP) {
             return number;
+        }
+        if (certificate_moved(path, certificate) || number == SIGHUP) {
+            server_reload(server);
         }
     }
 }
@@ -81,6 +96,8 @@ static int serve(const struct server_options *options)
     struct server *server = NULL;
     struct start_watch watch;
     bool again = false;
+    char certificate[PATH_MAX] = "";
+    (void)certificate_moved(options->tls_cert, certificate); /* before it is read */
     start_watch_begin(&watch, server_command_name(options->command));
     enum errc rc = server_start(options, &server, &e);
     start_watch_end(&watch);
@@ -94,7 +111,7 @@ static int serve(const struct server_options *options)
     }
     if ((options->command & SERVER_ONCE) == 0) {
         service_notify("READY=1");
-        again = signals_serve(server, &set) == SERVER_AGAIN_SIGNAL;
+        again = signals_serve(server, &set, certificate) == SERVER_AGAIN_SIGNAL;
         service_notify(again ? "RELOADING=1" : "STOPPING=1"); /* after the second one systemd would wait for the end only */
     }
     struct stop_watch stop;
@@ -164,6 +181,11 @@ int cluster_run(int argc, char **argv)
     }
     bool help = argc > 1 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0);
     (void)fprintf(help ? stdout : stderr, "Usage: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]... [--from DIR DIR...]\n"
-                                          "'cairn cluster init --help' explains it.\n");
+                                          "   or: cairn cluster enter|attend|resize OPTION...\n"
+                                          "init    make a new cluster\n"
+                                          "enter   before a process starts: get it a token, or make the cluster\n"
+                                          "attend  beside a process: make it a full member, say whether it is ready\n"
+                                          "resize  empty and remove numbered processes beyond a count\n"
+                                          "'cairn cluster VERB --help' explains each.\n");
     return help ? 0 : EXIT_USAGE;
 }

@@ -149,7 +149,11 @@ static void wrong_lines_are_named(void **state)
     refused_at(SERVER_ALL, "[server]\nconfig = /x\n", 2, "'config'");
     refused_at(SERVER_ALL, "# as a Mac of old saves it\r[server]\rdir = /x\r", 1, "carriage return");
     refused_at(SERVER_ALL, "[server]\nzone = a\n", 2, "'zone'");
-    refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.1:1,nowhere:2\n", 2, "numeric");
+    refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.1:1,no_where:2\n", 2, "numeric");
+    refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.256:1\n", 2, "numeric");
+    refused_at(SERVER_GATEWAY, "[gateway]\njoin = a..b:1\n", 2, "numeric");
+    refused_at(SERVER_METADATA, "[metadata]\nlisten = voter-0:7000\n", 2, "numeric");
+    refused_at(SERVER_METADATA, "[metadata]\nadvertise = a23456789.b23456789.c23456789.d23456789.e23456789.f234567890:7000\n", 2, "64");
     refused_at(SERVER_ALL, "[server]\nstart-without =\n", 2, "empty");
     refused_at(SERVER_ALL, "[server]\ntls-cert =\n", 2, "empty");
     refused_at(SERVER_ALL, "[server]\ndomain = s3.example.org:9000\n", 2, "domain name");
