@@ -1,0 +1,11 @@
+{{- include "cairn.check" . -}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "cairn.metadata" (list . "pods" "") | nindent 2 }}
+data:
+  fixed: {{ include "cairn.fixed" . | quote }}
+  {{- if eq .Values.mode "cluster" }}
+  admin: {{ include "cairn.admin" . | quote }}
+  join: {{ include "cairn.voters" (list . 0 7000) | quote }}
+  others: {{ include "cairn.voters" (list . 1 7001) | quote }}
+  {{- end }}

@@ -1,0 +1,24 @@
+{{- if .Values.serviceMonitor.enabled }}
+{{- $name := include "cairn.fullname" . }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ merge (include "cairn.labels" (list . "monitor") | fromYaml) .Values.serviceMonitor.labels | toJson }}
+spec:
+  selector:
+    matchLabels: {{- include "cairn.selector" (list . "pods") | nindent 6 }}
+  jobLabel: app.kubernetes.io/name
+  endpoints:
+    {{- range ternary (list "voter" "gateway") (list "server") (eq .Values.mode "cluster") }}
+    - port: admin
+      relabelings: [{action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}]
+      {{- if and (include "cairn.tlsSecret" $) (ne . "voter") }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ $name }}.{{ $.Release.Namespace }}.svc
+        ca: {secret: {name: {{ include "cairn.tlsSecret" $ | quote }}, key: ca.crt}}
+      {{- end }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,24 @@
+{{- if eq .Values.mode "cluster" }}
+{{- $name := include "cairn.fullname" . }}
+{{- /* A rollback does not wait for full strength: it may be what brings that back. */}}
+{{- range $job, $hooks := dict "prepare" "pre-upgrade" "prepare-back" "pre-rollback" "finish" "post-upgrade,post-rollback" }}
+---
+{{ include "cairn.hook" (list $ "resize" $hooks 0 (printf "-%s" $job)) }}
+      containers:
+        - name: resize
+          {{- include "cairn.container" (list $ $.Values.helperResources) | nindent 10 }}
+          args:
+            - cluster
+            - resize
+            - --admin={{ include "cairn.admin" $ }}
+            - --voters={{ $name }}-voter={{ $.Values.voters.replicas }}
+            - --storage-nodes={{ $name }}-storage={{ $.Values.storage.replicas }}
+            - --wait={{ $.Values.upgrade.wait }}
+            {{- if eq $job "finish" }}
+            - --remove
+            {{- else if and (eq $job "prepare") $.Values.upgrade.requireFullStrength }}
+            - --full-strength
+            {{- end }}
+          env: {{- include "cairn.keys" (list $ "CAIRN") | nindent 12 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,48 @@
+{{- if eq .Values.mode "cluster" }}
+{{- $name := include "cairn.fullname" . }}
+{{ include "cairn.statefulSet" (list . "voter" .Values.voters .Values.voters.replicas) }}
+      initContainers:
+        {{- include "cairn.zone" . | nindent 8 }}
+        - name: enter
+          {{- include "cairn.container" (list . .Values.voters.resources) | nindent 10 }}
+          args: [cluster, enter, --role=metadata, --data=/data/cairn, --token-file=/run/cairn/token, --admin=$(ADMIN),
+                 "--beacon=0.0.0.0:7001", --name=$(POD), --founder={{ $name }}-voter-0, --others=$(OTHERS),
+                 --, --data=/data/cairn, "--listen=0.0.0.0:7000", "--advertise=$(POD):7000", --name=$(POD), --erasure={{ .Values.erasure }}]
+          env:
+            {{- include "cairn.places" . | nindent 12 }}
+            {{- include "cairn.keys" (list . "CAIRN_ROOT") | nindent 12 }}
+            {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
+          volumeMounts: [{name: data, mountPath: /data}, {name: run, mountPath: /run/cairn}]
+      containers:
+        - name: cairn
+          {{- include "cairn.container" (list . .Values.voters.resources) | nindent 10 }}
+          args:
+            - metadata
+            - --data=/data/cairn
+            - --listen=0.0.0.0:7000
+            - --advertise=$(POD):7000
+            - --admin-listen=0.0.0.0:9001
+            {{- include "cairn.member" . | nindent 12 }}
+            {{- include "cairn.options" .Values.voters | indent 12 }}
+          env:
+            {{- include "cairn.places" . | nindent 12 }}
+            {{- include "cairn.keys" (list . "CAIRN_ROOT") | nindent 12 }}
+            {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
+          ports: [{name: cluster, containerPort: 7000}, {name: admin, containerPort: 9001}]
+          {{- include "cairn.alive" "httpGet: {path: /healthz, port: admin}" | nindent 10 }}
+          volumeMounts: [{name: data, mountPath: /data}, {name: run, mountPath: /run/cairn}]
+        {{- include "cairn.attend" (list . "127.0.0.1:9001" "data") | nindent 8 }}
+      volumes: {{- include "cairn.memberVolumes" . | nindent 8 }}
+  volumeClaimTemplates: {{- include "cairn.claim" (list "data" .Values.voters.volume) | nindent 4 }}
+{{- range until (int .Values.voters.replicas) }}
+---
+# A voter's address outlives its pod, and no cache of names has an old one.
+apiVersion: v1
+kind: Service
+metadata: {{- include "cairn.metadata" (list $ "voter" (printf "-voter-%d" .)) | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-voter-{{ . }}}
+  ports: [{name: cluster, port: 7000}, {name: beacon, port: 7001}, {name: admin, port: 9001}]
+{{- end }}
+{{- end }}
