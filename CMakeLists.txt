@@ -65,6 +65,13 @@ cairn_module(cairn_server FOLDERS server server/files server/users server/replic
                                   server/site server/start
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 
+# What `cairn support dashboards` writes.
+file(GLOB monitoring_sources CONFIGURE_DEPENDS deploy/monitoring/*.py deploy/monitoring/*.yml)
+set(monitoring_made ${CMAKE_BINARY_DIR}/monitoring_files)
+add_custom_command(OUTPUT ${monitoring_made}.c DEPENDS ${monitoring_sources}
+                   COMMAND python3 -B ${CMAKE_SOURCE_DIR}/deploy/monitoring/generate.py ${monitoring_made}.c VERBATIM)
+target_sources(cairn_tools PRIVATE ${monitoring_made}.c)
+
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
     target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})

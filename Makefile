@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -77,6 +77,12 @@ soak: build ## the long run of the same: ROUNDS=200 kills
 brokers: install build ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQL, MQTT and Lambda's emulator, through faults (10 minutes)
 	@tools/install.sh brokers
 	@tests/events/run_brokers.py
+
+watch-test: install build ## dashboards and alerts in a real Prometheus, through load and staged faults (15 minutes)
+	@tools/install.sh watch
+	@tests/watch/files.py
+	@tests/watch/run_watch.py
+	@tests/watch/autoscalers.py
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)

@@ -48,7 +48,7 @@ static const struct command commands[] = {
     { "rebalance", "show, stop or start the moving of shards to where they should stand", admin_rebalance_run },
     { "fsck", "prove that counters, references and shards are what the metadata says", admin_fsck_run },
     { "trace", "show requests as they end", admin_trace_run },
-    { "support", "write a file for somebody who is to help", admin_support_run },
+    { "support", "write a file for somebody who is to help; dashboards and alerts", admin_support_run },
     { "disk", "list disks; replace a lost one; add, drain and remove those of a cluster", admin_disk_run },
     { "bucket", "list and show buckets; give one another code or opaque ETags; clone one, take a snapshot", admin_bucket_run },
     { "class", "list, make, remove storage classes with an erasure code of their own", admin_class_run },

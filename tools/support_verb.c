@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "tools/admin.h"
 #include "tools/admin_run.h"
+#include "tools/dashboards_verb.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -238,15 +239,22 @@ int admin_support_run(int argc, char **argv)
     }
     if (options.help) {
         (void)printf("Usage: cairn support bundle [--output FILE.tar.gz] [OPTION]...\n"
-                     "Write what somebody needs who is to help into one file: of every address of --admin the version,\n"
+                     "       cairn support dashboards [--output DIR] [--json]\n"
+                     "bundle writes what somebody needs who is to help into one file: of every address of --admin the version,\n"
                      "configuration, metrics and recent log lines, of voters also status, durability, disks, nodes, placement\n"
                      "groups and the last fsck. No keys, tokens or certificates, no names of objects; names of hosts, paths and\n"
-                     "buckets may stand in the log. Look at it before you send it.\n\n"
-                     "  --output FILE      where to (default cairn-support-TIME.tar.gz in this folder)\n%s", admin_common_help);
+                     "buckets may stand in the log. Look at it before you send it.\n"
+                     "dashboards writes dashboards for Grafana, rules for Prometheus and examples of their configuration, in\n"
+                     "place of those that it wrote before. It needs no server and no keys.\n\n"
+                     "  --output FILE|DIR  where to (default cairn-support-TIME.tar.gz, or cairn-monitoring, in this folder)\n%s",
+                     admin_common_help);
         return 0;
     }
+    if (options.argument_count == 1 && strcmp(options.arguments[0], "dashboards") == 0) {
+        return dashboards_verb_run(&options);
+    }
     if (options.argument_count != 1 || strcmp(options.arguments[0], "bundle") != 0) {
-        return admin_usage_fail("usage: cairn support bundle [--output FILE.tar.gz]");
+        return admin_usage_fail("usage: cairn support bundle [--output FILE.tar.gz] | dashboards [--output DIR]");
     }
     int status = admin_keys_check(&options);
     if (status != 0) {

@@ -1,0 +1,94 @@
+# For `promtool test rules`, with the times that are shipped: the alerts whose faults run_watch.py cannot stage, and what must hold over hours.
+rule_files: [cairn-rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: compaction falls behind at one voter
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_flushed_files{cairn="a",job="j",instance="v1"}', values: '29x10 30x30'}
+      - {series: 'cairn_metadata_flushed_files{cairn="a",job="j",instance="v2"}', values: '29x41'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: CairnMetadataDiskSlow}
+      - eval_time: 27m
+        alertname: CairnMetadataDiskSlow
+        exp_alerts:
+          - exp_labels: {cairn: a, job: j, instance: v1, severity: warning}
+            exp_annotations:
+              summary: "Compaction at v1 does not keep up: writes are slowed down."
+              runbook: OPERATIONS.md#voters-are-in-trouble
+
+  - name: ten days without a scrub are late for 1 GB, and not for 10 TB
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x70'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="small",node="s1",path="/d1"}', values: '1x70'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="large",node="s1",path="/d2"}', values: '1x70'}
+      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="small"}', values: '1e9x70'}
+      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="large"}', values: '1e13x70'}
+      - {series: 'cairn_disk_scrub_age_seconds{cairn="a",job="j",instance="v1",disk="small"}', values: '864000x70'}
+      - {series: 'cairn_disk_scrub_age_seconds{cairn="a",job="j",instance="v1",disk="large"}', values: '864000x70'}
+    alert_rule_test:
+      - eval_time: 65m
+        alertname: CairnScrubLate
+        exp_alerts:
+          - exp_labels: {cairn: a, disk: small, node: s1, path: /d1, severity: warning}
+            exp_annotations:
+              summary: The disk s1:/d1 was last read completely 10d 0h 0m 0s ago.
+              runbook: OPERATIONS.md#a-check-is-late-or-has-findings
+
+  - name: a lost disk is one alert for two voters, and lasts through a minute without a leader
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x6 stale'}
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v2"}', values: '0x7 1x5'}
+      - {series: 'cairn_disk_up{cairn="a",job="j",instance="v1",disk="x"}', values: '0x6 stale'}
+      - {series: 'cairn_disk_up{cairn="a",job="j",instance="v2",disk="x"}', values: '0x13'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="x",node="s1",path="/d1"}', values: '1x6 stale'}
+      - {series: 'cairn_disk_info{cairn="a",job="j",instance="v2",disk="x",node="s1",path="/d1"}', values: '_x9 1x4'}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: count_over_time(ALERTS{alertname="CairnDiskDown",alertstate="firing"}[5m30s])
+        exp_samples:
+          - labels: '{alertname="CairnDiskDown",alertstate="firing",cairn="a",disk="x",node="s1",path="/d1",severity="warning"}'
+            value: 6
+
+  - name: 864 MB above the reserve at 1 kB a second are ten days, whatever a follower says
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x10'}
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v2"}', values: '0x10'}
+      - {series: 'cairn_disk_total_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '2e9x10'}
+      - {series: 'cairn_disk_total_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '2e9x10'}
+      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '964e6x10'}
+      - {series: 'cairn_disk_free_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '2e9x10'}
+      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="x"}', values: '0+60000x10'}
+      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v2",disk="x"}', values: '0+90000x10'}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'round(cairn:days_until_full:deriv6h, 0.5)', exp_samples: [{labels: '{cairn="a"}', value: 10}]}
+
+  - name: 600 requests a second at gateways of 2 and 4 cores are 100 a core; a voter's cores do not count
+    interval: 1m
+    input_series:
+      - {series: 'cairn_process_info{cairn="a",job="j",instance="g1",role="gateway"}', values: '1x5'}
+      - {series: 'cairn_process_info{cairn="a",job="j",instance="g2",role="gateway"}', values: '1x5'}
+      - {series: 'cairn_process_info{cairn="a",job="j",instance="v1",role="metadata"}', values: '1x5'}
+      - {series: 'cairn_process_cores{cairn="a",job="j",instance="g1"}', values: '2x5'}
+      - {series: 'cairn_process_cores{cairn="a",job="j",instance="g2"}', values: '4x5'}
+      - {series: 'cairn_process_cores{cairn="a",job="j",instance="v1"}', values: '8x5'}
+      - {series: 'cairn_s3_requests_total{cairn="a",job="j",instance="g1"}', values: '0+36000x5'}
+      - {series: 'cairn_process_info{cairn="idle",job="j",instance="s",role="server"}', values: '1x5'}
+      - {series: 'cairn_process_cores{cairn="idle",job="j",instance="s"}', values: '2x5'}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: round(cairn:gateway_requests_per_core:rate2m)
+        exp_samples: [{labels: '{cairn="a"}', value: 100}, {labels: '{cairn="idle"}', value: 0}]
+
+  - name: an older leader, in an upgrade, is not no leader
+    interval: 1m
+    input_series:
+      - {series: 'cairn_raft_term{cairn="a",job="j",instance="old"}', values: '3x5'}
+      - {series: 'cairn_raft_term{cairn="a",job="j",instance="new"}', values: '3x5'}
+      - {series: 'cairn_process_info{cairn="a",job="j",instance="new",role="metadata"}', values: '1x5'}
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="new"}', values: '0x5'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: CairnNoLeader}

@@ -1,0 +1,170 @@
+"""What `cairn support dashboards` writes, and Debian's Prometheus with it, in which hours are seconds."""
+import glob
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+sys.dont_write_bytecode = True
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(TESTS, "server"), os.path.join(TESTS, "events")]
+
+from server_world import equal, true
+
+# isort: split
+import debian
+
+from server import free_ports
+
+WAIT_S = 180
+SCRAPE_S = 2
+WINDOWS = {"2m": "10s", "5m": "12s", "15m": "20s", "30m": "20s", "6h": "60s", "1d": "20s"}
+FOR = {"1m": "4s", "2m": "6s", "5m": "8s", "15m": "10s", "1h": "10s"}
+# Thresholds that are times. Days until full shrink as their window does.
+TIMES = {"deriv6h < 14": "deriv6h < 14 / 360", "48 * 3600": "40", "24 * 3600": "20", ") > 3600": ") > 20", ") > 900": ") > 30"}
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+FIRED = set()  # every alert that a case has seen begin
+
+
+def program(name):
+    """Unpacked, not installed: the package would start a service."""
+    return os.path.join(debian.folders("prometheus", ["usr/bin/prometheus", "usr/bin/promtool"]), "usr", "bin", name)
+
+
+def written(world):
+    folder = os.path.join(world.base, "monitoring")
+    done = world.cairn("support", "dashboards", "--output", folder)
+    equal(done.returncode, 0, f"cairn support dashboards: {done.stderr}")
+    return folder
+
+
+def read(*path):
+    with open(os.path.join(*path), encoding="utf-8") as file:
+        return file.read()
+
+
+def write(path, text):
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+
+
+def dashboards(folder):
+    return {os.path.basename(path)[len("cairn-"):-len(".json")]: json.loads(read(path)) for path in sorted(glob.glob(f"{folder}/*.json"))}
+
+
+def alert_names(folder):
+    return re.findall(r"- alert: (\w+)", read(folder, "cairn-rules.yml"))
+
+
+def filled(query, store="main", account="ann"):
+    """As Grafana fills in its variables."""
+    return query.replace("$store", store).replace("$account", account).replace("$__rate_interval", "30s")
+
+
+def until(what, ask, seconds=WAIT_S):
+    end = time.monotonic() + seconds
+    while not (found := ask()):
+        true(time.monotonic() < end, f"not within {seconds} s: {what() if callable(what) else what}")
+        time.sleep(0.5)
+    return found
+
+
+def shortened(rules):
+    rules = re.sub(r"(\[|offset )(\d+[mhd])\b", lambda found: found[1] + WINDOWS[found[2]], rules)
+    rules = re.sub(r"for: (\w+)", lambda found: "for: " + FOR[found[1]], rules)
+    for long, short in TIMES.items():
+        true(long in rules, f"no rule has {long!r}")
+        rules = rules.replace(long, short)
+    return rules
+
+
+class Prometheus:
+    """By the example's configuration, with these addresses by the name of their store. `with` ends it."""
+
+    def __init__(self, world, more="", **stores):
+        self.folder = written(world)
+        write(f"{self.folder}/cairn-rules.yml", shortened(read(self.folder, "cairn-rules.yml")))
+        head, _, target = read(self.folder, "cairn-prometheus.example.yml").replace("15s", f"{SCRAPE_S}s").partition("      - targets:")
+        targets = ["      - targets:" + target.replace('["127.0.0.1:9001"]', json.dumps(addresses)).replace("cairn: main", f"cairn: {name}")
+                   for name, addresses in stores.items()]
+        write(f"{self.folder}/prometheus.yml", head + "".join(targets) + more)
+        self.address = f"127.0.0.1:{free_ports(1)[0]}"
+        with open(f"{self.folder}/log", "wb") as log:
+            self.process = subprocess.Popen([program("prometheus"), f"--config.file={self.folder}/prometheus.yml",
+                                             f"--storage.tsdb.path={self.folder}/data", f"--web.listen-address={self.address}"],
+                                            stdout=log, stderr=log)
+        self.target_count = sum(map(len, stores.values()))
+
+    def __enter__(self):
+        try:
+            until(lambda: f"Prometheus scrapes: {read(self.folder, 'log')[-500:]}", self.scrapes)
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+    def scrapes(self):
+        try:
+            return len(self.query("up == 1")) >= self.target_count
+        except OSError:  # it does not listen yet, or is not ready
+            return False
+
+    def ask(self, path, **parameters):
+        try:
+            with OPENER.open(f"http://{self.address}/api/v1/{path}?{urllib.parse.urlencode(parameters)}", timeout=30) as answer:
+                return json.load(answer)["data"]
+        except urllib.error.HTTPError as error:
+            true(error.code == 503, f"{parameters}: {error.read().decode()}")
+            raise
+
+    def query(self, query):
+        """[(labels, value)]"""
+        return [(row["metric"], float(row["value"][1])) for row in self.ask("query", query=query)["result"]]
+
+    def panel(self, dashboard, title, **variables):
+        """The values of its first query."""
+        found = next(panel for panel in dashboards(self.folder)[dashboard]["panels"] if panel["title"] == title)
+        return [value for _, value in self.query(filled(found["targets"][0]["expr"], **variables))]
+
+    def notice(self, store="main"):
+        """What the line above a dashboard says."""
+        texts = dashboards(self.folder)["overview"]["panels"][0]["fieldConfig"]["defaults"]["mappings"][0]["options"]
+        [value] = self.panel("overview", "", store=store)
+        return texts[str(int(value))]["text"]
+
+    def firing(self, name):
+        return [alert for alert in self.ask("alerts")["alerts"] if alert["state"] == "firing" and alert["labels"]["alertname"] == name]
+
+    def ever_fired(self):
+        return {labels["alertname"] for labels, _ in self.query('count_over_time(ALERTS{alertstate="firing"}[1h])')}
+
+    def silent(self, *names):
+        """So far; and every rule is evaluated without an error."""
+        equal(self.ever_fired() & set(names) if names else self.ever_fired(), set(), "alerts that have fired")
+        equal([(rule["name"], rule["lastError"]) for group in self.ask("rules")["groups"] for rule in group["rules"] if rule.get("lastError")],
+              [], "rules that fail")
+
+    def fires(self, name, meanwhile=lambda: None):
+        """Waits for it; returns its summaries."""
+        def ask():
+            meanwhile()
+            return self.firing(name)
+        summaries = sorted(alert["annotations"]["summary"] for alert in
+                           until(lambda: f"{name} fires; there are {self.ask('alerts')['alerts']}", ask))
+        true(not re.search("<no value>|error|NaN|%!", " ".join(summaries)), f"summary of {name}: {summaries}")
+        print(f"   {name}: {summaries[0]}", flush=True)
+        FIRED.add(name)
+        return summaries
+
+    def ends(self, *names):
+        for name in names:
+            until(f"{name} ends", lambda name=name: not self.firing(name))
