@@ -13,7 +13,9 @@ spec:
   endpoints:
     {{- range ternary (list "voter" "gateway") (list "server") (eq .Values.mode "cluster") }}
     - port: admin
-      relabelings: [{action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}]
+      relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}
+        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/MONITORING.md
       {{- if and (include "cairn.tlsSecret" $) (ne . "voter") }}
       scheme: https
       tlsConfig:
