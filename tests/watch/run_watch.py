@@ -164,7 +164,7 @@ def a_quiet_night(world):
 # ---- faults ----
 
 def a_cluster_loses_processes(world):
-    with cluster_of(nodes=3, gateways=2) as cluster, Prometheus(world, main=admins(cluster)) as prometheus:
+    with cluster_of(nodes=4, gateways=2) as cluster, Prometheus(world, main=admins(cluster)) as prometheus:
         s3 = cluster.s3()
         ok(s3.make_bucket("bucket"))
         prometheus.silent("CairnProcessDown", "CairnDiskDown", "CairnRepairStalls")
@@ -176,10 +176,11 @@ def a_cluster_loses_processes(world):
 
         cluster.tool("kill", "node1")
         equal(prometheus.fires("CairnDiskDown"), [f"The disk node1:{cluster.process('node1')['dirs'][0]} is out of service."], "summaries")
-        ok(s3.put("bucket", "weak", bytes(8 * MIB)))
+        ok(s3.put("bucket", "weak", bytes(MIB)))
         prometheus.fires("CairnRepairStalls")
         prometheus.silent("CairnWritesRefused", "CairnRequestsFail", "CairnMetadataBehind")
-        cluster.tool("kill", "node2")
+        for name in ("node2", "node3"):
+            cluster.tool("kill", name)
         prometheus.fires("CairnWritesRefused")
         prometheus.fires("CairnRequestsFail", lambda: equal(s3.put("bucket", "k", bytes(MIB)).status, 503, "put"))
         cluster.tool("up")
