@@ -14,6 +14,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
 from counter import Counter, equal, true
 from s3http import S3
+
 from server import Server, binary
 
 REGION = "eu-central-1"  # not the one that is tried first
@@ -45,9 +46,10 @@ buckets:
   vault: {object_lock: true}
 """
 PUBLIC = json.dumps({"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::logs/*"}]})
-FIRST = dict(policies="read-logs, writeonly", members="backup", versioning="true", objects="1e+06", tags="{country: no, v: 1.10}",
-             policy=PUBLIC)
-SECOND = dict(policies="readwrite", members="ann", versioning="false", objects="none", tags="{}", policy="none")
+FIRST = {"policies": "read-logs, writeonly", "members": "backup", "versioning": "true", "objects": "1e+06",
+         "tags": "{country: no, v: 1.10}",
+             "policy": PUBLIC}
+SECOND = {"policies": "readwrite", "members": "ann", "versioning": "false", "objects": "none", "tags": "{}", "policy": "none"}
 
 
 class Place:
@@ -68,7 +70,7 @@ class Place:
     def apply(self, text, *args, status=0):
         self.write("cairn.yaml", text)
         run = subprocess.run(self.command(*args), env=self.server.client_environment(), stdin=subprocess.DEVNULL, capture_output=True,
-                             text=True)
+                             text=True, check=False)
         said = run.stdout + run.stderr
         equal(run.returncode, status, f"the status of: {said}")
         true(not any(secret in said for secret in (SECRET, NEXT_SECRET, self.server.secret)), f"a secret is printed: {said}")
@@ -127,27 +129,15 @@ def changes_what_differs(place):
 
 
 def refuses_bad_files(place):
+    """What needs no cluster to be seen is in tests/unit/tools/apply_file_test.c."""
     before = place.users()
     for rest, line, words in [
         ("bukets: {}", 3, "unknown key 'bukets'"),
-        ("users: {}", 3, "given twice"),
-        ("  NEW: {}", 3, "given twice"),
-        ("  bob: {policies: readwrite}", 3, "wants a list"),
         ("  bob:\n    policies:\n      - nowhere", 5, "no policy nowhere"),
-        (f"  bob: {{access_key: BOB, secret_key: {SECRET}}}", 3, "secret_key_file"),
-        (f"  bob: {{access_key: BOB, secret_key_file: {SECRET}}}", 3, "cannot be read"),
         ("  bob: {access_key: '0123456789', secret_key_file: ann.secret}", 3, "that of ann"),
         ("  bob: {account: backup}", 3, "account of its own"),
-        ("\tbob: {}", 3, "not with tabs"),
-        ("buckets:\n  abc:\n    versioning: maybe", 5, "true or false"),
-        ("buckets:\n  abc: {quota: {size: 10 apples}}", 4, "a size"),
-        ("buckets:\n  Abc: {}", 4, "no name here"),
-        ("buckets:\n  abc: {object_lock: true, versioning: false}", 4, "needs versioning"),
         ("buckets:\n  vault: {object_lock: false}", 4, "can ever end"),
         ("buckets:\n  logs: {owner: root}", 4, "belongs to the account of ann"),
-        ("buckets:\n  abc:\n    policy: " + PUBLIC, 5, "the policy is refused"),
-        ("policies:\n  p: &p {Statement: *p}", 4, "hold itself"),
-        ("---\nusers: {}", 4, "second document"),
         ("cluster: " + "0" * 32, 3, place.server.cli("status")["cluster_id"]),
     ]:
         said = place.apply("users:\n  new: {}\n" + rest + "\n", "--yes", status=2)
@@ -157,7 +147,7 @@ def refuses_bad_files(place):
 
 def reads_what_editors_save(place):
     text = WHOLE % SECOND
-    for saved in (text.replace("\n", "\r\n").encode("utf-8-sig"), text.encode("utf-16"), f"---\n{text}---\n# the end\n", text.rstrip()):
+    for saved in (f"---\n{text}---\n# the end".replace("\n", "\r\n").encode("utf-8-sig"), text.encode("utf-16")):
         equal(place.apply(saved, "--json")["changes"], [])
 
 

@@ -8,6 +8,7 @@
 #include "gateway/s3/s3_tags.h"
 #include "tools/apply/apply_yaml.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,6 +20,11 @@
 #define ACCESS_KEY_BYTES_LEAST 3
 #define SECRET_KEY_BYTES_LEAST 8
 #define CLUSTER_ID_DIGITS 32
+#define VOTERS_MAX 7
+#define LABEL_BYTES_MAX 63
+#define WORD_BYTES_MAX 200
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define LABEL_FORM "up to 63 letters, digits and -_."
 #define IAM_NAME "letters, digits and _+=,.@-"
 #define ACCESS_KEY_FORM "3 to 128 printable characters without space, '/', ',' and '='"
 
@@ -91,6 +97,43 @@ static bool is_endpoint(const char *text)
     return is_printable(host, 1) && len > 0 && (host[len] == '\0' || strcmp(host + len, "/") == 0);
 }
 
+/* What reaches ssh, a shell or cairn.ini is made of nothing that means something there. */
+static bool is_word(const char *text, const char *characters)
+{
+    return text[0] != '\0' && text[0] != '-' && strlen(text) <= WORD_BYTES_MAX && strspn(text, characters) == strlen(text);
+}
+
+static bool is_label(const char *text)
+{
+    return is_word(text, ALPHANUMERIC "-_.") && strlen(text) <= LABEL_BYTES_MAX;
+}
+
+static bool is_destination(const char *text)
+{
+    return is_word(text, ALPHANUMERIC "-_.@:/");
+}
+
+static bool is_disk(const char *text)
+{
+    return is_word(text, ALPHANUMERIC "-_./") && text[0] == '/' && text[strlen(text) - 1] != '/' && strstr(text, "//") == NULL &&
+           strstr(text, "/.") == NULL;
+}
+
+/* As the cluster will show it. */
+static bool is_address(const char *text)
+{
+    struct in6_addr address;
+    char shown[INET6_ADDRSTRLEN];
+    int family = strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
+    return inet_pton(family, text, &address) == 1 && inet_ntop(family, &address, shown, sizeof(shown)) != NULL &&
+           strcmp(shown, text) == 0 && strspn(text, "0.:") < strlen(text);
+}
+
+static bool is_role(const char *text)
+{
+    return strcmp(text, "metadata") == 0 || strcmp(text, "storage-node") == 0 || strcmp(text, "gateway") == 0;
+}
+
 #define CODE_FORM "a code K+M, as \"4+2\": K from 1 to 16, M from 1 to 6"
 static const struct shape any_text = { .kind = SHAPE_TEXT };
 static const struct shape document = { .kind = SHAPE_DOCUMENT };
@@ -135,6 +178,27 @@ static const struct shape bucket_keys[] = {
     { .key = NULL },
 };
 
+static const struct shape role_shape = { NULL, SHAPE_TEXT, NULL, is_role, "some of metadata (a voter), storage-node and gateway" };
+static const struct shape disk_shape = { NULL, SHAPE_TEXT, NULL, is_disk,
+                                         "paths as /srv/cairn/d1: letters, digits and -_./, no '/' at the end" };
+
+static const struct shape machine_keys[] = {
+    { "address", SHAPE_TEXT, NULL, is_address, "the machine's IP address, without a port; one of IPv6 in its shortest form" },
+    { .key = "roles", .kind = SHAPE_LIST, .inner = &role_shape },
+    { .key = "disks", .kind = SHAPE_LIST, .inner = &disk_shape },
+    { "zone", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
+    { "rack", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
+    { "ssh", SHAPE_TEXT, NULL, is_destination, "[USER@]HOST, or ssh://[USER@]HOST:PORT" },
+    { .key = NULL },
+};
+
+static const struct shape ssh_keys[] = {
+    { "user", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
+    { .key = "config", .kind = SHAPE_TEXT },
+    { .key = NULL },
+};
+
+static const struct shape machine_shape = { .kind = SHAPE_RECORD, .inner = machine_keys };
 static const struct shape user_shape = { .kind = SHAPE_RECORD, .inner = user_keys };
 static const struct shape group_shape = { .kind = SHAPE_RECORD, .inner = group_keys };
 static const struct shape bucket_shape = { .kind = SHAPE_RECORD, .inner = bucket_keys };
@@ -142,6 +206,10 @@ static const struct shape bucket_shape = { .kind = SHAPE_RECORD, .inner = bucket
 static const struct shape file_keys[] = {
     { "cluster", SHAPE_TEXT, NULL, is_cluster, "the 32 digits of cluster_id in 'cairn status --json'" },
     { "s3", SHAPE_TEXT, NULL, is_endpoint, "http://HOST:PORT or https://HOST" },
+    { "nodes", SHAPE_TABLE, &machine_shape, is_label, "a machine has " LABEL_FORM },
+    { .key = "ssh", .kind = SHAPE_RECORD, .inner = ssh_keys },
+    { .key = "package", .kind = SHAPE_TEXT },
+    { "erasure", SHAPE_TEXT, NULL, is_code, CODE_FORM },
     { "classes", SHAPE_TABLE, &code, is_own_class, "a class has 1 to 32 of A-Z, 0-9, '_' and '-', and is not STANDARD" },
     { "policies", SHAPE_TABLE, &document, is_policy, "a policy has up to 128 " IAM_NAME },
     { "users", SHAPE_TABLE, &user_shape, is_user, "a user has up to 64 " IAM_NAME ", and is not root" },
@@ -153,8 +221,7 @@ static const struct shape file_shape = { .key = "the file", .kind = SHAPE_RECORD
 
 /* ---- what one value alone does not show ---- */
 
-/* With a zero behind it. Returns an errno. */
-static int bytes_read(const char *path, size_t bytes_max, struct enc *ret_text)
+int apply_bytes_read(const char *path, size_t bytes_max, struct enc *ret_text)
 {
     FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     if (stream == NULL) {
@@ -188,7 +255,7 @@ static enum errc key_read(const struct apply_file *file, json_t *user, bool is_s
     }
     struct enc text = ENC_INIT;
     char *path = apply_file_path(file, json_string_value(named));
-    int failure = bytes_read(path, 2 * KEY_BYTES_MAX, &text);
+    int failure = apply_bytes_read(path, 2 * KEY_BYTES_MAX, &text);
     const char *key = failure == 0 ? trimmed((char *)text.data, text.len) : "";
     enum errc rc = ERRC_OK;
     if (failure != 0) { /* without the path: it may be the secret itself */
@@ -284,6 +351,46 @@ static enum errc bucket_check(const struct apply_file *file, const char *name, j
     return rc == ERRC_OK ? quota_check(file, bucket, e) : rc;
 }
 
+static enum errc machine_check(const struct apply_file *file, const char *name, json_t *machine, struct error *e)
+{
+    const char *other_name;
+    json_t *other;
+    if (apply_text(machine, "address") == NULL || json_object_get(machine, "roles") == NULL) {
+        return apply_file_fail(file, machine, e, "%s needs 'address' and 'roles'", name);
+    }
+    if (apply_listed(json_object_get(machine, "roles"), "storage-node") != (json_array_size(json_object_get(machine, "disks")) > 0)) {
+        return apply_file_fail(file, machine, e, "%s: 'disks' and the role storage-node go together", name);
+    }
+    json_object_foreach(json_object_get(file->root, "nodes"), other_name, other) {
+        if (other == machine) {
+            break;
+        }
+        if (apply_same(apply_text(other, "address"), apply_text(machine, "address"))) {
+            return apply_file_fail(file, machine, e, "%s has the address of %s: a machine stands here once, with all its roles", name,
+                                   other_name);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc voters_check(const struct apply_file *file, struct error *e)
+{
+    static const char *const companions[] = { "ssh", "package", "erasure" };
+    json_t *nodes = json_object_get(file->root, "nodes"), *machine;
+    const char *name;
+    unsigned count = 0;
+    json_object_foreach(nodes, name, machine) {
+        count += apply_listed(json_object_get(machine, "roles"), "metadata");
+    }
+    for (size_t i = 0; nodes == NULL && i < sizeof(companions) / sizeof(companions[0]); i++) {
+        if (json_object_get(file->root, companions[i]) != NULL) {
+            return apply_file_fail(file, json_object_get(file->root, companions[i]), e, "'%s' goes with 'nodes'", companions[i]);
+        }
+    }
+    bool is_fine = nodes == NULL || (count > 0 && count <= VOTERS_MAX);
+    return is_fine ? ERRC_OK : apply_file_fail(file, nodes, e, "1 to %d machines have the role metadata; best three, or five", VOTERS_MAX);
+}
+
 static enum errc table_check(const struct apply_file *file, const char *table_name,
                              enum errc (*check)(const struct apply_file *, const char *, json_t *, struct error *), struct error *e)
 {
@@ -309,7 +416,9 @@ enum errc apply_file_parse(struct apply_file *file, const char *path, struct sli
     if (apply_yaml_read(text, &file_shape, &file->root, &file->lines, &why) != ERRC_OK) {
         return error_set(e, ERRC_INVALID, "%s:%s", path, why.text);
     }
-    enum errc rc = table_check(file, "policies", policy_check, e);
+    enum errc rc = table_check(file, "nodes", machine_check, e);
+    rc = rc == ERRC_OK ? voters_check(file, e) : rc;
+    rc = rc == ERRC_OK ? table_check(file, "policies", policy_check, e) : rc;
     rc = rc == ERRC_OK ? table_check(file, "users", user_check, e) : rc;
     rc = rc == ERRC_OK ? table_check(file, "groups", NULL, e) : rc;
     return rc == ERRC_OK ? table_check(file, "buckets", bucket_check, e) : rc;
@@ -319,7 +428,7 @@ enum errc apply_file_read(struct apply_file *file, const char *path, struct erro
 {
     struct enc text = ENC_INIT;
     *file = (struct apply_file){ .path = path };
-    int failure = bytes_read(path, FILE_BYTES_MAX, &text);
+    int failure = apply_bytes_read(path, FILE_BYTES_MAX, &text);
     enum errc rc = failure == 0 ? apply_file_parse(file, path, enc_slice(&text), e)
                                 : error_set(e, ERRC_INVALID, "cannot read %s: %s", path, strerror(failure));
     enc_free(&text);
@@ -349,9 +458,19 @@ char *apply_file_path(const struct apply_file *file, const char *path)
                                                              : mem_format("%.*s/%s", (int)(slash - file->path), file->path, path);
 }
 
+const char *apply_file_erasure(const struct apply_file *file)
+{
+    return apply_text(file->root, "erasure") != NULL ? apply_text(file->root, "erasure") : "4+2";
+}
+
 const char *apply_text(const json_t *object, const char *key)
 {
     return json_string_value(json_object_get(object, key));
+}
+
+bool apply_same(const char *one, const char *other)
+{
+    return one != NULL && other != NULL && strcasecmp(one, other) == 0;
 }
 
 json_t *apply_named(const json_t *table, const char *name)

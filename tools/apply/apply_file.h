@@ -6,8 +6,8 @@
 #ifndef TOOLS_APPLY_APPLY_FILE_H
 #define TOOLS_APPLY_APPLY_FILE_H
 
+#include "common/base/codec.h"
 #include "common/base/error.h"
-#include "common/base/slice.h"
 
 #include <jansson.h>
 
@@ -27,9 +27,15 @@ __attribute__((format(printf, 4, 5))) enum errc apply_file_fail(const struct app
 /* A path that the file names: from the file's folder, unless it is absolute. Gives. */
 char *apply_file_path(const struct apply_file *file, const char *path);
 
+/* The code of a cluster that it makes. */
+const char *apply_file_erasure(const struct apply_file *file);
+/* A whole file, with a zero behind it; "-" is the standard input. Returns an errno. */
+int apply_bytes_read(const char *path, size_t bytes_max, struct enc *ret_text);
+
 /* A member that is a text; NULL: there is none, or no such object. */
 const char *apply_text(const json_t *object, const char *key);
 /* Users, groups and policies are the same in any case of letters. */
+bool apply_same(const char *one, const char *other); /* false where one is NULL */
 json_t *apply_named(const json_t *table, const char *name);
 bool apply_listed(const json_t *names, const char *name);
 

@@ -8,9 +8,11 @@
 
 #include "tools/apply/apply_plan.h"
 
+MUST_CHECK enum errc apply_nodes_plan(struct apply_plan *plan, struct error *e);
 MUST_CHECK enum errc apply_classes_plan(struct apply_plan *plan, struct error *e);
 MUST_CHECK enum errc apply_identities_plan(struct apply_plan *plan, struct error *e); /* policies, users, groups */
 MUST_CHECK enum errc apply_buckets_plan(struct apply_plan *plan, struct error *e);
+void apply_leavers_plan(struct apply_plan *plan); /* last: a drain may take days */
 
 /* Of the user or bucket that the plan is about: `wanted` from the file, `shown` as the admin port shows the holder. Both may be NULL. */
 void apply_quota_plan(struct apply_plan *plan, const json_t *wanted, const json_t *shown);
@@ -18,5 +20,7 @@ void apply_quota_plan(struct apply_plan *plan, const json_t *wanted, const json_
 void apply_policy_plan(struct apply_plan *plan, const json_t *there, const json_t *wanted, apply_step_fn run, json_t *data);
 /* The name of the account that a user of the file or the cluster is in, or root is; NULL: there is no such user. */
 const char *apply_account_of(const struct apply_plan *plan, const char *user);
+/* {"address": ...} of a process as the admin port lists it; gives. NULL: it has none. */
+json_t *apply_process_machine(const json_t *process);
 
 #endif

@@ -23,6 +23,8 @@ void apply_plan_done(struct apply_plan *plan)
     json_decref(plan->notes);
     json_decref(plan->users);
     json_decref(plan->classes);
+    json_decref(plan->status);
+    json_decref(plan->nodes);
 }
 
 void apply_plan_about(struct apply_plan *plan, const char *kind, const char *name)
@@ -57,10 +59,11 @@ void apply_step_print(const struct apply_step *step)
     (void)printf("%c %s %s%s%s\n", "+~-"[step->action], step->kind, step->name, step->what[0] != '\0' ? ": " : "", step->what);
 }
 
-json_t *apply_plan_json(const struct apply_plan *plan)
+json_t *apply_plan_json(const struct apply_plan *plan, size_t first)
 {
     json_t *changes = json_array();
-    for (const struct apply_step *step = plan->steps; step != NULL && step < plan->steps + plan->count; step++) {
+    for (size_t i = first; i < plan->count; i++) {
+        const struct apply_step *step = &plan->steps[i];
         (void)json_array_append_new(changes, json_pack("{s:s,s:s,s:s,s:s}", "action", action_words[step->action], "kind", step->kind,
                                                        "name", step->name, "what", step->what));
     }
@@ -72,7 +75,7 @@ enum errc apply_ask(const struct apply *apply, const char *path, const char *nam
     char *escaped = admin_escape(name != NULL ? name : "");
     char *target = mem_format("/admin/v1/%s%s%s", path, name != NULL ? "?name=" : "", escaped);
     *ret_json = NULL;
-    enum errc rc = admin_request(&apply->admin, "GET", target, NULL, ret_json, e);
+    enum errc rc = apply->is_new ? ERRC_OK : admin_request(&apply->admin, "GET", target, NULL, ret_json, e);
     mem_free(target);
     mem_free(escaped);
     return rc;

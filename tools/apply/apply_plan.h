@@ -15,6 +15,9 @@ struct apply {
     struct admin_options admin;
     struct apply_file file;
     struct s3_client s3; /* with the root keys; without an endpoint where none is known */
+    bool has_endpoint;   /* from the file or the command line */
+    bool removes;        /* --remove */
+    bool is_new;         /* there is no cluster yet: the admin port is not asked, and has nothing */
 };
 
 enum apply_action { APPLY_ADD, APPLY_CHANGE, APPLY_REMOVE };
@@ -36,6 +39,9 @@ struct apply_plan {
     json_t *notes;           /* what differs and is left so */
     const char *kind, *name; /* what the steps that are added now are about */
     json_t *users, *classes; /* of the cluster, by name */
+    json_t *status, *nodes;  /* as the admin port answers; `nodes` only where the file has some */
+    size_t founding_count;   /* the first steps, which make the cluster */
+    bool s3_is_to_come;      /* its first gateway is among the steps */
 };
 
 void apply_plan_init(struct apply_plan *plan, struct apply *apply);
@@ -49,7 +55,7 @@ __attribute__((format(printf, 5, 6))) void apply_plan_add(struct apply_plan *pla
 __attribute__((format(printf, 2, 3))) void apply_plan_note(struct apply_plan *plan, const char *format, ...);
 
 void apply_step_print(const struct apply_step *step);
-json_t *apply_plan_json(const struct apply_plan *plan); /* the steps' words; gives */
+json_t *apply_plan_json(const struct apply_plan *plan, size_t first); /* the words of the steps from that one on; gives */
 
 /* ---- the admin port; paths are those below /admin/v1/ ---- */
 

@@ -5,7 +5,11 @@
  */
 #include "tools/apply/apply_verb.h"
 
+#include "common/base/id.h"
+#include "common/base/mem.h"
+#include "tools/admin_format.h"
 #include "tools/admin_run.h"
+#include "tools/apply/apply_machine.h"
 #include "tools/apply/apply_parts.h"
 #include "tools/apply/apply_turn.h"
 
@@ -16,7 +20,7 @@
 #define ANSWER_BYTES 16
 
 static const char help[] =
-    "Usage: cairn apply FILE [--yes] [--dry-run] [--endpoint URL] [OPTION]...\n"
+    "Usage: cairn apply FILE [--yes] [--dry-run] [--remove] [--endpoint URL] [OPTION]...\n"
     "Make the cluster what FILE (YAML or JSON; '-': the standard input) says: show the difference, ask, do it.\n"
     "Only what is named is managed; no bucket, user or policy is ever deleted. All keys: man cairn-apply\n\n"
     "  s3: http://127.0.0.1:9000\n"
@@ -24,8 +28,13 @@ static const char help[] =
     "    ann: {policies: [readwrite], access_key: ANNKEY123456, secret_key_file: ann.secret}\n"
     "  buckets:\n"
     "    logs: {owner: ann, versioning: true, quota: {size: 100GB}}\n\n"
+    "With 'nodes' it makes the cluster itself, over ssh, and later adds to it; --admin is then the file's voters:\n\n"
+    "  package: cairn.deb\n"
+    "  nodes:\n"
+    "    m1: {address: 10.0.0.1, roles: [metadata, storage-node, gateway], disks: [/srv/cairn/d1, /srv/cairn/d2]}\n\n"
     "  --yes           do not ask; needed without a terminal\n"
     "  --dry-run       show the difference only\n"
+    "  --remove        drain and take out the nodes and disks that the file's 'nodes' have not\n"
     "  --endpoint URL  the S3 port, in place of the file's 's3'\n";
 
 struct run {
@@ -33,36 +42,47 @@ struct run {
     bool yes, dry_run;
     const char *endpoint;
     struct apply_turn *turn;
-    json_t *cluster_id;
+    bool asks_voters;               /* those of the file */
+    char cluster_id[ID_HEX_BYTES]; /* empty: none has answered yet */
     size_t done_count;
 };
 
 /* ---- the plan ---- */
 
-static enum errc cluster_check(struct run *run, struct error *e)
+static enum errc cluster_check(struct run *run, struct apply_plan *plan, struct error *e)
 {
-    const json_t *named = json_object_get(run->apply.file.root, "cluster");
-    json_t *status = NULL;
-    enum errc rc = apply_ask(&run->apply, "status", NULL, &status, e);
-    const char *id = apply_text(status, "cluster_id");
-    if (rc == ERRC_OK && named != NULL && (id == NULL || strcasecmp(id, json_string_value(named)) != 0)) {
-        rc = apply_file_fail(&run->apply.file, named, e, "this file is for the cluster %s, but %s is the cluster %s. Nothing was changed",
-                             json_string_value(named), run->apply.admin.admins[0], id != NULL ? id : "?");
+    struct apply *apply = &run->apply;
+    const json_t *named = json_object_get(apply->file.root, "cluster");
+    apply->is_new = false;
+    enum errc rc = apply_ask(apply, "status", NULL, &plan->status, e);
+    if (rc == ERRC_UNAVAILABLE && run->asks_voters && run->cluster_id[0] == '\0') {
+        apply->is_new = true; /* if the machines say so, too */
+        error_clear(e);
+        return ERRC_OK;
     }
-    json_decref(run->cluster_id);
-    run->cluster_id = json_incref(json_object_get(status, "cluster_id"));
-    json_decref(status);
-    return rc;
+    if (rc != ERRC_OK) {
+        return rc == ERRC_DENIED ? error_wrap(e, "%s", apply->admin.access_key[0] == '\0' ? "no keys (CAIRN_ACCESS_KEY, CAIRN_SECRET_KEY)"
+                                                                                          : "are these the keys of another cluster?") : rc;
+    }
+    (void)snprintf(run->cluster_id, sizeof(run->cluster_id), "%s", format_text(plan->status, "cluster_id"));
+    if (named != NULL && !apply_same(run->cluster_id, json_string_value(named))) {
+        return apply_file_fail(&apply->file, named, e, "this file is for the cluster %s, but %s is the cluster %s. Nothing was changed",
+                               json_string_value(named), apply->admin.admins[0], run->cluster_id);
+    }
+    return ERRC_OK;
 }
 
 /* On any result the plan is for apply_plan_done(). */
 static enum errc plan_make(struct run *run, struct apply_plan *plan, struct error *e)
 {
     apply_plan_init(plan, &run->apply);
-    enum errc rc = cluster_check(run, e);
+    enum errc rc = cluster_check(run, plan, e);
+    rc = rc == ERRC_OK ? apply_nodes_plan(plan, e) : rc;
     rc = rc == ERRC_OK ? apply_classes_plan(plan, e) : rc;
     rc = rc == ERRC_OK ? apply_identities_plan(plan, e) : rc;
-    return rc == ERRC_OK ? apply_buckets_plan(plan, e) : rc;
+    rc = rc == ERRC_OK ? apply_buckets_plan(plan, e) : rc;
+    apply_leavers_plan(plan);
+    return rc;
 }
 
 static void plan_print(const struct run *run, const struct apply_plan *plan)
@@ -76,9 +96,10 @@ static void plan_print(const struct run *run, const struct apply_plan *plan)
         (void)printf("  note: %s\n", json_string_value(note));
     }
     if (plan->count == 0) {
-        (void)printf("Nothing to do: the cluster %s is as %s says.\n", json_string_value(run->cluster_id), run->apply.file.path);
+        (void)printf("Nothing to do: the cluster %s is as %s says.\n", run->cluster_id, run->apply.file.path);
     } else {
-        (void)printf("\n%zu change%s to the cluster %s%s.\n", plan->count, plan->count == 1 ? "" : "s", json_string_value(run->cluster_id),
+        (void)printf("\n%zu change%s to %s%s%s.\n", plan->count, plan->count == 1 ? "" : "s",
+                     run->apply.is_new ? "machines on which no cluster runs" : "the cluster ", run->cluster_id,
                      run->dry_run ? "; none is made (--dry-run)" : "");
     }
     (void)fflush(stdout); /* before whatever goes to the standard error */
@@ -105,10 +126,10 @@ static enum errc plan_confirm(struct run *run, const struct apply_plan *shown, s
 {
     struct apply_plan now;
     enum errc rc = plan_make(run, &now, e);
-    json_t *before = apply_plan_json(shown), *after = apply_plan_json(&now);
+    json_t *before = apply_plan_json(shown, run->done_count), *after = apply_plan_json(&now, 0);
     if (rc == ERRC_OK && !json_equal(before, after)) {
         rc = error_set(e, ERRC_CONFLICT, "the cluster has changed since the difference was shown, perhaps by another 'cairn apply'. "
-                       "This one has changed nothing: run it again");
+                       "Run this again");
     }
     json_decref(before);
     json_decref(after);
@@ -116,9 +137,9 @@ static enum errc plan_confirm(struct run *run, const struct apply_plan *shown, s
     return rc;
 }
 
-static enum errc steps_run(struct run *run, const struct apply_plan *plan, struct error *e)
+static enum errc steps_run(struct run *run, const struct apply_plan *plan, size_t end, struct error *e)
 {
-    for (; run->done_count < plan->count; run->done_count++) {
+    for (; run->done_count < end; run->done_count++) {
         const struct apply_step *step = &plan->steps[run->done_count];
         if (!run->apply.admin.json) {
             (void)printf("[%zu/%zu] %s %s%s%.*s\n", run->done_count + 1, plan->count, step->kind, step->name,
@@ -149,13 +170,17 @@ static enum errc result_check(struct run *run, struct error *e)
 static enum errc plan_run(struct run *run, const struct apply_plan *plan, struct error *e)
 {
     enum errc rc = consent_get(run, e);
+    if (rc == ERRC_OK && run->apply.is_new) { /* there is nobody yet to ask for the turn; a lock on the machine stands in */
+        rc = run->yes ? ERRC_OK : plan_confirm(run, plan, e);
+        rc = rc == ERRC_OK ? steps_run(run, plan, plan->founding_count, e) : rc;
+    }
     rc = rc == ERRC_OK ? apply_turn_take(&run->apply, &run->turn, e) : rc;
     rc = rc == ERRC_OK ? plan_confirm(run, plan, e) : rc;
-    rc = rc == ERRC_OK ? steps_run(run, plan, e) : rc;
+    rc = rc == ERRC_OK ? steps_run(run, plan, plan->count, e) : rc;
     rc = rc == ERRC_OK ? result_check(run, e) : rc;
     apply_turn_end(run->turn);
     if (rc == ERRC_OK && !run->apply.admin.json) {
-        (void)printf("Done: the cluster %s is as %s says.\n", json_string_value(run->cluster_id), run->apply.file.path);
+        (void)printf("Done: the cluster %s is as %s says.\n", run->cluster_id, run->apply.file.path);
     }
     return rc;
 }
@@ -168,7 +193,38 @@ static enum errc endpoint_choose(struct run *run, struct error *e)
     const char *endpoint = run->endpoint != NULL ? run->endpoint : apply_text(apply->file.root, "s3");
     apply->s3 = (struct s3_client){ .region = "us-east-1", .access_key = apply->admin.access_key, .secret_key = apply->admin.secret_key,
                                     .ca_file = apply->admin.ca_file };
+    apply->has_endpoint = endpoint != NULL;
     return endpoint != NULL ? s3_client_endpoint_set(&apply->s3, endpoint, e) : ERRC_OK;
+}
+
+/* A file with machines says where its cluster is; a profile may be another cluster's. */
+static void voters_choose(struct run *run, int argc, char **argv)
+{
+    struct admin_options *admin = &run->apply.admin;
+    run->asks_voters = json_object_get(run->apply.file.root, "nodes") != NULL;
+    for (int i = 1; i < argc; i++) {
+        run->asks_voters = run->asks_voters && strcmp(argv[i], "--admin") != 0 && strncmp(argv[i], "--admin=", strlen("--admin=")) != 0;
+    }
+    if (run->asks_voters) {
+        char *voters = apply_machine_voters(&run->apply.file, MACHINE_ADMIN_PORT), *rest = voters;
+        for (admin->admin_count = 0; rest != NULL; admin->admin_count++) {
+            (void)snprintf(admin->admins[admin->admin_count], ADMIN_TEXT_BYTES, "http://%s", strsep(&rest, ","));
+        }
+        mem_free(voters);
+    }
+}
+
+static enum errc run_prepare(struct run *run, int argc, char **argv, struct error *e)
+{
+    enum errc rc = apply_file_read(&run->apply.file, run->apply.admin.arguments[0], e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (run->apply.removes && json_object_get(run->apply.file.root, "nodes") == NULL) {
+        return error_set(e, ERRC_INVALID, "--remove takes out nodes and disks, and this file has no 'nodes'");
+    }
+    voters_choose(run, argc, argv);
+    return endpoint_choose(run, e);
 }
 
 static int file_apply(struct run *run)
@@ -184,7 +240,8 @@ static int file_apply(struct run *run)
     }
     enum errc rc = plan.count > 0 && !run->dry_run ? plan_run(run, &plan, &e) : ERRC_OK;
     if (run->apply.admin.json) {
-        json_t *json = json_pack("{s:O?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", run->cluster_id, "changes", apply_plan_json(&plan), "notes",
+        json_t *json = json_pack("{s:s?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", run->cluster_id[0] != '\0' ? run->cluster_id : NULL,
+                                 "changes", apply_plan_json(&plan, 0), "notes",
                                  plan.notes, "dry_run", run->dry_run, "done", (json_int_t)run->done_count, "error",
                                  rc != ERRC_OK ? e.text : NULL);
         (void)admin_answer_print(&run->apply.admin, json, NULL);
@@ -204,7 +261,8 @@ int apply_run(int argc, char **argv)
     struct apply *apply = &run.apply;
     struct error e = ERROR_INIT;
     const struct admin_own_option own[] = {
-        { "--yes", NULL, &run.yes }, { "--dry-run", NULL, &run.dry_run }, { "--endpoint", &run.endpoint, NULL }, { NULL, NULL, NULL },
+        { "--yes", NULL, &run.yes }, { "--dry-run", NULL, &run.dry_run }, { "--remove", NULL, &apply->removes },
+        { "--endpoint", &run.endpoint, NULL }, { NULL, NULL, NULL },
     };
     if (admin_options_parse_own(argc, argv, own, &apply->admin, &e) != ERRC_OK) {
         return admin_fail(&e);
@@ -216,10 +274,8 @@ int apply_run(int argc, char **argv)
     if (apply->admin.argument_count != 1) {
         return admin_usage_fail("usage: cairn apply FILE [--yes] [--dry-run]");
     }
-    bool is_read = apply_file_read(&apply->file, apply->admin.arguments[0], &e) == ERRC_OK && endpoint_choose(&run, &e) == ERRC_OK;
-    int status = is_read ? admin_keys_check(&apply->admin) : admin_fail(&e);
+    int status = run_prepare(&run, argc, argv, &e) != ERRC_OK ? admin_fail(&e) : run.asks_voters ? 0 : admin_keys_check(&apply->admin);
     status = status == 0 ? file_apply(&run) : status;
-    json_decref(run.cluster_id);
     apply_file_done(&apply->file);
     return status;
 }

@@ -268,6 +268,22 @@ static json_t *value_read(struct reading *reading, const yaml_node_t *node, cons
 
 /* ---- the text ---- */
 
+/* What editors and web pages leave in a text, and libyaml's words do not name. */
+static const char *hint_for(struct slice text)
+{
+    static const char *const hints[][2] = {
+        { "\n\t", "; indent with spaces, not with tabs" },
+        { "```", "; take the lines with ``` away" },
+        { "\xc2\xa0", "; the file has no-break spaces: put plain ones" },
+    };
+    for (size_t i = 0; text.len > 0 && i < sizeof(hints) / sizeof(hints[0]); i++) {
+        if (memmem(text.data, text.len, hints[i][0], strlen(hints[i][0])) != NULL) {
+            return hints[i][1];
+        }
+    }
+    return "";
+}
+
 static enum errc syntax_fail(const yaml_parser_t *parser, struct slice text, struct error *e)
 {
     size_t line = parser->problem_mark.line + 1;
@@ -278,12 +294,11 @@ static enum errc syntax_fail(const yaml_parser_t *parser, struct slice text, str
         }
         return error_set(e, ERRC_INVALID, "%zu: %s; save the file as plain text in UTF-8", line, problem);
     }
-    bool has_tabs = text.len > 0 && memmem(text.data, text.len, "\n\t", 2) != NULL;
-    bool has_context = parser->context != NULL && parser->context_mark.line + 1 != line;
-    return has_context && !has_tabs
-               ? error_set(e, ERRC_INVALID, "%zu: no YAML: %s, %s from line %zu", line, problem, parser->context,
-                           parser->context_mark.line + 1)
-               : error_set(e, ERRC_INVALID, "%zu: no YAML: %s%s", line, problem, has_tabs ? "; indent with spaces, not with tabs" : "");
+    char context[ERROR_TEXT_BYTES] = "";
+    if (parser->context != NULL && parser->context_mark.line + 1 != line) {
+        (void)snprintf(context, sizeof(context), ", %s from line %zu", parser->context, parser->context_mark.line + 1);
+    }
+    return error_set(e, ERRC_INVALID, "%zu: no YAML: %s%s%s", line, problem, context, hint_for(text));
 }
 
 /* NULL: nothing. */

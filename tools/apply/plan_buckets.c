@@ -7,7 +7,7 @@
 #include "tools/apply/apply_s3.h"
 
 #include <stdlib.h>
-#include <strings.h>
+#include <string.h>
 
 struct bucket {
     struct apply_plan *plan;
@@ -15,11 +15,6 @@ struct bucket {
     const json_t *wanted;
     json_t *there; /* NULL: not yet */
 };
-
-static bool is_same(const char *one, const char *other)
-{
-    return one != NULL && other != NULL && strcasecmp(one, other) == 0;
-}
 
 /* ---- steps ---- */
 
@@ -62,11 +57,11 @@ static enum errc owner_plan(struct bucket *bucket, struct error *e)
     struct apply_plan *plan = bucket->plan;
     const json_t *named = json_object_get(bucket->wanted, "owner");
     const char *owner = json_string_value(named), *there = apply_text(bucket->there, "owner");
-    const char *user = is_same(owner, ACCOUNT_ROOT_NAME) ? NULL : owner;
+    const char *user = apply_same(owner, ACCOUNT_ROOT_NAME) ? NULL : owner;
     if (owner != NULL && apply_account_of(plan, owner) == NULL) {
         return apply_file_fail(bucket->file, named, e, "there is no user %s, in the file or in the cluster", owner);
     }
-    if (owner != NULL && bucket->there != NULL && !is_same(apply_account_of(plan, owner), there)) {
+    if (owner != NULL && bucket->there != NULL && !apply_same(apply_account_of(plan, owner), there)) {
         return apply_file_fail(bucket->file, named, e, "%s belongs to the account of %s, and a bucket stays with its account", plan->name,
                                there != NULL ? there : "a deleted user");
     }
@@ -74,7 +69,7 @@ static enum errc owner_plan(struct bucket *bucket, struct error *e)
         apply_plan_add(plan, APPLY_ADD, bucket_make, json_pack("{s:o,s:s*}", "target", json_sprintf("/%s", plan->name), "owner", user),
                        "owner %s", user != NULL ? user : ACCOUNT_ROOT_NAME);
     }
-    if (user != NULL && !is_same(apply_text(bucket->there, "quota_user"), user)) {
+    if (user != NULL && !apply_same(apply_text(bucket->there, "quota_user"), user)) {
         apply_plan_add(plan, bucket->there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
                        apply_post_data("quotas/assign", json_pack("{s:s,s:s}", "bucket", plan->name, "user", user)),
                        "counts for the quota of %s", user);
@@ -87,7 +82,7 @@ static enum errc versions_plan(struct bucket *bucket, struct error *e)
     struct apply_plan *plan = bucket->plan;
     const json_t *versioning = json_object_get(bucket->wanted, "versioning"), *lock = json_object_get(bucket->wanted, "object_lock");
     bool is_locked = json_is_true(json_object_get(bucket->there, "object_lock"));
-    bool has_versions = is_same(apply_text(bucket->there, "versioning"), "enabled");
+    bool has_versions = apply_same(apply_text(bucket->there, "versioning"), "enabled");
     if (is_locked && (json_is_false(lock) || json_is_false(versioning))) {
         return apply_file_fail(bucket->file, bucket->wanted, e, "%s has object lock: neither that nor its versioning can ever end",
                                plan->name);
@@ -118,7 +113,7 @@ static enum errc class_plan(struct bucket *bucket, struct error *e)
     if (code == NULL) {
         return apply_file_fail(bucket->file, named, e, "there is no class %s, in the file or in the cluster", name);
     }
-    if (!is_same(apply_text(bucket->there, "erasure"), code)) {
+    if (!apply_same(apply_text(bucket->there, "erasure"), code)) {
         apply_plan_add(plan, bucket->there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
                        apply_post_data("buckets/class", json_pack("{s:s,s:s}", "bucket", plan->name, "class", name)),
                        "new objects in %s, the code of %s", code, name);
@@ -130,7 +125,7 @@ static enum errc policy_plan(struct bucket *bucket, struct error *e)
 {
     const json_t *wanted = json_object_get(bucket->wanted, "policy");
     char *text = NULL, *target = mem_format("/%s?policy", bucket->plan->name);
-    bool has_one = bucket->there != NULL && !is_same(apply_text(bucket->there, "policy"), "none");
+    bool has_one = bucket->there != NULL && !apply_same(apply_text(bucket->there, "policy"), "none");
     const struct s3_question question = { .method = "GET", .target = target };
     enum errc rc = wanted != NULL && has_one ? apply_s3_ask(bucket->plan->apply, &question, &text, e) : ERRC_OK;
     json_t *there = text != NULL ? json_loads(text, 0, NULL) : NULL;
@@ -216,7 +211,8 @@ enum errc apply_buckets_plan(struct apply_plan *plan, struct error *e)
                                "buckets are made through S3: say where, with 's3: http://HOST:PORT' or --endpoint");
     }
     /* A wrong address is to show before anything changes. */
-    enum errc rc = apply_s3_ask(apply, &(struct s3_question){ .method = "GET", .target = "/?max-buckets=1" }, NULL, e);
+    const struct s3_question question = { .method = "GET", .target = "/?max-buckets=1" };
+    enum errc rc = plan->s3_is_to_come ? ERRC_OK : apply_s3_ask(apply, &question, NULL, e);
     json_object_foreach(buckets, name, wanted) {
         rc = rc == ERRC_OK ? bucket_plan(plan, name, wanted, e) : rc;
     }

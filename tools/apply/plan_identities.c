@@ -4,7 +4,7 @@
 #include "tools/apply/apply_s3.h"
 
 #include <stdlib.h>
-#include <strings.h>
+#include <string.h>
 
 /* The cluster's, by name; its users are the plan's. */
 struct identities {
@@ -18,11 +18,6 @@ static json_t *file_table(const struct apply_plan *plan, const char *name)
     return json_object_get(plan->apply->file.root, name);
 }
 
-static bool is_same(const char *one, const char *other)
-{
-    return one != NULL && other != NULL && strcasecmp(one, other) == 0;
-}
-
 /* ---- policies ---- */
 
 static enum errc policy_plan(struct identities *all, const char *name, const json_t *wanted, struct error *e)
@@ -32,7 +27,7 @@ static enum errc policy_plan(struct identities *all, const char *name, const jso
     if (json_is_true(json_object_get(listed, "built_in")) || policy_canned(slice_str(name)) != NULL) {
         return apply_file_fail(all->file, wanted, e, "the policy %s is built in and stays as it is: choose another name", name);
     }
-    enum errc rc = is_same(apply_text(listed, "state"), "ok") ? apply_ask(all->plan->apply, "policies/show", name, &shown, e) : ERRC_OK;
+    enum errc rc = apply_same(apply_text(listed, "state"), "ok") ? apply_ask(all->plan->apply, "policies/show", name, &shown, e) : ERRC_OK;
     if (rc == ERRC_OK && !json_equal(json_object_get(shown, "policy"), wanted)) {
         char *text = json_dumps(wanted, JSON_COMPACT);
         apply_plan_about(all->plan, "policy", name);
@@ -93,10 +88,11 @@ const char *apply_account_of(const struct apply_plan *plan, const char *user)
     json_t *other;
     if (there == NULL) {
         return apply_text(wanted, "account") != NULL ? apply_text(wanted, "account")
-               : wanted != NULL || is_same(user, ACCOUNT_ROOT_NAME) ? user : NULL;
+               : wanted != NULL || apply_same(user, ACCOUNT_ROOT_NAME) ? user : NULL;
     }
     json_object_foreach(plan->users, name, other) {
-        if (json_is_true(json_object_get(other, "owns_account")) && is_same(apply_text(other, "account"), apply_text(there, "account"))) {
+        if (json_is_true(json_object_get(other, "owns_account")) && apply_same(apply_text(other, "account"),
+                                                                               apply_text(there, "account"))) {
             return name;
         }
     }
@@ -118,7 +114,7 @@ static enum errc user_make(struct apply *apply, const json_t *data, struct error
 static void user_add(struct apply_plan *plan, const json_t *user, const char *account)
 {
     const char *key = apply_text(user, "access_key");
-    account = is_same(account, plan->name) ? NULL : is_same(account, ACCOUNT_ROOT_NAME) ? ACCOUNT_ROOT_NAME : account;
+    account = apply_same(account, plan->name) ? NULL : apply_same(account, ACCOUNT_ROOT_NAME) ? ACCOUNT_ROOT_NAME : account;
     json_t *body = json_pack("{s:s,s:s*,s:s*,s:s*}", "name", plan->name, "account", account, "access_key", key, "secret_key",
                              apply_text(user, "secret_key"));
     apply_plan_add(plan, APPLY_ADD, user_make, body, "%s%s, %s%s", account != NULL ? "in the account of " : "an account of its own",
@@ -131,7 +127,7 @@ static void other_keys_note(struct identities *all, const char *key)
     const char *other;
     json_t *entry;
     json_object_foreach(all->keys, other, entry) {
-        if (strcmp(other, key) != 0 && is_same(apply_text(entry, "user"), all->plan->name) && is_same(apply_text(entry, "state"),
+        if (strcmp(other, key) != 0 && apply_same(apply_text(entry, "user"), all->plan->name) && apply_same(apply_text(entry, "state"),
                                                                                                       "enabled")) {
             apply_plan_note(all->plan, "user %s also has the access key %s, which stays ('cairn key delete')", all->plan->name, other);
         }
@@ -144,14 +140,14 @@ static enum errc key_plan(struct identities *all, const json_t *user, const json
     struct apply_plan *plan = all->plan;
     const char *key = apply_text(user, "access_key"), *secret = apply_text(user, "secret_key");
     const json_t *listed = json_object_get(all->keys, key);
-    bool is_live = is_same(apply_text(listed, "state"), "enabled");
+    bool is_live = apply_same(apply_text(listed, "state"), "enabled");
     bool fits = listed != NULL && !(comes_back && is_live);
     enum errc rc = ERRC_OK;
     if (fits && !is_live) {
         apply_plan_note(plan, "the access key %s of user %s is %s, and stays so", key, plan->name, apply_text(listed, "state"));
     } else if (fits && plan->apply->s3.endpoint[0] == '\0') {
         apply_plan_note(plan, "the secret of user %s is not compared: that takes 's3:' or --endpoint", plan->name);
-    } else if (fits && is_same(apply_text(there, "state"), "enabled")) {
+    } else if (fits && apply_same(apply_text(there, "state"), "enabled")) {
         rc = apply_s3_secret_fits(plan->apply, key, secret, &fits, e);
     }
     if (!fits) {
@@ -167,15 +163,15 @@ static enum errc user_check(struct identities *all, const char *name, const json
 {
     const char *account = apply_text(user, "account"), *key = apply_text(user, "access_key");
     const char *holder = key != NULL ? apply_text(json_object_get(all->keys, key), "user") : NULL;
-    if (account != NULL && !is_same(apply_account_of(all->plan, account), account)) {
+    if (account != NULL && !apply_same(apply_account_of(all->plan, account), account)) {
         return apply_file_fail(all->file, user, e, "the account of %s: %s is neither root nor a user with an account of its own", name,
                                account);
     }
-    if (account != NULL && !is_same(apply_account_of(all->plan, name), account)) {
+    if (account != NULL && !apply_same(apply_account_of(all->plan, name), account)) {
         return apply_file_fail(all->file, user, e, "%s is in the account of %s, and a user stays in his", name,
                                apply_account_of(all->plan, name));
     }
-    if (key != NULL && ((holder != NULL && !is_same(holder, name)) || strcmp(key, all->plan->apply->admin.access_key) == 0)) {
+    if (key != NULL && ((holder != NULL && !apply_same(holder, name)) || strcmp(key, all->plan->apply->admin.access_key) == 0)) {
         return apply_file_fail(all->file, user, e, "the access key of %s is that of %s", name, holder != NULL ? holder : ACCOUNT_ROOT_NAME);
     }
     return ERRC_OK;
@@ -186,7 +182,7 @@ static enum errc user_plan(struct identities *all, const char *name, const json_
     struct apply_plan *plan = all->plan;
     const json_t *there = apply_named(plan->users, name), *enabled = json_object_get(user, "enabled");
     const char *key = apply_text(user, "access_key");
-    bool flips = enabled != NULL && json_is_true(enabled) == is_same(apply_text(there, "state"), "disabled");
+    bool flips = enabled != NULL && json_is_true(enabled) == apply_same(apply_text(there, "state"), "disabled");
     json_t *shown = NULL;
     enum errc rc = user_check(all, name, user, e);
     apply_plan_about(plan, "user", name);
@@ -214,12 +210,12 @@ static enum errc user_plan(struct identities *all, const char *name, const json_
 
 static enum errc owner_plan(struct identities *all, const char *name, const json_t *user, struct error *e)
 {
-    return is_same(apply_account_of(all->plan, name), name) ? user_plan(all, name, user, e) : ERRC_OK;
+    return apply_same(apply_account_of(all->plan, name), name) ? user_plan(all, name, user, e) : ERRC_OK;
 }
 
 static enum errc joiner_plan(struct identities *all, const char *name, const json_t *user, struct error *e)
 {
-    return is_same(apply_account_of(all->plan, name), name) ? ERRC_OK : user_plan(all, name, user, e);
+    return apply_same(apply_account_of(all->plan, name), name) ? ERRC_OK : user_plan(all, name, user, e);
 }
 
 /* ---- groups ---- */
