@@ -242,8 +242,8 @@ int admin_support_run(int argc, char **argv)
                      "       cairn support dashboards [--output DIR] [--json]\n"
                      "bundle writes what somebody needs who is to help into one file: of every address of --admin the version,\n"
                      "configuration, metrics and recent log lines, of voters also status, durability, disks, nodes, placement\n"
-                     "groups and the last fsck. No keys, tokens or certificates, no names of objects; names of hosts, paths and\n"
-                     "buckets may stand in the log. Look at it before you send it.\n"
+                     "groups and the last fsck. No keys, tokens or certificates, no names of objects; names of hosts, paths,\n"
+                     "buckets and accounts may stand in it. Look at it before you send it.\n"
                      "dashboards writes dashboards for Grafana, rules for Prometheus and examples of their configuration, in\n"
                      "place of those that it wrote before. It needs no server and no keys.\n\n"
                      "  --output FILE|DIR  where to (default cairn-support-TIME.tar.gz, or cairn-monitoring, in this folder)\n%s",
