@@ -35,6 +35,7 @@ static const char help[] =
     "  redis       redis://HOST:PORT[/DATABASE]      stream max-length user password\n"
     "  postgresql  postgresql://HOST:PORT/DATABASE   table user password sslmode ca-file\n"
     "  mqtt        mqtt[s]://HOST:PORT/TOPIC         user password ca-file\n"
+    "  purge       http[s]://HOST:PORT               also=URL,... authorization ca-file parallel (caches: docs/EDGE.md)\n"
     "  each                                          format=aws|minio|cloudevents timeout=SECONDS\n"
     "Files whose setting ends in -file are read where the gateways run.\n";
 

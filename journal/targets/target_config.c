@@ -125,7 +125,7 @@ enum errc target_config_read(const struct target_kind *kind, json_t *settings, s
     (void)curl_url_set(url, CURLUPART_URL, target_config_text(ret, "url", ""), CURLU_NON_SUPPORT_SCHEME); /* else it has no parts */
     rc = url_take(kind, url, ret, e);
     curl_url_cleanup(url);
-    return rc;
+    return rc == ERRC_OK && kind->check != NULL ? kind->check(ret, e) : rc;
 }
 
 enum errc target_config_unseal(const struct target_kind *kind, const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box,

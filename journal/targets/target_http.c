@@ -1,12 +1,15 @@
 /*
- * Targets that take one POST for each message, several at a time (libcurl): webhooks, and functions behind AWS Lambda's Invoke.
+ * Targets that take one request for each message, several at a time (libcurl): webhooks, functions behind AWS Lambda's Invoke, and caches
+ * that forget an object for a PURGE (docs/EDGE.md).
  */
 #include "common/base/mem.h"
+#include "gateway/s3/s3_uri.h"
 #include "journal/targets/target_kind.h"
 #include "journal/targets/target_post.h"
 
 #define PARALLEL 8
 #define PARALLEL_MAX 64
+#define PURGE_CONNECTIONS_MAX 128   /* that are kept open, to all caches together */
 #define ANSWER_BYTES_MAX (8u << 20) /* read and dropped, so that the connection serves again; more than a function may return */
 
 struct link;
@@ -23,6 +26,7 @@ struct link {
     const struct target_config *config;
     bool is_lambda;
     char *url;
+    struct slice cache;        /* of a purge target: the URL of the one that is served now. Else empty */
     struct enc secret;         /* of signatures; empty: none */
     CURLM *multi;
     unsigned post_count;
@@ -59,25 +63,46 @@ static void post_init(struct link *link, struct post *post)
     }
 }
 
-static void post_begin(struct post *post, const struct target_message *messages, size_t at)
+static void post_fill(struct post *post, const struct target_message *message)
 {
     const struct link *link = post->link;
     target_post_header(&post->http, "Content-Type", target_config_content_type(link->config));
     target_post_header(&post->http, "Expect", "");
-    target_post_header(&post->http, "Authorization", target_config_text(link->config, "authorization", NULL));
     target_post_header(&post->http, "X-Amz-Invocation-Type", target_config_text(link->config, "invocation", NULL));
-    target_post_header(&post->http, "webhook-id", link->is_lambda ? NULL : messages[at].id);
+    target_post_header(&post->http, "webhook-id", link->is_lambda ? NULL : message->id);
     if (link->secret.len > 0) {
-        target_post_sign(&post->http, enc_slice(&link->secret), messages[at].id, messages[at].body);
+        target_post_sign(&post->http, enc_slice(&link->secret), message->id, message->body);
     }
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDSIZE, (long)message->body.len);
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDS, message->body.data);
+}
+
+/* PURGE /BUCKET/KEY. A greeting has no key, and a test no bucket either. */
+static void purge_fill(struct post *post, const struct target_message *message)
+{
+    struct slice cache = post->link->cache;
+    struct enc url = ENC_INIT;
+    enc_format(&url, "%.*s/%s%s", (int)(cache.len - (cache.data[cache.len - 1] == '/')), (const char *)cache.data, message->bucket,
+               message->bucket[0] != '\0' ? "/" : "");
+    s3_uri_encode(&url, message->key, true);
+    enc_u8(&url, 0);
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_URL, (const char *)url.data);
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_PATH_AS_IS, 1L); /* "a/../b" is a key like any other */
+    (void)curl_easy_setopt(post->http.curl, CURLOPT_CUSTOMREQUEST, "PURGE");
+    enc_free(&url);
+}
+
+static void post_begin(struct post *post, const struct target_message *messages, size_t at)
+{
+    const struct link *link = post->link;
+    (link->cache.len > 0 ? purge_fill : post_fill)(post, &messages[at]);
+    target_post_header(&post->http, "Authorization", target_config_text(link->config, "authorization", NULL));
     post->message = at;
     post->answer_bytes = 0;
     post->is_busy = true;
     post->http.is_forbidden = false;
     post->http.problem[0] = '\0';
     (void)curl_easy_setopt(post->http.curl, CURLOPT_HTTPHEADER, post->http.headers);
-    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDSIZE, (long)messages[at].body.len);
-    (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDS, messages[at].body.data);
     (void)curl_multi_add_handle(link->multi, post->http.curl);
 }
 
@@ -156,6 +181,39 @@ static enum errc link_send(void *data, const struct target_message *messages, si
     return failed < count ? e->code : ERRC_OK;
 }
 
+/* The first of a list with commas between, which then begins behind it. */
+static struct slice cache_next(const char **list)
+{
+    struct slice first = slice_of(*list, strcspn(*list, ","));
+    *list += first.len + ((*list)[first.len] == ',');
+    return first;
+}
+
+/* One cache after the other. A message is taken when all have it; one that is away does not keep this run from the others. */
+static enum errc purge_send(void *data, const struct target_message *messages, size_t count, size_t *ret_taken, struct error *e)
+{
+    struct link *link = data;
+    enum errc rc = ERRC_OK;
+    if (strcmp(messages[0].event, "Audit") == 0) {
+        return error_set(e, ERRC_UNSUPPORTED, "a purge target keeps no audit records: name a target of another kind");
+    }
+    *ret_taken = count;
+    for (const char *list = link->url; *list != '\0';) {
+        struct error problem = ERROR_INIT;
+        size_t taken = 0;
+        link->cache = cache_next(&list);
+        enum errc sent = link_send(link, messages, count, &taken, &problem);
+        *ret_taken = taken < *ret_taken ? taken : *ret_taken;
+        if (sent != ERRC_OK && rc == ERRC_OK) {
+            rc = error_set(e, sent, "%.*s: %s", (int)link->cache.len, (const char *)link->cache.data, problem.text);
+        }
+        if (sent == ERRC_CANCELED) {
+            break; /* its posts are still busy */
+        }
+    }
+    return rc;
+}
+
 /* ---- links ---- */
 
 static void link_close(void *data)
@@ -213,6 +271,34 @@ static enum errc lambda_open(const struct target_config *config, void **ret_link
     return ERRC_OK;
 }
 
+/* Gives: the URLs of all caches, with commas between. */
+static char *caches_of(const struct target_config *config)
+{
+    const char *also = target_config_text(config, "also", NULL);
+    return mem_format("%s%s%s", target_config_text(config, "url", ""), also != NULL ? "," : "", also != NULL ? also : "");
+}
+
+static enum errc purge_check(const struct target_config *config, struct error *e)
+{
+    char *caches = caches_of(config);
+    bool fits = strpbrk(caches, "?#@ ") == NULL;
+    for (const char *list = caches; *list != '\0' && fits;) {
+        struct slice cache = cache_next(&list);
+        fits = slice_starts(cache, slice_str("http://")) || slice_starts(cache, slice_str("https://"));
+    }
+    mem_free(caches);
+    return fits ? ERRC_OK
+                : error_set(e, ERRC_INVALID, "caches are named like http://HOST[:PORT], without a query; in 'also' with commas between");
+}
+
+static enum errc purge_open(const struct target_config *config, void **ret_link, struct error *e)
+{
+    struct link *link = *ret_link = link_create(config, caches_of(config), false);
+    (void)e;
+    (void)curl_multi_setopt(link->multi, CURLMOPT_MAXCONNECTS, (long)PURGE_CONNECTIONS_MAX);
+    return ERRC_OK;
+}
+
 const struct target_kind target_webhook = {
     .name = "webhook", .schemes = "http|https", .example = "https://HOST[:PORT]/PATH",
     .settings = (const struct target_setting[]){ { .name = "secret" }, { .name = "authorization" }, { .name = "ca-file" },
@@ -228,4 +314,11 @@ const struct target_kind target_lambda = {
                                                  { .name = "authorization" }, { .name = "ca-file" }, { .name = "parallel", .values = "#" },
                                                  { .name = NULL } },
     .open = lambda_open, .send = link_send, .close = link_close,
+};
+
+const struct target_kind target_purge = {
+    .name = "purge", .schemes = "http|https", .example = "http://HOST[:PORT]",
+    .settings = (const struct target_setting[]){ { .name = "also" }, { .name = "authorization" }, { .name = "ca-file" },
+                                                 { .name = "parallel", .values = "#" }, { .name = NULL } },
+    .check = purge_check, .open = purge_open, .send = purge_send, .close = link_close,
 };

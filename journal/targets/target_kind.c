@@ -2,8 +2,8 @@
 
 static const struct target_kind *const kinds[] = { &target_webhook, &target_lambda, &target_kafka, &target_nats, &target_amqp,
                                                    &target_redis,
-                                                   &target_postgresql, &target_mqtt };
-const char target_kind_names[] = "webhook, lambda, kafka, nats, amqp, redis, postgresql or mqtt";
+                                                   &target_postgresql, &target_mqtt, &target_purge };
+const char target_kind_names[] = "webhook, lambda, kafka, nats, amqp, redis, postgresql, mqtt or purge";
 
 const struct target_kind *target_kind_find(struct slice name)
 {

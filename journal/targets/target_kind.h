@@ -34,6 +34,8 @@ struct target_kind {
     bool is_never_greeted;
     uint32_t idle_ms_max;                  /* a link that was not used for so long is made anew; 0: it keeps */
 
+    /* What the table of settings cannot say. INVALID, with a text for the operator. May be NULL. */
+    enum errc (*check)(const struct target_config *config, struct error *e);
     /* The config outlives the link. */
     enum errc (*open)(const struct target_config *config, void **ret_link, struct error *e);
     /*
@@ -46,7 +48,7 @@ struct target_kind {
 };
 
 extern const struct target_kind target_webhook, target_lambda, target_kafka, target_nats, target_amqp, target_redis, target_postgresql,
-    target_mqtt;
+    target_mqtt, target_purge;
 
 const struct target_kind *target_kind_find(struct slice name); /* NULL: none */
 extern const char target_kind_names[];                         /* for messages */
