@@ -40,6 +40,8 @@ struct server_s3 {
     struct slice website_domains[SERVER_DOMAINS_MAX];
     struct gateway *gateway;
     struct transform_caller *functions;
+    struct edge_cache *edge_cache;     /* start/edge_start.c, like the next; NULL: none */
+    struct edge_answers *edge_answers;
     struct loop *loops[SERVER_LOOPS_MAX];
     unsigned loop_count;
     struct executor *hashing;          /* serial: md5_feed_help() */

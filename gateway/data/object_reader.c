@@ -264,6 +264,10 @@ static void unit_begin(struct object_reader *reader, struct read_unit *unit)
 {
     reader->pending = NULL;
     list_append(&reader->units, &unit->node);
+    if (unit->cached.cache != NULL) {
+        read_unit_start_near(unit);
+        return;
+    }
     read_unit_hurry(unit);
     read_unit_start(unit);
 }
@@ -333,6 +337,18 @@ static void unit_plan(struct object_reader *reader, const struct read_unit *unit
     reader->unit_bytes += unit->end - unit->first;
 }
 
+/* Whole cells are kept, whatever range was asked for; but not for each of the small objects that share one. */
+static struct unit_cached cached_of(const struct object_reader *reader, const struct meta_data_extent *here, const struct read_unit *unit)
+{
+    bool is_shared = here->extent.packed > 0;
+    uint64_t first = here->offset + (unit->first - here->object_offset);
+    return (struct unit_cached){
+        .cache = reader->params.cache, .nonce = reader->params.nonce,
+        .kept_first = is_shared ? here->offset : 0, .kept_end = is_shared ? here->offset + here->length : here->extent.stored_bytes,
+        .first = first, .end = first + (unit->end - unit->first),
+    };
+}
+
 /* False: nothing more can be planned now. */
 static bool plan_unit(struct object_reader *reader)
 {
@@ -359,6 +375,9 @@ static bool plan_unit(struct object_reader *reader)
     read_unit_want_range(unit, here->offset + in_ref, length);
     unit->first = reader->planned;
     unit->end = reader->planned + length;
+    if (reader->params.cache != NULL) {
+        unit->cached = cached_of(reader, here, unit);
+    }
     unit->budget_bytes = read_unit_bytes(unit);
     struct data_budget *budget = data_store_read_budget(reader->store, unit->budget_bytes);
     if (!list_empty(&reader->units)) {

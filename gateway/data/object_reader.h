@@ -16,6 +16,7 @@
 
 #include "gateway/data/data_store.h"
 
+struct edge_cache;
 struct object_reader;
 
 struct object_reader_params {
@@ -29,6 +30,8 @@ struct object_reader_params {
     uint64_t extents_until;           /* likewise */
     const struct meta_query *more;    /* how to ask for what lies beyond: type (EXTENTS, PART), bucket_id, key, and what names the version
                                          or part; copied. NULL: the extents cover the range */
+    struct edge_cache *cache;         /* NULL: none. Only for bytes that go to a client, and are stored nowhere */
+    uint64_t nonce;                   /* with a cache: of the version */
     void (*on_ready)(void *data);     /* once after WOULD_BLOCK, never inside a call */
     void *data;
 };

@@ -8,6 +8,7 @@
 #include "gateway/data/shard_call.h"
 
 #define LIMITED_MAX 200 /* asks of a full node, one a tick, before its shard counts as unavailable */
+#define LOOKUP_NS UINT64_C(1000000000) /* that a cache's disk is waited for */
 
 static void unit_step(struct read_unit *unit);
 
@@ -428,6 +429,25 @@ static void unit_recover(struct read_unit *unit, uint32_t lost, uint32_t first, 
     unit->status = rc;
 }
 
+/* The wanted cells, as they lie in the shards' buffers. */
+static struct edge_batch *cached_batch(const struct read_unit *unit)
+{
+    const struct unit_cached *cached = &unit->cached;
+    unsigned count = 0;
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        count += unit->shards[i].want_end - unit->shards[i].want_first;
+    }
+    struct edge_batch *batch = edge_batch_new(cached->cache, count);
+    for (uint64_t at = cached->first; at < cached->end;) {
+        struct geometry_piece piece = geometry_piece_at(&unit->geometry, at, cached->kept_end - at);
+        uint64_t cell_first = at - piece.offset, first = cell_first > cached->kept_first ? cell_first : cached->kept_first;
+        at += piece.length;
+        const struct edge_key key = { cached->nonce, unit->extent->id, (uint32_t)first, (uint32_t)(at - first) };
+        edge_batch_add(batch, &key, unit->shards[piece.cell].buffer, cell_at(unit, piece.cell, piece.stripe) + (first - cell_first));
+    }
+    return batch;
+}
+
 static void unit_step(struct read_unit *unit)
 {
     ASSERT(unit->state == UNIT_READING);
@@ -444,6 +464,9 @@ static void unit_step(struct read_unit *unit)
         unit_recover(unit, lost, first, end);
     } else if (rest_good(unit)) {
         unit->state = UNIT_READY;
+    }
+    if (unit->state == UNIT_READY && unit->cached.cache != NULL) {
+        edge_batch_write(cached_batch(unit));
     }
 }
 
@@ -470,6 +493,56 @@ void read_unit_start(struct read_unit *unit)
 {
     unit_step(unit);
 }
+
+/* ---- the cache ---- */
+
+static void lookup_missed(struct read_unit *unit)
+{
+    unit->lookup = NULL;
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        struct unit_shard *s = &unit->shards[i];
+        buffer_unref(s->buffer);
+        s->buffer = NULL;
+        s->have_first = s->have_end = 0;
+    }
+    read_unit_hurry(unit);
+    unit_step(unit);
+}
+
+static void lookup_done(void *data, bool is_hit)
+{
+    struct read_unit *unit = data;
+    if (is_hit) {
+        unit->lookup = NULL;
+        unit->state = UNIT_READY;
+    } else {
+        lookup_missed(unit);
+    }
+    if (unit->state != UNIT_READING) {
+        unit->on_change(unit->data); /* may free the unit */
+    }
+}
+
+void read_unit_start_near(struct read_unit *unit)
+{
+    ASSERT(unit->cached.cache != NULL);
+    for (unsigned i = 0; i < shard_count(unit); i++) {
+        struct unit_shard *s = &unit->shards[i];
+        if (wanted(s)) {
+            s->have_first = s->want_first;
+            s->have_end = s->want_end;
+            s->buffer = buffer_new(run_bytes(unit, s->have_first, s->have_end));
+            s->buffer->len = run_bytes(unit, s->have_first, s->have_end);
+        }
+    }
+    unit->lookup = cached_batch(unit);
+    unit->lookup_ns = env_now_ns(unit->store->env);
+    if (!edge_batch_read(unit->lookup, unit->executor, lookup_done, unit)) {
+        lookup_missed(unit);
+    }
+}
+
+/* ---- time ---- */
 
 /* What is slow is asked of others too; what is dead is given up; full nodes are asked again. */
 static bool shard_tick(struct read_unit *unit, unsigned shard, uint64_t now_ns, uint64_t hedge_ns)
@@ -510,6 +583,13 @@ void read_unit_tick(struct read_unit *unit, uint64_t now_ns, uint64_t hedge_ns)
     if (unit->state != UNIT_READING) {
         return;
     }
+    if (unit->lookup != NULL) {
+        if (now_ns - unit->lookup_ns > LOOKUP_NS) {
+            edge_batch_abandon(unit->lookup, true);
+            lookup_missed(unit);
+        }
+        return;
+    }
     bool changed = false;
     for (unsigned i = 0; i < shard_count(unit); i++) {
         changed |= shard_tick(unit, i, now_ns, hedge_ns);
@@ -531,6 +611,9 @@ struct slice read_unit_cell(const struct read_unit *unit, unsigned shard, uint32
 void read_unit_free(struct read_unit *unit)
 {
     list_remove(&unit->node);
+    if (unit->lookup != NULL) {
+        edge_batch_abandon(unit->lookup, false);
+    }
     while (!list_empty(&unit->calls)) {
         shard_call_detach(container_of(unit->calls.next, struct shard_call, node));
     }

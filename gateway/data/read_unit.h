@@ -20,6 +20,7 @@
 #include "common/base/list.h"
 #include "erasure/geometry.h"
 #include "gateway/data/data_store.h"
+#include "gateway/data/edge_cache.h"
 
 #define READ_CALL_BYTES_MAX (1u << 20) /* of one shard in one call */
 
@@ -38,6 +39,14 @@ struct unit_shard {
     uint64_t asked_ns;
 };
 
+/* How a unit's cells are named in a gateway's cache. They are kept, and filled, only as far as they lie in a given stretch. */
+struct unit_cached {
+    struct edge_cache *cache;      /* NULL: the unit has none */
+    uint64_t nonce;
+    uint64_t kept_first, kept_end; /* of the extent: that stretch */
+    uint64_t first, end;           /* of that: what is wanted */
+};
+
 struct read_unit {
     struct list node;              /* the owner's */
     struct data_store *store;
@@ -54,6 +63,9 @@ struct read_unit {
     bool decoded;                  /* parity was used */
     bool verify;                   /* the owner's, before the start: what is decoded is checked; INTERNAL: it was wrong */
     bool fetches;                  /* likewise: it asks by SHARD_FETCH */
+    struct unit_cached cached;     /* likewise, for read_unit_start_near() */
+    struct edge_batch *lookup;     /* under way; no shard is asked meanwhile */
+    uint64_t lookup_ns;
     void (*on_change)(void *data);
     void *data;
 };
@@ -75,6 +87,8 @@ uint64_t read_unit_bytes(const struct read_unit *unit);
 void read_unit_hurry(struct read_unit *unit);
 /* Start and tick may change the state at once, without on_change: the owner looks. */
 void read_unit_start(struct read_unit *unit);
+/* Instead of hurry and start, for clients' reads: those follow only where unit->cached does not have it all, and the cache then gets it. */
+void read_unit_start_near(struct read_unit *unit);
 /* Time goes on: hedges what is slow, gives up what is dead, asks again where the node was full. */
 void read_unit_tick(struct read_unit *unit, uint64_t now_ns, uint64_t hedge_ns);
 /* READY: the cell's bytes (wanted stripes only); the buffer is borrowed from the unit. */

@@ -3,6 +3,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/codec.h"
+#include "gateway/handlers/edge_metrics.h"
 #include "gateway/handlers/metric_text.h"
 #include "gateway/handlers/quota_check.h"
 
@@ -159,6 +160,7 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
     metric_text_family(out, "cairn_s3_requests_failed_total", "counter", "Requests that got 5xx or were cut for a reason inside the store.");
     enc_format(out, "cairn_s3_requests_failed_total %" PRIu64 "\n", atomic_load(&gateway->failed));
     write_quota_refusals(gateway, out);
+    edge_metrics_write(&gateway->config, out);
     transform_view_metrics_write(&gateway->transforms, out);
     bucket_meters_write(gateway->meters, out);
     enc_format(out, "# HELP cairn_s3_requests_total Requests by operation and class of status.\n"

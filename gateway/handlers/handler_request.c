@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/access/acl.h"
+#include "gateway/handlers/edge_read.h"
 #include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/replica_request.h"
@@ -80,6 +81,9 @@ static void call_done(struct meta_op *op)
     struct request *r = call->request;
     call->pending = false;
     call_measure(r, call);
+    if (op->kind == 0) {
+        edge_read_changed(r);
+    }
     request_resume(r);
     call->next(r);
 }

@@ -46,6 +46,8 @@ struct gateway_access {
     unsigned loop_index;     /* that it ran on */
 };
 
+struct edge_answers;
+struct edge_cache;
 struct request_record;
 struct transform_caller;
 
@@ -61,6 +63,8 @@ struct gateway_config {
     void (*identities_refresh)(void *identities_data, void (*done)(void *data, enum errc status), void *data);
     struct account_directory accounts;    /* who canonical ids and addresses are; functions may be NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
+    struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/EDGE.md) */
+    struct edge_answers *edge_answers;
     bool any_region;
     bool accepts_signature_v2;
     bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access blocked */

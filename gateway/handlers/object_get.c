@@ -5,7 +5,10 @@
  *               |                                                                        v
  *               +--> conditions -> range -> HEAD or nothing: answered; else object_stream
  *               +--> a transform is named or bound: object_transform
+ *
+ * At a gateway with a cache the first answer may be one of a moment ago: edge_read.h.
  */
+#include "gateway/handlers/edge_read.h"
 #include "gateway/handlers/expiration_header.h"
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
@@ -31,6 +34,8 @@ struct get_state {
     bool checksum_mode;
     bool wants_data;
     bool asked_data;             /* the first query asked for it */
+    bool is_at_edge;             /* the next is in use */
+    struct edge_read edge;
 
     struct meta_object_reply reply; /* its slices live as long as the request */
     struct s3_range range;
@@ -83,6 +88,9 @@ static void version_header(struct request *r, const struct get_state *state)
     const struct meta_row *row = &state->reply.row;
     if (state->reply.bucket.versioning != META_VERSIONING_UNSET) {
         request_header_version(r, "x-amz-version-id", row);
+    }
+    if (state->edge.is_found) {
+        request_header_u64(r, "Age", state->edge.age_s);
     }
 }
 
@@ -177,6 +185,9 @@ static void get_answer(struct request *r, struct get_state *state)
         .has_version = true,
         .version = { .seq = state->reply.row.seq, .nonce = state->reply.row.nonce },
     };
+    if (state->edge.wants_all && state->reply.inline_bytes.len == state->reply.row.size) {
+        state->reply.inline_bytes = slice_of(state->reply.inline_bytes.data + state->range.offset, state->range.len);
+    }
     object_stream_send(&state->stream, &state->reply, &more, &state->range, get_start);
 }
 
@@ -276,14 +287,8 @@ static bool get_transformed(struct request *r, struct get_state *state)
     return object_transform(r, &source);
 }
 
-static void get_allowed(struct request *r)
+static void get_found(struct request *r, struct get_state *state)
 {
-    struct get_state *state = r->state;
-    bool found = state->reply.outcome == META_OK || state->reply.outcome == META_NO_PART;
-    if (!found || state->reply.row.delete_marker) {
-        get_refuse(r, state);
-        return;
-    }
     if (r->site != NULL && website_found(r, &state->reply.body)) {
         return;
     }
@@ -298,11 +303,29 @@ static void get_allowed(struct request *r)
     if (!conditions_hold(r, state) || !range_choose(r, state)) {
         return;
     }
-    bool has_data = state->asked_data || !state->wants_data || state->range.len == 0;
+    bool has_data = state->asked_data || state->edge.wants_all || !state->wants_data || state->range.len == 0;
     if (has_data) {
         get_answer(r, state);
     } else {
         get_ask_again(r, state);
+    }
+}
+
+static void get_tags_known(struct request *r)
+{
+    edge_read_learn(r);
+    get_found(r, r->state);
+}
+
+static void get_allowed(struct request *r)
+{
+    struct get_state *state = r->state;
+    bool found = state->reply.outcome == META_OK || state->reply.outcome == META_NO_PART;
+    if (!found || state->reply.row.delete_marker) {
+        edge_read_forget(r, &state->edge);
+        get_refuse(r, state);
+    } else if (!state->is_at_edge || state->edge.is_found || !edge_read_asks(r, &state->edge, &state->stream, get_tags_known)) {
+        get_found(r, state);
     }
 }
 
@@ -314,6 +337,7 @@ static void get_asked(struct request *r)
         return;
     }
     state->reply = call->op.object;
+    state->edge.reply = enc_slice(&call->op.call.reply);
     object_stream_pin_at(&state->stream, state->reply.index);
     access_object_read(r, &state->reply, get_allowed);
 }
@@ -336,7 +360,7 @@ static bool stretch_guess(struct get_state *state, struct s3_range *ret)
 static void get_ask(struct request *r, struct get_state *state)
 {
     struct s3_range stretch = { 0, WHOLE };
-    state->asked_data = state->wants_data && stretch_guess(state, &stretch);
+    state->asked_data = state->edge.wants_all || (state->wants_data && stretch_guess(state, &stretch));
     struct meta_query query = {
         .type = META_QRY_OBJECT,
         .bucket = r->s3.bucket,
@@ -349,7 +373,7 @@ static void get_ask(struct request *r, struct get_state *state)
         .range_length = state->asked_data ? stretch.len : 0,
         .part_number = (uint16_t)state->part_number,
     };
-    if (state->wants_data) {
+    if (state->wants_data || state->edge.wants_all) {
         object_stream_pin(&state->stream);
     }
     (void)request_query(r, &query, get_asked); /* found again as r->calls */
@@ -397,5 +421,13 @@ void object_get(struct request *r)
         request_fail(r);
         return;
     }
-    get_ask(r, state);
+    state->is_at_edge = request_config(r)->edge_answers != NULL && !state->has_version && state->part_number == 0 && r->site == NULL;
+    if (state->is_at_edge) {
+        edge_read_begin(r, &state->edge, &state->stream, &state->reply);
+    }
+    if (state->edge.is_found) {
+        access_object_read(r, &state->reply, get_allowed);
+    } else {
+        get_ask(r, state);
+    }
 }

@@ -198,6 +198,8 @@ void object_stream_open(struct object_stream *stream, const struct meta_object_r
         .extents = reply->extents,
         .extents_until = reply->extents_until,
         .more = more,
+        .cache = request_config(r)->edge_cache,
+        .nonce = reply->row.nonce,
         .on_ready = on_ready,
         .data = data,
     };

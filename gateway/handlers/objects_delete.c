@@ -7,6 +7,7 @@
  * Each entry is decided by itself, right before it is proposed; the answer keeps the order of the request.
  */
 #include "gateway/handlers/delete_entries.h"
+#include "gateway/handlers/edge_read.h"
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
@@ -164,6 +165,7 @@ static void delete_done(struct meta_op *op)
     struct request *r = slot->request;
     struct objects_delete_state *state = r->state;
     state->decided = state->decided || op->status == ERRC_OK;
+    edge_read_changed(r);
     if (op->status == ERRC_OK) {
         entry_decided(r, slot, &op->result);
     } else if (op->status != ERRC_LIMIT || !entry_again(r, slot->entry)) {

@@ -129,6 +129,7 @@ static void add_read(struct request *r)
 {
     struct tags_state *state = r->state;
     if (s3_tags_read_request(&r->scratch, r->body.document, &state->sent, &state->sent_count, &r->err) != S3_ERROR_NONE ||
+        s3_tags_check_stale(state->sent, state->sent_count, &r->err) != S3_ERROR_NONE ||
         s3_tags_check(state->sent, state->sent_count, S3_BUCKET_TAGS_MAX, S3_ERROR_BAD_REQUEST, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
         return;

@@ -26,7 +26,15 @@ static enum s3_error tagging_check(struct arena *arena, struct s3_xml_node *root
     return code == S3_ERROR_NONE ? s3_tags_check(tags, count, S3_BUCKET_TAGS_MAX, S3_ERROR_BAD_REQUEST, err) : code;
 }
 
-const struct s3_document s3_document_tagging = { &s3_tagging_rule, tagging_check, NULL };
+static enum s3_error tagging_check_new(struct arena *arena, const struct s3_xml_node *root, struct s3_error_info *err)
+{
+    struct s3_tag *tags;
+    size_t count;
+    enum s3_error code = s3_tags_read(arena, s3_xml_child(root, "TagSet"), &tags, &count, err);
+    return code == S3_ERROR_NONE ? s3_tags_check_stale(tags, count, err) : code;
+}
+
+const struct s3_document s3_document_tagging = { &s3_tagging_rule, tagging_check, tagging_check_new };
 
 /* ---- request payment ---- */
 

@@ -109,3 +109,35 @@ enum s3_error s3_tags_check(const struct s3_tag *tags, size_t count, size_t max,
     }
     return S3_ERROR_NONE;
 }
+
+/* False: it is there, and no number of seconds. */
+static bool stale_read(const struct s3_tag *tags, size_t count, unsigned *ret_seconds)
+{
+    struct slice text = slice_str("0");
+    unsigned seconds = 0;
+    for (size_t i = 0; i < count; i++) {
+        text = slice_equal_str(tags[i].key, S3_STALE_TAG) ? tags[i].value : text;
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        unsigned digit = (unsigned)text.data[i] - '0';
+        seconds = seconds * 10 + digit;
+        if (digit > 9 || seconds > S3_STALE_SECONDS_MAX) {
+            return false;
+        }
+    }
+    *ret_seconds = seconds;
+    return text.len > 0;
+}
+
+enum s3_error s3_tags_check_stale(const struct s3_tag *tags, size_t count, struct s3_error_info *err)
+{
+    unsigned seconds;
+    return stale_read(tags, count, &seconds)
+               ? S3_ERROR_NONE : invalid_tag(err, "The value of " S3_STALE_TAG " is a whole number from 0 to 300", slice_str(S3_STALE_TAG));
+}
+
+unsigned s3_tags_stale_seconds(const struct s3_tag *tags, size_t count)
+{
+    unsigned seconds;
+    return stale_read(tags, count, &seconds) ? seconds : 0;
+}

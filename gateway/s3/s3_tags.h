@@ -13,6 +13,8 @@
 #define S3_BUCKET_TAGS_MAX 50
 #define S3_TAG_KEY_MAX 128 /* characters */
 #define S3_TAG_VALUE_MAX 256
+#define S3_STALE_TAG "cairn:max-stale-seconds" /* of a bucket: docs/EDGE.md */
+#define S3_STALE_SECONDS_MAX 300
 
 struct s3_tag {
     struct slice key, value;
@@ -30,5 +32,9 @@ MUST_CHECK enum s3_error s3_tags_read_request(struct arena *arena, struct slice 
 /* InvalidTag: a key twice, characters that no tag has, too long, reserved. More than `max`: `too_many`. */
 MUST_CHECK enum s3_error s3_tags_check(const struct s3_tag *tags, size_t count, size_t max, enum s3_error too_many,
                                        struct s3_error_info *err);
+/* Of a bucket's new tags, besides. InvalidTag: S3_STALE_TAG says nothing that could act. */
+MUST_CHECK enum s3_error s3_tags_check_stale(const struct s3_tag *tags, size_t count, struct s3_error_info *err);
+/* 0 where there is no such tag, or a stored one that is no such number. */
+unsigned s3_tags_stale_seconds(const struct s3_tag *tags, size_t count);
 
 #endif

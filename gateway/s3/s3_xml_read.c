@@ -167,6 +167,7 @@ enum s3_error s3_xml_read_create_bucket(struct arena *arena, struct slice body, 
     }
     ret->location = s3_xml_child_text(root, "LocationConstraint");
     code = s3_tags_read(arena, s3_xml_child(root, "Tags"), &ret->tags, &ret->tag_count, err);
+    code = code == S3_ERROR_NONE ? s3_tags_check_stale(ret->tags, ret->tag_count, err) : code;
     return code == S3_ERROR_NONE ? s3_tags_check(ret->tags, ret->tag_count, S3_BUCKET_TAGS_MAX, S3_ERROR_BAD_REQUEST, err) : code;
 }
 

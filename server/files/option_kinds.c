@@ -1,5 +1,6 @@
 #include "server/files/option_kinds.h"
 
+#include "common/base/amount_text.h"
 #include "common/base/duration.h"
 #include "common/base/extent.h"
 #include "common/base/storage_class.h"
@@ -168,6 +169,17 @@ static enum errc duration_parse(const struct option_row *row, const char *value,
     return ERRC_OK;
 }
 
+static enum errc size_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
+{
+    uint64_t bytes, least, most;
+    if (!amount_text_read_size(value, &bytes) || !amount_text_read_size(row->least, &least) || !amount_text_read_size(row->most, &most) ||
+        bytes < least || bytes > most) {
+        return error_set(e, ERRC_INVALID, "'%s' is not a size between %s and %s", value, row->least, row->most);
+    }
+    *(uint64_t *)at_offset(options, row->member) = bytes;
+    return ERRC_OK;
+}
+
 static enum errc price_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
 {
     char *end = NULL;
@@ -223,6 +235,7 @@ static const value_parse parsers[OPTION_KIND_COUNT] = {
     [OPTION_ADDRESSES] = addresses_parse,
     [OPTION_NUMBER] = number_parse,
     [OPTION_DURATION] = duration_parse,
+    [OPTION_SIZE] = size_parse,
     [OPTION_PRICE] = price_parse,
     [OPTION_CODE] = code_parse,
     [OPTION_SMALL_CLASSES] = small_classes_parse,

@@ -25,6 +25,7 @@ enum option_kind {
     OPTION_ADDRESSES,     /* a list of them, with commas between */
     OPTION_NUMBER,        /* unsigned, from `least` to `most` */
     OPTION_DURATION,      /* uint32_t seconds, from `least` to `most` */
+    OPTION_SIZE,          /* uint64_t bytes, from `least` to `most` */
     OPTION_PRICE,         /* double, not negative */
     OPTION_CODE,          /* has_erasure, erasure_k, erasure_m */
     OPTION_SMALL_CLASSES, /* has_small_classes, inline_bytes_max, copies_bytes_max */

@@ -203,6 +203,10 @@ static enum errc options_check(const struct server_options *options, struct erro
     if (options->command == SERVER_CLUSTER_INIT && options->from != NULL && options->has_erasure) {
         return error_set(e, ERRC_INVALID, "--from and --erasure exclude each other: the data set has its code");
     }
+    if (options->command == SERVER_GATEWAY && options->cache == NULL &&
+        (options->given & option_row_bit(option_row_find(SERVER_GATEWAY, "cache-size", strlen("cache-size")))) != 0) {
+        return error_set(e, ERRC_INVALID, "--cache-size goes together with --cache DIR");
+    }
     if (needs_dirs && options->dir_count == 0) {
         return error_set(e, ERRC_INVALID, "name at least one directory");
     }

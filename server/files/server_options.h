@@ -80,6 +80,8 @@ struct server_options {
     const char *start_without[SERVER_DIRS_MAX];
     unsigned start_without_count;
     unsigned threads;                /* S3 loops; 0: one per core */
+    const char *cache;               /* a folder; NULL: none */
+    uint64_t cache_bytes;
     const char *forbid_targets;      /* ranges of addresses; NULL: none */
     uint32_t access_log_interval_s;
     const char *audit_file;          /* NULL: none, like the next */

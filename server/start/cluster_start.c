@@ -283,7 +283,8 @@ const server_step *cluster_steps(enum server_command command)
         server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
         step_voter_client,   step_voter_await,     step_node_loops,       step_map,          server_step_session,
         cluster_renew_start, step_heartbeat,       cluster_clock_start,   server_step_loops, server_step_identities,
-        server_step_logs,    server_step_gateway,  server_step_defaults,  server_step_admin, server_step_front, NULL,
+        server_step_logs,    server_step_cache,    server_step_gateway,   server_step_defaults,
+        server_step_admin,   server_step_front,    NULL,
     };
     switch (command) {
     case SERVER_CLUSTER_INIT:

@@ -114,6 +114,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .env = server->env, .store = &server->store, .s3 = server->s3.config, .transform_caller = server->s3.functions,
         .identities = { users_directory_find, server->identities },
         .identities_are_current = users_directory_is_current, .identities_refresh = users_directory_refresh,
+        .edge_cache = server->s3.edge_cache, .edge_answers = server->s3.edge_answers,
         .accounts = users_directory_accounts(server->identities),
         .any_region = options->any_region, .accepts_signature_v2 = strcmp(options->signature_v2, "on") == 0,
         .buckets_as_aws = strcmp(options->bucket_defaults, "aws") == 0,
@@ -242,6 +243,7 @@ void server_s3_join(struct server *server)
 
 void server_s3_end(struct server *server)
 {
+    server_cache_end(server);
     md5_feed_help(NULL);
     if (server->s3.hashing != NULL) {
         executor_destroy(server->s3.hashing);
@@ -256,6 +258,7 @@ void server_s3_free(struct server *server)
     site_door_destroy(server->s3.site);
     minio_door_destroy(server->s3.minio);
     gateway_destroy(server->s3.gateway);
+    server_cache_free(server);
     function_caller_destroy(server->s3.functions);
     trace_destroy(server->s3.trace);
     access_log_destroy(server->s3.access_log);

@@ -21,6 +21,10 @@ MUST_CHECK enum errc server_loops_start(struct server *server, const char *name,
                                         unsigned *ret_count, struct error *e);
 MUST_CHECK enum errc server_step_loops(struct server *server, struct error *e);
 MUST_CHECK enum errc server_step_gateway(struct server *server, struct error *e);
+/* edge_start.c: after the session. Its end: before S3's loops are destroyed, and the rest after them. */
+MUST_CHECK enum errc server_step_cache(struct server *server, struct error *e);
+void server_cache_end(struct server *server);
+void server_cache_free(struct server *server);
 /* default_make.c: buckets and users that CAIRN_DEFAULT_BUCKETS and CAIRN_DEFAULT_USERS name, where there are none. */
 MUST_CHECK enum errc server_step_defaults(struct server *server, struct error *e);
 MUST_CHECK enum errc server_step_admin(struct server *server, struct error *e);
