@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -89,6 +89,10 @@ code-test: install build ## cairn apply, also on machines over ssh (as root), an
 	@tests/code/apply.py
 	@tests/code/apply_nodes.py
 	@tests/code/providers.py
+
+edge-test: build ## a gateway's cache, and real Varnish, nginx and haproxy while objects change (5 minutes)
+	@tools/install.sh edge
+	@tests/edge/run_edge.py
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)

@@ -69,6 +69,7 @@ serving() {
     suite transforms tests/events/transforms.py
     suite s3_cluster tests/s3/run_s3.py --cluster
     suite gateways tests/clients/run_clients.py --cluster gateways smoke boto3 botocore_current awscli rclone
+    suite edge tests/edge/run_edge.py --fast
     suite apply tests/code/apply.py
     suite watch_files tests/watch/files.py
 }

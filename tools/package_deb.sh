@@ -33,6 +33,7 @@ install -m 644 deploy/haproxy/haproxy.cfg "$root/usr/share/doc/cairn/examples"
 for example in deploy/as-code/cairn.yaml deploy/as-code/opentofu/*.tf deploy/as-code/ansible/*.yaml; do
     install -D -m 644 "$example" "$root/usr/share/doc/cairn/examples/${example#deploy/}"
 done
+install -D -m 644 -t "$root/usr/share/doc/cairn/examples/cdn" deploy/cdn/*
 for page in docs/man/*.[1-8]; do
     folder=$root/usr/share/man/man${page##*.}
     mkdir -p "$folder"
