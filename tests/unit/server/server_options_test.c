@@ -346,7 +346,7 @@ static void rows_are_whole(void **state)
     unsigned count = 0;
     for (const struct option_row *row = option_rows; row->name != NULL; row++, count++) {
         char help[OPTION_HELP_BYTES] = "";
-        bool has_bounds = row->kind == OPTION_NUMBER || row->kind == OPTION_DURATION;
+        bool has_bounds = row->kind == OPTION_NUMBER || row->kind == OPTION_DURATION || row->kind == OPTION_SIZE;
         bool knows_members = row->kind == OPTION_CODE || row->kind == OPTION_SMALL_CLASSES;
         assert_true((row->argument == NULL) == (row->kind == OPTION_SWITCH));
         assert_true((row->least != NULL) == has_bounds && (row->most != NULL) == has_bounds);
