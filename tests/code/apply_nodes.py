@@ -197,6 +197,17 @@ def knows_other_clusters(place):
     true("no voter answers" in place.apply(SHRUNK, "--yes", status=1), "a cluster that is down is not made anew")
 
 
+def goes_on_between_init_and_start(place):
+    """A cluster of one machine, whose first run has got as far as `cairn cluster init`."""
+    place.env.update(CAIRN_ACCESS_KEY="ONEMACHINE", CAIRN_SECRET_KEY="one-machines-secret")
+    place.machines.run("m3", "rm -r /var/lib/cairn/* /srv/cairn/d[12]/*; CAIRN_ROOT_ACCESS_KEY=ONEMACHINE "
+                             "CAIRN_ROOT_SECRET_KEY=one-machines-secret runuser -u cairn -- cairn cluster init "
+                             "--config /etc/cairn/cairn.ini --erasure 1+1 2>&1")
+    text = "erasure: 1+1\nbuckets: {one: {class: STANDARD}}\nnodes:\n" + M3.replace("storage-node", "storage-node, gateway")
+    true("metadata m3: started" in place.apply(text, "--yes"), "the cluster that is there is taken")
+    equal(S3("10.0.0.3", 9000, "ONEMACHINE", "one-machines-secret").put("one", "a", Load.body(0)).status, 200)
+
+
 def prepare():
     """What needs the network, or this machine's own namespaces."""
     if not os.environ.get("CAIRN_TEST_ISOLATED"):
@@ -211,7 +222,7 @@ def main():
     counter, places = Counter("apply_nodes"), []
     if counter.case("machines", lambda: places.append(prepare())):
         for case in (refuses_what_cannot_be, goes_on_after_a_kill, no_secret_on_a_command_line, grows, shrinks_only_when_told,
-                     nothing_is_lost, knows_other_clusters):
+                     nothing_is_lost, knows_other_clusters, goes_on_between_init_and_start):
             if not counter.case(case.__name__, case, places[0]):
                 break  # each stands on the one before
         places[0].machines.remove()

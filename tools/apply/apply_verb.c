@@ -30,6 +30,7 @@ static const char help[] =
     "    logs: {owner: ann, versioning: true, quota: {size: 100GB}}\n\n"
     "With 'nodes' it makes the cluster itself, over ssh, and later adds to it; --admin is then the file's voters:\n\n"
     "  package: cairn.deb\n"
+    "  erasure: 1+1\n"
     "  nodes:\n"
     "    m1: {address: 10.0.0.1, roles: [metadata, storage-node, gateway], disks: [/srv/cairn/d1, /srv/cairn/d2]}\n\n"
     "  --yes           do not ask; needed without a terminal\n"
@@ -61,8 +62,9 @@ static enum errc cluster_check(struct run *run, struct apply_plan *plan, struct 
         return ERRC_OK;
     }
     if (rc != ERRC_OK) {
-        return rc == ERRC_DENIED ? error_wrap(e, "%s", apply->admin.access_key[0] == '\0' ? "no keys (CAIRN_ACCESS_KEY, CAIRN_SECRET_KEY)"
-                                                                                          : "are these the keys of another cluster?") : rc;
+        bool has_keys = apply->admin.access_key[0] != '\0';
+        const char *words = has_keys ? "these keys are not this cluster's" : "set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY";
+        return rc == ERRC_DENIED ? error_wrap(e, "%s", words) : rc;
     }
     (void)snprintf(run->cluster_id, sizeof(run->cluster_id), "%s", format_text(plan->status, "cluster_id"));
     if (named != NULL && !apply_same(run->cluster_id, json_string_value(named))) {
