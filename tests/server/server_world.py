@@ -19,6 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
 
 from counter import Counter, Skip, equal, true  # noqa: E402,F401
+from process import kill_group  # noqa: E402
 from s3http import S3  # noqa: E402
 
 NOBODY = 65534
@@ -144,11 +145,7 @@ class Up:
 
     def kill_group(self):
         """kill -9, also of what was wrapped around it or into it."""
-        try:
-            os.killpg(self.process.pid, signal.SIGKILL)
-        except ProcessLookupError:
-            pass
-        self.process.wait()
+        kill_group(self.process)
 
     def stop(self, number=signal.SIGTERM):
         if self.process.poll() is None:

@@ -1,6 +1,8 @@
 """Runs client programs; tells apart a program that is missing from one that fails."""
+import glob
 import os
 import shutil
+import signal
 import subprocess
 import time
 
@@ -24,6 +26,34 @@ def run(arguments, env, cwd=None, timeout=300, status=0, stdin=None):
         raise AssertionError(f"{' '.join(map(str, arguments))[:200]}: status {done.returncode}\n"
                              f"{(done.stdout + done.stderr)[-TAIL:]}")
     return done.stdout
+
+
+def group_threads(group):
+    """How many threads of a process group have not ended yet."""
+    count = 0
+    for path in glob.glob("/proc/[0-9]*/task/*/stat"):
+        try:
+            with open(path, encoding="ascii", errors="replace") as f:
+                state, _, of_group = f.read().rpartition(")")[2].split()[:3]
+        except (OSError, ValueError):
+            continue
+        count += int(of_group) == group and state not in "ZX"
+    return count
+
+
+def kill_group(leader):
+    """kill -9 of a child that leads a process group, and of the others in it. Returns when all have ended: strace is gone before the
+    server under it, which holds its locks and ports until a sync under way has returned."""
+    try:
+        os.killpg(leader.pid, signal.SIGKILL)
+    except ProcessLookupError:
+        pass
+    leader.wait()
+    deadline = time.monotonic() + 60
+    while group_threads(leader.pid) > 0:
+        if time.monotonic() > deadline:
+            raise AssertionError(f"process group {leader.pid} is still there a minute after kill -9")
+        time.sleep(0.01)
 
 
 def fill_tree(root, seed, sizes):

@@ -14,6 +14,7 @@ import time
 import urllib.error
 import urllib.request
 
+from process import kill_group
 from s3http import S3
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
@@ -122,7 +123,7 @@ class Server:
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             if self.process.poll() is not None:
-                raise ServerFailed(f"the server ended with status {self.process.returncode}:\n{self.log_tail()}")
+                raise ServerFailed(f"the server ended with status {self.process.returncode}: {self.log_tail(1)}{self.log_tail()}")
             if self.is_ready():
                 return self
             time.sleep(0.05)
@@ -137,9 +138,8 @@ class Server:
 
     def kill(self):
         """kill -9 of the whole group: nothing is flushed, nothing is said."""
-        if self.process is not None and self.process.poll() is None:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
+        if self.process is not None and self.process.returncode is None:
+            kill_group(self.process)
 
     def stop(self):
         """SIGTERM; returns the exit status (0 is what a server must give)."""
