@@ -24,4 +24,5 @@ void rpc_call_release(struct rpc_call *call)
         buffer_unref(call->reply_payloads[i]);
     }
     call->reply_payload_count = 0;
+    call->served.us = 0;
 }

@@ -49,6 +49,11 @@ struct rpc_call {
     struct buffer *reply_payloads[RPC_PAYLOADS_MAX]; /* references given to the caller */
     unsigned reply_payload_count;
     bool reply_checked; /* a service of this process has compared these very buffers with their checksums */
+    struct rpc_served {
+        uint32_t us;    /* from the whole request to the answer; 0: no other process has answered, or it does not say */
+        uint8_t role;   /* enum cluster_role */
+        struct node_id node;
+    } served;
 
     /* the transport's and service's */
     struct task task;      /* also free for the service to move the call to its executor */

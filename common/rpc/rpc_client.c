@@ -89,6 +89,8 @@ static void on_written(struct tls_write *write, enum errc status)
 void client_call_reply(struct client_call *self, struct rpc_frame *frame)
 {
     struct rpc_call *call = self->call;
+    call->served = self->link->peer;
+    call->served.us = frame->header.served_us;
     client_call_detach(self);
     enum errc status = (enum errc)frame->header.status;
     if (status != ERRC_OK) {

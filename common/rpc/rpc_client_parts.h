@@ -59,6 +59,7 @@ struct link {
     bool retired;        /* gets no more calls */
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
     struct tls_stream *stream;
+    struct rpc_served peer; /* role and node, from its certificate */
     uint64_t generation; /* of the TLS context */
     uint64_t received_ns; /* last time that bytes came */
     struct rpc_reader reader;

@@ -39,7 +39,10 @@ struct rpc_frame_header {
     uint32_t payload_bytes;
     uint16_t payload_count;
     uint16_t text_bytes;  /* the story of a status other than OK */
-    uint32_t deadline_ms; /* what is left of a request's time; 0: no deadline */
+    union {
+        uint32_t deadline_ms; /* what is left of a request's time; 0: no deadline */
+        uint32_t served_us;   /* of a reply: how long its service took; 0: not said */
+    };
     uint32_t body_crc;    /* CRC32C of what follows the header: rpc_frame_sums_payloads() */
 };
 

@@ -91,6 +91,7 @@ static enum errc peer_check(struct link *self, struct error *e)
         id_hex(config->node.bytes, wanted);
         return error_set(e, ERRC_DENIED, "it is node %s, not %s", found, wanted);
     }
+    self->peer = (struct rpc_served){ .role = (uint8_t)identity.role, .node = identity.node };
     return ERRC_OK;
 }
 

@@ -122,6 +122,12 @@ static void on_sent(struct tls_write *write, enum errc status)
     request_free(container_of(write, struct rpc_request, write));
 }
 
+static uint32_t served_us(const struct rpc_request *request)
+{
+    uint64_t us = (env_now_ns(request->connection->server->config.env) - request->run_ns) / 1000 + 1;
+    return us < UINT32_MAX ? (uint32_t)us : UINT32_MAX;
+}
+
 /* The frame of the reply. A reply that fits in no frame becomes an error that says so. */
 static void reply_prefix(struct rpc_request *request)
 {
@@ -132,6 +138,7 @@ static void reply_prefix(struct rpc_request *request)
         .kind = RPC_FRAME_REPLY,
         .call_id = request->frame.header.call_id,
         .status = (uint16_t)call->status,
+        .served_us = served_us(request),
     };
     struct rpc_frame_parts parts = {
         .text = call->status != ERRC_OK ? slice_str(call->error.text) : SLICE_EMPTY,
@@ -182,6 +189,7 @@ void request_run(struct rpc_request *request)
 {
     struct rpc_call *call = &request->call;
     struct rpc_server *server = request->connection->server;
+    request->run_ns = env_now_ns(server->config.env);
     if (request->channel != NULL && request->connection->barred) { /* while its body came */
         (void)server_bar_error(&call->error);
         request->channel = NULL;
@@ -199,7 +207,7 @@ void request_run(struct rpc_request *request)
     }
     call->payload_count = frame->payload_count;
     if (frame->header.deadline_ms > 0) {
-        call->deadline_ns = env_now_ns(server->config.env) + (uint64_t)frame->header.deadline_ms * 1000000u;
+        call->deadline_ns = request->run_ns + (uint64_t)frame->header.deadline_ms * 1000000u;
     }
     call->reply_to = server->executor;
     call->done = on_finished;

@@ -79,6 +79,7 @@ struct rpc_request {
     struct rpc_connection *connection;
     struct rpc_frame frame;
     uint64_t weight;             /* bytes that it counts for */
+    uint64_t run_ns;             /* when it was whole */
     struct rpc_channel *channel; /* NULL: `call.error` is the answer */
     struct enc prefix;           /* of the reply */
     struct tls_write write;

@@ -250,6 +250,7 @@ static struct shard_call *call_new(struct extent_writer *writer, uint16_t method
 {
     struct shard_call *call = shard_call_new(writer->store, writer->params.executor, method, &writer->where[shard], shard,
                                              writer, call_done);
+    call->span = writer->params.span;
     list_append(&writer->calls, &call->node);
     writer->shards[shard].named = true;
     return call;

@@ -15,6 +15,7 @@
 #ifndef GATEWAY_DATA_EXTENT_WRITER_H
 #define GATEWAY_DATA_EXTENT_WRITER_H
 
+#include "common/base/span.h"
 #include "common/base/md5_feed.h"
 #include "gateway/data/data_store.h"
 
@@ -28,6 +29,7 @@ enum extent_writer_state { EXTENT_NAMING, EXTENT_FILLING, EXTENT_STORING, EXTENT
 
 struct extent_writer_params {
     struct executor *executor;
+    struct span_context span;      /* of which its calls are parts */
     struct write_window *window;   /* the owner's, outlives the writer */
     uint64_t bytes;                /* 1..EXTENT_BYTES_MAX */
     uint8_t k, m;                  /* wanted code; a smaller one is taken where disks are missing */

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/rpc/rpc_schema.h"
+#include "common/rpc/rpc_span.h"
 #include "gateway/data/metadata_failover.h"
 
 #include <string.h>
@@ -142,9 +143,18 @@ static enum errc refusal_judge(struct meta_op *op)
     return open ? error_set(&op->error, ERRC_TIMEOUT, "refused, but an earlier attempt may still be done") : ERRC_OK;
 }
 
+static bool op_is_traced(const struct meta_op *op)
+{
+    return op->span != NULL && span_is_wanted(op->span);
+}
+
 static void op_on_reply(struct rpc_call *call)
 {
     struct meta_op *op = call->data;
+    if (op_is_traced(op)) { /* each attempt, with the pause before it */
+        rpc_span_tell(op->span, call, op->started_ns, NULL);
+        op->started_ns = env_now_ns(op->client->env);
+    }
     if (op->client->failover != NULL && failover_again(op->client->failover, op)) {
         return;
     }
@@ -180,6 +190,7 @@ static void op_start(struct metadata_client *client, struct meta_op *op, uint16_
     op->call.reply_to = op->executor;
     op->call.done = op_on_reply;
     op->call.data = op;
+    op->started_ns = op_is_traced(op) ? env_now_ns(client->env) : 0;
     if (client->failover != NULL) {
         failover_begin(client->failover, op);
     } else {

@@ -12,6 +12,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
+#include "common/base/span.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc.h"
 
@@ -54,6 +55,7 @@ struct meta_op {
     struct executor *executor;
     struct arena *arena;            /* for decoded arrays; may be NULL where the answer has none (results) */
     uint64_t deadline_ns;           /* env_now_ns base; 0: the client's default */
+    const struct span_context *span; /* of which the call is a part, borrowed until done; NULL: none */
     void (*done)(struct meta_op *op);
     void *data;
 
@@ -91,6 +93,7 @@ struct meta_op {
     struct metadata_client *client;
     struct rpc_call call;
     struct enc head;
+    uint64_t started_ns;            /* with a span */
     struct timer pause;             /* metadata_failover.c's, from here to `unknown` */
     uint64_t until_ns;
     uint32_t attempt_ms, pause_ms;

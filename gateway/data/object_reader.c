@@ -214,6 +214,7 @@ static void more_ask(struct object_reader *reader, bool pins)
     reader->more.range_length = reader->end - reader->planned;
     arena_init(&reader->more_arena, MORE_ARENA_BYTES);
     meta_op_init(&reader->more_op, reader->params.executor, &reader->more_arena, more_done, reader);
+    reader->more_op.span = &reader->params.span;
     meta_query(reader->store->meta, &reader->more_op, &reader->more);
 }
 
@@ -368,6 +369,7 @@ static bool plan_unit(struct object_reader *reader)
         return false;
     }
     reader->locate_retries = 0;
+    unit->span = reader->params.span;
     uint64_t in_ref = reader->planned - here->object_offset;
     uint64_t left = here->length - in_ref;
     left = left < reader->end - reader->planned ? left : reader->end - reader->planned;

@@ -14,6 +14,7 @@
 #ifndef GATEWAY_DATA_OBJECT_READER_H
 #define GATEWAY_DATA_OBJECT_READER_H
 
+#include "common/base/span.h"
 #include "gateway/data/data_store.h"
 
 struct edge_cache;
@@ -21,6 +22,7 @@ struct object_reader;
 
 struct object_reader_params {
     struct executor *executor;
+    struct span_context span;         /* of which its calls are parts */
     uint64_t first, length;           /* wanted range of the object (or of the part: as the extents count) */
     uint64_t session;                 /* of the pin that holds `index` so far; 0: the one of now */
     uint64_t index;                   /* meta_object_reply.index: pinned with the session until close, or with `more` until a later one

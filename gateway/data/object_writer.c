@@ -266,6 +266,7 @@ static void extent_begin(struct object_writer *writer)
     uint32_t index = writer->begun;
     struct extent_writer_params params = {
         .executor = writer->params.executor,
+        .span = writer->params.span,
         .window = &writer->window,
         .bytes = extent_bytes_at(writer, index),
         .k = object_writer_k(writer->store, extent_bytes_at(writer, index), writer->params.class_k, writer->params.class_m),

@@ -16,6 +16,7 @@
 #ifndef GATEWAY_DATA_OBJECT_WRITER_H
 #define GATEWAY_DATA_OBJECT_WRITER_H
 
+#include "common/base/span.h"
 #include "common/base/md5_feed.h"
 #include "gateway/data/data_store.h"
 
@@ -27,6 +28,7 @@ struct object_writer;
 
 struct object_writer_params {
     struct executor *executor;
+    struct span_context span;         /* of which its calls are parts */
     uint64_t length;                  /* exactly so many bytes will be pushed, or */
     uint64_t slack_bytes;             /* up to so many less (at most WRITER_HELD_BYTES_MAX): the end is known when it comes.
                                          `length` itself: an open stream, of which only the limit is known; takes up to a quarter

@@ -203,6 +203,7 @@ static void shard_ask(struct read_unit *unit, unsigned shard, uint32_t first, ui
     uint16_t method = unit->fetches ? RPC_NODE_SHARD_FETCH : RPC_NODE_SHARD_READ;
     struct shard_call *call = shard_call_new(unit->store, unit->executor, method, &unit->where[shard], shard, unit, read_done);
     call->first_cell = first;
+    call->span = unit->span;
     call->cell_count = end - first;
     call->tries = unit->where[shard].late;
     struct node_shard_read message = {

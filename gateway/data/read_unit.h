@@ -18,6 +18,7 @@
 #define GATEWAY_DATA_READ_UNIT_H
 
 #include "common/base/list.h"
+#include "common/base/span.h"
 #include "erasure/geometry.h"
 #include "gateway/data/data_store.h"
 #include "gateway/data/edge_cache.h"
@@ -63,6 +64,7 @@ struct read_unit {
     bool decoded;                  /* parity was used */
     bool verify;                   /* the owner's, before the start: what is decoded is checked; INTERNAL: it was wrong */
     bool fetches;                  /* likewise: it asks by SHARD_FETCH */
+    struct span_context span;      /* likewise: of which its calls are parts */
     struct unit_cached cached;     /* likewise, for read_unit_start_near() */
     struct edge_batch *lookup;     /* under way; no shard is asked meanwhile */
     uint64_t lookup_ns;

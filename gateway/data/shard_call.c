@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "common/rpc/rpc_span.h"
 
 struct shard_call *shard_call_new(struct data_store *store, struct executor *executor, uint16_t method,
                                   const struct cluster_map_shard *where, unsigned shard, void *owner,
@@ -49,6 +50,9 @@ static void call_on_done(struct rpc_call *rpc)
 {
     struct shard_call *call = rpc->data;
     call->status = rpc->status;
+    if (span_is_wanted(&call->span)) {
+        rpc_span_tell(&call->span, rpc, call->started_ns, &call->disk);
+    }
     payloads_drop(call);
     list_remove(&call->node);
     if (call->status != ERRC_OK && call->store->map != NULL) {

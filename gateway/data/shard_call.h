@@ -10,6 +10,7 @@
 #define GATEWAY_DATA_SHARD_CALL_H
 
 #include "common/base/list.h"
+#include "common/base/span.h"
 #include "common/messages/node_messages.h"
 #include "common/rpc/rpc.h"
 #include "gateway/data/cluster_map.h"
@@ -22,6 +23,7 @@ struct shard_call {
     struct data_store *store;
     struct disk_id disk;
     uint64_t started_ns;
+    struct span_context span;                  /* of which it is a part; the owner's, before the start */
     unsigned shard;                            /* index */
     uint32_t first_cell, cell_count;           /* of reads and writes */
     bool tries;                                /* a read of a disk that was late: its answer may show that it is well */

@@ -418,6 +418,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
     struct object_reader_params params = {
         .session = source->pin.session,
         .executor = r->executor,
+        .span = r->span,
         .first = source->range.offset,
         .length = source->range.len,
         .index = source->reply.index,

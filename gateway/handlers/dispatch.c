@@ -15,6 +15,7 @@
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/request_authenticate.h"
 #include "gateway/handlers/request_end.h"
+#include "gateway/handlers/request_span.h"
 #include "gateway/s3/s3_http_headers.h"
 #include "gateway/s3/s3_known_names.h"
 #include "gateway/s3/s3_router.h"
@@ -177,6 +178,7 @@ struct request *dispatch_begin(struct gateway *gateway, struct http_request *htt
         .header_count = http->header_count,
         .is_tls = http->is_tls,
     };
+    request_span_begin(r);
     http->user = r;
     http->on_closed = on_closed;
     (void)atomic_fetch_add(&gateway->active, 1);

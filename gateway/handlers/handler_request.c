@@ -114,6 +114,7 @@ static struct request_call *call_new(struct request *r, enum overload_kind kind,
         overload_asked(request_overload(r), kind);
     }
     meta_op_init(&call->op, r->executor, &r->scratch, call_done, call);
+    call->op.span = &r->span;
     return call;
 }
 

@@ -73,6 +73,7 @@ struct request {
     uint64_t wall_ms;              /* one time for the whole request */
     char id[REQUEST_ID_BYTES + 1];
     char host_id[REQUEST_HOST_ID_BYTES + 1];
+    struct span_context span, span_parent; /* request_span.h */
 
     struct meta_bucket bucket;     /* after the bucket check, where the operation wants it */
     struct s3_owner owner;         /* request_owner()'s last answer */

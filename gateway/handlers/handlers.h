@@ -49,6 +49,7 @@ struct gateway_access {
 struct edge_answers;
 struct edge_cache;
 struct request_record;
+struct span_sink;
 struct transform_caller;
 
 struct gateway_config {
@@ -85,6 +86,7 @@ struct gateway_config {
     void (*record)(void *data, const struct request_record *record);
     void *record_data;
     bool records_all;
+    struct span_sink *spans;              /* NULL: nothing is traced */
     /* A loop begins or ends to refuse new requests, because questions or commands to the metadata service wait too long (overload.h).
      * On that loop. May be NULL. */
     void (*overload_changed)(unsigned loop_index, const char *what, bool refusing);

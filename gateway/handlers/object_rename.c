@@ -132,7 +132,7 @@ static void bytes_read(struct request *r)
     }
     const struct object_reader_params params = {
         .session = state->pin.session, .executor = r->executor, .length = source->row.size, .index = source->index, .extent_count = 1,
-        .extents = source->extents, .extents_until = source->row.size, .on_ready = bytes_pump, .data = r,
+        .extents = source->extents, .extents_until = source->row.size, .span = r->span, .on_ready = bytes_pump, .data = r,
     };
     state->reader = object_reader_open(request_store(r), &params);
     bytes_pump(r);

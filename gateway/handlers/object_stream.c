@@ -191,6 +191,7 @@ void object_stream_open(struct object_stream *stream, const struct meta_object_r
     struct object_reader_params params = {
         .session = stream->pin.session,
         .executor = r->executor,
+        .span = r->span,
         .first = range->offset,
         .length = range->len,
         .index = reply->index,

@@ -39,6 +39,7 @@ void object_upload_open(struct request *r, struct object_upload *upload, const u
 {
     struct object_writer_params params = {
         .executor = r->executor,
+        .span = r->span,
         .length = r->body.length,
         .slack_bytes = r->body.slack_bytes,
         .class_k = r->class_k,

@@ -226,6 +226,7 @@ static void entry_start(struct request *r, struct delete_slot *slot, size_t inde
     slot->request = r;
     slot->entry = index;
     meta_op_init(&slot->op, r->executor, &r->scratch, delete_done, slot);
+    slot->op.span = &r->span;
     request_hold(r);
     request_command_send(r, &slot->op, &command);
 }

@@ -5,6 +5,7 @@
 #include "gateway/handlers/cors.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/quota_check.h"
+#include "gateway/handlers/request_span.h"
 #include "gateway/handlers/website.h"
 #include "gateway/s3/s3_router.h"
 
@@ -107,6 +108,7 @@ static void request_log(struct request *r, uint64_t sent_bytes)
         .loop_index = r->http->loop_index,
     };
     gateway_account(r->gateway, &access);
+    request_span_end(r, &access);
     if (r->gateway->config.access_log != NULL) {
         r->gateway->config.access_log(r->gateway->config.access_log_data, &access);
     }

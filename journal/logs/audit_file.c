@@ -1,5 +1,5 @@
 /* The audit's outlet into a file. */
-#include "journal/logs/audit_outlets.h"
+#include "journal/logs/outlets.h"
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 struct audit_file {
-    struct audit_outlet outlet;
+    struct outlet outlet;
     const char *path;
     bool is_within_line; /* our last write ended there */
 };
@@ -38,7 +38,7 @@ static enum errc file_open(const struct audit_file *file, int *ret_fd, struct er
     return rc;
 }
 
-static void file_pass(struct audit_queue *queue, struct slice lines)
+static void file_pass(struct line_queue *queue, struct slice lines)
 {
     struct audit_file *file = container_of(queue, struct audit_file, outlet.queue);
     struct error e = ERROR_INIT;
@@ -53,24 +53,13 @@ static void file_pass(struct audit_queue *queue, struct slice lines)
         (void)close(fd);
     }
     file->is_within_line = n > 0 ? lines.data[n - 1] != '\n' : file->is_within_line;
-    audit_queue_passed(queue, (size_t)n, &e);
+    line_queue_passed(queue, (size_t)n, &e);
 }
 
-static void file_stop(struct audit_outlet *outlet)
-{
-    audit_queue_stop(&outlet->queue);
-}
-
-static void file_stopped(struct audit_queue *queue)
-{
-    const struct audit_outlet *outlet = container_of(queue, struct audit_outlet, queue);
-    outlet->stopped(outlet->stopped_data);
-}
-
-static void file_destroy(struct audit_outlet *outlet)
+static void file_destroy(struct outlet *outlet)
 {
     executor_destroy(outlet->queue.executor);
-    audit_queue_done(&outlet->queue);
+    line_queue_done(&outlet->queue);
     mem_free(container_of(outlet, struct audit_file, outlet));
 }
 
@@ -84,15 +73,15 @@ enum errc audit_file_probe(const char *path, struct error *e)
     return rc;
 }
 
-struct audit_outlet *audit_file_open(struct env *env, const char *path, const char *node)
+struct outlet *audit_file_open(struct env *env, const char *path, const char *node)
 {
     struct audit_file *file = mem_zalloc(sizeof(*file));
     file->path = path;
-    file->outlet = (struct audit_outlet){
-        .queue = { .executor = env->vt->executor_create(env, "audit", 1), .name = "file", .node = node, .pass = file_pass,
-                   .stopped = file_stopped },
-        .stop = file_stop, .destroy = file_destroy,
+    file->outlet = (struct outlet){
+        .queue = { .executor = env->vt->executor_create(env, "audit", 1), .kind = &audit_lines, .name = "file", .node = node,
+                   .pass = file_pass, .stopped = outlet_stopped },
+        .stop = outlet_stop, .destroy = file_destroy,
     };
-    audit_queue_init(&file->outlet.queue);
+    line_queue_init(&file->outlet.queue);
     return &file->outlet;
 }

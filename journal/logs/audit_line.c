@@ -4,16 +4,11 @@
 #include "common/base/assert.h"
 #include "common/base/hex.h"
 #include "gateway/events/change_json.h"
+#include "journal/logs/json_line.h"
 
 #include <stdio.h>
 
 #define BEGINNING "{\"id\":\""
-
-static int on_text(const char *text, size_t len, void *data)
-{
-    enc_raw(data, text, len);
-    return 0;
-}
 
 static json_t *line_begin(const char *id, uint64_t wall_ms, const char *node, const char *kind)
 {
@@ -28,14 +23,6 @@ static json_t *line_begin_now(struct env *env, const char *node, const char *kin
     env_random(env, random, sizeof(random));
     hex_encode(random, sizeof(random), id);
     return line_begin(id, env_wall_ms(env), node, kind);
-}
-
-static void line_end(struct enc *out, json_t *json)
-{
-    int rc = json_dump_callback(json, on_text, out, JSON_COMPACT);
-    ASSERT(rc == 0);
-    enc_u8(out, '\n');
-    json_decref(json);
 }
 
 struct slice audit_line_id(struct slice line)
@@ -123,7 +110,7 @@ void audit_line_write(struct enc *out, const char *node, const struct request_re
     if (subject->role == RECORD_OF_REQUEST) {
         exchange_set(json, record);
     }
-    line_end(out, json);
+    json_line_end(out, json);
 }
 
 void audit_line_write_admin(struct enc *out, struct env *env, const char *node, const struct admin_record *record)
@@ -138,12 +125,12 @@ void audit_line_write_admin(struct enc *out, struct env *env, const char *node, 
     text_set(json, "method", record->method);
     text_set(json, "query", record->query);
     text_set(json, "body", record->body);
-    line_end(out, json);
+    json_line_end(out, json);
 }
 
 void audit_line_write_lost(struct enc *out, struct env *env, const char *node, uint64_t count)
 {
     json_t *json = line_begin_now(env, node, "lost");
     number_set(json, "count", count);
-    line_end(out, json);
+    json_line_end(out, json);
 }

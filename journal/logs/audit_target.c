@@ -1,5 +1,5 @@
 /* The audit's outlet to a target of events. Which one its name means is asked at first, after a failure, and now and then. */
-#include "journal/logs/audit_outlets.h"
+#include "journal/logs/outlets.h"
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -9,7 +9,7 @@
 #define LOOK_NS UINT64_C(5000000000) /* whether the target is still the same */
 
 struct audit_target {
-    struct audit_outlet outlet;
+    struct outlet outlet;
     struct journal_shop *shop;
     const char *name;
     struct job_call call;
@@ -30,7 +30,7 @@ static void on_carried(struct carrier_load *load)
         bytes += self->records[i].body.len + 1;
     }
     self->look_ns = load->error.code == ERRC_OK ? self->look_ns : 0;
-    audit_queue_passed(&self->outlet.queue, bytes, &load->error);
+    line_queue_passed(&self->outlet.queue, bytes, &load->error);
 }
 
 static void lines_carry(struct audit_target *self)
@@ -73,7 +73,7 @@ static void targets_take(void *data)
     }
     (void)(rc != ERRC_OK ? error_set(&e, rc, "the targets cannot be read: %s", errc_text(rc))
                          : error_set(&e, ERRC_NOT_FOUND, "there is no target '%s': make it with 'cairn target add'", self->name));
-    audit_queue_passed(&self->outlet.queue, 0, &e);
+    line_queue_passed(&self->outlet.queue, 0, &e);
 }
 
 static void targets_asked(struct meta_op *op)
@@ -81,7 +81,7 @@ static void targets_asked(struct meta_op *op)
     targets_take(op->data);
 }
 
-static void target_pass(struct audit_queue *queue, struct slice lines)
+static void target_pass(struct line_queue *queue, struct slice lines)
 {
     struct audit_target *self = container_of(queue, struct audit_target, outlet.queue);
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(TARGETS_SETTING) };
@@ -104,14 +104,14 @@ static void on_deadline(struct task *task)
     }
 }
 
-static void target_stop(struct audit_outlet *outlet)
+static void target_stop(struct outlet *outlet)
 {
     struct audit_target *self = container_of(outlet, struct audit_target, outlet);
     timer_start(outlet->queue.executor, &self->deadline, AUDIT_TARGET_STOP_MS);
-    audit_queue_stop(&outlet->queue);
+    line_queue_stop(&outlet->queue);
 }
 
-static void target_stopped(struct audit_queue *queue)
+static void target_stopped(struct line_queue *queue)
 {
     struct audit_target *self = container_of(queue, struct audit_target, outlet.queue);
     timer_stop(queue->executor, &self->deadline);
@@ -123,23 +123,23 @@ static void target_stopped(struct audit_queue *queue)
     }
 }
 
-static void target_destroy(struct audit_outlet *outlet)
+static void target_destroy(struct outlet *outlet)
 {
-    audit_queue_done(&outlet->queue);
+    line_queue_done(&outlet->queue);
     mem_free(container_of(outlet, struct audit_target, outlet));
 }
 
-struct audit_outlet *audit_target_open(struct journal_shop *shop, const char *target)
+struct outlet *audit_target_open(struct journal_shop *shop, const char *target)
 {
     struct audit_target *self = mem_zalloc(sizeof(*self));
     self->shop = shop;
     self->name = target;
     self->deadline.task.run = on_deadline;
-    self->outlet = (struct audit_outlet){
-        .queue = { .executor = shop->caller.executor, .name = "target", .node = shop->name, .pass = target_pass,
-                   .stopped = target_stopped },
+    self->outlet = (struct outlet){
+        .queue = { .executor = shop->caller.executor, .kind = &audit_lines, .name = "target", .node = shop->name,
+                   .pass = target_pass, .stopped = target_stopped },
         .stop = target_stop, .destroy = target_destroy,
     };
-    audit_queue_init(&self->outlet.queue);
+    line_queue_init(&self->outlet.queue);
     return &self->outlet;
 }

@@ -6,6 +6,7 @@
 #ifndef JOURNAL_LOGS_RECORD_LINES_H
 #define JOURNAL_LOGS_RECORD_LINES_H
 
+#include "common/base/span.h"
 #include "gateway/handlers/request_record.h"
 
 struct admin_record {
@@ -25,5 +26,15 @@ struct slice audit_line_id(struct slice line); /* of one that was written here *
 
 /* A URL or the target of a request: what is secret in its query is XXXX; quotes, backslashes and all but printable ASCII are %XX. */
 void record_url_write(struct enc *out, struct slice url);
+
+/* This process, for its spans. */
+struct span_source {
+    const char *role; /* static */
+    struct node_id node;
+    struct cluster_id cluster;
+};
+
+/* wall_ahead_ns: of the clock of the span's times. */
+void span_line_write(struct enc *out, const struct span_source *source, const struct span *span, uint64_t wall_ahead_ns);
 
 #endif

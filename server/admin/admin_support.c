@@ -48,6 +48,7 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     text_set(json, "data", options->data);
     text_set(json, "audit_file", options->audit_file);
     text_set(json, "audit_target", options->audit_target);
+    text_set(json, "traces_endpoint", options->traces_endpoint);
     address_set(json, "listen", &options->listen);
     address_set(json, "advertise", &options->advertise);
     address_set(json, "s3_listen", &options->s3_listen);

@@ -3,8 +3,8 @@
 #include "common/base/mem.h"
 #include "gateway/events/target_list.h"
 #include "gateway/handlers/metric_text.h"
-#include "journal/logs/audit_outlets.h"
 #include "journal/logs/bucket_logs.h"
+#include "journal/logs/outlets.h"
 #include "server/cluster/server_journal.h"
 #include "server/server.h"
 #include "server/users/users_directory.h"
@@ -16,8 +16,10 @@ struct server_logs {
     struct server *server;
     struct journal_shop shop;
     struct bucket_logs *buckets; /* NULL without a gateway */
-    struct audit_outlet *outlets[OUTLETS_MAX];
+    struct outlet *outlets[OUTLETS_MAX]; /* of the audit */
     size_t outlet_count;
+    struct outlet *collector;    /* NULL: none, like its sink */
+    struct span_sink *spans;
     struct waiter stopped;
 };
 
@@ -26,6 +28,9 @@ enum errc server_logs_probe(const struct server_options *options, struct error *
     if (options->audit_target != NULL && !target_name_valid(slice_str(options->audit_target))) {
         return error_set(e, ERRC_INVALID, "--audit-target: '%s' is not the name of a target; see 'cairn target add'",
                          options->audit_target);
+    }
+    if (options->traces_endpoint != NULL && span_export_probe(options->traces_endpoint, e) != ERRC_OK) {
+        return error_wrap(e, "--traces-endpoint");
     }
     return options->audit_file == NULL || audit_file_probe(options->audit_file, e) == ERRC_OK ? ERRC_OK : error_wrap(e, "--audit-file");
 }
@@ -43,6 +48,10 @@ enum errc server_step_logs(struct server *server, struct error *e)
     if (options->audit_target != NULL) {
         logs->outlets[logs->outlet_count++] = audit_target_open(&logs->shop, options->audit_target);
     }
+    if (options->traces_endpoint != NULL) {
+        const struct span_source source = { server_command_name(options->command), server->node_id, logs->shop.cluster };
+        logs->collector = span_export_open(server->env, options->traces_endpoint, &source, options->traces_one_in, &logs->spans);
+    }
     if (server->identities != NULL) {
         logs->buckets = bucket_logs_create(&(struct bucket_logs_config){ logs->shop.caller, &server->store,
                                                                          users_directory_accounts(server->identities),
@@ -57,11 +66,16 @@ bool server_logs_audits(const struct server_logs *logs)
     return logs->outlet_count > 0;
 }
 
+struct span_sink *server_logs_spans(const struct server_logs *logs)
+{
+    return logs->spans;
+}
+
 /* Takes the line. */
 static void audit_add(struct server_logs *logs, struct enc *line)
 {
     for (size_t i = 0; i < logs->outlet_count; i++) {
-        audit_queue_add(&logs->outlets[i]->queue, enc_slice(line));
+        line_queue_add(&logs->outlets[i]->queue, enc_slice(line));
     }
     enc_free(line);
 }
@@ -100,18 +114,24 @@ void server_logs_metrics_write(const struct server_logs *logs, struct enc *text)
         metric_text_family(text, "cairn_access_log_lines_waiting", "gauge", "Lines that wait in this process for their file.");
         enc_format(text, "cairn_access_log_lines_waiting %llu\n", (unsigned long long)figures->waiting);
     }
+    if (logs != NULL && logs->collector != NULL) {
+        const struct line_queue *queue = &logs->collector->queue;
+        metric_text_family(text, "cairn_spans_total", "counter", "Spans of traces that the collector has taken, or that were lost.");
+        enc_format(text, "cairn_spans_total{result=\"delivered\"} %llu\n", (unsigned long long)queue->passed);
+        enc_format(text, "cairn_spans_total{result=\"lost\"} %llu\n", (unsigned long long)queue->lost);
+    }
     if (logs == NULL || !server_logs_audits(logs)) {
         return;
     }
     metric_text_family(text, "cairn_audit_records_total", "counter", "Audit records that the file or the target has taken, or that were lost.");
     for (size_t i = 0; i < logs->outlet_count; i++) {
-        const struct audit_queue *queue = &logs->outlets[i]->queue;
+        const struct line_queue *queue = &logs->outlets[i]->queue;
         enc_format(text, "cairn_audit_records_total{outlet=\"%s\",result=\"delivered\"} %llu\n", queue->name, (unsigned long long)queue->passed);
         enc_format(text, "cairn_audit_records_total{outlet=\"%s\",result=\"lost\"} %llu\n", queue->name, (unsigned long long)queue->lost);
     }
     metric_text_family(text, "cairn_audit_records_waiting", "gauge", "Audit records that wait in this process.");
     for (size_t i = 0; i < logs->outlet_count; i++) {
-        const struct audit_queue *queue = &logs->outlets[i]->queue;
+        const struct line_queue *queue = &logs->outlets[i]->queue;
         enc_format(text, "cairn_audit_records_waiting{outlet=\"%s\"} %llu\n", queue->name, (unsigned long long)queue->waiting);
     }
 }
@@ -140,19 +160,26 @@ void server_logs_stop_buckets(struct server_logs *logs)
 
 static void outlet_stop_there(void *data)
 {
-    struct audit_outlet *outlet = data;
+    struct outlet *outlet = data;
     outlet->stop(outlet);
 }
 
-void server_logs_stop_audit(struct server_logs *logs)
+static void outlet_end(struct server_logs *logs, struct outlet *outlet)
+{
+    waiter_init(&logs->stopped);
+    outlet->stopped = on_stopped;
+    outlet->stopped_data = &logs->stopped;
+    wait_run(outlet->queue.executor, outlet_stop_there, outlet);
+    (void)waiter_wait(&logs->stopped); /* always OK */
+}
+
+void server_logs_stop_outlets(struct server_logs *logs)
 {
     for (size_t i = 0; logs != NULL && i < logs->outlet_count; i++) {
-        struct audit_outlet *outlet = logs->outlets[i];
-        waiter_init(&logs->stopped);
-        outlet->stopped = on_stopped;
-        outlet->stopped_data = &logs->stopped;
-        wait_run(outlet->queue.executor, outlet_stop_there, outlet);
-        (void)waiter_wait(&logs->stopped); /* always OK */
+        outlet_end(logs, logs->outlets[i]);
+    }
+    if (logs != NULL && logs->collector != NULL) {
+        outlet_end(logs, logs->collector);
     }
 }
 
@@ -163,6 +190,9 @@ void server_logs_free(struct server_logs *logs)
     }
     for (size_t i = 0; i < logs->outlet_count; i++) {
         logs->outlets[i]->destroy(logs->outlets[i]);
+    }
+    if (logs->collector != NULL) {
+        logs->collector->destroy(logs->collector);
     }
     bucket_logs_destroy(logs->buckets);
     mem_wipe(logs->shop.key, sizeof(logs->shop.key));

@@ -53,7 +53,7 @@ struct option_row {
     const char *example;     /* of cairn.ini, where there is no `initial`; {role} stands for the section */
 };
 
-#define OPTION_ROWS_MAX 56                                   /* at most 64: server_options.given has a bit for each */
+#define OPTION_ROWS_MAX 64                                   /* at most 64: server_options.given has a bit for each */
 extern const struct option_row option_rows[OPTION_ROWS_MAX]; /* behind the last: one without a name */
 
 /* NULL: this command has none of that name. */

@@ -86,6 +86,8 @@ struct server_options {
     uint32_t access_log_interval_s;
     const char *audit_file;          /* NULL: none, like the next */
     const char *audit_target;
+    const char *traces_endpoint;     /* NULL: none */
+    unsigned traces_one_in;
     const char *audit_log;           /* a file; NULL: none */
     bool metrics_auth;               /* /metrics wants a signature too */
     bool metrics_names;              /* without one it names buckets, users and access keys all the same */

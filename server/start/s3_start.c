@@ -124,6 +124,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .lifecycle_day_ms = options->lifecycle_day_s * UINT64_C(1000),
         .access_log = on_access, .access_log_data = server, .overload_changed = on_overload_changed,
         .record = server_logs_record, .record_data = server->logs, .records_all = server_logs_audits(server->logs),
+        .spans = server_logs_spans(server->logs),
     };
     config.origin = server_origin(server);
     credentials_derive(&server->credentials, "version id", config.version_key, sizeof(config.version_key));

@@ -544,8 +544,8 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     stop_watch_step(watch, "connections");
     server_s3_join(server);
     server_admin_end(server);
-    stop_watch_step(watch, "the audit");
-    server_logs_stop_audit(server->logs);
+    stop_watch_step(watch, "the audit and traces");
+    server_logs_stop_outlets(server->logs);
     stop_services(server, watch);
     stop_watch_step(watch, "the last threads");
     if (server->cluster != NULL) {

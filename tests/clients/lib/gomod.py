@@ -32,6 +32,20 @@ def build(name, package, version, replace=()):
     return target
 
 
+def build_main(name, version, source, modules):
+    """The same of a main package of our own, in the folder `source`, on these MODULE@VERSION."""
+    need("go")
+    target = program(name, version)
+    if not os.path.exists(target):
+        folder = target + ".module"
+        shutil.rmtree(folder, ignore_errors=True)
+        shutil.copytree(source, folder)
+        for arguments in (["mod", "init", name], ["get", *modules], ["build", "-mod=mod", "-ldflags", "-s -w", "-o", target, "."]):
+            _go(arguments, folder)
+        shutil.rmtree(folder)
+    return target
+
+
 def _go(arguments, folder):
     done = subprocess.run(["go", *arguments], cwd=folder, env=dict(os.environ, CGO_ENABLED="0"), capture_output=True, text=True,
                           timeout=3600)

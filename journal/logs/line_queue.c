@@ -1,8 +1,6 @@
-#include "journal/logs/audit_queue.h"
+#include "journal/logs/line_queue.h"
 
 #include "common/base/list.h"
-#include "common/io/log.h"
-#include "journal/logs/record_lines.h"
 
 #define AGAIN_MS 1000
 #define KEPT_BYTES_MAX (1u << 20) /* of a buffer that is empty */
@@ -16,12 +14,13 @@ static uint64_t lines_count(struct slice text)
     return count;
 }
 
-static struct slice rest_of(const struct audit_queue *queue)
+static struct slice rest_of(const struct line_queue *queue)
 {
     return slice_skip(enc_slice(&queue->taken), queue->taken_at);
 }
 
-static void gathered_take(struct audit_queue *queue)
+/* False: there was nothing, and the queue sleeps. */
+static bool gathered_take(struct line_queue *queue)
 {
     struct enc empty = queue->taken;
     if (empty.len > KEPT_BYTES_MAX) {
@@ -34,22 +33,22 @@ static void gathered_take(struct audit_queue *queue)
     queue->taken = queue->gathered;
     queue->gathered = empty;
     queue->untold = 0;
-    queue->is_awake = queue->taken.len > 0 || untold > 0;
+    bool is_awake = queue->is_awake = queue->taken.len > 0 || untold > 0;
     queue->has_ended = queue->stops && !queue->is_awake;
     (void)pthread_mutex_unlock(&queue->lock);
     queue->taken_at = 0;
     if (untold > 0) {
-        LOG_ERROR(log_event("audit_lost"), log_text("outlet", queue->name), log_u64("records", untold));
-        audit_line_write_lost(&queue->taken, queue->executor->env, queue->node, untold);
-        queue->waiting++;
+        size_t before = queue->taken.len;
+        queue->kind->on_lost(queue, untold, &queue->taken);
+        queue->waiting += lines_count(slice_skip(enc_slice(&queue->taken), before));
     }
+    return is_awake;
 }
 
 static void on_timer(struct task *task)
 {
-    struct audit_queue *queue = container_of(container_of(task, struct timer, task), struct audit_queue, timer);
-    if (rest_of(queue).len == 0) {
-        gathered_take(queue);
+    struct line_queue *queue = container_of(container_of(task, struct timer, task), struct line_queue, timer);
+    while (rest_of(queue).len == 0 && gathered_take(queue)) { /* again after a loss that left no notice */
     }
     if (rest_of(queue).len > 0) {
         queue->pass(queue, rest_of(queue));
@@ -60,11 +59,11 @@ static void on_timer(struct task *task)
 
 static void on_wake(struct task *task)
 {
-    struct audit_queue *queue = container_of(task, struct audit_queue, wake);
-    timer_start(queue->executor, &queue->timer, queue->stops ? 0 : AUDIT_GATHER_MS);
+    struct line_queue *queue = container_of(task, struct line_queue, wake);
+    timer_start(queue->executor, &queue->timer, queue->stops ? 0 : LINE_GATHER_MS);
 }
 
-static void give_up(struct audit_queue *queue)
+static void give_up(struct line_queue *queue)
 {
     (void)pthread_mutex_lock(&queue->lock);
     uint64_t untold = queue->untold;
@@ -72,31 +71,41 @@ static void give_up(struct audit_queue *queue)
     (void)pthread_mutex_unlock(&queue->lock);
     uint64_t left = atomic_exchange(&queue->waiting, 0);
     queue->lost += left;
-    LOG_ERROR(log_event("audit_lost"), log_text("outlet", queue->name), log_u64("records", left + untold));
+    queue->kind->on_lost(queue, left + untold, NULL);
     queue->stopped(queue);
 }
 
-void audit_queue_passed(struct audit_queue *queue, size_t bytes, const struct error *e)
+static void pass_end(struct line_queue *queue, size_t bytes, _Atomic uint64_t *counter, const struct error *e)
 {
     uint64_t count = lines_count(slice_of(rest_of(queue).data, bytes));
     queue->taken_at += bytes;
-    queue->passed += count;
+    *counter += count;
     queue->waiting -= count;
     if (e->code != ERRC_OK) {
-        LOG_WARN(log_event("audit_delayed"), log_text("outlet", queue->name), log_error_of(e));
+        queue->kind->on_delayed(queue, e);
     }
     if (e->code != ERRC_OK && queue->stops) {
         give_up(queue);
     } else {
         bool hurries = queue->stops || rest_of(queue).len > 0;
-        timer_start(queue->executor, &queue->timer, e->code != ERRC_OK ? AGAIN_MS : hurries ? 0 : AUDIT_GATHER_MS);
+        timer_start(queue->executor, &queue->timer, e->code != ERRC_OK ? AGAIN_MS : hurries ? 0 : LINE_GATHER_MS);
     }
 }
 
-void audit_queue_add(struct audit_queue *queue, struct slice line)
+void line_queue_passed(struct line_queue *queue, size_t bytes, const struct error *e)
+{
+    pass_end(queue, bytes, &queue->passed, e);
+}
+
+void line_queue_refused(struct line_queue *queue, size_t bytes, const struct error *e)
+{
+    pass_end(queue, bytes, &queue->lost, e);
+}
+
+void line_queue_add(struct line_queue *queue, struct slice line)
 {
     (void)pthread_mutex_lock(&queue->lock);
-    if (queue->has_ended || queue->untold > 0 || queue->gathered.len + line.len > AUDIT_QUEUE_BYTES_MAX) {
+    if (queue->has_ended || queue->untold > 0 || queue->gathered.len + line.len > queue->kind->bytes_max) {
         queue->untold++;
         queue->lost++;
     } else {
@@ -110,14 +119,14 @@ void audit_queue_add(struct audit_queue *queue, struct slice line)
     (void)pthread_mutex_unlock(&queue->lock);
 }
 
-void audit_queue_init(struct audit_queue *queue)
+void line_queue_init(struct line_queue *queue)
 {
     queue->wake.run = on_wake;
     queue->timer.task.run = on_timer;
     (void)pthread_mutex_init(&queue->lock, NULL);
 }
 
-void audit_queue_stop(struct audit_queue *queue)
+void line_queue_stop(struct line_queue *queue)
 {
     queue->stops = true;
     (void)pthread_mutex_lock(&queue->lock);
@@ -129,7 +138,7 @@ void audit_queue_stop(struct audit_queue *queue)
     }
 }
 
-void audit_queue_done(struct audit_queue *queue)
+void line_queue_done(struct line_queue *queue)
 {
     enc_free(&queue->gathered);
     enc_free(&queue->taken);
