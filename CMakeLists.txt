@@ -61,6 +61,7 @@ cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON PkgCon
 cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
 cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON PkgConfig::CURL cairn_auth)
 cairn_module(cairn_apply FOLDERS tools/apply LINK cairn_tools PkgConfig::YAML)
+cairn_module(cairn_top FOLDERS tools/top LINK cairn_tools PkgConfig::NCURSES)
 cairn_module(cairn_server FOLDERS server server/files server/users server/replication server/cluster server/proof server/admin server/minio
                                   server/site server/start
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
@@ -75,7 +76,7 @@ target_sources(cairn_tools PRIVATE ${monitoring_made}.c)
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
     target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(cairn PRIVATE cairn_server cairn_apply cairn_tools)
+    target_link_libraries(cairn PRIVATE cairn_server cairn_apply cairn_top cairn_tools)
 endif()
 
 enable_testing()

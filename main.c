@@ -14,6 +14,7 @@
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
 #include "tools/site_verb.h"
+#include "tools/top/top_verb.h"
 #include "tools/transform_verb.h"
 #include "tools/usage_verb.h"
 
@@ -42,6 +43,7 @@ static const struct command commands[] = {
     { "gateway", "serve S3 from a cluster", gateway_run },
     { "apply", "make a cluster, its users and its buckets what one file says", apply_run },
     { "status", "show what a running server stores, and what is degraded", admin_status_run },
+    { "top", "show health, requests, disks and jobs at a terminal, refreshed", admin_top_run },
     { "durability", "count the stripes at each strength, exactly", admin_durability_run },
     { "repair", "show, pause, resume or hasten the rebuilding of what is missing", admin_repair_run },
     { "scrub", "show how far the checking of every shard is, or begin it anew", admin_scrub_run },

@@ -13,6 +13,7 @@ pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(ARGON2 REQUIRED IMPORTED_TARGET libargon2)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+pkg_check_modules(NCURSES REQUIRED IMPORTED_TARGET ncurses)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Before 0.17.1 libraft commits entries of an old term by counting replicas (Raft paper, figure 8).
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)

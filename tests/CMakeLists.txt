@@ -33,6 +33,7 @@ foreach(source ${fuzz_sources})
         add_test(NAME ${name} COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${corpus})
     endif()
 endforeach()
+target_link_libraries(top_test PRIVATE cairn_top)
 target_link_libraries(dir_file_fuzz PRIVATE cairn_server)
 target_link_libraries(option_file_fuzz PRIVATE cairn_server)
 

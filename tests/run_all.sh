@@ -67,6 +67,8 @@ serving() {
     suite logs tests/events/logs.py
     suite replication tests/events/replication.py
     suite transforms tests/events/transforms.py
+    suite top tests/watch/top.py
+    suite traces tests/watch/traces.py
     suite s3_cluster tests/s3/run_s3.py --cluster
     suite gateways tests/clients/run_clients.py --cluster gateways smoke boto3 botocore_current awscli rclone
     suite edge tests/edge/run_edge.py --fast

@@ -31,7 +31,7 @@ static void request_set(CURL *curl, const struct admin_options *options, const c
     (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     (void)curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT, REQUEST_SECONDS_MAX);
+    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT, options->timeout_s > 0 ? (long)options->timeout_s : REQUEST_SECONDS_MAX);
     (void)curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_SECONDS_MAX);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_answer);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
@@ -55,8 +55,8 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
     } else if (status == 403) {
         rc = error_set(e, ERRC_DENIED, "the server refused the keys (status 403)");
     } else if (status == 404) {
-        rc = error_set(e, ERRC_IO, "this process does not answer that: of a cluster --admin has to name voters, and gateways for "
-                       "'cairn trace' only. Or it is of an earlier release: upgrade every process");
+        rc = error_set(e, ERRC_UNSUPPORTED, "this process does not answer that: of a cluster --admin has to name voters, and gateways for "
+                       "'cairn trace' and 'cairn top' only. Or it is of an earlier release: upgrade every process");
     } else {
         rc = error_set(e, ERRC_IO, "the server answered with status %ld", status);
     }

@@ -21,6 +21,7 @@ struct admin_options {
     char secret_key[ADMIN_TEXT_BYTES];
     bool json;
     bool help;
+    unsigned timeout_s;                 /* of each request, where a verb wants a short one; else 0 */
     bool dry_run;                       /* --dry-run, what moves data */
     const char *for_disk;               /* --for, `disk replace` only */
     const char *wait;                   /* --wait, `status` only */

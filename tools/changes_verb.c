@@ -110,7 +110,7 @@ static enum errc pages_take(const struct feed *feed, const char *target, struct 
     while (!atomic_load(&stopped)) {
         bool more = false;
         enum errc rc = page_take(feed, target, &more, e);
-        bool is_away = feed->follows && (rc == ERRC_UNAVAILABLE || rc == ERRC_IO);
+        bool is_away = feed->follows && (rc == ERRC_UNAVAILABLE || rc == ERRC_IO || rc == ERRC_UNSUPPORTED);
         if ((rc != ERRC_OK && !is_away) || (!more && !feed->follows)) {
             return rc;
         }
