@@ -13,7 +13,7 @@ STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/EDGE.md
 
 
 def target(site, name):
-    return [found for found in json.loads(site.cli("target", "list", "--json"))["targets"] if found["name"] == name][0]
+    return next(found for found in json.loads(site.cli("target", "list", "--json"))["targets"] if found["name"] == name)
 
 
 def purged_bucket(site, proxy, *settings):
@@ -112,7 +112,7 @@ def a_signed_url_serves_its_signer_until_its_end(site, proxy, s3):
         equal(plain(s3, path, headers).code, "AccessDenied", f"no signature, {headers}")
     ok(site.home.put(bucket, "k", body[::-1]))
     same(plain(s3, url), body[::-1], "a new version, without a purge")
-    began = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    began = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
     short = s3.presign("GET", path, 8, when=began)
     for _ in range(2):
         same(plain(s3, short), body[::-1], "before its end")
@@ -147,6 +147,26 @@ def purge_by_key(site, proxy, s3):
     true(max(took) < 1, f"a purge took {max(took):.2f} s")
     equal(plain(s3, path_of(bucket, "stays")).headers["x-cache"], "HIT", "another key")
     equal(plain(s3, path_of(bucket, "stays"), {"x-forwarded-for": "192.0.2.1"}, "PURGE").status, 403, "a purge through another proxy")
+
+
+def a_bucket_in_the_host_is_purged_too(site, proxy, s3):
+    site.state_write({**site.state(), "domain": "s3.example.com"})  # the one that the file names; it is only ever a header
+    site.tool("restart", "gateway1")
+    bucket = purged_bucket(site, proxy)
+    host = {"host": f"{bucket}.s3.example.com"}
+    ok(site.home.put(bucket, "k", b"old"))
+    purges_await(site, bucket)
+    hit(s3, "/k", b"old", host)
+    ok(site.home.put(bucket, "k", b"new"))
+    until("the purge", lambda: plain(s3, "/k", host).body == b"new", 20)
+
+
+def a_large_object_is_passed_on(site, proxy, s3):
+    bucket, body = site.bucket(), pattern("large", (64 << 20) + 1)
+    ok(site.home.put(bucket, "k", body))
+    for _ in range(2):
+        answer = plain(s3, s3.presign("GET", path_of(bucket, "k"), 600), {"range": "bytes=-9"})
+        equal(same(answer, body[-9:], "its end").headers["x-cache"], "MISS", "X-Cache")
 
 
 def purge_by_tag_and_bucket(site, proxy, s3):
@@ -211,7 +231,7 @@ EACH = [signed_requests_pass, public_objects_ranges_and_revalidation, a_signed_u
         reads_while_objects_change]
 CASES = {
     Varnish: [*EACH, an_old_copy_is_revalidated_not_fetched, purge_by_key, purge_by_tag_and_bucket,
-              purges_reach_every_cache_and_wait_for_one_that_is_away],
+              a_bucket_in_the_host_is_purged_too, a_large_object_is_passed_on, purges_reach_every_cache_and_wait_for_one_that_is_away],
     Nginx: [*EACH, an_old_copy_is_revalidated_not_fetched],
     Haproxy: EACH,
 }

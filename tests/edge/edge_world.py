@@ -7,8 +7,11 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(TESTS, "server"), os.path.join(TESTS, "clients", "lib")]
 
+import balanced  # noqa: E402,F401
+import debian  # noqa: E402,F401
 from cluster import BINARY, ROOT, Cluster, pattern  # noqa: E402,F401
 from s3http import S3, md5_base64, quote  # noqa: E402
 from server import free_ports, read_metric  # noqa: E402,F401
@@ -71,12 +74,11 @@ class Site(Cluster):
         self.home, self.edge = self.s3(0), self.s3(1)
         self.buckets = 0
 
-    def edge_restart(self, size="64MiB", how="stop", between=lambda: None):
+    def edge_restart(self, size="64MiB", how="stop"):
         self.edge.close()
         self.tool(how, EDGE)
-        between()
         state = self.state()
-        [p for p in state["processes"] if p["name"] == EDGE][0]["options"] = ["--cache", self.cache, "--cache-size", size]
+        next(p for p in state["processes"] if p["name"] == EDGE)["options"] = ["--cache", self.cache, "--cache-size", size]
         self.state_write(state)
         self.tool("start", EDGE)
         until("the cache is loaded", lambda: self.count("loading") == 0)
@@ -140,7 +142,7 @@ class Load:
             while not self.is_over:
                 self.read(get, chance)
                 time.sleep(0.002)
-        except Exception as error:  # told by run()
+        except Exception as error:  # noqa: BLE001 (told by run)
             self.wrong.append(repr(error))
 
     def run(self, getter, seconds, writes_a_second=5):

@@ -7,10 +7,7 @@ import socket
 import subprocess
 import tempfile
 
-from edge_world import ROOT, Skip, free_ports, true, until
-
-import balanced
-import debian
+from edge_world import ROOT, Skip, balanced, debian, free_ports, true, until
 
 GATEWAY = "10.0.0.11:9000"
 
