@@ -73,6 +73,7 @@ serving() {
     suite gateways tests/clients/run_clients.py --cluster gateways smoke boto3 botocore_current awscli rclone
     suite edge tests/edge/run_edge.py --fast
     suite apply tests/code/apply.py
+    suite chart tests/kubernetes/chart.py
     suite watch_files tests/watch/files.py
 }
 

@@ -34,6 +34,9 @@ for example in deploy/as-code/cairn.yaml deploy/as-code/opentofu/*.tf deploy/as-
     install -D -m 644 "$example" "$root/usr/share/doc/cairn/examples/${example#deploy/}"
 done
 install -D -m 644 -t "$root/usr/share/doc/cairn/examples/cdn" deploy/cdn/*
+find deploy/helm -type f | while read -r file; do
+    install -D -m 644 "$file" "$root/usr/share/cairn/${file#deploy/}"
+done
 for page in docs/man/*.[1-8]; do
     folder=$root/usr/share/man/man${page##*.}
     mkdir -p "$folder"

@@ -21,7 +21,7 @@
 
 #define EXIT_FAILED 1
 #define EXIT_USAGE 2
-#define CERTIFICATE_LOOK_S 5
+#define CERTIFICATE_LOOK_S 2
 
 /* Connections, segments and tables are all open files: take what the machine allows. */
 static void file_limit_raise(void)

@@ -1,0 +1,343 @@
+#!/usr/bin/env python3
+"""The chart on a real Kubernetes of four machines, as docs/KUBERNETES.md tells it, with a load through every change.
+
+    tests/kubernetes/run_kubernetes.py [CASE...]        (CAIRN_IMAGE=FILE takes an image that is there)
+
+The cases of the cluster follow one another in one release; `installs` always runs with them. "Another release" of Cairn is the same
+program under another tag.
+"""
+import concurrent.futures
+import json
+import os
+import re
+import signal
+import ssl
+import sys
+import time
+
+from control_plane import ControlPlane, wait_for
+from load import Load
+from release import CHART, WAIT_S, Release, is_ready
+from workers import API, Workers, isolate
+
+import process
+from counter import Counter, Skip, equal, true
+from s3http import S3
+from server import ROOT, binary
+
+ZONES = "abca"
+SMALL = {"image.repository": "cairn", "erasure": "2+1", "storage.replicas": 3}  # what the page says of three machines
+MEMORY_LOADS = (("put", "16MiB", 64), ("get", "16MiB", 64), ("mixed", "4KiB", 256))
+MIB = 1 << 20
+
+
+class World:
+    def __init__(self, plane, workers):
+        self.plane, self.workers = plane, workers
+        self.release = self.load = None
+
+
+def in_background(function, *arguments):
+    return concurrent.futures.ThreadPoolExecutor(1).submit(function, *arguments)
+
+
+def members(release, role):
+    """Name and state of those that were not removed."""
+    return sorted((node["name"], node["state"]) for node in release.cairn("node", "list")["nodes"]
+                  if node["role"] == role and node["state"] != "removed")
+
+
+def assert_whole(release, voters=3, storage_nodes=3):
+    equal(release.cairn("status", "--wait", f"{WAIT_S}s")["state"], "ok", "state")
+    equal(members(release, "storage-node"), [(f"cairn-storage-{i}", "in") for i in range(storage_nodes)], "storage nodes")
+    equal(sorted((each["name"], each["role"]) for each in release.cairn("metadata", "list")["members"]),
+          [(f"cairn-voter-{i}", "voter") for i in range(voters)], "voters")
+
+
+def certificate_put(release, name):
+    """Its own authority; gives a class of clients that trust only it."""
+    pem, key, host = release.plane.path(name + ".pem"), release.plane.path(name + ".key"), f"cairn.{release.namespace}.svc"
+    process.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", f"/CN={name}",
+                 "-addext", f"subjectAltName=DNS:{host}", "-keyout", key, "-out", pem], None)
+    release.kubectl("apply", "--filename=-", stdin=release.kubectl(
+        "create", "secret", "generic", "https", f"--from-file=tls.crt={pem}", f"--from-file=ca.crt={pem}", f"--from-file=tls.key={key}",
+        "--dry-run=client", "--output=json"))
+
+    class Https(S3):
+        def connect(self):
+            super().connect()
+            self.sock = ssl.create_default_context(cafile=pem).wrap_socket(self.sock, server_hostname=host)
+    return Https
+
+
+def is_trusted(connect):
+    try:
+        connect().connect()
+    except ssl.SSLCertVerificationError:
+        return False
+    return True
+
+
+def one_server(world):
+    """With https, a user and a quota; through an upgrade, a renewal, and a second install."""
+    release = world.release = Release(world.plane, "small")
+    https = certificate_put(release, "first")
+    release.deploy("install", {"tls.existingSecret": "https", "users.ann.policies": ["readwrite"],
+                               "buckets.logs": {"owner": "ann", "quota": {"objects": 1}}})
+    keys, uids = (release.secret("cairn-root"), release.secret("cairn-user-ann")), release.uids()
+    s3 = release.connector("cairn-user-ann", https)()
+    equal(s3.put("logs", "one", b"kept").status, 200, "the first object")
+    equal(s3.put("logs", "two", b"too many").code, "QuotaExceeded", "the second one")
+    release.deploy("upgrade", {"buckets.logs": {"owner": "ann", "quota": {"objects": 2}}})
+    wait_for("the new quota holds", lambda: release.connector("cairn-user-ann", https)().put("logs", "two", b"fits").status == 200)
+    for values in ({"mode": "cluster"}, {"single.volume.size": "60Gi"}):
+        true("cannot become" in release.refusal(values), f"{values} is refused with a sentence")
+    renewed = certificate_put(release, "second")
+    wait_for("the renewed certificate is served", lambda: is_trusted(release.connector(kind=renewed)))
+    equal(release.uids(), uids, "pods")
+    release.helm("uninstall")
+    release.deploy("install", {})
+    equal((release.secret("cairn-root"), release.secret("cairn-user-ann")), keys, "keys")
+    equal(release.connector("cairn-user-ann", renewed)().get("logs", "one").body, b"kept", "the object after a second install")
+    release.helm("uninstall")
+
+
+def installs(world):
+    with open(os.path.join(ROOT, "docs", "KUBERNETES.md"), encoding="utf-8") as f:
+        page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.S).group(1)
+    release = world.release = Release(world.plane, "cairn", world.plane.write("cairn.yaml", page))
+    release.deploy("install", SMALL)
+    assert_whole(release)
+    pods = release.pods()
+    equal({node["name"]: node["zone"] for node in release.cairn("node", "list")["nodes"] if node["role"] != "gateway"},
+          {name: world.workers.zones[pod["spec"]["nodeName"]] for name, pod in pods.items() if "gateway" not in name}, "zones")
+    for component in ("voter", "storage"):
+        equal(sorted(world.workers.zones[pod["spec"]["nodeName"]] for pod in release.pods(component).values()), list("abc"), component)
+    bucket = release.cairn("bucket", "show", "logs")
+    equal((bucket["owner"], bucket["versioning"], bucket["erasure"]), ("ann", "enabled", "2+1"), "the bucket of the page")
+    true("cannot become" in release.refusal({"erasure": "1+1"}), "another code is refused with a sentence")
+    world.load = Load(release.connector("cairn-user-ann"), "logs")
+    with world.load:
+        wait_for("some objects", lambda: len(world.load.acknowledged) >= 60 or world.load.wrong)
+
+
+def lose_and_bring_back(world, machine):
+    """Only its pods are not ready."""
+    release = world.release
+    there = {name for name, pod in release.pods().items() if pod["spec"]["nodeName"] == machine}
+    print(f"    {machine} has {', '.join(sorted(there))}", flush=True)
+    with world.load:
+        world.workers.power_off(machine)
+        try:
+            wait_for("its pods alone are not ready", lambda: {name for name, pod in release.pods().items() if not is_ready(pod)} == there)
+            written = len(world.load.acknowledged)
+            wait_for("writes go on", lambda: len(world.load.acknowledged) >= written + 20)
+        finally:
+            world.workers.power_on(machine)
+        release.wait_ready()
+    assert_whole(release)
+
+
+def loses_the_leaders_machine(world):
+    leader = next(each["name"] for each in world.release.cairn("metadata", "list")["members"] if each["leads"])
+    lose_and_bring_back(world, world.release.pods()[leader]["spec"]["nodeName"])
+
+
+def loses_a_machine_with_all_roles(world):
+    """Zones b and c have one machine each, and the two gateways are not both in a."""
+    machines = [pod["spec"]["nodeName"] for pod in world.release.pods("gateway").values()]
+    lose_and_bring_back(world, next(each for each in machines if world.workers.zones[each] != "a"))
+
+
+def evicts_one_at_a_time(world):
+    release = world.release
+
+    def evict(pod, **more):
+        release.kubectl("create", "--raw", f"/api/v1/namespaces/cairn/pods/{pod}/eviction", "--filename=-", **more,
+                        stdin=json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}))
+
+    with world.load:
+        for component in ("storage", "voter"):
+            wait_for("the budget allows one", lambda: release.get("pdb", f"cairn-{component}")["status"]["disruptionsAllowed"] == 1)
+            evict(f"cairn-{component}-1")
+            evict(f"cairn-{component}-2", status=1)
+        release.wait_ready()
+    assert_whole(release)
+
+
+def upgrades(world):
+    """While repair is paused, what the first storage node has missed stays missing: the second one must not be touched."""
+    release = world.release
+    image = release.pods()["cairn-voter-0"]["spec"]["containers"][0]["image"]
+    world.workers.tag_image(f"docker.io/library/{image}", "docker.io/library/cairn:next")
+    before = release.uids()
+    with world.load:
+        release.cairn("repair", "pause")
+        upgrade = in_background(release.deploy, "upgrade", {"image.tag": "next"})
+        wait_for("voters and gateways are new", lambda: upgrade.done() or all(
+            pod["metadata"]["uid"] != before[name] and is_ready(pod) for name, pod in release.pods("voter,gateway").items()) and
+            len(release.pods("voter,gateway")) == 5, WAIT_S)
+        wait_for("the first storage node waits", lambda: "not at full strength" in release.kubectl("logs", "cairn-storage-2", "-c", "attend",
+                                                                                                 status=None))
+        equal([name for name, uid in release.uids("storage").items() if uid != before[name]], ["cairn-storage-2"], "new storage nodes")
+        release.cairn("repair", "resume")
+        while not upgrade.done():
+            ready = sum(map(is_ready, release.pods("storage").values()))
+            true(ready >= 2, f"only {ready} storage nodes are ready")
+            time.sleep(1)
+        upgrade.result()
+    equal({each["image"] for pod in release.pods().values() for each in pod["spec"]["containers"]}, {"cairn:next"}, "images")
+    assert_whole(release)
+
+
+def shards_on(release, node):
+    return release.cairn("node", "drain", node, "--dry-run")["shards_on_it"]
+
+
+def scales_up(world):
+    release = world.release
+    before = release.uids()
+    with world.load:
+        release.deploy("upgrade", {"storage.replicas": 4, "gateways.replicas": 3})
+        wait_for("the new node has shards", lambda: shards_on(release, "cairn-storage-3") > 0)
+    assert_whole(release, storage_nodes=4)
+    true(before.items() <= release.uids().items(), "a pod that was there has been restarted")
+
+
+def scales_down(world):
+    """While repair is paused nothing is moved: the node must stay."""
+    release = world.release
+    with world.load:
+        release.cairn("repair", "pause")
+        upgrade = in_background(release.deploy, "upgrade", {"storage.replicas": 3, "gateways.replicas": 2, "voters.replicas": 1})
+        wait_for("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare", status=None))
+        true(is_ready(release.pods()["cairn-storage-3"]), "the node that is drained serves")
+        release.cairn("repair", "resume")
+        upgrade.result()
+    assert_whole(release, voters=1)
+
+
+def rolls_back(world):
+    """Onto the claims of processes that were removed."""
+    release = world.release
+    with world.load:
+        release.helm("rollback")
+        assert_whole(release, storage_nodes=4)
+        release.deploy("upgrade", {"voters.replicas": 3})
+    assert_whole(release)
+    release.kubectl("delete", "pvc", "disk0-cairn-storage-3", "disk1-cairn-storage-3")
+
+
+def loses_a_machine_for_good(world):
+    """With the volumes of the voter that made the cluster, wherever that is: it must not make another."""
+    release = world.release
+    cluster = release.cairn("status")["cluster_id"]
+    machines = [pod["spec"]["nodeName"] for pod in release.pods("storage").values()]
+    machine = next(each for each in machines if world.workers.zones[each] == "a")  # the zone that has another one
+    pods = {name: pod for name, pod in release.pods().items() if pod["spec"]["nodeName"] == machine}
+    print(f"    {machine} has {', '.join(sorted(pods))}", flush=True)
+
+    def forget(pods, *how):
+        claims = [volume["persistentVolumeClaim"]["claimName"] for pod in pods.values() for volume in pod["spec"]["volumes"]
+                  if "persistentVolumeClaim" in volume]
+        release.kubectl("delete", "pvc", *claims, "--wait=false")
+        release.kubectl("delete", "pod", *pods, "--ignore-not-found", *how)
+        release.wait_ready()
+
+    with world.load:
+        world.workers.power_off(machine)
+        world.plane.kubectl("delete", "node", machine)
+        forget(pods, "--force")
+        if "cairn-voter-0" not in pods:
+            forget({"cairn-voter-0": release.pods()["cairn-voter-0"]})
+    assert_whole(release)
+    equal(release.cairn("status")["cluster_id"], cluster, "cluster")
+    world.load.verify()
+    print(f"    all {len(world.load.acknowledged)} objects are there", flush=True)
+
+
+def changes_the_root_keys(world):
+    release = world.release
+    old = release.connector()
+    with world.load:
+        release.deploy("upgrade", {"rootKeys.accessKey": "second", "rootKeys.secretKey": "second-secret-key"})
+    equal(release.connector()().request("GET", "/").status, 200, "with the new keys")
+    equal(old().request("GET", "/").status, 403, "with the old ones")
+    assert_whole(release)
+
+
+def starts_all_at_once(world):
+    """Each pod has another address then, perhaps that of another one."""
+    release = world.release
+    release.kubectl("delete", "pods", "--all")
+    release.wait_ready()
+    assert_whole(release)
+    world.load.verify()
+
+
+def stays_within_its_memory(world):
+    """The limits are the chart's, and the kernel's to enforce. Told: the most that a process had of its own, without the page cache."""
+    release = world.release
+    keys, pods, most = release.secret("cairn-root"), release.pods(), {}
+    environment = world.plane.environment() | {"CAIRN_ACCESS_KEY": keys["accessKey"], "CAIRN_SECRET_KEY": keys["secretKey"]}
+    for verb, size, connections in MEMORY_LOADS:
+        bench = in_background(process.run, [binary(), "bench", verb, f"--endpoint=http://{release.address()}:9000", f"--size={size}",
+                                            f"--concurrency={connections}", f"--objects={connections}", "--duration=15s",
+                                            "--sign=unsigned"], environment, None, WAIT_S)
+        while not bench.done():
+            for pod in pods.values():
+                for each in pod["status"]["containerStatuses"]:
+                    kind = pod["metadata"]["labels"]["app.kubernetes.io/component"] if each["name"] == "cairn" else each["name"]
+                    most[kind] = max(most.get(kind, 0), world.workers.memory_of(pod["spec"]["nodeName"], each["containerID"])["total_rss"])
+            time.sleep(0.5)
+        bench.result()
+    print("    MiB at most: " + ", ".join(f"{kind} {size // MIB}" for kind, size in sorted(most.items())), flush=True)
+    equal(*({name: [each["containerID"] for each in pod["status"]["containerStatuses"]] for name, pod in these.items()}
+            for these in (release.pods(), pods)), "containers")
+
+
+def takes_every_object(world):
+    """The API server's own validation, of what no other case installs."""
+    world.plane.kubectl("apply", "--dry-run=server", "--validate=strict", "--filename=-", stdin=world.plane.helm(
+        "template", "cairn", CHART, "--namespace=default", "--set=mode=cluster,antiAffinity=preferred,tls.existingSecret=https",
+        "--set=externalService.type=LoadBalancer,ingress.host=s3.example.org,ingress.tlsSecret=public,gateways.replicas=null",
+        "--set=image.pullSecrets={a},storage.priorityClassName=high,storage.tolerations[0].operator=Exists,buckets.logs.versioning=true"))
+
+
+ALONE = (takes_every_object, one_server)
+IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, evicts_one_at_a_time, upgrades, scales_up, scales_down,
+           rolls_back, changes_the_root_keys, starts_all_at_once, stays_within_its_memory, loses_a_machine_for_good)
+
+
+def run_cases(counter, world, wanted):
+    for case in wanted:
+        if not counter.case(case.__name__.replace("_", " "), case, world):
+            print(world.release.story() if world.release else "", flush=True)
+            if case in IN_TURN:  # the next one would only tell the same
+                counter.add(0, 0, len(wanted) - wanted.index(case) - 1)
+                return
+
+
+def main():
+    counter = Counter("kubernetes")
+    names = [case.__name__ for case in ALONE + IN_TURN]
+    if set(sys.argv[1:]) - set(names):
+        sys.exit(f"the cases are {', '.join(names)}")
+    wanted = [case for case in ALONE + IN_TURN if case.__name__ in (sys.argv[1:] or names)]
+    if installs not in wanted and wanted[-1] in IN_TURN:
+        wanted.insert(sum(case in ALONE for case in wanted), installs)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the machines are taken down on the way out
+    try:
+        image = os.environ.get("CAIRN_IMAGE") or os.path.join(ROOT, process.run(["tools/image.sh"], None, ROOT, WAIT_S).strip())
+        isolate()
+        with ControlPlane(API, api_options=["--kubelet-preferred-address-types=InternalIP"]) as plane:
+            with Workers(plane, ZONES, [image]) as workers:
+                run_cases(counter, World(plane, workers), wanted)
+    except Skip as reason:
+        print(f"SKIPPED kubernetes: {reason}")
+        counter.add(0, 0, len(wanted))
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()
