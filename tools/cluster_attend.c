@@ -119,7 +119,9 @@ static enum errc member_look(const struct attendant *attendant, const json_t *no
         return rc;
     }
     rc = predecessors_retire(options, nodes, self, e);
-    return rc == ERRC_OK ? strength_check(options, is_voter, e) : rc;
+    rc = rc == ERRC_OK ? strength_check(options, is_voter, e) : rc;
+    bool is_last = attendant->strong_looks == CLUSTER_STEADY_LOOKS - 1;
+    return rc == ERRC_OK && is_last && !is_voter ? cluster_spread_check(options, e) : rc;
 }
 
 /* Is it ready? */

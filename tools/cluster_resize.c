@@ -17,7 +17,7 @@ static const char help[] =
     "Usage: cairn cluster resize --voters NAME=N --storage-nodes NAME=N [--full-strength] [--remove] [--wait TIME] [OPTION]...\n"
     "Of the processes called NAME-0, NAME-1, ... the first N are to stay. The other storage nodes are drained, then the other\n"
     "voters removed; it returns when all of these may be stopped. A drain of one that stays is ended. Other names are left alone.\n"
-    "  --full-strength    wait for that first, and at the end\n"
+    "  --full-strength    wait for that first\n"
     "  --remove           also wait until the drained nodes have been stopped, and remove them\n"
     "  --wait TIME        fail after TIME, as 90s, 10m, 2h (default 1h); run again, it goes on\n";
 
@@ -31,7 +31,8 @@ struct series {
 struct resize {
     struct admin_options options;
     struct series voters, storage_nodes;
-    bool wants_strength, removes;
+    bool wants_strength; /* until it has been seen */
+    bool removes;
 };
 
 /* -1: it is none. */
@@ -104,13 +105,15 @@ static enum errc surplus_see_off(const struct resize *resize, const json_t *node
     return rc;
 }
 
-static enum errc step(const struct resize *resize, bool *ret_has_surplus, struct error *e)
+static enum errc step(struct resize *resize, bool *ret_has_surplus, struct error *e)
 {
     json_t *status = NULL, *nodes = NULL;
     enum errc rc = ERRC_OK;
     if (resize->wants_strength) {
         rc = admin_request(&resize->options, "GET", "/admin/v1/status", NULL, &status, e);
         rc = rc == ERRC_OK ? cluster_strength_check(status, e) : rc;
+        rc = rc == ERRC_OK ? cluster_spread_check(&resize->options, e) : rc;
+        resize->wants_strength = rc != ERRC_OK;
     }
     rc = rc == ERRC_OK ? admin_request(&resize->options, "GET", "/admin/v1/nodes", NULL, &nodes, e) : rc;
     rc = rc == ERRC_OK ? drains_set(resize, json_object_get(nodes, "nodes"), e) : rc;
@@ -121,7 +124,7 @@ static enum errc step(const struct resize *resize, bool *ret_has_surplus, struct
 }
 
 /* A node must be found empty several times: gateways write to it until they have heard of the drain. */
-static enum errc resize_await(const struct resize *resize, uint64_t seconds, struct error *e)
+static enum errc resize_await(struct resize *resize, uint64_t seconds, struct error *e)
 {
     uint64_t until_ns = env_now_ns(env_real()) + seconds * NS_PER_S;
     for (unsigned good_looks = 0;; (void)sleep(1)) {

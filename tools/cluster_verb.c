@@ -127,3 +127,13 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
     }
     return ERRC_OK;
 }
+
+enum errc cluster_spread_check(const struct admin_options *options, struct error *e)
+{
+    json_t *answer = NULL;
+    enum errc rc = admin_request(options, "GET", "/admin/v1/durability", NULL, &answer, e);
+    long long crowded = format_number(answer, "crowded_stripes");
+    json_decref(answer);
+    return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full strength: %lld stripes are crowded, and have to move: "
+                                   "see 'cairn rebalance status'", crowded) : rc;
+}

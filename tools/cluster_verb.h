@@ -37,5 +37,10 @@ MUST_CHECK enum errc cluster_post(const struct admin_options *options, const cha
 MUST_CHECK enum errc cluster_node_change(const struct admin_options *options, const json_t *node, const char *state, struct error *e);
 /* OK: every stripe and every voter is at full strength, by this answer of /admin/v1/status. Else the error says what is lacking. */
 MUST_CHECK enum errc cluster_strength_check(const json_t *status, struct error *e);
+/*
+ * OK: no stripe is lost with one node. What was written while a node was away may have two shards on another: that is full strength to
+ * /admin/v1/status, and yet that other one must not be stopped. The leader looks at every extent for it: ask seldom.
+ */
+MUST_CHECK enum errc cluster_spread_check(const struct admin_options *options, struct error *e);
 
 #endif

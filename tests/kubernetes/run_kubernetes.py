@@ -166,19 +166,19 @@ def evicts_one_at_a_time(world):
 
 
 def upgrades(world):
-    """While repair is paused, what the first storage node has missed stays missing: the second one must not be touched."""
+    """While repair is paused, what was written without the first storage node stays crowded on the others: these must not be touched."""
     release = world.release
     image = release.pods()["cairn-voter-0"]["spec"]["containers"][0]["image"]
-    world.workers.tag_image(f"docker.io/library/{image}", "docker.io/library/cairn:next")
+    world.workers.tag_image(f"docker.io/library/{image}", f"docker.io/library/{image}-next")
     before = release.uids()
     with world.load:
         release.cairn("repair", "pause")
-        upgrade = in_background(release.deploy, "upgrade", {"image.tag": "next"})
+        upgrade = in_background(release.deploy, "upgrade", {"image.tag": image.split(":")[1] + "-next"})
         wait_for("voters and gateways are new", lambda: upgrade.done() or all(
             pod["metadata"]["uid"] != before[name] and is_ready(pod) for name, pod in release.pods("voter,gateway").items()) and
             len(release.pods("voter,gateway")) == 5, WAIT_S)
-        wait_for("the first storage node waits", lambda: "not at full strength" in release.kubectl("logs", "cairn-storage-2", "-c", "attend",
-                                                                                                 status=None))
+        wait_for("the first storage node waits",
+                 lambda: "are crowded" in release.kubectl("logs", "cairn-storage-2", "-c", "attend", status=None))
         equal([name for name, uid in release.uids("storage").items() if uid != before[name]], ["cairn-storage-2"], "new storage nodes")
         release.cairn("repair", "resume")
         while not upgrade.done():
@@ -186,7 +186,7 @@ def upgrades(world):
             true(ready >= 2, f"only {ready} storage nodes are ready")
             time.sleep(1)
         upgrade.result()
-    equal({each["image"] for pod in release.pods().values() for each in pod["spec"]["containers"]}, {"cairn:next"}, "images")
+    equal({each["image"] for pod in release.pods().values() for each in pod["spec"]["containers"]}, {image + "-next"}, "images")
     assert_whole(release)
 
 
