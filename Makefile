@@ -78,7 +78,7 @@ brokers: install build ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQ
 	@tools/install.sh brokers
 	@tests/events/run_brokers.py
 
-watch-test: install build ## dashboards and alerts in a real Prometheus, through load and staged faults (15 minutes)
+watch-test: install build ## dashboards and alerts in a real Prometheus, through load and staged faults (20 minutes)
 	@tools/install.sh watch
 	@tests/watch/files.py
 	@tests/watch/run_watch.py

@@ -46,7 +46,7 @@ from voters import leader_of
 
 NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate"}  # rules_test.yml has them
 OLDER_COMMIT = "3f989965"  # the last one without the metrics that came with the dashboards
-QUIET_S = 70               # longer than any shortened window, threshold and `for` together
+QUIET_S = 100              # longer than any shortened window, threshold and `for` together
 MARKUP = '<b>"x\\<script>'
 MIB = 1 << 20
 

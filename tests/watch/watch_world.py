@@ -23,7 +23,8 @@ from server import free_ports
 
 WAIT_S = 180
 SCRAPE_S = 2
-WINDOWS = {"2m": "10s", "5m": "12s", "15m": "20s", "30m": "20s", "6h": "60s", "1d": "20s"}
+WINDOWS = {"[2m]": "[10s]", "[5m]": "[12s]", "[15m]": "[20s]", "[6h]": "[60s]", "[1d]": "[20s]", "offset 30m": "offset 20s",
+           "offset 15m": "offset 90s"}  # the last: seven restarts must fit
 FOR = {"1m": "4s", "2m": "6s", "5m": "8s", "15m": "10s", "1h": "10s"}
 # Thresholds that are times. Days until full shrink as their window does.
 TIMES = {"deriv6h < 14": "deriv6h < 14 / 360", "48 * 3600": "40", "24 * 3600": "20", ") > 3600": ") > 20", ") > 900": ") > 30"}
@@ -75,7 +76,7 @@ def until(what, ask, seconds=WAIT_S):
 
 
 def shortened(rules):
-    rules = re.sub(r"(\[|offset )(\d+[mhd])\b", lambda found: found[1] + WINDOWS[found[2]], rules)
+    rules = re.sub(r"\[\d+[mhd]\]|offset \w+", lambda found: WINDOWS[found[0]], rules)
     rules = re.sub(r"for: (\w+)", lambda found: "for: " + FOR[found[1]], rules)
     for long, short in TIMES.items():
         true(long in rules, f"no rule has {long!r}")
