@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Put the root of a system into one file that container engines load: an OCI image layout, with the list that `docker load` reads.
 
-    tools/image_pack.py ROOT.tar IMAGE.tar
+    tools/image_pack.py ROOT.tar NAME_VERSION_ARCHITECTURE.tar      NAME is cairn or cairn-cosi
 """
 import gzip
 import hashlib
@@ -28,6 +28,7 @@ CONFIG = {
     "Healthcheck": {"Test": ["CMD", "cairn-healthcheck"], "Interval": 10 * SECOND_NS, "Timeout": 10 * SECOND_NS,
                     "StartPeriod": 60 * SECOND_NS, "Retries": 3},
 }
+COSI_CONFIG = {"Entrypoint": ["/cairn-cosi"], "User": "10001:10001", "StopSignal": "SIGTERM"}
 
 
 def digest(path: str) -> str:
@@ -69,10 +70,11 @@ class Layout:
 
 
 def pack(root: str, image: str) -> None:
-    found = re.fullmatch(r"cairn_([^_]+)_([^_]+)\.tar", os.path.basename(image))
+    found = re.fullmatch(r"(cairn|cairn-cosi)_([^_]+)_([^_]+)\.tar", os.path.basename(image))
     if found is None:
-        sys.exit(f"image_pack: '{image}' is not cairn_VERSION_ARCHITECTURE.tar")
-    version, architecture = found.groups()
+        sys.exit(f"image_pack: '{image}' is not NAME_VERSION_ARCHITECTURE.tar")
+    name, version, architecture = found.groups()
+    defaults = CONFIG if name == "cairn" else COSI_CONFIG
     created = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(EPOCH))
     labels = {"org.opencontainers.image.title": "Cairn", "org.opencontainers.image.version": version,
               "org.opencontainers.image.licenses": "Apache-2.0", "org.opencontainers.image.created": created}
@@ -85,15 +87,15 @@ def pack(root: str, image: str) -> None:
     layout.add_file("blobs/" + str(layer["digest"]).replace(":", "/"), packed)
     os.remove(packed)
     config = layout.add_json("config", {
-        "architecture": architecture, "os": "linux", "created": created, "config": CONFIG | {"Labels": labels},
+        "architecture": architecture, "os": "linux", "created": created, "config": defaults | {"Labels": labels},
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest(root)}"]},
         "history": [{"created": created, "created_by": "tools/image.sh"}]})
     manifest = layout.add_json("manifest", {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
                                             "config": config, "layers": [layer]})
-    names = {"org.opencontainers.image.ref.name": version, "io.containerd.image.name": f"docker.io/library/cairn:{version}"}
+    names = {"org.opencontainers.image.ref.name": version, "io.containerd.image.name": f"docker.io/library/{name}:{version}"}
     layout.add("index.json", json.dumps({"schemaVersion": 2, "manifests": [manifest | {"annotations": names}]}).encode())
     blobs = ["blobs/" + str(blob["digest"]).replace(":", "/") for blob in (config, layer)]
-    layout.add("manifest.json", json.dumps([{"Config": blobs[0], "RepoTags": [f"cairn:{version}"], "Layers": blobs[1:]}]).encode())
+    layout.add("manifest.json", json.dumps([{"Config": blobs[0], "RepoTags": [f"{name}:{version}"], "Layers": blobs[1:]}]).encode())
     layout.tar.close()
 
 
