@@ -85,6 +85,16 @@ policies: {}              # read-logs: {Version: "2012-10-17", Statement: [...]}
 users: {}                 # ann: {policies: [readwrite], quota: {size: 1TB}}; keys are in the Secret NAME-user-ann, or in existingSecret
 buckets: {}               # logs: {owner: ann, versioning: true, quota: {size: 100GB}}
 
+# Buckets and keys by BucketClaim and BucketAccess: docs/COSI.md. It also takes nodeSelector, tolerations and priorityClassName.
+cosi:
+  enabled: false
+  driverName: cosi.cairn  # what classes name, and the mark on its buckets: keep it once there are claims
+  endpoint: ""            # what the Secrets say, as https://s3.example.com; else the service
+  image:
+    repository: cairn-cosi    # where you have pushed what `make cosi-image` makes
+    tag: ""                   # else the chart's appVersion
+  sidecarImage: registry.k8s.io/sig-storage/objectstorage-sidecar:v0.2.2
+
 # Of the containers that join, attend, resize and apply.
 helperResources:
   requests: {cpu: 10m, memory: 32Mi}
