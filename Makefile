@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -144,6 +144,13 @@ image-test: build ## make that image, and run it with runc
 kubernetes-test: build ## the Helm chart on four real kubelets, through losses, scaling and an upgrade, under load (root; 20 minutes)
 	@tools/install.sh image kubernetes
 	@tests/kubernetes/run_kubernetes.py
+
+cosi-image: ## the image of the COSI driver in build/cosi-image, made without a container engine; needs Go
+	@tools/cosi_image.sh
+
+cosi-test: install build ## the COSI driver with real servers and a real control plane (the first run builds for minutes)
+	@tools/install.sh cosi
+	@tests/kubernetes/cosi_test.py
 
 clean: ## remove what was built; ./data stays
 	@rm -rf build
