@@ -14,15 +14,15 @@ import ssl
 import subprocess
 import sys
 
-from control_plane import program, wait_for
-from release import CHART
-
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "server"))
 import process
+from control_plane import program, wait_for
 from counter import equal, true
-from server import ROOT, free_ports
+from release import CHART
+from server_world import has, run_cases
 
-sys.path.insert(0, os.path.join(ROOT, "tests", "server"))
-from server_world import has, run_cases  # noqa: E402
+from server import free_ports
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that
@@ -57,7 +57,7 @@ def chart_renders(_):
         linted = helm("lint", "--strict", CHART, "--set", values)
         equal(linted.returncode, 0, linted.stdout + linted.stderr)
         text = helm("template", "cairn", CHART, "--set", values).stdout
-        equal(sorted(re.findall(r"^kind: StatefulSet\nmetadata:\n  name: cairn-(\S+)", text, re.M)), sets, "StatefulSets")
+        equal(sorted(re.findall(r"^kind: StatefulSet\nmetadata:\n  name: cairn-(\S+)", text, re.MULTILINE)), sets, "StatefulSets")
         has(text, [f"\nkind: {kind}\n" for kind in ("Certificate", "ServiceMonitor", "Ingress", "Job")], "objects")
 
 

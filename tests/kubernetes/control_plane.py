@@ -19,9 +19,10 @@ import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import conda  # noqa: E402
-import process  # noqa: E402
-from server import free_ports  # noqa: E402
+import conda
+import process
+
+from server import free_ports
 
 START_S = 300
 SERVICES = "10.96.0.0/16"

@@ -4,9 +4,8 @@ import random
 import threading
 import time
 
-from s3http import Broken
-
 from counter import equal, true
+from s3http import Broken
 
 CLIENTS = 3
 SIZES = (200, 20_000, 300_000, 1_500_000)  # in the metadata, packed, as copies, in stripes
@@ -82,5 +81,6 @@ class Load:
         try:
             while not self.ends.wait(PAUSE_S):
                 self._turn(s3)
-        except Exception as error:  # told by the thread that waits for this one
-            self.wrong.append(repr(error))
+        except BaseException as error:
+            self.wrong.append(repr(error))  # for the thread that waits for this one
+            raise

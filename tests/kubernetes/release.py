@@ -4,8 +4,8 @@ import json
 import os
 
 from control_plane import wait_for
-
 from s3http import S3
+
 from server import ROOT
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")

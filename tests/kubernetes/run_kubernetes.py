@@ -15,17 +15,19 @@ import ssl
 import sys
 import time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
+import process
 from control_plane import ControlPlane, wait_for
+from counter import Counter, Skip, equal, true
 from load import Load
 from release import CHART, WAIT_S, Release, is_ready
+from s3http import S3
 from workers import API, Workers, isolate
 
-import process
-from counter import Counter, Skip, equal, true
-from s3http import S3
 from server import ROOT, binary
 
 ZONES = "abca"
+API_OPTIONS = ["--kubelet-preferred-address-types=InternalIP"]  # machines have no names that it could look up
 SMALL = {"image.repository": "cairn", "erasure": "2+1", "storage.replicas": 3}  # what the page says of three machines
 MEMORY_LOADS = (("put", "16MiB", 64), ("get", "16MiB", 64), ("mixed", "4KiB", 256))
 MIB = 1 << 20
@@ -104,7 +106,7 @@ def one_server(world):
 
 def installs(world):
     with open(os.path.join(ROOT, "docs", "KUBERNETES.md"), encoding="utf-8") as f:
-        page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.S).group(1)
+        page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.DOTALL).group(1)
     release = world.release = Release(world.plane, "cairn", world.plane.write("cairn.yaml", page))
     release.deploy("install", SMALL)
     assert_whole(release)
@@ -158,7 +160,8 @@ def evicts_one_at_a_time(world):
 
     with world.load:
         for component in ("storage", "voter"):
-            wait_for("the budget allows one", lambda: release.get("pdb", f"cairn-{component}")["status"]["disruptionsAllowed"] == 1)
+            wait_for("the budget allows one",
+                     lambda name=f"cairn-{component}": release.get("pdb", name)["status"]["disruptionsAllowed"] == 1)
             evict(f"cairn-{component}-1")
             evict(f"cairn-{component}-2", status=1)
         release.wait_ready()
@@ -330,9 +333,8 @@ def main():
     try:
         image = os.environ.get("CAIRN_IMAGE") or os.path.join(ROOT, process.run(["tools/image.sh"], None, ROOT, WAIT_S).strip())
         isolate()
-        with ControlPlane(API, api_options=["--kubelet-preferred-address-types=InternalIP"]) as plane:
-            with Workers(plane, ZONES, [image]) as workers:
-                run_cases(counter, World(plane, workers), wanted)
+        with ControlPlane(API, api_options=API_OPTIONS) as plane, Workers(plane, ZONES, [image]) as workers:
+            run_cases(counter, World(plane, workers), wanted)
     except Skip as reason:
         print(f"SKIPPED kubernetes: {reason}")
         counter.add(0, 0, len(wanted))

@@ -14,13 +14,14 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import tarfile
 
-from control_plane import program, wait_for
-
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
 import conda
 import debian
 import process
+from control_plane import program, wait_for
 from counter import Skip
 
 API = "10.200.0.1"

@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "server/files/option_rows.h"
 
+#include <regex.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -209,6 +210,34 @@ static void every_address_is_none_to_be_reached_at(void **state)
     server_options_close(&options);
 }
 
+/* Random hosts, against the same rule as a regular expression; what is taken is told as it was given. */
+static void names_of_hosts_are_taken(void **state)
+{
+    static const char alphabet[] = "aZ7-._ ";
+    unsigned seed = 1, taken = 0;
+    regex_t rule;
+    (void)state;
+    assert_int_equal(regcomp(&rule, "^([aZ7]([aZ7-]*[aZ7])?[.])*[aZ]([aZ7-]*[aZ7])?:1$", REG_EXTENDED | REG_NOSUB), 0);
+    for (unsigned round = 0; round < 20000; round++) {
+        char text[16] = "", told[SERVER_ADDRESS_TEXT_BYTES];
+        struct server_address address;
+        size_t len = 1 + round % 6; /* too short for a numeric one */
+        for (size_t i = 0; i < len; i++) {
+            text[i] = alphabet[(size_t)rand_r(&seed) % (sizeof(alphabet) - 1)];
+        }
+        memcpy(text + len, ":1", 3);
+        bool is_taken = server_address_parse_named(text, &address, NULL) == ERRC_OK;
+        assert_int_equal(is_taken, regexec(&rule, text, 0, NULL, 0) == 0);
+        if (is_taken) {
+            server_address_text(&address, told);
+            assert_string_equal(told, text);
+            taken++;
+        }
+    }
+    regfree(&rule);
+    assert_true(taken > 0);
+}
+
 static void bytes_that_are_no_text_are_refused(void **state)
 {
     (void)state;
@@ -390,6 +419,7 @@ int main(void)
         cmocka_unit_test(wrong_lines_are_named),
         cmocka_unit_test(bounds_are_kept),
         cmocka_unit_test(every_address_is_none_to_be_reached_at),
+        cmocka_unit_test(names_of_hosts_are_taken),
         cmocka_unit_test(bytes_that_are_no_text_are_refused),
         cmocka_unit_test(init_reads_the_voters_section),
         cmocka_unit_test(token_comes_from_a_file),
