@@ -3,6 +3,7 @@
 
     tests/code/apply.py
 """
+import datetime
 import http.client
 import json
 import os
@@ -47,8 +48,7 @@ buckets:
 """
 PUBLIC = json.dumps({"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::logs/*"}]})
 FIRST = {"policies": "read-logs, writeonly", "members": "backup", "versioning": "true", "objects": "1e+06",
-         "tags": "{country: no, v: 1.10}",
-             "policy": PUBLIC}
+         "tags": "{country: no, v: 1.10}", "policy": PUBLIC}
 SECOND = {"policies": "readwrite", "members": "ann", "versioning": "false", "objects": "none", "tags": "{}", "policy": "none"}
 
 
@@ -128,6 +128,16 @@ def changes_what_differs(place):
         equal(place.client("0123456789", NEXT_SECRET).get("logs", "a").status, status)
 
 
+def a_new_secret_keeps_the_keys_end(place):
+    made = place.server.cli("key", "create", "by-hand", "--expires", "90d")
+    place.apply(f"users: {{by-hand: {{access_key: {made['access_key']}, secret_key_file: ann.secret}}}}", "--yes")
+    equal(place.client(made["access_key"], made["secret_key"]).request("GET", "/").code, "SignatureDoesNotMatch", "the old secret")
+    (end,) = [key["expires"] for key in place.server.cli("user", "show", "by-hand")["keys"] if key["access_key"] == made["access_key"]]
+    true(end is not None, "it still expires")
+    moved = datetime.datetime.fromisoformat(end) - datetime.datetime.fromisoformat(made["expires"])
+    true(abs(moved.total_seconds()) < 600, f"its end has moved by {moved}")
+
+
 def refuses_bad_files(place):
     """What needs no cluster to be seen is in tests/unit/tools/apply_file_test.c."""
     before = place.users()
@@ -191,8 +201,8 @@ def main():
     counter = Counter("apply")
     with Server(disks=2, args=["--region", REGION]) as server:
         place = Place(server)
-        for case in (makes_all_once, changes_what_differs, refuses_bad_files, reads_what_editors_save, one_at_a_time, asks_at_a_terminal,
-                     only_root_names_an_owner):
+        for case in (makes_all_once, changes_what_differs, a_new_secret_keeps_the_keys_end, refuses_bad_files, reads_what_editors_save,
+                     one_at_a_time, asks_at_a_terminal, only_root_names_an_owner):
             counter.case(case.__name__, case, place)
     counter.finish()
 

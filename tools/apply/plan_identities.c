@@ -1,5 +1,7 @@
 /* Policies, users and groups of the file. A list that the file gives is the whole list: else no right could be taken away. */
+#include "common/base/env.h"
 #include "gateway/access/policy.h"
+#include "gateway/s3/s3_time.h"
 #include "tools/apply/apply_parts.h"
 #include "tools/apply/apply_s3.h"
 
@@ -134,6 +136,18 @@ static void other_keys_note(struct identities *all, const char *key)
     }
 }
 
+/* A new secret does not make a key last longer. The data have its end as a time; the admin port wants what is left of it. */
+static enum errc key_put(struct apply *apply, const json_t *data, struct error *e)
+{
+    json_t *body = json_deep_copy(data);
+    uint64_t end_ms, now_ms = env_wall_ms(env_real());
+    if (apply_text(data, "expires") != NULL && s3_time_parse_iso(slice_str(apply_text(data, "expires")), &end_ms)) {
+        unsigned long long seconds = end_ms > now_ms + 1000 ? (end_ms - now_ms) / 1000 : 1;
+        (void)json_object_set_new(body, "expires", json_sprintf("%llus", seconds));
+    }
+    return apply_post(apply, "keys", body, NULL, e);
+}
+
 /* Of a user who is there. `comes_back`: he is disabled and will not be, so that nothing can be tried now and all must be right then. */
 static enum errc key_plan(struct identities *all, const json_t *user, const json_t *there, bool comes_back, struct error *e)
 {
@@ -151,8 +165,9 @@ static enum errc key_plan(struct identities *all, const json_t *user, const json
         rc = apply_s3_secret_fits(plan->apply, key, secret, &fits, e);
     }
     if (!fits) {
-        json_t *body = json_pack("{s:s,s:s,s:s,s:b}", "user", plan->name, "access_key", key, "secret_key", secret, "replace", true);
-        apply_plan_add(plan, listed == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step, apply_post_data("keys", body), "%saccess key %s",
+        json_t *body = json_pack("{s:s,s:s,s:s,s:b,s:s*}", "user", plan->name, "access_key", key, "secret_key", secret, "replace", true,
+                                 "expires", apply_text(listed, "expires"));
+        apply_plan_add(plan, listed == NULL ? APPLY_ADD : APPLY_CHANGE, key_put, body, "%saccess key %s",
                        listed == NULL ? "" : "the secret of ", key);
     }
     other_keys_note(all, key);
