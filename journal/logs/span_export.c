@@ -24,10 +24,21 @@ struct span_export {
     _Atomic uint64_t wall_ahead_ns; /* of env_now_ns */
 };
 
+static uint64_t wall_ahead_read(struct env *env)
+{
+    return env_wall_ms(env) * UINT64_C(1000000) - env_now_ns(env);
+}
+
+static bool is_step(uint64_t one_ns, uint64_t other_ns)
+{
+    return one_ns - other_ns + CLOCK_STEP_NS > 2 * CLOCK_STEP_NS; /* either way: it wraps */
+}
+
+/* A thread that was put aside between the two clocks sees a step too, but not twice. */
 static uint64_t wall_ahead_ns(struct span_export *self)
 {
-    uint64_t known = self->wall_ahead_ns, now = env_wall_ms(self->env) * UINT64_C(1000000) - env_now_ns(self->env);
-    if (now - known + CLOCK_STEP_NS > 2 * CLOCK_STEP_NS) { /* either way: it wraps */
+    uint64_t known = self->wall_ahead_ns, now = wall_ahead_read(self->env);
+    if (is_step(now, known) && is_step(now = wall_ahead_read(self->env), known)) {
         self->wall_ahead_ns = known = now;
     }
     return known;
@@ -126,6 +137,7 @@ struct outlet *span_export_open(struct env *env, const char *url, const struct s
     env_random(env, &seed, sizeof(seed));
     self->sink = (struct span_sink){ span_take, one_in, seed };
     self->env = env;
+    self->wall_ahead_ns = wall_ahead_read(env);
     self->source = *source;
     enum errc rc = config_read(url, &self->config, &e);
     self->config.stops = &self->never;
