@@ -42,11 +42,11 @@ def flat(documents):
 
 
 class MockCollector(http.server.ThreadingHTTPServer):
-    """Answers `status`; keeps what it has answered with 200."""
+    """Answers `status`; keeps what it has answered with 200, and apart from that the rest."""
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), self.Handler)
-        self.status, self.documents, self.asked = 200, [], 0
+        self.status, self.documents, self.refused = 200, [], []
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -54,9 +54,7 @@ class MockCollector(http.server.ThreadingHTTPServer):
         def do_POST(self):
             document = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
             status = self.server.status if (self.path, self.headers["Content-Type"]) == ("/v1/traces", "application/json") else 404
-            if status == 200:
-                self.server.documents.append(document)
-            self.server.asked += 1
+            (self.server.documents if status == 200 else self.server.refused).append(document)
             self.send_response(status)
             self.end_headers()
 
@@ -64,7 +62,11 @@ class MockCollector(http.server.ThreadingHTTPServer):
             pass
 
     def spans(self):
-        return flat(list(self.documents))
+        """Each once: a batch whose answer came late is sent again."""
+        return list({span["spanId"]: span for span in flat(list(self.documents))}.values())
+
+    def has_refused(self, trace):
+        return any(span["traceId"] == trace for span in flat(list(self.refused)))
 
 
 class RealCollector:
@@ -173,15 +175,15 @@ def spans_wait_for_the_collector_and_requests_do_not(_world):
         s3 = server.s3()
         collector.status = 503
         equal(s3.make_bucket("bucket").status, 200, "a request while the collector is away")
-        until_true("it is asked", lambda: collector.asked > 0)
+        until_true("it is asked", lambda: collector.refused)
         collector.status = 200
         until_true("the span that waited", lambda: any(span["name"] == "CreateBucket" for span in collector.spans()))
         root = next(span for span in collector.spans() if span["name"] == "CreateBucket")
         equal((root.get("parentSpanId"), root["service.name"]), (None, "cairn-server"), "a trace of its own")
 
-        collector.status, asked = 400, collector.asked
+        collector.status = 400
         refused, _ = traced(s3, "OPTIONS", "/")
-        until_true("it refuses", lambda: collector.asked > asked)
+        until_true("it refuses", lambda: collector.has_refused(refused))
         collector.status = 200
         last, missing = traced(s3, "GET", "/bucket/none")
         equal(server.stop(), 0, "exit status")
