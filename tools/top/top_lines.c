@@ -160,7 +160,8 @@ static long long percent_full(const json_t *disk)
 
 static int disk_rank(const json_t *disk)
 {
-    return strcmp(format_text(disk, "placement"), "out") == 0 && disk_is_up(disk) ? 1 : strcmp(format_text(disk, "state"), "online") != 0 ? 0
+    return strcmp(format_text(disk, "placement"), "out") == 0 && disk_is_up(disk) ? 1
+        : strcmp(format_text(disk, "state"), "online") != 0 ? 0
         : strcmp(format_text(disk, "placement"), "draining") == 0 ? 1 : 2;
 }
 
