@@ -6,8 +6,26 @@ import shutil
 import subprocess
 import time
 
-from edge_world import (BINARY, EDGE, Load, Site, Skip, allow_stale, configure, equal, has, ok, open_to_all, path_of, pattern, plain, same,
-                        stale_tag, true, until)
+from edge_world import (
+    BINARY,
+    EDGE,
+    Load,
+    Site,
+    Skip,
+    allow_stale,
+    configure,
+    equal,
+    has,
+    ok,
+    open_to_all,
+    path_of,
+    pattern,
+    plain,
+    same,
+    stale_tag,
+    true,
+    until,
+)
 
 MIB = 1 << 20
 

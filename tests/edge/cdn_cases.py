@@ -4,7 +4,21 @@ import gzip
 import json
 import time
 
-from edge_world import S3, Load, configure, equal, has, ok, open_to_all, path_of, pattern, plain, same, true, until
+from edge_world import (
+    S3,
+    Load,
+    configure,
+    equal,
+    has,
+    ok,
+    open_to_all,
+    path_of,
+    pattern,
+    plain,
+    same,
+    true,
+    until,
+)
 from proxies import Haproxy, Nginx, Varnish
 
 ODD_KEYS = "plain", "a b+c%d", "ü/日本?#&=,", "a/../b", "a//b", "a/b", "x" * 1000

@@ -10,12 +10,13 @@ sys.dont_write_bytecode = True
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [os.path.join(TESTS, "server"), os.path.join(TESTS, "clients", "lib")]
 
-import balanced  # noqa: E402,F401
-import debian  # noqa: E402,F401
-from cluster import BINARY, ROOT, Cluster, pattern  # noqa: E402,F401
-from s3http import S3, md5_base64, quote  # noqa: E402
-from server import free_ports, read_metric  # noqa: E402,F401
-from server_world import Counter, Skip, equal, has, true  # noqa: E402,F401
+import balanced  # noqa: F401
+import debian  # noqa: F401
+from cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
+from s3http import S3, md5_base64, quote
+from server_world import Counter, Skip, equal, has, true  # noqa: F401
+
+from server import free_ports, read_metric  # noqa: F401
 
 EDGE = "gateway2"
 WAIT_S = 60
