@@ -87,7 +87,8 @@ class Varnish(Proxy):
         return [*self.common(), "-C"]
 
     def running(self):
-        return [*self.common(), "-F", "-a", f"127.0.0.1:{self.port}", "-T", "none", "-s", "malloc,256m"]
+        return [*self.common(), "-F", "-a", f"127.0.0.1:{self.port}", "-T", "none", "-s", "malloc,256m",
+                "-p", "timeout_idle=600"]  # the cases' clients keep their connections while they wait
 
 
 class Nginx(Proxy):
