@@ -52,7 +52,8 @@ struct edge_batch {
     bool is_late;
     void *data;
     bool is_hit;
-    uint64_t bytes;
+    uint64_t bytes;      /* of the pieces */
+    uint64_t held_bytes; /* of their buffers, which is what the queues count: a small object holds the whole cell that it lies in */
     unsigned count, count_max;
     struct piece pieces[];
 };
@@ -138,6 +139,11 @@ void edge_batch_add(struct edge_batch *batch, const struct edge_key *key, struct
 {
     ASSERT(batch->count < batch->count_max);
     ASSERT(bytes >= buffer->data && bytes + key->length <= buffer->data + buffer->capacity);
+    bool is_held = false;
+    for (unsigned i = 0; i < batch->count && !is_held; i++) {
+        is_held = batch->pieces[i].buffer == buffer;
+    }
+    batch->held_bytes += is_held ? 0 : buffer->capacity;
     batch->pieces[batch->count++] = (struct piece){ *key, buffer_ref(buffer), bytes };
     batch->bytes += key->length;
 }
@@ -190,14 +196,14 @@ static void write_run(struct task *task)
             piece_write(cache, &batch->pieces[i]);
         }
     }
-    cache->writing_bytes -= batch->bytes;
+    cache->writing_bytes -= batch->held_bytes;
     batch_free(batch);
 }
 
 void edge_batch_write(struct edge_batch *batch)
 {
     struct edge_cache *cache = batch->cache;
-    if (queue_enter(&cache->writing_bytes, batch->bytes)) {
+    if (queue_enter(&cache->writing_bytes, batch->held_bytes)) {
         batch->task.run = write_run;
         executor_post(cache->writer, &batch->task);
     } else {
@@ -233,7 +239,7 @@ static void read_over(struct task *task)
 {
     struct edge_batch *batch = container_of(task, struct edge_batch, task);
     struct edge_cache *cache = batch->cache;
-    cache->reading_bytes -= batch->bytes;
+    cache->reading_bytes -= batch->held_bytes;
     cache->late_count -= batch->is_late ? 1 : 0;
     if (batch->done != NULL) {
         *(batch->is_hit ? &cache->hit_bytes : &cache->miss_bytes) += batch->bytes;
@@ -267,7 +273,7 @@ bool edge_batch_read(struct edge_batch *batch, struct executor *executor, void (
     for (unsigned i = 0; i < batch->count && is_there; i++) {
         is_there = index_find(cache, &batch->pieces[i].key) != 0;
     }
-    if (!is_there || !queue_enter(&cache->reading_bytes, batch->bytes)) {
+    if (!is_there || !queue_enter(&cache->reading_bytes, batch->held_bytes)) {
         cache->miss_bytes += batch->bytes;
         batch_free(batch);
         return false;
