@@ -61,6 +61,13 @@ def chart_renders(_):
         has(text, [f"\nkind: {kind}\n" for kind in ("Certificate", "ServiceMonitor", "Ingress", "Job")], "objects")
 
 
+def a_rollback_replaces_the_job_of_the_upgrade(_):
+    """Helm deletes the Job of a hook's name before it runs the hook, and no other."""
+    text = helm("template", "cairn", CHART, "--set", "mode=cluster").stdout
+    jobs = re.findall(r"^kind: Job\nmetadata:\n  name: (\S+)\n(?:  .*\n)*?    helm.sh/hook: (pre-\S+)", text, re.MULTILINE)
+    equal(sorted(jobs), [("cairn-prepare", "pre-rollback"), ("cairn-prepare", "pre-upgrade")], "Jobs")
+
+
 def chart_is_of_this_release(world):
     with open(os.path.join(CHART, "Chart.yaml"), encoding="utf-8") as f:
         has(f.read(), f"\nappVersion: {world.cairn('version').stdout.split()[1]}\n", "Chart.yaml")
@@ -154,4 +161,4 @@ def a_turned_link_renews_the_certificate(world):
 if __name__ == "__main__":
     run_cases("chart", {case.__name__: case for case in (
         chart_renders, chart_is_of_this_release, contradictions_are_refused, voters_find_one_another_by_name, wrong_lines_are_refused,
-        a_turned_link_renews_the_certificate)})
+        a_turned_link_renews_the_certificate, a_rollback_replaces_the_job_of_the_upgrade)})
