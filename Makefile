@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -151,6 +151,10 @@ cosi-image: ## the image of the COSI driver in build/cosi-image, made without a 
 cosi-test: install build ## the COSI driver with real servers and a real control plane (the first run builds for minutes)
 	@tools/install.sh cosi
 	@tests/kubernetes/cosi_test.py
+
+velero-test: install build ## Velero backs a namespace up into Cairn and restores it (the first run builds it: long)
+	@tools/install.sh velero
+	@tests/kubernetes/velero_test.py
 
 clean: ## remove what was built; ./data stays
 	@rm -rf build
