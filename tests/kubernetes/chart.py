@@ -43,9 +43,10 @@ CONTRADICTIONS = {
     "buckets.logs.object_lock=true,buckets.logs.versioning=false": "which a lock needs",
     "users.<b>.policies={readwrite}": "'<b>'",
     "fullnameOverride=9lives": "set fullnameOverride",
+    "cosi.enabled=true": "needs cosi.sidecarImage",
 }
 EVERYTHING = ("tls.certManager.issuerRef.name=ca,serviceMonitor.enabled=true,ingress.host=s3.example.org,externalService.type=NodePort,"
-              "users.ann.policies={readwrite},buckets.logs.owner=ann")
+              "users.ann.policies={readwrite},buckets.logs.owner=ann,cosi.enabled=true,cosi.sidecarImage=sidecar")
 
 
 def helm(*arguments):
@@ -59,13 +60,6 @@ def chart_renders(_):
         text = helm("template", "cairn", CHART, "--set", values).stdout
         equal(sorted(re.findall(r"^kind: StatefulSet\nmetadata:\n  name: cairn-(\S+)", text, re.MULTILINE)), sets, "StatefulSets")
         has(text, [f"\nkind: {kind}\n" for kind in ("Certificate", "ServiceMonitor", "Ingress", "Job")], "objects")
-
-
-def a_rollback_replaces_the_job_of_the_upgrade(_):
-    """Helm deletes the Job of a hook's name before it runs the hook, and no other."""
-    text = helm("template", "cairn", CHART, "--set", "mode=cluster").stdout
-    jobs = re.findall(r"^kind: Job\nmetadata:\n  name: (\S+)\n(?:  .*\n)*?    helm.sh/hook: (pre-\S+)", text, re.MULTILINE)
-    equal(sorted(jobs), [("cairn-prepare", "pre-rollback"), ("cairn-prepare", "pre-upgrade")], "Jobs")
 
 
 def chart_is_of_this_release(world):
@@ -161,4 +155,4 @@ def a_turned_link_renews_the_certificate(world):
 if __name__ == "__main__":
     run_cases("chart", {case.__name__: case for case in (
         chart_renders, chart_is_of_this_release, contradictions_are_refused, voters_find_one_another_by_name, wrong_lines_are_refused,
-        a_turned_link_renews_the_certificate, a_rollback_replaces_the_job_of_the_upgrade)})
+        a_turned_link_renews_the_certificate)})

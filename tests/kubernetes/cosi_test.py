@@ -13,14 +13,16 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import cosi_calls  # noqa: E402
-import process  # noqa: E402
-from control_plane import ControlPlane, program, wait_for  # noqa: E402
-from cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go  # noqa: E402
-from counter import Counter, Skip, equal, true  # noqa: E402
-from server import ROOT, Server  # noqa: E402
+import cosi_calls
+import process
+from control_plane import ControlPlane, program, wait_for
+from cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go
+from counter import Counter, Skip, equal, true
+
+from server import ROOT, Server
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
+ENABLED = "cosi.enabled=true,cosi.sidecarImage=objectstorage-sidecar"
 API = "objectstorage.k8s.io/v1alpha1"
 
 
@@ -67,11 +69,11 @@ class Team:
 
 def manual_yaml():
     with open(os.path.join(ROOT, "docs", "COSI.md"), encoding="utf-8") as f:
-        return re.findall(r"```yaml\n(.*?)```", f.read(), re.S)
+        return re.findall(r"```yaml\n(.*?)```", f.read(), re.DOTALL)
 
 
 def helm_refuses(plane, release, words):
-    done = subprocess.run([program("helm"), "install", release, CHART, "--set", "cosi.enabled=true"], env=plane.environment(),
+    done = subprocess.run([program("helm"), "install", release, CHART, "--set", ENABLED], env=plane.environment(),
                           capture_output=True, text=True, timeout=300, check=False)
     true(done.returncode != 0 and words in done.stderr, done.stderr)
     true(release not in plane.kubectl("get", "serviceaccounts,secrets,statefulsets"), "something was made")
@@ -87,7 +89,7 @@ def install(plane, driver):
     plane.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=280s")
     wait_for("COSI's kinds are listed", lambda: API in plane.kubectl("api-versions"))
     for verb in ("install", "upgrade"):
-        plane.helm(verb, "cairn", CHART, "--set", "cosi.enabled=true", "--no-hooks")
+        plane.helm(verb, "cairn", CHART, "--set", ENABLED, "--no-hooks")
     helm_refuses(plane, "twin", "The release default/cairn runs a COSI driver named cosi.cairn already")
     pod = plane.get("deployment", "cairn-cosi")["spec"]["template"]["spec"]
     process.run([built(DRIVER_SOURCE), *pod["containers"][0]["args"], "--help"], {})

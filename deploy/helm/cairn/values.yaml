@@ -93,7 +93,7 @@ cosi:
   image:
     repository: cairn-cosi    # where you have pushed what `make cosi-image` makes
     tag: ""                   # else the chart's appVersion
-  sidecarImage: registry.k8s.io/sig-storage/objectstorage-sidecar:v0.2.2
+  sidecarImage: ""        # needed: objectstorage-sidecar:v0.2.2 of COSI, from where its release notes say, or your mirror
 
 # Of the containers that join, attend, resize and apply.
 helperResources:

@@ -40,7 +40,7 @@ spec:
             - {name: tls, mountPath: /tls}
             {{- end }}
         - name: sidecar
-          image: {{ quote $cosi.sidecarImage }}
+          image: {{ required "cosi.enabled needs cosi.sidecarImage: the image objectstorage-sidecar:v0.2.2 of COSI, with its registry" $cosi.sidecarImage | quote }}
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {{ toJson .Values.securityContext }}
           resources: {{ toJson .Values.helperResources }}

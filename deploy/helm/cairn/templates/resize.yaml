@@ -1,10 +1,9 @@
 {{- if eq .Values.mode "cluster" }}
 {{- $name := include "cairn.fullname" . }}
-{{- /* A rollback does not wait for full strength: it may be what brings that back. Its Job has the name of the upgrade's, so that each
-       deletes the other: one that has outlived helm's --timeout would go on to drain and remove what is now to stay. */}}
-{{- range $hooks := list "pre-rollback" "pre-upgrade" "post-upgrade,post-rollback" }}
+{{- /* A rollback does not wait for full strength: it may be what brings that back. */}}
+{{- range $job, $hooks := dict "prepare" "pre-upgrade" "prepare-back" "pre-rollback" "finish" "post-upgrade,post-rollback" }}
 ---
-{{ include "cairn.hook" (list $ "resize" $hooks 0 (ternary "-prepare" "-finish" (hasPrefix "pre-" $hooks))) }}
+{{ include "cairn.hook" (list $ "resize" $hooks 0 (printf "-%s" $job)) }}
       containers:
         - name: resize
           {{- include "cairn.container" (list $ $.Values.helperResources) | nindent 10 }}
@@ -15,9 +14,9 @@
             - --voters={{ $name }}-voter={{ $.Values.voters.replicas }}
             - --storage-nodes={{ $name }}-storage={{ $.Values.storage.replicas }}
             - --wait={{ $.Values.upgrade.wait }}
-            {{- if hasPrefix "post-" $hooks }}
+            {{- if eq $job "finish" }}
             - --remove
-            {{- else if and (eq $hooks "pre-upgrade") $.Values.upgrade.requireFullStrength }}
+            {{- else if and (eq $job "prepare") $.Values.upgrade.requireFullStrength }}
             - --full-strength
             {{- end }}
           env: {{- include "cairn.keys" (list $ "CAIRN") | nindent 12 }}
