@@ -9,13 +9,14 @@ import sys
 import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import process  # noqa: E402
-from balanced import Balanced  # noqa: E402
-from control_plane import wait_for  # noqa: E402
-from cosi_driver import Driver  # noqa: E402
-from counter import equal, true  # noqa: E402
-from s3http import S3, md5_base64  # noqa: E402
-from server import Server, free_ports  # noqa: E402
+import process
+from balanced import Balanced
+from control_plane import wait_for
+from cosi_driver import Driver
+from counter import equal, true
+from s3http import S3, md5_base64
+
+from server import Server, free_ports
 
 ALL_SETTINGS = {"objectLock": "true", "retentionMode": "GOVERNANCE", "retentionDays": "3", "quotaSize": "2Ki", "quotaObjects": "5k"}
 

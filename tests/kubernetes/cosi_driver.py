@@ -7,10 +7,11 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
-import gomod  # noqa: E402
-import process  # noqa: E402
-from control_plane import wait_for  # noqa: E402
-from server import ROOT  # noqa: E402
+import gomod
+import process
+from control_plane import wait_for
+
+from server import ROOT
 
 DRIVER_SOURCE = os.path.join(ROOT, "deploy", "cosi")
 PEER_SOURCE = os.path.join(ROOT, "tests", "kubernetes", "cosi_peer")
