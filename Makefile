@@ -83,6 +83,7 @@ watch-test: install build ## dashboards and alerts in a real Prometheus, through
 	@tests/watch/files.py
 	@tests/watch/run_watch.py
 	@tests/watch/autoscalers.py
+	@tests/watch/traces.py --real
 
 code-test: install build ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)
 	@tools/install.sh code

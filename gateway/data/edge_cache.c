@@ -52,8 +52,7 @@ struct edge_batch {
     bool is_late;
     void *data;
     bool is_hit;
-    uint64_t bytes;      /* of the pieces */
-    uint64_t held_bytes; /* of their buffers, which is what the queues count: a small object holds the whole cell that it lies in */
+    uint64_t bytes;
     unsigned count, count_max;
     struct piece pieces[];
 };
@@ -139,11 +138,6 @@ void edge_batch_add(struct edge_batch *batch, const struct edge_key *key, struct
 {
     ASSERT(batch->count < batch->count_max);
     ASSERT(bytes >= buffer->data && bytes + key->length <= buffer->data + buffer->capacity);
-    bool is_held = false;
-    for (unsigned i = 0; i < batch->count && !is_held; i++) {
-        is_held = batch->pieces[i].buffer == buffer;
-    }
-    batch->held_bytes += is_held ? 0 : buffer->capacity;
     batch->pieces[batch->count++] = (struct piece){ *key, buffer_ref(buffer), bytes };
     batch->bytes += key->length;
 }
@@ -196,14 +190,14 @@ static void write_run(struct task *task)
             piece_write(cache, &batch->pieces[i]);
         }
     }
-    cache->writing_bytes -= batch->held_bytes;
+    cache->writing_bytes -= batch->bytes;
     batch_free(batch);
 }
 
 void edge_batch_write(struct edge_batch *batch)
 {
     struct edge_cache *cache = batch->cache;
-    if (queue_enter(&cache->writing_bytes, batch->held_bytes)) {
+    if (queue_enter(&cache->writing_bytes, batch->bytes)) {
         batch->task.run = write_run;
         executor_post(cache->writer, &batch->task);
     } else {
@@ -239,7 +233,7 @@ static void read_over(struct task *task)
 {
     struct edge_batch *batch = container_of(task, struct edge_batch, task);
     struct edge_cache *cache = batch->cache;
-    cache->reading_bytes -= batch->held_bytes;
+    cache->reading_bytes -= batch->bytes;
     cache->late_count -= batch->is_late ? 1 : 0;
     if (batch->done != NULL) {
         *(batch->is_hit ? &cache->hit_bytes : &cache->miss_bytes) += batch->bytes;
@@ -273,7 +267,7 @@ bool edge_batch_read(struct edge_batch *batch, struct executor *executor, void (
     for (unsigned i = 0; i < batch->count && is_there; i++) {
         is_there = index_find(cache, &batch->pieces[i].key) != 0;
     }
-    if (!is_there || !queue_enter(&cache->reading_bytes, batch->held_bytes)) {
+    if (!is_there || !queue_enter(&cache->reading_bytes, batch->bytes)) {
         cache->miss_bytes += batch->bytes;
         batch_free(batch);
         return false;

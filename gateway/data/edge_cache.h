@@ -31,7 +31,7 @@ struct edge_cache_stats {
     uint64_t written_bytes, skipped_bytes; /* skipped: the disk did not keep up */
     uint64_t read_errors, write_errors, late_reads;
     uint64_t used_bytes, size_bytes;       /* of the ring */
-    uint64_t queued_bytes;                 /* of the buffers that wait to be written */
+    uint64_t queued_bytes;                 /* wait to be written */
     bool is_loading;                       /* what an earlier run has left is not all known yet */
 };
 

@@ -13,12 +13,12 @@ import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
 
-from server_world import equal, has, run_cases, true
-
 from cluster import BINARY, with_cluster
 from process import need
-from server import free_ports
+from server_world import equal, has, run_cases, true
 from voters import until_true
+
+from server import free_ports
 
 
 class Terminal:

@@ -17,16 +17,16 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "server"))
-
-from server_world import equal, has, run_cases, true
+sys.path[:0] = [os.path.join(os.path.dirname(HERE), folder) for folder in ("server", "clients/lib")]
 
 import gomod
 from cluster import with_cluster
 from reads import restart_with
 from s3http import quote
-from server import Server, ServerFailed, free_ports
+from server_world import equal, has, run_cases, true
 from voters import until_true
+
+from server import Server, ServerFailed, free_ports
 
 COLLECTOR = "v0.165.0"
 SERVER, CLIENT, ERROR = 2, 3, 2

@@ -23,6 +23,7 @@ func components() (all otelcol.Factories, err error) {
 func main() {
 	settings := otelcol.CollectorSettings{Factories: components}
 	settings.ConfigProviderSettings.ResolverSettings.ProviderFactories = []confmap.ProviderFactory{fileprovider.NewFactory()}
+	settings.ConfigProviderSettings.ResolverSettings.DefaultScheme = "file"
 	if err := otelcol.NewCommand(settings).Execute(); err != nil {
 		log.Fatal(err)
 	}
