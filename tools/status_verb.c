@@ -3,6 +3,7 @@
 #include "tools/admin.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
+#include "tools/cluster_verb.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #define POLL_S 1
+#define SPREAD_POLL_S 3 /* each look walks all extents */
 #define WAIT_S_MAX (365 * 86400)
 
 static unsigned disks_out(const json_t *json)
@@ -44,15 +46,15 @@ static void lack_text(const json_t *json, char *text, size_t size)
     }
 }
 
-static int status_await(const struct admin_options *options, time_t seconds)
+static int status_await(const struct admin_options *options, time_t seconds, bool wants_spread)
 {
-    const struct timespec poll = { .tv_sec = POLL_S };
     struct timespec now;
     bool terminal = isatty(STDERR_FILENO) == 1;
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* there is that clock */
     time_t until = now.tv_sec + seconds;
     for (;;) {
         char lack[2 * ADMIN_TEXT_BYTES];
+        struct timespec poll = { .tv_sec = POLL_S };
         struct error e = ERROR_INIT;
         json_t *json = NULL;
         enum errc rc = admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e);
@@ -63,6 +65,10 @@ static int status_await(const struct admin_options *options, time_t seconds)
             lack_text(json, lack, sizeof(lack));
         } else { /* voters that start anew answer in a while */
             (void)snprintf(lack, sizeof(lack), "%s", e.text);
+        }
+        if (lack[0] == '\0' && wants_spread && cluster_spread_check(options, &e) != ERRC_OK) {
+            (void)snprintf(lack, sizeof(lack), "%s", e.text);
+            poll.tv_sec = SPREAD_POLL_S;
         }
         if (terminal) {
             (void)fprintf(stderr, "\r\033[K%s", lack);
@@ -84,18 +90,25 @@ int admin_status_run(int argc, char **argv)
 {
     struct admin_options options;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+    bool wants_spread = false;
+    const struct admin_own_option own[] = { { "--spread", NULL, &wants_spread }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     if (options.help) {
-        (void)printf("Usage: cairn status [--wait TIME] [OPTION]...\nShow what a running server stores: objects, strength of the "
+        (void)printf("Usage: cairn status [--wait TIME [--spread]] [OPTION]...\nShow what a running server stores: objects, strength of the "
                      "stripes, repair, disks, metadata.\n"
                      "  --wait TIME        return when nothing is degraded and every disk is in service; fail after TIME, as 90s,\n"
-                     "                     10m, 2h\n%s", admin_common_help);
+                     "                     10m, 2h\n"
+                     "  --spread           and when no stripe is crowded: before the next node of a cluster is stopped\n%s",
+                     admin_common_help);
         return 0;
     }
     if (options.argument_count != 0) {
         return admin_usage_fail("status takes no argument");
+    }
+    if (options.wait == NULL && wants_spread) {
+        return admin_usage_fail("--spread goes with --wait; 'cairn durability' counts crowded stripes");
     }
     if (options.wait == NULL) {
         return admin_request_print(&options, "GET", "/admin/v1/status", NULL, format_status);
@@ -105,5 +118,5 @@ int admin_status_run(int argc, char **argv)
         return admin_usage_fail("--wait wants a time, as 90s, 10m or 2h");
     }
     int status = admin_keys_check(&options);
-    return status != 0 ? status : status_await(&options, seconds);
+    return status != 0 ? status : status_await(&options, seconds, wants_spread);
 }

@@ -207,8 +207,35 @@ def shared(cluster):
         true(got.status == 200 and got.body == b"%8d" % number + body, f"get {number}: {got.status}")
 
 
+def crowded(cluster):
+    s3 = cluster.s3()
+    equal(s3.make_bucket("bucket").status, 200, "make bucket")
+    cluster.cli("repair", "pause")
+    cluster.tool("kill", "node3")
+
+    def has_three_shards():
+        (extent,) = json.loads(cluster.cli("explain", "bucket", "probe", "--json"))["extents"]
+        return [shard["state"] for shard in extent["shards"]] == ["ok"] * 3 and cluster.status()["degraded_stripes"] == 0
+    until = time.monotonic() + 60
+    while s3.put("bucket", "probe", pattern("probe", 200000)).status != 200 or not has_three_shards():
+        true(time.monotonic() < until, "no object is whole on two nodes")  # once the gateway takes spares
+        time.sleep(0.2)
+    cluster.tool("start", "node3")
+    cluster.cli("status", "--wait", "50s")
+    has(cluster.cli("status", "--wait", "1s", "--spread", status=1), "stripes are crowded")
+    cluster.cli("repair", "resume")
+    cluster.cli("status", "--wait", "50s", "--spread")
+    cluster.tool("kill", "node1")
+    equal(s3.get("bucket", "probe").body, pattern("probe", 200000), "the object without the next node")
+
+
+def the_next_node_waits_for_crowded_stripes(_world):
+    with_cluster(crowded, nodes=3, gateways=1)
+
+
 CASES = {case.__name__: case for case in (repair_is_paused_over_a_failover, a_silent_node_is_given_up_by_command,
-                                          rebalancing_is_stopped_and_started, repair_is_shared_and_outlives_who_works_at_it)}
+                                          rebalancing_is_stopped_and_started, repair_is_shared_and_outlives_who_works_at_it,
+                                          the_next_node_waits_for_crowded_stripes)}
 
 if __name__ == "__main__":
     if not os.access(BINARY, os.X_OK):
