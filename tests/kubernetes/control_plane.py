@@ -78,12 +78,11 @@ class ControlPlane:
     def spawn(self, name, *argv):
         """A process that ends with the plane; what it says goes into NAME.log."""
         with open(self.path(name + ".log"), "ab") as log:
-            self.children[name] = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment())
+            self.children[name] = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment(),
+                                                   start_new_session=True)
 
     def kill(self, name):
-        child = self.children.pop(name)
-        child.kill()
-        child.wait()
+        process.kill_group(self.children.pop(name))  # Velero has plugins
 
     def assert_running(self):
         for name, child in self.children.items():
