@@ -260,7 +260,9 @@ static void what_is_due_goes_and_nothing_else(void **state)
         run(strtoull(one, NULL, 10));
         return;
     }
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    const char *fewer = getenv("CLUSTER_SEEDS"); /* under ASan, as for cluster_sim_test */
+    uint64_t seeds = fewer != NULL ? strtoull(fewer, NULL, 10) : SEEDS;
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
         run(seed);
     }
 }
