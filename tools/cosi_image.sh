@@ -14,17 +14,17 @@ image=$out/cairn-cosi_${version}_$(go env GOARCH).tar
 export SOURCE_DATE_EPOCH CGO_ENABLED=0
 
 rm -rf "$out"
-install -d "$out/root/var/lib/cosi"
-go -C deploy/cosi build -trimpath -buildvcs=false -ldflags '-s -w' -o "$out/root/cairn-cosi" .
-install -D -m 644 LICENSE "$out/root/licenses/cairn/LICENSE"
+install -d "$out/tree/var/lib/cosi"
+go -C deploy/cosi build -trimpath -buildvcs=false -ldflags '-s -w' -o "$out/tree/cairn-cosi" .
+install -D -m 644 LICENSE "$out/tree/licenses/cairn/LICENSE"
 {
     echo "go $(go env GOROOT)"
     go -C deploy/cosi list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Dir}}{{end}}{{end}}' .
 } | sort -u | while read -r module folder; do
-    find "$folder/" -maxdepth 1 \( -name 'LICENSE*' -o -name 'NOTICE*' \) -exec install -D -m 644 -t "$out/root/licenses/$module" {} +
+    find "$folder/" -maxdepth 1 \( -name 'LICENSE*' -o -name 'NOTICE*' \) -exec install -D -m 644 -t "$out/tree/licenses/$module" {} +
 done
-chmod 1777 "$out/root/var/lib/cosi"
-tar -C "$out/root" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$out/root.tar" .
+chmod 1777 "$out/tree/var/lib/cosi"
+tar -C "$out/tree" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$out/root.tar" .
 tools/image_pack.py "$out/root.tar" "$image"
-rm -rf "$out/root" "$out/root.tar"
+rm -rf "$out/tree" "$out/root.tar"
 echo "${image#"$PWD"/}"
