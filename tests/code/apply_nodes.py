@@ -119,7 +119,8 @@ def refuses_what_cannot_be(place):
         said = place.apply(text, "--yes", status=status)
         true(words in said, said)
     true("makes a new cluster" in place.apply(EXAMPLE, "--dry-run"), "it shows what it would do")
-    true(not os.path.exists(f"{place.base}/home") and place.machines.run("m1", "ls /etc/cairn 2>/dev/null || true") == "",
+    true(not os.path.exists(f"{place.base}/home") and
+         place.machines.run("m1", "[ ! -e /etc/cairn ] || ls /etc/cairn") == "",
          "nothing is changed")
 
 
