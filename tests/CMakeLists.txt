@@ -14,7 +14,7 @@ foreach(source ${test_sources})
     target_compile_options(${name} PRIVATE ${CAIRN_WARNINGS})
     target_link_libraries(${name} PRIVATE cairn_test_lib cairn_server cairn_apply cairn_tools PkgConfig::CMOCKA)
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 2700) # wall time: in `make test` they give way to all other suites
+    set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
 
 # Every tests/fuzz/NAME_fuzz.c defines LLVMFuzzerTestOneInput. Without CAIRN_FUZZ it is replayed over tests/fuzz/corpus/NAME
