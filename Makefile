@@ -27,7 +27,7 @@ serve: install build ## install, build, start an S3 server on six directories un
 cluster: install build ## install, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
-test: ## install, build, run every test (about 25 minutes on two cores)
+test: ## install, build, run every test (half an hour or more on two cores)
 	@tools/install.sh build test image clients
 	@tests/run_all.sh
 
