@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 8u
+#define LEVEL_OURS 9u
 
 unsigned level_ours(void)
 {

@@ -375,9 +375,17 @@ static FIELDS(group_sweep,
     RAW(meta_group_sweep, from.bytes),
     UINT(meta_group_sweep, limit));
 static FIELDS(identity_put,
-    BYTES(meta_identity_put, access_key, 256),
+    BYTES(meta_identity_put, access_key, META_IDENTITY_NAME_BYTES_MAX),
     BYTES(meta_identity_put, record, BYTES_ANY),
     BOOL(meta_identity_put, remove));
+static FIELDS(identity_set,
+    U8(meta_identity_set, step, META_IDENTITY_PUT, META_IDENTITY_INDEXED),
+    BYTES(meta_identity_set, name, META_IDENTITY_NAME_BYTES_MAX),
+    BYTES(meta_identity_set, record, BYTES_ANY),
+    BYTES(meta_identity_set, replaces, META_IDENTITY_NAME_BYTES_MAX),
+    PACKED(meta_identity_set, term_count, terms, META_IDENTITY_TERMS_MAX, META_IDENTITY_TERM_BYTES),
+    BOOL(meta_identity_set, check),
+    UINT(meta_identity_set, revision));
 static FIELDS(setting_put,
     BYTES(meta_setting_put, name, 256),
     BYTES(meta_setting_put, value, BYTES_ANY));

@@ -16,6 +16,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/messages/metadata_identities.h"
 #include "common/messages/metadata_jobs.h"
 #include "common/messages/metadata_journal.h"
 #include "common/messages/metadata_quotas.h"
@@ -310,7 +311,8 @@ struct meta_body {
     X(NOTIFICATION_PUT,  44,    7,     meta_notification_put,  notification_put)  \
     X(JOURNAL_TRIM,      45,    7,     meta_journal_trim,      journal_trim)      \
     X(REPLICATION_PUT,   46,    8,     meta_replication_put,   replication_put)   \
-    X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)
+    X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)   \
+    X(IDENTITY_SET,      48,    9,     meta_identity_set,      identity_set)
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -616,10 +618,6 @@ struct meta_token_use {
     struct meta_node node;          /* its role must be the token's */
 };
 
-/* `access_key` names the record (user/NAME, ...), which is encrypted and opaque here. With `check`: STALE unless the identities'
- * revision (setting META_SETTING_IDENTITIES, `uint`, absent: 0) is `revision`. Each change raises it, from level 2 on: result `value`. */
-struct meta_identity_put { struct slice access_key; struct slice record; bool remove; bool check; uint64_t revision; };
-#define META_SETTING_IDENTITIES "identities"
 /* META_SETTING_LEVEL: `uint`, the cluster's level (common/base/level.h); STALE unless it rises. */
 #define META_SETTING_LEVEL "level"
 /* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970; jobs/rule_clock.h). Where there is
@@ -720,6 +718,10 @@ enum meta_query_type {
                                hour `from`. Pages: behind the point of series `marker` and hour `marker_seq`; answer: meta_usage_reply */
     META_QRY_CHANGES,       /* meta_changes_query(). This and the next one: voters of level 6 answer FORMAT */
     META_QRY_JOURNALS,      /* of the buckets after `bucket_id`, unless their stamp is `from`; answer: meta_journals_reply */
+    META_QRY_IDENTITY_FIND, /* a record for each of the terms `ids`, and what has changed behind the revision `from`; answer:
+                               meta_identity_find_reply. This and the next one: voters of level 8 answer FORMAT */
+    META_QRY_IDENTITY_WALK, /* records after `name` that have the term `ids`, `limit` at most; only their names unless `want_body`; an
+                               empty page is the end; answer: meta_identities_reply */
 };
 
 struct meta_query {
@@ -857,8 +859,6 @@ struct meta_cluster_reply {
     uint32_t node_count;
     struct meta_node *nodes;
 };
-struct meta_identity { struct slice access_key; struct slice record; };
-struct meta_identities_reply { uint32_t count; struct meta_identity *identities; };
 struct meta_inline_object { uint64_t seq; struct slice record; }; /* record: an encoded OBJECT_PUT, with the bytes */
 struct meta_inline_reply {
     uint64_t bucket_id;            /* how far the walk came: ask on from here */
@@ -908,7 +908,8 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_gc_reply) X(meta_repair_reply) X(meta_sessions_reply) X(meta_cluster_reply)         \
     X(meta_identities_reply) X(meta_setting_reply) X(meta_status) X(meta_leader)               \
     X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
-    X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)
+    X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)     \
+    X(meta_identity_find_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);

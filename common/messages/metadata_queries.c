@@ -219,6 +219,13 @@ static FIELDS(meta_identity,
     BYTES(meta_identity, access_key, BYTES_ANY),
     BYTES(meta_identity, record, BYTES_ANY));
 static FIELDS(meta_identities_reply, ARRAY(meta_identities_reply, count, identities, REPLY_ROWS_MAX, meta_identity));
+static FIELDS(meta_identity_find_reply,
+    UINT(meta_identity_find_reply, revision),
+    BOOL(meta_identity_find_reply, is_indexed),
+    BOOL(meta_identity_find_reply, all_changed),
+    PACKED(meta_identity_find_reply, changed_count, changed, REPLY_ROWS_MAX, META_IDENTITY_TERM_BYTES),
+    UINT(meta_identity_find_reply, answered),
+    PART(meta_identity_find_reply, found, meta_identities_reply));
 
 static FIELDS(meta_changes_reply,
     U8(meta_changes_reply, outcome, 0, META_NO_KEY),

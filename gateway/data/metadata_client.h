@@ -76,7 +76,8 @@ struct meta_op {
         struct meta_inline_reply inlined;    /* INLINE */
         struct meta_sessions_reply sessions; /* SESSIONS */
         struct meta_cluster_reply cluster;   /* CLUSTER */
-        struct meta_identities_reply identities;
+        struct meta_identities_reply identities; /* IDENTITIES, IDENTITY_WALK */
+        struct meta_identity_find_reply identity_find;
         struct meta_setting_reply setting;
         struct meta_documents_reply documents;
         struct meta_status service_status;   /* STATUS */

@@ -49,6 +49,8 @@
  *   2c READER_FILTER    likewise                         which changes a target gets; how far a destination is
  *   2d ALIAS            u64 bucket, esc(key), u64 alias, u64 nonce   seq of a replica
  *   2e LAG              u64 bucket                       versions that wait for each destination
+ *   2f IDENTITY_TERM    term, name of an identity        nothing: that record has this term
+ *   30 IDENTITY_TERMS_OF name of an identity             its terms
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -102,6 +104,8 @@ enum key_table {
     TABLE_READER_FILTER,
     TABLE_ALIAS,
     TABLE_LAG,
+    TABLE_IDENTITY_TERM,
+    TABLE_IDENTITY_TERMS_OF,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

@@ -136,6 +136,8 @@ static read_fn read_of(uint8_t type)
         [META_QRY_USAGE] = read_usage_query,
         [META_QRY_CHANGES] = read_changes_query,
         [META_QRY_JOURNALS] = read_journals_query,
+        [META_QRY_IDENTITY_FIND] = read_identity_find_query,
+        [META_QRY_IDENTITY_WALK] = read_identity_walk_query,
     };
     return type < sizeof(reads) / sizeof(reads[0]) ? reads[type] : NULL;
 }

@@ -408,6 +408,7 @@ MUST_CHECK enum errc apply_group_put(struct apply *a, const struct meta_group_pu
 MUST_CHECK enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd);
 /* apply_identity.c */
 MUST_CHECK enum errc apply_identity_put(struct apply *a, const struct meta_identity_put *cmd);
+MUST_CHECK enum errc apply_identity_set(struct apply *a, const struct meta_identity_set *cmd);
 MUST_CHECK enum errc apply_identities_rebuilt(struct apply *a); /* their revision goes on far above those given since */
 /* apply_level.c */
 MUST_CHECK enum errc machine_level_load(struct machine *m, struct error *e);

@@ -1,5 +1,5 @@
 /*
- * Buckets with their counters, settings, identities, and the counts of the whole state.
+ * Buckets with their counters, settings, and the counts of the whole state.
  */
 #include "common/base/assert.h"
 #include "metadata/machine/read.h"
@@ -123,51 +123,6 @@ enum errc read_setting_query(struct reader *r)
     }
     meta_setting_reply_encode(r->reply, &reply);
     return ERRC_OK;
-}
-
-#define IDENTITIES_PAGE_BYTES (2u << 20) /* and one record more: half a frame */
-
-static enum errc identity_take(struct reader *r, struct kv_iterator *it, struct meta_identities_reply *reply)
-{
-    struct meta_identity *identity = &reply->identities[reply->count++];
-    identity->access_key = arena_copy(r->arena, slice_skip(r->kv->vt->iterator_key(it), 1));
-    enum errc rc = record_bytes_decode(r->kv->vt->iterator_value(it), &identity->record);
-    if (rc != ERRC_OK) {
-        return record_error(r->e, rc, "an identity");
-    }
-    identity->record = arena_copy(r->arena, identity->record);
-    return identity->access_key.data == NULL || identity->record.data == NULL
-               ? error_set(r->e, ERRC_LIMIT, "metadata query: too large") : ERRC_OK;
-}
-
-enum errc read_identities_query(struct reader *r)
-{
-    struct key first, end;
-    struct kv_iterator *it;
-    struct meta_identities_reply reply = { 0 };
-    reply.identities = arena_zalloc(r->arena, READ_ROWS_MAX * sizeof(*reply.identities));
-    if (reply.identities == NULL) {
-        return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
-    }
-    /* `name`: after this record. A page may be short: an empty one is the end */
-    key_table_raw(&first, TABLE_IDENTITY, r->query->name.data, r->query->name.len);
-    if (r->query->name.len > 0) {
-        key_u8(&first, 0);
-    }
-    key_begin(&end, TABLE_IDENTITY + 1);
-    enum errc rc = read_walk(r, &first, &end, &it);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    while (rc == ERRC_OK && reply.count < READ_ROWS_MAX && r->arena->used_bytes < IDENTITIES_PAGE_BYTES && r->kv->vt->iterator_valid(it)) {
-        rc = identity_take(r, it, &reply);
-        r->kv->vt->iterator_next(it);
-    }
-    rc = read_walk_end(r, it, rc);
-    if (rc == ERRC_OK) {
-        meta_identities_reply_encode(r->reply, &reply);
-    }
-    return rc;
 }
 
 enum errc read_status_query(struct reader *r)
