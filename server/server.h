@@ -31,6 +31,7 @@
 #define SERVER_SCRUB_BYTES_PER_SECOND (8u << 20) /* by disk: 1 TB in a day and a half */
 
 struct minio_door;
+struct query_door;
 struct users_directory;
 
 /* The S3 port. */
@@ -47,6 +48,7 @@ struct server_s3 {
     struct executor *hashing;          /* serial: md5_feed_help() */
     struct minio_door *minio;          /* between the port and the gateway */
     struct site_door *site;            /* in front of that */
+    struct query_door *query;          /* and of that: IAM and STS */
     struct http_front *front;
     struct http_front *website;        /* NULL: not asked for */
     struct trace *trace;
@@ -113,6 +115,7 @@ struct server {
 
     struct principal *root;            /* whose keys `credentials` has */
     struct users_directory *identities; /* of a gateway */
+    pthread_mutex_t identities_lock;   /* changes of this process take turns: each would make the others begin again */
     struct http_tls *tls;
     struct server_s3 s3;               /* start/s3_start.c; of a gateway */
     struct server_admin admin;         /* start/admin_start.c */

@@ -1,7 +1,10 @@
 #include "server/wait.h"
 
+#include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/rpc/rpc_client.h"
+
+#define SETTING_ARENA_BYTES 8192
 
 struct run {
     struct task task;
@@ -96,4 +99,20 @@ enum errc wait_call(struct rpc_channel *channel, struct executor *completions, s
     call->data = &waiter;
     rpc_call_start(channel, call);
     return waiter_wait(&waiter);
+}
+
+enum errc wait_level(struct metadata_client *client, struct executor *completions, unsigned *ret_level, struct error *e)
+{
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LEVEL) };
+    arena_init(&arena, SETTING_ARENA_BYTES);
+    const enum errc rc = wait_query(client, completions, &arena, &op, &query, e);
+    if (rc == ERRC_OK) {
+        struct dec dec = dec_of(op.setting.value);
+        *ret_level = op.setting.outcome == META_OK ? dec_uint32(&dec) : LEVEL_FIRST;
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
 }

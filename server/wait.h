@@ -40,6 +40,7 @@ MUST_CHECK enum errc wait_query(struct metadata_client *client, struct executor 
 /* The same for what is known by its outcome alone; *ret_outcome stands when it returns ERRC_OK. */
 MUST_CHECK enum errc wait_outcome(struct metadata_client *client, struct executor *completions, const struct meta_command *command,
                                   uint8_t *ret_outcome, struct error *e);
+MUST_CHECK enum errc wait_level(struct metadata_client *client, struct executor *completions, unsigned *ret_level, struct error *e);
 /* Any rpc call with method and head set; release it afterwards. Returns its status. */
 MUST_CHECK enum errc wait_call(struct rpc_channel *channel, struct executor *completions, struct rpc_call *call);
 

@@ -86,6 +86,7 @@ clusters() {
     suite verbs tests/server/verbs.py
     suite overload tests/server/overload.py
     suite identities tests/server/identities.py
+    suite sessions tests/iam/sessions.py
     suite two_clusters tests/events/replication_chaos.py
     suite golden tests/golden/golden_test.py
     suite durability tests/durability/run_durability.py

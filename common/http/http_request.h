@@ -64,6 +64,9 @@ struct http_request {
     void (*on_closed)(struct http_request *req);
 };
 
+struct slice http_header_find(const struct http_request *req, const char *name); /* the first of that name, in any case; empty: none */
+struct slice http_peer_address(const struct http_request *req);                  /* without its port and brackets */
+
 /* The entry point of requests. Both functions run on the loop's thread. */
 struct http_bad_reply {
     unsigned status; /* preset */

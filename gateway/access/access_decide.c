@@ -2,6 +2,10 @@
 
 #include "gateway/access/acl.h"
 
+#include <stdio.h>
+
+#define ACTION_BYTES_MAX 160
+
 struct run {
     const struct access_question *question;
     const struct access_need *need;
@@ -12,6 +16,7 @@ struct run {
     struct access_ground own, of_bucket; /* the statement that denies, else the first that allows */
     bool is_foreign;                     /* it is another account that has to allow it */
     bool is_denied;                      /* by one of them */
+    const char *beyond;                  /* which limit of the principal does not allow it; NULL: all do */
 };
 
 static bool is_account(const struct run *run, struct slice canonical_id)
@@ -33,6 +38,11 @@ bool access_wants(const struct principal *principal, const struct bucket_access 
     for (size_t i = 0; i < principal->policy_count && !wants; i++) {
         wants = policy_wants(principal->policies[i], key_prefix);
     }
+    for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
+        for (size_t i = 0; i < principal->limits[kind].count && !wants; i++) {
+            wants = policy_wants(principal->limits[kind].policies[i], key_prefix);
+        }
+    }
     return wants;
 }
 
@@ -41,16 +51,21 @@ static bool wants_tags(const struct run *run)
     return access_wants(run->question->principal, run->question->bucket, "s3:ExistingObjectTag/");
 }
 
-static enum policy_effect policy_says(const struct run *run, const struct policy *policy, const char *action, struct access_ground *ground)
+static struct policy_request request_of(const struct run *run, const char *action)
 {
     const struct access_question *question = run->question;
-    struct policy_request request = {
+    return (struct policy_request){
         .action = slice_str(action),
         .resource = question->resource,
         .principal = question->principal,
         .value = question->value,
         .data = question->data,
     };
+}
+
+static enum policy_effect policy_says(const struct run *run, const struct policy *policy, const char *action, struct access_ground *ground)
+{
+    const struct policy_request request = request_of(run, action);
     const struct policy_decision said = policy_evaluate(policy, &request);
     if (said.effect == POLICY_DENY || (said.effect == POLICY_ALLOW && ground->by == ACCESS_UNDECIDED && action == run->need->action)) {
         *ground = (struct access_ground){ .by = ground == &run->own ? ACCESS_BY_USER_POLICY : ACCESS_BY_BUCKET_POLICY, .action = action,
@@ -69,6 +84,44 @@ static bool is_above_policy(const struct run *run)
 }
 
 /* False: a Deny. */
+static bool limit_ask(struct run *run, enum principal_limit_kind kind)
+{
+    static const char *const beyond[] = { "the permissions boundary does not allow it", "the policy of the access key does not allow it",
+                                          "the policy of the session does not allow it" };
+    const struct principal_limit *limit = &run->question->principal->limits[kind];
+    struct policy_request request = request_of(run, run->need->action);
+    bool allows = false;
+    request.is_limit = true;
+    for (size_t i = 0; i < limit->count; i++) {
+        const struct policy_decision said = policy_evaluate(limit->policies[i], &request);
+        if (said.effect == POLICY_DENY) {
+            run->own = (struct access_ground){ .by = ACCESS_BY_USER_POLICY, .action = run->need->action, .statement = said.statement,
+                                               .policy = policy_name(limit->policies[i]), .sid = said.sid };
+            run->why = beyond[kind];
+            return false;
+        }
+        allows = allows || said.effect == POLICY_ALLOW;
+    }
+    run->beyond = allows ? run->beyond : beyond[kind];
+    return true;
+}
+
+/* A user's key or session with a policy of its own has the user's ARN, and less than he has. */
+static bool is_his_own_arn(const struct principal *principal)
+{
+    return principal->kind != PRINCIPAL_USER ||
+           (!principal->limits[PRINCIPAL_KEY_POLICY].applies && !principal->limits[PRINCIPAL_SESSION_POLICY].applies);
+}
+
+static bool bucket_names_him(const struct run *run)
+{
+    struct policy_request request = request_of(run, run->need->action);
+    request.naming = POLICY_NAMES_HIS_ARN;
+    return run->bucket_allows && is_account(run, run->question->bucket_owner) && is_his_own_arn(request.principal) &&
+           policy_evaluate(run->question->bucket->policy, &request).effect == POLICY_ALLOW;
+}
+
+/* False: a Deny. */
 static bool policies_ask(struct run *run)
 {
     const struct access_question *question = run->question;
@@ -80,6 +133,11 @@ static bool policies_ask(struct run *run)
             return false;
         }
         run->own_allows = run->own_allows || effect == POLICY_ALLOW;
+    }
+    for (enum principal_limit_kind kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
+        if (principal->limits[kind].applies && !limit_ask(run, kind)) {
+            return false;
+        }
     }
     if (question->bucket == NULL || question->bucket->policy == NULL || is_above_policy(run)) {
         return true;
@@ -257,6 +315,9 @@ enum access_verdict access_decide(const struct access_question *question, const 
         verdict = ACCESS_DENIED;
     } else if (question->principal->kind == PRINCIPAL_ROOT) {
         verdict = ACCESS_ALLOWED;
+    } else if (run.beyond != NULL && !bucket_names_him(&run)) {
+        verdict = ACCESS_DENIED;
+        run.why = run.beyond;
     } else if (question->bucket == NULL) {
         verdict = run.own_allows ? ACCESS_ALLOWED : ACCESS_DENIED;
         run.why = "no policy of the user allows it";
@@ -268,4 +329,42 @@ enum access_verdict access_decide(const struct access_question *question, const 
     }
     *ret_why = run.why;
     return verdict;
+}
+
+/* ---- what is not about buckets ---- */
+
+bool access_allows(const struct policy_request *request, struct access_ground *ret_ground)
+{
+    char action[ACTION_BYTES_MAX];
+    const char *why;
+    (void)snprintf(action, sizeof(action), "%.*s", (int)request->action.len, (const char *)request->action.data);
+    const struct access_need need = { .action = action, .on = ACCESS_ON_SERVICE };
+    const struct access_question question = { .principal = request->principal, .resource = request->resource, .value = request->value,
+                                              .data = request->data, .ground = ret_ground };
+    const bool allows = access_decide(&question, &need, &why) == ACCESS_ALLOWED;
+    if (ret_ground != NULL) {
+        ret_ground->action = NULL; /* the caller's */
+        ret_ground->why = allows ? NULL : why;
+    }
+    return allows;
+}
+
+bool access_trusts(const struct policy_request *request, const struct policy *trust, struct slice account)
+{
+    const struct principal *principal = request->principal;
+    struct policy_request named = *request;
+    struct access_ground ground;
+    if (policy_evaluate(trust, request).effect != POLICY_ALLOW) {
+        return false;
+    }
+    if (request->provider.len > 0 || access_allows(request, &ground)) {
+        return true;
+    }
+    bool is_limited = false;
+    for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
+        is_limited = is_limited || principal->limits[kind].applies;
+    }
+    named.naming = is_limited ? POLICY_NAMES_HIS_ARN : POLICY_NAMES_HIM;
+    return ground.statement == 0 /* no Deny */ && slice_equal(principal->account.number, account) && is_his_own_arn(principal) &&
+           policy_evaluate(trust, &named).effect == POLICY_ALLOW;
 }

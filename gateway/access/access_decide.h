@@ -4,6 +4,8 @@
  * Any Deny refuses. Root may do everything else. Others need: in their own account an Allow of their policies, of the bucket's policy, or a
  * grant to everybody; in another account one of their own policies and one of the bucket's side (policy or ACL); without an account the
  * bucket's side alone. A grant to an account does not reach its users by itself: they have what their policies give them.
+ * A boundary, a key's policy and a session's policy give nothing, and each has to allow it as well; as on AWS, a bucket policy of his own
+ * account that names the very user or session needs none of them.
  *
  * Objects that another account has written belong to it (but for BucketOwnerEnforced): its account and the object's ACL decide who reads
  * them, and no Allow of the bucket's policy does.
@@ -15,6 +17,7 @@
 #define GATEWAY_ACCESS_ACCESS_DECIDE_H
 
 #include "gateway/access/bucket_access.h"
+#include "gateway/access/policy.h"
 #include "gateway/access/principal.h"
 #include "gateway/s3/s3_acl.h"
 
@@ -84,5 +87,15 @@ bool access_wants(const struct principal *principal, const struct bucket_access 
 
 /* *ret_why: why it was denied, for the log (static). */
 enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why);
+
+/* ---- what is not about buckets ---- */
+
+/* An action of IAM, STS or the admin port. Root may; others need an Allow of their policies within their limits. ret_ground may be NULL. */
+bool access_allows(const struct policy_request *request, struct access_ground *ret_ground);
+/*
+ * May he, or whom request->provider vouches for, do this to the role (request->resource) of that account? The trust policy has to allow it;
+ * unless it names him and he is of that account, his own policies too.
+ */
+bool access_trusts(const struct policy_request *request, const struct policy *trust, struct slice account);
 
 #endif

@@ -207,14 +207,6 @@ enum s3_error acl_resolve(const struct s3_acl *wanted, const struct acl_place *p
 
 /* ---- out ---- */
 
-struct slice account_name(const struct account_directory *accounts, struct slice canonical_id, struct arena *arena)
-{
-    struct principal *found = accounts->by_canonical_id != NULL ? accounts->by_canonical_id(accounts->data, canonical_id) : NULL;
-    struct slice name = found != NULL ? arena_copy(arena, found->account.display_name) : SLICE_EMPTY;
-    principal_unref(found);
-    return name.data != NULL ? name : SLICE_EMPTY;
-}
-
 static bool grantee_is_public(enum acl_grantee grantee)
 {
     return grantee == ACL_ALL_USERS || grantee == ACL_AUTHENTICATED_USERS;

@@ -59,7 +59,4 @@ bool acl_is_public(struct slice acl);     /* any grant to everybody, or to every
 /* Nobody but the owner, or the bucket's owner: what BucketOwnerEnforced takes. */
 bool acl_is_owners(struct slice acl, const struct acl_place *place);
 
-/* The display name of an account, in the arena; empty: unknown. */
-struct slice account_name(const struct account_directory *accounts, struct slice canonical_id, struct arena *arena);
-
 #endif

@@ -5,11 +5,12 @@
 
 #include <stdio.h>
 
-#define RECORD_VERSION 1
+#define RECORD_VERSION_FIRST 1 /* written wherever it says all: programs before level 9 read it */
+#define RECORD_VERSION 2
 
 const char *identity_kind_text(enum identity_kind kind)
 {
-    static const char *const texts[] = { NULL, "user", "group", "policy" };
+    static const char *const texts[] = { NULL, "user", "group", "policy", "role", "provider", "mapping", "revocations" };
     ASSERT(kind >= IDENTITY_USER);
     ASSERT(kind < IDENTITY_KIND_END);
     return texts[kind];
@@ -23,18 +24,91 @@ static bool name_char(uint8_t c)
 
 bool identity_name_valid(enum identity_kind kind, struct slice name)
 {
-    bool valid = name.len > 0 && name.len <= (kind == IDENTITY_USER ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
+    bool valid =
+        name.len > 0 && name.len <= (kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
     for (size_t i = 0; i < name.len && valid; i++) {
         valid = name_char(name.data[i]);
     }
     return valid;
 }
 
+struct slice identity_short_name(struct slice name)
+{
+    const uint8_t *slash = name.len > 0 ? memchr(name.data, '/', name.len) : NULL;
+    return slash != NULL ? slice_skip(name, (size_t)(slash - name.data) + 1) : name;
+}
+
+static bool is_qualified(struct slice name)
+{
+    return identity_short_name(name).len != name.len;
+}
+
 void identity_record_name(enum identity_kind kind, struct slice name, char ret_name[IDENTITY_RECORD_NAME_BYTES])
 {
-    ASSERT(name.len <= IDENTITY_NAME_BYTES_MAX);
+    ASSERT(name.len <= IDENTITY_FULL_NAME_BYTES_MAX);
     (void)snprintf(ret_name, IDENTITY_RECORD_NAME_BYTES, "%s/%.*s", identity_kind_text(kind), (int)name.len,
                    (const char *)name.data);
+}
+
+bool identity_record_name_split(struct slice record_name, enum identity_kind *ret_kind, struct slice *ret_name)
+{
+    *ret_name = identity_short_name(record_name);
+    if (ret_name->len == 0 || ret_name->len == record_name.len || ret_name->len > IDENTITY_FULL_NAME_BYTES_MAX) {
+        return false;
+    }
+    for (*ret_kind = IDENTITY_USER; *ret_kind < IDENTITY_KIND_END; (*ret_kind)++) {
+        if (slice_equal_str(slice_of(record_name.data, record_name.len - ret_name->len - 1), identity_kind_text(*ret_kind))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void identity_arn(const struct identity *identity, struct enc *out)
+{
+    const bool is_provider = identity->kind == IDENTITY_PROVIDER;
+    const struct slice account = identity->canned ? slice_str("aws") : identity->account;
+    const struct slice path = identity->path.len > 0 ? identity->path : slice_str("/");
+    const struct slice name = is_provider ? identity->subject : identity_short_name(identity->name);
+    enc_format(out, "arn:aws:iam::%.*s:%s%.*s%.*s", (int)account.len, (const char *)account.data,
+               is_provider ? "oidc-provider" : identity_kind_text(identity->kind), (int)path.len, (const char *)path.data, (int)name.len,
+               (const char *)name.data);
+}
+
+static bool holder_is_newer(const struct identity *in)
+{
+    bool is = in->boundary.len > 0;
+    for (uint32_t i = 0; i < in->attached_count; i++) {
+        is = is || is_qualified(in->attached[i]);
+    }
+    for (uint32_t i = 0; i < in->inline_count; i++) {
+        is = is || in->inlines[i].star_is_iam;
+    }
+    for (uint32_t i = 0; i < in->group_count; i++) {
+        is = is || is_qualified(in->groups[i]);
+    }
+    for (uint32_t i = 0; i < in->key_count; i++) {
+        is = is || in->keys[i].policy.len + in->keys[i].label.len + in->keys[i].description.len > 0;
+    }
+    return is;
+}
+
+bool identity_is_newer(const struct identity *in)
+{
+    const bool is_roots = in->account.len == 0 || slice_equal_str(in->account, ACCOUNT_ROOT);
+    return in->kind > IDENTITY_POLICY || is_qualified(in->name) || (in->kind != IDENTITY_USER && !is_roots) ||
+           in->path.len + in->description.len + in->tags.len > 0 || in->star_is_iam || in->version > 1 || in->versions_made > 1 ||
+           in->version_ms != 0 || holder_is_newer(in);
+}
+
+static bool has_text(enum identity_kind kind)
+{
+    return kind != IDENTITY_USER && kind != IDENTITY_GROUP && kind != IDENTITY_MAPPING;
+}
+
+static bool is_holder(enum identity_kind kind)
+{
+    return !has_text(kind) || kind == IDENTITY_ROLE;
 }
 
 /* ---- to bytes ---- */
@@ -73,27 +147,67 @@ static void user_encode(struct enc *enc, const struct identity *in)
     }
 }
 
+/* What version 2 has behind the rest, whatever the kind. */
+static void addition_encode(struct enc *enc, const struct identity *in)
+{
+    enc_bytes(enc, in->account.len > 0 ? in->account : slice_str(ACCOUNT_ROOT));
+    enc_bytes(enc, in->path);
+    enc_bytes(enc, in->description);
+    enc_bytes(enc, in->tags);
+    enc_bytes(enc, in->boundary);
+    enc_bytes(enc, in->subject);
+    enc_u8(enc, in->disabled ? 1 : 0);
+    enc_u8(enc, in->star_is_iam ? 1 : 0);
+    enc_uint(enc, in->session_seconds_max);
+    enc_uint(enc, in->version);
+    enc_uint(enc, in->version_ms);
+    enc_uint(enc, in->versions_made);
+    enc_uint(enc, in->other_count);
+    for (uint32_t i = 0; i < in->other_count; i++) {
+        enc_uint(enc, in->others[i].number);
+        enc_uint(enc, in->others[i].created_ms);
+        enc_bytes(enc, in->others[i].text);
+    }
+    for (uint32_t i = 0; i < in->inline_count; i++) {
+        enc_u8(enc, in->inlines[i].star_is_iam ? 1 : 0);
+    }
+    for (uint32_t i = 0; i < in->key_count; i++) {
+        enc_bytes(enc, in->keys[i].policy);
+        enc_bytes(enc, in->keys[i].label);
+        enc_bytes(enc, in->keys[i].description);
+    }
+}
+
 static void identity_encode(struct enc *enc, const struct identity *in)
 {
-    enc_u8(enc, RECORD_VERSION);
+    const bool is_newer = identity_is_newer(in);
+    enc_u8(enc, is_newer ? RECORD_VERSION : RECORD_VERSION_FIRST);
     enc_u8(enc, (uint8_t)in->kind);
     enc_bytes(enc, in->name);
     enc_bytes(enc, in->id);
     enc_u64(enc, in->created_ms);
-    if (in->kind == IDENTITY_POLICY) {
+    if (has_text(in->kind)) {
         enc_bytes(enc, in->text);
-        return;
     }
-    holder_encode(enc, in);
+    if (is_holder(in->kind)) {
+        holder_encode(enc, in);
+    }
     if (in->kind == IDENTITY_USER) {
         user_encode(enc, in);
+    }
+    if (is_newer) {
+        addition_encode(enc, in);
     }
 }
 
 /* Bytes that it takes at most, so that no copy of a secret is left behind by a block that grew. */
 static size_t identity_size(const struct identity *in)
 {
-    size_t bytes = sizeof(*in) + in->text.len + in->name.len + in->id.len + in->display_name.len + in->email.len;
+    size_t bytes = sizeof(*in) + in->text.len + in->name.len + in->id.len + in->display_name.len + in->email.len + in->path.len +
+                   in->description.len + in->tags.len + in->boundary.len + in->subject.len;
+    for (uint32_t i = 0; i < in->other_count; i++) {
+        bytes += in->others[i].text.len;
+    }
     for (uint32_t i = 0; i < in->attached_count; i++) {
         bytes += in->attached[i].len;
     }
@@ -104,7 +218,8 @@ static size_t identity_size(const struct identity *in)
         bytes += in->groups[i].len;
     }
     for (uint32_t i = 0; i < in->key_count; i++) {
-        bytes += in->keys[i].access_key.len + in->keys[i].secret_key.len;
+        const struct identity_key *key = &in->keys[i];
+        bytes += key->access_key.len + key->secret_key.len + key->policy.len + key->label.len + key->description.len;
     }
     return bytes;
 }
@@ -115,7 +230,7 @@ enum errc identity_record_seal(const struct identity *identity, const uint8_t ke
     char name[IDENTITY_RECORD_NAME_BYTES];
     struct enc text = ENC_INIT;
     size_t size = identity_size(identity);
-    if (size > IDENTITY_RECORD_BYTES_MAX) {
+    if (size - sizeof(*identity) > IDENTITY_RECORD_BYTES_MAX) {
         return ERRC_LIMIT;
     }
     (void)enc_reserve(&text, size);
@@ -184,7 +299,46 @@ static void user_decode(struct dec *dec, struct identity *ret)
     for (uint32_t i = 0; i < ret->key_count; i++) {
         key_decode(dec, &ret->keys[i]);
     }
-    dec->failed = dec->failed || ret->account.len != ACCOUNT_NUMBER_BYTES;
+}
+
+static void addition_decode(struct dec *dec, struct identity *ret)
+{
+    ret->account = dec_bytes(dec);
+    ret->path = dec_bytes(dec);
+    ret->description = dec_bytes(dec);
+    ret->tags = dec_bytes(dec);
+    ret->boundary = dec_bytes(dec);
+    ret->subject = dec_bytes(dec);
+    ret->disabled = bool_decode(dec);
+    ret->star_is_iam = bool_decode(dec);
+    ret->session_seconds_max = dec_uint32(dec);
+    ret->version = dec_uint32(dec);
+    ret->version_ms = dec_uint(dec);
+    ret->versions_made = dec_uint32(dec);
+    ret->other_count = count_decode(dec, IDENTITY_VERSIONS_MAX - 1);
+    for (uint32_t i = 0; i < ret->other_count; i++) {
+        ret->others[i].number = dec_uint32(dec);
+        ret->others[i].created_ms = dec_uint(dec);
+        ret->others[i].text = dec_bytes(dec);
+    }
+    for (uint32_t i = 0; i < ret->inline_count; i++) {
+        ret->inlines[i].star_is_iam = bool_decode(dec);
+    }
+    for (uint32_t i = 0; i < ret->key_count; i++) {
+        ret->keys[i].policy = dec_bytes(dec);
+        ret->keys[i].label = dec_bytes(dec);
+        ret->keys[i].description = dec_bytes(dec);
+    }
+}
+
+/* A name that begins with an account begins with its own. */
+static bool names_fit(const struct identity *identity)
+{
+    const struct slice name = identity_short_name(identity->name);
+    return identity->account.len == ACCOUNT_NUMBER_BYTES && identity->id.len <= IDENTITY_ID_BYTES &&
+           identity_name_valid(identity->kind, name) &&
+           (name.len == identity->name.len ||
+            (identity->name.len == ACCOUNT_NUMBER_BYTES + 1 + name.len && slice_starts(identity->name, identity->account)));
 }
 
 static enum errc identity_decode(struct slice text, struct identity *ret)
@@ -195,22 +349,25 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
         return ERRC_FORMAT;
     }
     uint8_t kind = dec_u8(&dec);
-    if (version == 0 || kind < IDENTITY_USER || kind >= IDENTITY_KIND_END) {
+    if (version == 0 || kind < IDENTITY_USER || kind >= (version == RECORD_VERSION_FIRST ? IDENTITY_ROLE : IDENTITY_KIND_END)) {
         return ERRC_CORRUPT;
     }
-    *ret = (struct identity){ .kind = (enum identity_kind)kind, .name = dec_bytes(&dec) };
+    *ret = (struct identity){ .kind = (enum identity_kind)kind, .name = dec_bytes(&dec), .account = slice_str(ACCOUNT_ROOT) };
     ret->id = dec_bytes(&dec);
     ret->created_ms = dec_u64(&dec);
-    if (ret->kind == IDENTITY_POLICY) {
+    if (has_text(ret->kind)) {
         ret->text = dec_bytes(&dec);
-    } else {
+    }
+    if (is_holder(ret->kind)) {
         holder_decode(&dec, ret);
     }
     if (ret->kind == IDENTITY_USER) {
         user_decode(&dec, ret);
     }
-    bool fits = ret->id.len <= IDENTITY_ID_BYTES && identity_name_valid(ret->kind, ret->name);
-    return dec_done(&dec) && fits ? ERRC_OK : ERRC_CORRUPT;
+    if (version > RECORD_VERSION_FIRST) {
+        addition_decode(&dec, ret);
+    }
+    return dec_done(&dec) && names_fit(ret) ? ERRC_OK : ERRC_CORRUPT;
 }
 
 enum errc identity_record_open(struct slice record_name, struct slice record, const uint8_t key[SEALED_BOX_KEY_BYTES],

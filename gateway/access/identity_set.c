@@ -1,457 +1,403 @@
-/*
- * One index finds everything: rows of (text, entry), in order of their text, whose first byte says what it is. Access keys stand in it by
- * their SHA-256, so that the time of a search says nothing about them.
- */
+/* One hash table of terms. A record stands under each of its unique terms; all of them come and go together. */
 #include "gateway/access/identity_set.h"
 
 #include "common/base/assert.h"
-#include "common/base/digest.h"
-#include "common/base/list.h"
+#include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "gateway/access/policy.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 
-#define TEXTS_BYTES_MAX (1u << 30) /* IDENTITIES_MAX of them need a hundredth */
-#define INDEX_TEXT_BYTES 320
-#define ARN_BYTES 128
+#define FIRST_BITS 6
 
-enum index_kind { BY_NAME = 'n', BY_KEY = 'k', BY_CANONICAL_ID = 'c', BY_NUMBER = 'a', BY_ARN = 'r', BY_EMAIL = 'e' };
-
-struct entry {
-    struct identity identity;
-    struct enc text;                   /* opened record: has secrets */
-    struct policy *policy;             /* of a policy */
-    struct policy *inlines[IDENTITY_INLINE_MAX];
-    struct principal principal;        /* of a user */
-    struct identity_set *set;
-};
-
-struct index_row {
-    struct slice text;
-    struct entry *entry;
-    const struct identity_key *key;    /* BY_KEY */
+struct row {
+    struct row *next;
+    struct identity_term term;
+    struct identity_entry *entry; /* a reference; NULL: absent, or wanted */
+    struct principal *principal;  /* a reference, or NULL */
+    size_t principal_bytes;
+    bool is_wanted;
+    bool counts;                  /* the entry's memory is counted here: its first row */
 };
 
 struct identity_set {
-    _Atomic uint32_t references;       /* of those who ask */
-    _Atomic uint32_t memory;           /* one for them together, one for each principal */
+    struct identity_set_config config;
     uint64_t revision;
-    struct principal *root;
-    struct arena texts;                /* nothing secret */
-    struct entry **entries;
-    size_t count, capacity;
-    struct index_row *rows;
-    size_t row_count, row_capacity;
+    bool has_revision, is_whole;
+    uint64_t misses;
+    struct row **chains;
+    unsigned bits;
+    uint64_t multiplier;          /* odd and secret: nobody aims his access keys at one chain */
+    size_t row_count, count, bytes;
+    struct enc wanted;            /* terms */
+    struct identity_entry *canned[POLICY_CANNED_COUNT]; /* each when it is first asked for */
 };
 
-/* ---- life ---- */
+/* ---- the table ---- */
 
-struct identity_set *identity_set_create(void)
+static struct row **chain_of(const struct identity_set *set, const struct identity_term *term)
+{
+    return &set->chains[load_le64(term->bytes) * set->multiplier >> (64 - set->bits)];
+}
+
+static struct row *row_find(const struct identity_set *set, struct identity_term term)
+{
+    struct row *row = *chain_of(set, &term);
+    while (row != NULL && memcmp(&row->term, &term, sizeof(term)) != 0) {
+        row = row->next;
+    }
+    return row;
+}
+
+static void row_link(struct identity_set *set, struct row *row)
+{
+    struct row **chain = chain_of(set, &row->term);
+    row->next = *chain;
+    *chain = row;
+}
+
+static void table_grow(struct identity_set *set)
+{
+    struct row **chains = set->chains;
+    const size_t count = (size_t)1 << set->bits++;
+    set->chains = mem_zalloc(2 * count * sizeof(*chains));
+    for (size_t i = 0; i < count; i++) {
+        for (struct row *row = chains[i], *next; row != NULL; row = next) {
+            next = row->next;
+            row_link(set, row);
+        }
+    }
+    mem_free(chains);
+}
+
+static struct row *row_get(struct identity_set *set, struct identity_term term)
+{
+    struct row *row = row_find(set, term);
+    if (row != NULL) {
+        return row;
+    }
+    if (set->row_count++ == (size_t)1 << set->bits) {
+        table_grow(set);
+    }
+    row = mem_zalloc(sizeof(*row));
+    row->term = term;
+    row_link(set, row);
+    set->bytes += sizeof(*row);
+    return row;
+}
+
+static void row_fill(struct identity_set *set, struct row *row, struct identity_entry *entry, bool counts)
+{
+    row->entry = identity_entry_ref(entry);
+    row->is_wanted = false;
+    row->counts = counts;
+    set->bytes += counts ? entry->bytes : 0;
+    set->count += counts ? 1 : 0;
+}
+
+static void row_empty(struct identity_set *set, struct row *row)
+{
+    set->bytes -= row->counts ? row->entry->bytes : 0;
+    set->count -= row->counts ? 1 : 0;
+    identity_entry_unref(row->entry);
+    row->entry = NULL;
+    row->counts = false;
+}
+
+enum sweep { SWEEP_ABSENT = 1, SWEEP_RECORDS = 2, SWEEP_SESSIONS = 4, SWEEP_WANTED = 8 };
+
+/* Every principal goes: any of them may have been made of what goes. */
+static void sweep(struct identity_set *set, unsigned what)
+{
+    for (size_t i = 0; i < (size_t)1 << set->bits; i++) {
+        for (struct row **link = &set->chains[i], *row; (row = *link) != NULL;) {
+            const enum sweep is = row->is_wanted ? SWEEP_WANTED : row->entry == NULL ? SWEEP_ABSENT
+                                  : row->entry->session != NULL ? SWEEP_SESSIONS : SWEEP_RECORDS;
+            principal_unref(row->principal);
+            set->bytes -= row->principal_bytes;
+            row->principal = NULL;
+            row->principal_bytes = 0;
+            if ((what & is) == 0) {
+                link = &row->next;
+                continue;
+            }
+            *link = row->next;
+            row_empty(set, row);
+            set->bytes -= sizeof(*row);
+            set->row_count--;
+            mem_free(row);
+        }
+    }
+}
+
+struct identity_set *identity_set_create(const struct identity_set_config *config)
 {
     struct identity_set *set = mem_zalloc(sizeof(*set));
-    atomic_init(&set->references, 1);
-    atomic_init(&set->memory, 1);
-    arena_init(&set->texts, TEXTS_BYTES_MAX);
+    set->config = *config;
+    (void)principal_ref(config->root);
+    set->bits = FIRST_BITS;
+    set->multiplier = load_le64(identity_term_key(slice_of(config->token_key, sizeof(config->token_key))).bytes) | 1;
+    set->chains = mem_zalloc(((size_t)1 << set->bits) * sizeof(*set->chains));
     return set;
 }
 
-static void memory_release(struct identity_set *set)
+void identity_set_destroy(struct identity_set *set)
 {
-    if (atomic_fetch_sub_explicit(&set->memory, 1, memory_order_acq_rel) != 1) {
+    if (set == NULL) {
         return;
     }
-    for (size_t i = 0; i < set->count; i++) {
-        struct entry *entry = set->entries[i];
-        policy_destroy(entry->policy);
-        for (size_t j = 0; j < IDENTITY_INLINE_MAX; j++) {
-            policy_destroy(entry->inlines[j]);
-        }
-        enc_free(&entry->text);
-        mem_free(entry);
+    sweep(set, SWEEP_ABSENT | SWEEP_RECORDS | SWEEP_SESSIONS | SWEEP_WANTED);
+    for (size_t i = 0; i < POLICY_CANNED_COUNT; i++) {
+        identity_entry_unref(set->canned[i]);
     }
-    principal_unref(set->root);
-    arena_done(&set->texts);
-    mem_free(set->entries);
-    mem_free(set->rows);
+    principal_unref(set->config.root);
+    enc_free(&set->wanted);
+    mem_free(set->chains);
+    mem_wipe(set, sizeof(*set));
     mem_free(set);
 }
 
-static void on_principal_ended(struct principal *principal)
+const struct identity_set_config *identity_set_config(const struct identity_set *set)
 {
-    memory_release(container_of(principal, struct entry, principal)->set);
-}
-
-struct identity_set *identity_set_ref(struct identity_set *set)
-{
-    (void)atomic_fetch_add_explicit(&set->references, 1, memory_order_relaxed);
-    return set;
-}
-
-static void secrets_wipe(struct identity *identity)
-{
-    for (uint32_t i = 0; i < identity->key_count; i++) {
-        struct slice secret = identity->keys[i].secret_key;
-        mem_wipe((void *)(uintptr_t)secret.data, secret.len); /* it lies in entry->text, which is ours */
-    }
-}
-
-void identity_set_unref(struct identity_set *set)
-{
-    if (set == NULL || atomic_fetch_sub_explicit(&set->references, 1, memory_order_acq_rel) != 1) {
-        return;
-    }
-    for (size_t i = 0; i < set->count; i++) {
-        secrets_wipe(&set->entries[i]->identity);
-        if (set->entries[i]->principal.destroy != NULL) {
-            principal_unref(&set->entries[i]->principal);
-        }
-    }
-    memory_release(set);
-}
-
-/* ---- the index ---- */
-
-static void *text_alloc(struct identity_set *set, size_t bytes)
-{
-    void *text = arena_zalloc(&set->texts, bytes);
-    ASSERT(text != NULL);
-    return text;
-}
-
-/* The text as it stands in the index; `text` itself may be any that a client sent. False: nothing can be called so. */
-static bool index_text(enum index_kind kind, struct slice text, char ret_text[INDEX_TEXT_BYTES], size_t *ret_len)
-{
-    ret_text[0] = (char)kind;
-    if (kind == BY_KEY) {
-        sha256_once(text.data, text.len, (uint8_t *)ret_text + 1);
-        *ret_len = 1 + SHA256_BYTES;
-        return true;
-    }
-    if (text.len >= INDEX_TEXT_BYTES) {
-        return false;
-    }
-    for (size_t i = 0; i < text.len; i++) {
-        bool folds = (kind == BY_EMAIL || kind == BY_NAME) && text.data[i] >= 'A' && text.data[i] <= 'Z';
-        ret_text[i + 1] = (char)(folds ? text.data[i] | 0x20 : text.data[i]);
-    }
-    *ret_len = text.len + 1;
-    return true;
-}
-
-static void index_add(struct identity_set *set, enum index_kind kind, struct slice text, struct entry *entry,
-                      const struct identity_key *key)
-{
-    char buffer[INDEX_TEXT_BYTES];
-    size_t len = 0;
-    if (!index_text(kind, text, buffer, &len)) {
-        return;
-    }
-    if (set->row_count == set->row_capacity) {
-        set->row_capacity = set->row_capacity > 0 ? 2 * set->row_capacity : 64;
-        set->rows = mem_realloc(set->rows, set->row_capacity * sizeof(*set->rows));
-    }
-    char *copy = text_alloc(set, len);
-    memcpy(copy, buffer, len);
-    set->rows[set->row_count++] = (struct index_row){ slice_of(copy, len), entry, key };
-}
-
-static int row_compare(const void *a, const void *b)
-{
-    return slice_compare(((const struct index_row *)a)->text, ((const struct index_row *)b)->text);
-}
-
-static const struct index_row *index_find(const struct identity_set *set, enum index_kind kind, struct slice text)
-{
-    char buffer[INDEX_TEXT_BYTES];
-    size_t len = 0;
-    if (set->row_count == 0 || !index_text(kind, text, buffer, &len)) {
-        return NULL;
-    }
-    const struct index_row wanted = { slice_of(buffer, len), NULL, NULL };
-    return bsearch(&wanted, set->rows, set->row_count, sizeof(*set->rows), row_compare);
-}
-
-static struct entry *entry_find(const struct identity_set *set, enum identity_kind kind, struct slice name)
-{
-    char record_name[IDENTITY_RECORD_NAME_BYTES];
-    if (name.len > IDENTITY_NAME_BYTES_MAX) {
-        return NULL;
-    }
-    identity_record_name(kind, name, record_name);
-    const struct index_row *row = index_find(set, BY_NAME, slice_str(record_name));
-    return row != NULL ? row->entry : NULL;
-}
-
-/* ---- what it is made of ---- */
-
-static struct entry *entry_add(struct identity_set *set)
-{
-    if (set->count == set->capacity) {
-        set->capacity = set->capacity > 0 ? 2 * set->capacity : 64;
-        set->entries = mem_realloc(set->entries, set->capacity * sizeof(struct entry *));
-    }
-    struct entry *entry = mem_zalloc(sizeof(*entry));
-    entry->set = set;
-    set->entries[set->count++] = entry;
-    return entry;
-}
-
-/* Of a record that cannot be opened: its name says what it was. Names of a kind that a newer program made are left out. */
-static bool damaged_name(struct identity_set *set, struct slice record_name, struct identity *ret)
-{
-    for (enum identity_kind kind = IDENTITY_USER; kind < IDENTITY_KIND_END; kind++) {
-        struct slice prefix = slice_str(identity_kind_text(kind));
-        struct slice name = slice_skip(record_name, prefix.len + 1);
-        if (slice_starts(record_name, prefix) && record_name.data[prefix.len] == '/' && name.len > 0 &&
-            name.len <= IDENTITY_NAME_BYTES_MAX) {
-            char *copy = text_alloc(set, name.len);
-            memcpy(copy, name.data, name.len);
-            *ret = (struct identity){ .kind = kind, .name = slice_of(copy, name.len) };
-            return true;
-        }
-    }
-    return false;
-}
-
-void identity_set_add(struct identity_set *set, struct slice record_name, struct slice record,
-                      const uint8_t key[SEALED_BOX_KEY_BYTES])
-{
-    struct enc text = ENC_INIT;
-    struct identity identity;
-    enum errc rc = identity_record_open(record_name, record, key, &text, &identity);
-    if (rc != ERRC_OK && !damaged_name(set, record_name, &identity)) {
-        enc_free(&text);
-        return;
-    }
-    struct entry *entry = entry_add(set);
-    entry->identity = identity;
-    entry->identity.damage = rc;
-    entry->text = text;
-}
-
-static void canned_add(struct identity_set *set)
-{
-    static const char *const names[] = { "readwrite", "readonly", "writeonly", "consoleAdmin", "diagnostics" };
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *text = policy_canned(slice_str(names[i]));
-        ASSERT(text != NULL);
-        entry_add(set)->identity = (struct identity){ .kind = IDENTITY_POLICY, .name = slice_str(names[i]),
-                                                      .text = slice_str(text), .canned = true };
-    }
-}
-
-/* ---- policies ---- */
-
-static enum errc text_parse(struct slice name, struct slice text, struct policy **ret_policy)
-{
-    const struct policy_scope scope = { .kind = POLICY_IDENTITY };
-    enum errc rc = policy_parse(text, &scope, ret_policy, NULL); /* it was good when it was taken: the story is for whoever puts it */
-    if (rc == ERRC_OK) {
-        policy_name_set(*ret_policy, name);
-    }
-    return rc;
-}
-
-static void policies_parse(struct entry *entry)
-{
-    struct identity *identity = &entry->identity;
-    if (identity->damage != ERRC_OK) {
-        return;
-    }
-    if (identity->kind == IDENTITY_POLICY) {
-        identity->damage = text_parse(identity->name, identity->text, &entry->policy);
-    }
-    for (uint32_t i = 0; i < identity->inline_count; i++) {
-        identity->refused = text_parse(identity->inlines[i].name, identity->inlines[i].text, &entry->inlines[i]) != ERRC_OK ||
-            identity->refused;
-    }
-}
-
-struct policy_list {
-    const struct policy *items[(1 + IDENTITY_GROUPS_MAX) * (IDENTITY_ATTACHED_MAX + IDENTITY_INLINE_MAX)];
-    size_t count;
-    bool complete;
-};
-
-static void policies_collect(const struct identity_set *set, const struct entry *holder, struct policy_list *list)
-{
-    list->complete = list->complete && !holder->identity.refused && holder->identity.damage == ERRC_OK;
-    for (uint32_t i = 0; i < holder->identity.inline_count && list->complete; i++) {
-        list->items[list->count++] = holder->inlines[i];
-    }
-    for (uint32_t i = 0; i < holder->identity.attached_count && list->complete; i++) {
-        const struct entry *policy = entry_find(set, IDENTITY_POLICY, holder->identity.attached[i]);
-        list->complete = policy != NULL && policy->identity.damage == ERRC_OK;
-        if (list->complete) {
-            list->items[list->count++] = policy->policy;
-        }
-    }
-}
-
-/* A Deny that cannot be read must not turn into an Allow: such a user is refused until it is repaired. */
-static void principal_policies(struct identity_set *set, struct entry *user)
-{
-    struct policy_list list = { .complete = true };
-    policies_collect(set, user, &list);
-    for (uint32_t i = 0; i < user->identity.group_count && list.complete; i++) {
-        const struct entry *group = entry_find(set, IDENTITY_GROUP, user->identity.groups[i]);
-        list.complete = group != NULL;
-        if (list.complete) {
-            policies_collect(set, group, &list);
-        }
-    }
-    user->identity.refused = !list.complete;
-    if (list.complete && list.count > 0) {
-        const struct policy **copy = text_alloc(set, list.count * sizeof(*copy));
-        memcpy(copy, list.items, list.count * sizeof(*copy));
-        user->principal.policies = copy;
-        user->principal.policy_count = list.count;
-    }
-}
-
-/* ---- principals ---- */
-
-static struct slice user_arn(struct identity_set *set, const struct identity *user)
-{
-    char *arn = text_alloc(set, ARN_BYTES);
-    int len = snprintf(arn, ARN_BYTES, "arn:aws:iam::%.*s:user/%.*s", (int)user->account.len, (const char *)user->account.data,
-                       (int)user->name.len, (const char *)user->name.data);
-    ASSERT(len > 0 && len < ARN_BYTES);
-    return slice_of(arn, (size_t)len);
-}
-
-static void principal_make(struct identity_set *set, struct entry *entry)
-{
-    const struct identity *user = &entry->identity;
-    char *canonical_id = text_alloc(set, CANONICAL_ID_BYTES + 1);
-    account_canonical_id(user->account, canonical_id);
-    entry->principal = (struct principal){
-        .references = 1, .kind = PRINCIPAL_USER, .name = user->name, .user_id = user->id, .arn = user_arn(set, user),
-        .owns_account = user->owns_account,
-        .account = { user->account, slice_of(canonical_id, CANONICAL_ID_BYTES), user->display_name, user->email },
-        .destroy = on_principal_ended,
-    };
-    (void)atomic_fetch_add_explicit(&set->memory, 1, memory_order_relaxed);
-}
-
-static void principal_index(struct identity_set *set, struct entry *entry)
-{
-    const struct identity *user = &entry->identity;
-    index_add(set, BY_ARN, entry->principal.arn, entry, NULL);
-    for (uint32_t i = 0; i < user->key_count; i++) {
-        index_add(set, BY_KEY, user->keys[i].access_key, entry, &user->keys[i]);
-    }
-    if (user->owns_account) {
-        index_add(set, BY_NUMBER, user->account, entry, NULL);
-        index_add(set, BY_CANONICAL_ID, entry->principal.account.canonical_id, entry, NULL);
-    }
-    if (user->owns_account && user->email.len > 0) {
-        index_add(set, BY_EMAIL, user->email, entry, NULL);
-    }
-}
-
-/* Names of an account are those of the user whose it is, for everybody in it. */
-static void account_join(struct identity_set *set, struct entry *entry)
-{
-    const struct index_row *owner = index_find(set, BY_NUMBER, entry->identity.account);
-    struct account *account = &entry->principal.account;
-    if (slice_equal(entry->identity.account, set->root->account.number)) {
-        *account = set->root->account;
-    } else if (owner != NULL) {
-        *account = owner->entry->principal.account;
-    }
-}
-
-static bool is_user(const struct entry *entry)
-{
-    return entry->identity.kind == IDENTITY_USER && entry->identity.damage == ERRC_OK;
-}
-
-static int entry_compare(const void *a, const void *b)
-{
-    const struct identity *left = &(*(struct entry *const *)a)->identity;
-    const struct identity *right = &(*(struct entry *const *)b)->identity;
-    return left->kind != right->kind ? (left->kind > right->kind) - (left->kind < right->kind)
-                                     : slice_compare(left->name, right->name);
-}
-
-void identity_set_finish(struct identity_set *set, uint64_t revision, struct principal *root)
-{
-    set->revision = revision;
-    set->root = principal_ref(root);
-    canned_add(set);
-    qsort(set->entries, set->count, sizeof(struct entry *), entry_compare);
-    for (size_t i = 0; i < set->count; i++) {
-        char name[IDENTITY_RECORD_NAME_BYTES];
-        struct entry *entry = set->entries[i];
-        identity_record_name(entry->identity.kind, entry->identity.name, name);
-        index_add(set, BY_NAME, slice_str(name), entry, NULL);
-        policies_parse(entry);
-        if (is_user(entry)) {
-            principal_make(set, entry);
-            principal_index(set, entry);
-        }
-    }
-    qsort(set->rows, set->row_count, sizeof(*set->rows), row_compare);
-    for (size_t i = 0; i < set->count; i++) {
-        if (is_user(set->entries[i])) {
-            account_join(set, set->entries[i]);
-            principal_policies(set, set->entries[i]);
-        }
-    }
+    return &set->config;
 }
 
 /* ---- questions ---- */
 
-bool identity_set_login(struct identity_set *set, struct slice access_key, uint64_t wall_ms, struct identity_login *ret_login)
+const struct identity *identity_set_get(struct identity_set *set, struct identity_term term)
 {
-    const struct index_row *row = index_find(set, BY_KEY, access_key);
-    if (row == NULL || row->entry->identity.disabled || row->entry->identity.refused || row->key->disabled ||
-        (row->key->expires_ms != 0 && wall_ms >= row->key->expires_ms)) {
-        return false;
+    struct row *row = row_find(set, term);
+    if (row == NULL && set->is_whole) {
+        return NULL;
     }
-    *ret_login = (struct identity_login){ principal_ref(&row->entry->principal), row->key->secret_key };
-    return true;
-}
-
-struct principal *identity_set_by_canonical_id(const struct identity_set *set, struct slice canonical_id)
-{
-    if (slice_equal(canonical_id, set->root->account.canonical_id)) {
-        return principal_ref(set->root);
+    if (row == NULL) {
+        row = row_get(set, term);
+        row->is_wanted = true;
+        enc_raw(&set->wanted, &term, sizeof(term));
     }
-    const struct index_row *row = index_find(set, BY_CANONICAL_ID, canonical_id);
-    return row != NULL ? principal_ref(&row->entry->principal) : NULL;
-}
-
-struct principal *identity_set_by_email(const struct identity_set *set, struct slice email)
-{
-    const struct index_row *row = index_find(set, BY_EMAIL, email);
-    return row != NULL ? principal_ref(&row->entry->principal) : NULL;
-}
-
-/* An ARN without an account, as MinIO's tools write it (policy.h). */
-static bool user_exists(const struct identity_set *set, struct slice name)
-{
-    const struct identity *user = identity_set_find(set, IDENTITY_USER, name);
-    return user != NULL && slice_equal(user->name, name);
-}
-
-bool identity_set_exists(const struct identity_set *set, struct slice name)
-{
-    static const char user_prefix[] = "arn:aws:iam:::user/";
-    if (slice_starts(name, slice_str(user_prefix))) {
-        return user_exists(set, slice_skip(name, sizeof(user_prefix) - 1));
+    if (row->is_wanted && set->config.source.fetch != NULL) {
+        set->config.source.fetch(set->config.source.data, set); /* such a set frees no row */
     }
-    return slice_equal(name, set->root->account.canonical_id) || index_find(set, BY_CANONICAL_ID, name) != NULL ||
-           index_find(set, BY_ARN, name) != NULL || index_find(set, BY_NUMBER, name) != NULL;
+    set->misses += row->is_wanted ? 1 : 0;
+    return row->entry != NULL ? row->entry->identity : NULL;
 }
+
+static size_t canned_index(struct slice name)
+{
+    size_t i = 0;
+    while (i < POLICY_CANNED_COUNT &&
+           (strlen(policy_canned_name(i)) != name.len || strncasecmp(policy_canned_name(i), (const char *)name.data, name.len) != 0)) {
+        i++;
+    }
+    return i;
+}
+
+static const struct identity *canned_get(struct identity_set *set, size_t index)
+{
+    set->canned[index] = set->canned[index] != NULL ? set->canned[index] : identity_entry_canned(index);
+    return set->canned[index]->identity;
+}
+
+const struct identity *identity_set_find(struct identity_set *set, enum identity_kind kind, struct slice name)
+{
+    const size_t canned = kind == IDENTITY_POLICY ? canned_index(name) : POLICY_CANNED_COUNT;
+    if (canned < POLICY_CANNED_COUNT) {
+        return canned_get(set, canned);
+    }
+    return name.len > 0 && name.len <= IDENTITY_FULL_NAME_BYTES_MAX ? identity_set_get(set, identity_term_name(kind, name)) : NULL;
+}
+
+/* Which one it can be; the caller compares. */
+static const struct identity *arn_candidate(struct identity_set *set, struct slice arn)
+{
+    static const char prefix[] = "arn:aws:iam::", of_aws[] = "aws:policy/", of_provider[] = ":oidc-provider/";
+    const struct slice rest = slice_starts(arn, slice_str(prefix)) ? slice_skip(arn, sizeof(prefix) - 1) : SLICE_EMPTY;
+    const uint8_t *slash = rest.len > 0 ? memrchr(rest.data, '/', rest.len) : NULL;
+    if (slash == NULL || rest.len <= ACCOUNT_NUMBER_BYTES) {
+        return NULL;
+    }
+    const struct slice name = slice_skip(rest, (size_t)(slash - rest.data) + 1);
+    const struct slice account = slice_of(rest.data, ACCOUNT_NUMBER_BYTES), kinded = slice_skip(rest, ACCOUNT_NUMBER_BYTES);
+    for (size_t i = 0; i < POLICY_CANNED_COUNT && slice_starts(rest, slice_str(of_aws)); i++) {
+        if (slice_equal(identity_short_name(slice_str(policy_canned_name(i))), name)) {
+            return canned_get(set, i);
+        }
+    }
+    if (slice_starts(kinded, slice_str(of_provider))) {
+        return identity_set_get(set, identity_term_subject(account, IDENTITY_PROVIDER, slice_skip(kinded, sizeof(of_provider) - 1)));
+    }
+    for (enum identity_kind kind = IDENTITY_USER; kind <= IDENTITY_ROLE; kind++) {
+        if (slice_starts(slice_skip(kinded, 1), slice_str(identity_kind_text(kind)))) {
+            return identity_set_get(set, identity_term_in_account(account, kind, name));
+        }
+    }
+    return NULL;
+}
+
+const struct identity *identity_set_by_arn(struct identity_set *set, struct slice arn)
+{
+    const struct identity *found = arn_candidate(set, arn);
+    struct enc text = ENC_INIT;
+    if (found != NULL) {
+        identity_arn(found, &text);
+        found = slice_equal(enc_slice(&text), arn) ? found : NULL;
+    }
+    enc_free(&text);
+    return found;
+}
+
+const struct identity *identity_set_key_owner(struct identity_set *set, struct slice access_key)
+{
+    return identity_set_get(set, identity_term_key(access_key));
+}
+
+uint64_t identity_set_misses(const struct identity_set *set)
+{
+    return set->misses;
+}
+
+size_t identity_set_walk(struct identity_set *set, struct identity_term term, struct slice after, identity_visit *visit, void *data)
+{
+    ASSERT(set->config.source.walk != NULL);
+    return set->config.source.walk(set->config.source.data, term, after, visit, data);
+}
+
+/* ---- for who reads the metadata ---- */
 
 uint64_t identity_set_revision(const struct identity_set *set)
 {
     return set->revision;
+}
+
+bool identity_set_is_whole(const struct identity_set *set)
+{
+    return set->is_whole;
+}
+
+bool identity_set_wants(const struct identity_set *set)
+{
+    return set->wanted.len > 0;
+}
+
+void identity_set_wanted_take(struct identity_set *set, struct enc *terms)
+{
+    enc_raw(terms, set->wanted.data, set->wanted.len);
+    enc_reset(&set->wanted);
+}
+
+void identity_set_unwant(struct identity_set *set)
+{
+    if (set->config.source.fetch == NULL) {
+        sweep(set, SWEEP_WANTED);
+        enc_reset(&set->wanted);
+    }
+}
+
+static struct identity_term term_at(struct slice terms, size_t at)
+{
+    struct identity_term term;
+    memcpy(&term, terms.data + at, sizeof(term));
+    return term;
+}
+
+/* Its rows are absent ones then, which the sweep takes. */
+static void record_forget(struct identity_set *set, const struct row *first)
+{
+    struct identity_terms terms;
+    const struct identity_entry *entry = first->entry;
+    identity_terms_of(entry->identity, &terms);
+    for (uint32_t i = terms.unique_count; i-- > 0;) {
+        struct row *row = row_find(set, terms.all[i]);
+        if (row != NULL && row->entry == entry) {
+            row_empty(set, row);
+        }
+    }
+}
+
+void identity_set_advance(struct identity_set *set, uint64_t revision, const struct slice *changed)
+{
+    const bool keeps = set->config.source.fetch != NULL;
+    if (set->has_revision && (keeps || revision == set->revision)) {
+        return; /* a verb writes only if the revision is still the first that it saw */
+    }
+    for (size_t at = 0; changed != NULL && at < changed->len; at += IDENTITY_TERM_BYTES) {
+        const struct row *row = row_find(set, term_at(*changed, at));
+        if (row != NULL && row->entry != NULL) {
+            record_forget(set, row);
+        }
+    }
+    sweep(set, SWEEP_ABSENT | (changed == NULL ? SWEEP_RECORDS : 0));
+    set->revision = revision;
+    set->has_revision = true;
+    set->is_whole = false;
+}
+
+static void further_add(const struct identity_set *set, struct identity_term term, struct enc *further)
+{
+    const struct row *row = row_find(set, term);
+    if (row == NULL || row->is_wanted) {
+        enc_raw(further, &term, sizeof(term));
+    }
+}
+
+static void named_add(const struct identity_set *set, const struct identity *identity, struct enc *further)
+{
+    for (uint32_t i = 0; i <= identity->attached_count; i++) {
+        const struct slice name = i < identity->attached_count ? identity->attached[i] : identity->boundary;
+        if (name.len > 0 && canned_index(name) == POLICY_CANNED_COUNT) {
+            further_add(set, identity_term_name(IDENTITY_POLICY, name), further);
+        }
+    }
+    for (uint32_t i = 0; i < identity->group_count; i++) {
+        further_add(set, identity_term_name(IDENTITY_GROUP, identity->groups[i]), further);
+    }
+    const bool signs = identity->kind == IDENTITY_USER || identity->kind == IDENTITY_ROLE;
+    if (signs && identity->account.len > 0 && !slice_equal(identity->account, set->config.root->account.number)) {
+        char canonical_id[CANONICAL_ID_BYTES + 1];
+        account_canonical_id(identity->account, canonical_id);
+        further_add(set, identity_term_owner(slice_str(canonical_id)), further);
+    }
+}
+
+void identity_set_add(struct identity_set *set, struct identity_entry *entry, struct enc *further)
+{
+    struct identity_terms terms;
+    identity_terms_of(entry->identity, &terms);
+    if (row_get(set, terms.all[0])->entry != NULL) {
+        return; /* two of the terms that were asked for were its */
+    }
+    for (uint32_t i = 0; i < terms.unique_count; i++) {
+        struct row *row = row_get(set, terms.all[i]);
+        if (row->entry == NULL) {
+            row_fill(set, row, entry, i == 0);
+        }
+    }
+    if (further != NULL) {
+        named_add(set, entry->identity, further);
+    }
+}
+
+void identity_set_answered(struct identity_set *set, struct slice terms)
+{
+    for (size_t at = 0; at < terms.len; at += IDENTITY_TERM_BYTES) {
+        row_get(set, term_at(terms, at))->is_wanted = false;
+    }
+}
+
+void identity_set_make_whole(struct identity_set *set)
+{
+    for (size_t i = 0; i < (size_t)1 << set->bits; i++) {
+        for (struct row *row = set->chains[i]; row != NULL; row = row->next) {
+            row->is_wanted = false;
+        }
+    }
+    enc_reset(&set->wanted);
+    set->is_whole = true;
+}
+
+size_t identity_set_bytes(const struct identity_set *set)
+{
+    return set->bytes;
 }
 
 size_t identity_set_count(const struct identity_set *set)
@@ -459,33 +405,39 @@ size_t identity_set_count(const struct identity_set *set)
     return set->count;
 }
 
-const struct identity *identity_set_at(const struct identity_set *set, size_t index)
+void identity_set_shrink(struct identity_set *set)
 {
-    ASSERT(index < set->count);
-    return &set->entries[index]->identity;
+    sweep(set, SWEEP_ABSENT | SWEEP_SESSIONS | (set->is_whole ? 0 : SWEEP_RECORDS));
 }
 
-const struct identity *identity_set_find(const struct identity_set *set, enum identity_kind kind, struct slice name)
+/* ---- for identity_login ---- */
+
+struct principal *identity_set_principal_kept(struct identity_set *set, struct identity_term term)
 {
-    const struct entry *entry = entry_find(set, kind, name);
-    return entry != NULL ? &entry->identity : NULL;
+    const struct row *row = row_find(set, term);
+    return row != NULL ? row->principal : NULL;
 }
 
-const struct identity *identity_set_key_owner(const struct identity_set *set, struct slice access_key)
+void identity_set_principal_keep(struct identity_set *set, struct identity_term term, struct principal *principal, size_t bytes)
 {
-    const struct index_row *row = index_find(set, BY_KEY, access_key);
-    return row != NULL ? &row->entry->identity : NULL;
+    struct row *row = row_get(set, term);
+    ASSERT(row->principal == NULL);
+    row->principal = principal;
+    row->principal_bytes = bytes;
+    set->bytes += bytes;
 }
 
-const struct identity *identity_set_email_owner(const struct identity_set *set, struct slice email)
+struct identity_entry *identity_set_session(struct identity_set *set, struct identity_term term, struct slice access_key,
+                                            struct slice token)
 {
-    const struct index_row *row = index_find(set, BY_EMAIL, email);
-    return row != NULL ? &row->entry->identity : NULL;
-}
-
-const struct principal *identity_set_principal(const struct identity *user)
-{
-    ASSERT(user->kind == IDENTITY_USER);
-    ASSERT(user->damage == ERRC_OK);
-    return &((const struct entry *)(const void *)((const char *)user - offsetof(struct entry, identity)))->principal;
+    const struct row *row = row_find(set, term);
+    if (row != NULL) {
+        return row->entry;
+    }
+    struct identity_entry *entry = identity_entry_session(access_key, token, set->config.token_key);
+    if (entry != NULL) {
+        row_fill(set, row_get(set, term), entry, true);
+        identity_entry_unref(entry);
+    }
+    return entry;
 }

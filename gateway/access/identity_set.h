@@ -1,56 +1,81 @@
 /*
- * identity_set - all users, groups and policies at one revision, ready to be asked who an access key or an account is.
+ * identity_set - the records of identities that have been asked for, by their terms.
  *
- * Made by one thread (create, add ..., finish), immutable from then on and shared by reference. Principals that it has given out
- * keep its memory; its secrets are wiped with its last reference. Pure.
+ * What is asked for and not known is noted as wanted. A set that has a `source` then fetches it at once and keeps all that it has given
+ * out: that of a verb, on a thread that may wait. One without answers "none" and counts a miss; its owner reads what is wanted
+ * (server/users/users_read.h) and asks again, and what it gave out is good until that reading. Who a key is: identity_login.h.
+ * Thread: one at a time. Pure.
  */
 #ifndef GATEWAY_ACCESS_IDENTITY_SET_H
 #define GATEWAY_ACCESS_IDENTITY_SET_H
 
-#include "gateway/access/identity_record.h"
-
-#define IDENTITIES_MAX 5000 /* that may be made: every gateway holds all of them */
+#include "gateway/access/identity_entry.h"
+#include "gateway/access/identity_term.h"
 
 struct identity_set;
 
-struct identity_set *identity_set_create(void); /* gives a reference */
-/* Takes a copy of the record. One that cannot be opened stays in the set, as damaged. */
-void identity_set_add(struct identity_set *set, struct slice record_name, struct slice record,
-                      const uint8_t key[SEALED_BOX_KEY_BYTES]);
-/* root: of the account that users may have joined; a reference is taken. */
-void identity_set_finish(struct identity_set *set, uint64_t revision, struct principal *root);
+/* False: enough. The identity is good for this call. */
+typedef bool identity_visit(void *data, const struct identity *identity);
 
-struct identity_set *identity_set_ref(struct identity_set *set);
-void identity_set_unref(struct identity_set *set); /* NULL is fine */
-
-/* ---- who asks ---- */
-
-struct identity_login {
-    struct principal *principal; /* a reference */
-    struct slice secret_key;     /* of the set */
+struct identity_source {
+    void (*fetch)(void *data, struct identity_set *set); /* what is wanted */
+    /* visit NULL: they are only counted. Returns how many there were. */
+    size_t (*walk)(void *data, struct identity_term term, struct slice after, identity_visit *visit, void *visit_data);
+    void *data;
 };
-/* False: no such key; or it, its user or one of his policies is out of use. The time does not depend on how much of a key is right. */
-bool identity_set_login(struct identity_set *set, struct slice access_key, uint64_t wall_ms, struct identity_login *ret_login);
 
-/* ---- who somebody is ---- */
+struct identity_set_config {
+    struct principal *root;                    /* a reference is taken */
+    uint8_t token_key[SEALED_BOX_KEY_BYTES];   /* seals tokens of sessions */
+    uint8_t root_mark[IDENTITY_TERM_BYTES];    /* changes with root's keys */
+    struct identity_source source;             /* fetch NULL: none */
+};
 
-/* The user whose account it is, or root. A reference; NULL: nobody's. */
-struct principal *identity_set_by_canonical_id(const struct identity_set *set, struct slice canonical_id);
-struct principal *identity_set_by_email(const struct identity_set *set, struct slice email); /* in any case */
-/* A canonical id, the ARN of a user, or the number of a user's account. */
-bool identity_set_exists(const struct identity_set *set, struct slice name);
+struct identity_set *identity_set_create(const struct identity_set_config *config);
+void identity_set_destroy(struct identity_set *set); /* NULL is fine */
+const struct identity_set_config *identity_set_config(const struct identity_set *set);
 
-/* ---- everything, for the admin verbs ---- */
+/* ---- questions ---- */
+
+/* NULL: there is none, or that is not known yet. */
+const struct identity *identity_set_get(struct identity_set *set, struct identity_term term);
+/* By its name in any case of letters; also the canned policies. */
+const struct identity *identity_set_find(struct identity_set *set, enum identity_kind kind, struct slice name);
+/* By the ARN of a user, group, role, policy or provider: exactly that. */
+const struct identity *identity_set_by_arn(struct identity_set *set, struct slice arn);
+/* Whose access key it is, in use or not. */
+const struct identity *identity_set_key_owner(struct identity_set *set, struct slice access_key);
+/* Grows with each question that could not be answered. */
+uint64_t identity_set_misses(const struct identity_set *set);
+
+/* With a source: the records that have the term, in order of "KIND/NAME", behind the one called so (empty: all). No canned policies. */
+size_t identity_set_walk(struct identity_set *set, struct identity_term term, struct slice after, identity_visit *visit, void *data);
+
+/* ---- for who reads the metadata ---- */
 
 uint64_t identity_set_revision(const struct identity_set *set);
-size_t identity_set_count(const struct identity_set *set);
-const struct identity *identity_set_at(const struct identity_set *set, size_t index); /* in order of kind and name */
-/* In any case of letters; NULL: there is none. */
-const struct identity *identity_set_find(const struct identity_set *set, enum identity_kind kind, struct slice name);
-/* Whose access key it is, in use or not; whose account has this e-mail address. */
-const struct identity *identity_set_key_owner(const struct identity_set *set, struct slice access_key);
-const struct identity *identity_set_email_owner(const struct identity_set *set, struct slice email);
-/* Of a user that is not damaged; no reference. */
-const struct principal *identity_set_principal(const struct identity *user);
+bool identity_set_is_whole(const struct identity_set *set);    /* it has every record: what is not there is absent */
+bool identity_set_wants(const struct identity_set *set);
+void identity_set_wanted_take(struct identity_set *set, struct enc *terms); /* appends them */
+void identity_set_unwant(struct identity_set *set);            /* they could not be read: whoever still wants one asks again */
+/* Forgets the records whose name has one of the `changed` terms (NULL: all), and what it found absent. */
+void identity_set_advance(struct identity_set *set, uint64_t revision, const struct slice *changed);
+/* Takes a reference. The terms of what the record names and the set does not know are appended to `further`, which may be NULL. */
+void identity_set_add(struct identity_set *set, struct identity_entry *entry, struct enc *further);
+void identity_set_answered(struct identity_set *set, struct slice terms); /* those that were not added are absent */
+void identity_set_make_whole(struct identity_set *set);        /* all records have been added */
+size_t identity_set_bytes(const struct identity_set *set);
+size_t identity_set_count(const struct identity_set *set);     /* of records and sessions */
+void identity_set_shrink(struct identity_set *set);            /* forgets all that it can read again */
+
+/* ---- for identity_login ---- */
+
+/* What was made of the records for this term: kept until one of them changes. NULL: nothing. No reference. */
+struct principal *identity_set_principal_kept(struct identity_set *set, struct identity_term term);
+void identity_set_principal_keep(struct identity_set *set, struct identity_term term, struct principal *principal,
+                                 size_t bytes); /* takes it */
+/* NULL: the token does not open. No reference. */
+struct identity_entry *identity_set_session(struct identity_set *set, struct identity_term term, struct slice access_key,
+                                            struct slice token);
 
 #endif

@@ -23,6 +23,7 @@ struct policy;
 enum policy_kind {
     POLICY_BUCKET,   /* names principals; every resource lies in the bucket */
     POLICY_IDENTITY, /* belongs to its principal and names none */
+    POLICY_TRUST,    /* of a role: names principals, and no resources */
 };
 
 struct policy_scope {
@@ -37,6 +38,9 @@ struct policy_scope {
     /* A bucket's policy that is to be stored, and is held to today's rules for conditions (S3-SURFACE B22). One read back from the store
      * may have been taken before there were any, and goes on as it did. */
     bool is_new;
+    /* An identity policy that was given through IAM, where "*" and NotAction allow iam: actions as well. In others they mean S3 and STS,
+     * as they did before there was any IAM. cairn: actions are allowed only by what names them. */
+    bool star_is_iam;
 };
 
 /*
@@ -55,6 +59,13 @@ struct policy_values {
     size_t count;
 };
 
+/* Which Allow of a policy that names principals counts. A Deny always does. */
+enum policy_naming {
+    POLICY_NAMES_ANYHOW,
+    POLICY_NAMES_HIM,     /* not by his account alone: as anybody, by his ARN or by that of his role */
+    POLICY_NAMES_HIS_ARN,
+};
+
 struct policy_request {
     struct slice action;               /* s3:GetObject */
     struct slice resource;             /* arn:aws:s3:::bucket, arn:aws:s3:::bucket/key; of ListBuckets arn:aws:s3:::* */
@@ -62,13 +73,18 @@ struct policy_request {
     /*
      * The values of a condition key of this request; false: the request does not have it. `key` is spelled as the policy spells it: compare
      * without regard to case. Asked only when a statement that fits otherwise depends on it. The keys that follow from the principal
-     * (aws:PrincipalArn, aws:PrincipalAccount, aws:PrincipalType, aws:userid, aws:username) are answered by the engine and never asked.
+     * (aws:PrincipalArn, aws:PrincipalAccount, aws:PrincipalType, aws:userid, aws:username, his `keys`) are answered by the engine and
+     * never asked.
      */
     bool (*value)(void *data, struct slice key, struct policy_values *ret);
     void *data;
     /* Not empty: the store itself asks, under this name (s3.amazonaws.com), and `principal` is the anonymous one. An Allow counts only
      * where it names the service: what is given to the public depends on blocks that are not asked here. */
     struct slice service;
+    /* Not empty: somebody asks whom this provider (its ARN) vouches for. Likewise. */
+    struct slice provider;
+    enum policy_naming naming;
+    bool is_limit;                     /* the policy gives nothing: its "*" is every action */
 };
 
 enum policy_effect { POLICY_NONE, POLICY_ALLOW, POLICY_DENY };
@@ -92,7 +108,11 @@ bool policy_wants(const struct policy *policy, const char *prefix);
 /* Public in the sense of "Blocking public access", The meaning of "public": some Allow is not tied to fixed values. */
 bool policy_is_public(const struct policy *policy);
 
-/* Ready-made identity policies: readwrite, readonly, writeonly, consoleAdmin, diagnostics. NULL: no such name. */
-const char *policy_canned(struct slice name);
+size_t policy_bytes(const struct policy *policy); /* of memory; NULL: 0 */
+
+/* Ready-made identity policies: readwrite, readonly ... as MinIO has them, aws/AmazonS3FullAccess ... as AWS has. */
+#define POLICY_CANNED_COUNT 10
+const char *policy_canned(struct slice name); /* NULL: no such name */
+const char *policy_canned_name(size_t index);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * policy_canned - identity policies that everybody needs, under the names that MinIO's administrators know.
+ * policy_canned - identity policies that everybody needs, under the names that MinIO's and AWS's administrators know.
  *
- * They speak of S3 only: the administration of Cairn has its own door and its own keys. So consoleAdmin is every S3 action, and diagnostics
- * reads the configuration of buckets but no object.
+ * MinIO's speak of S3 only: the administration of Cairn has its own door and its own keys. So consoleAdmin is every S3 action, and
+ * diagnostics reads the configuration of buckets but no object.
  */
 #include "gateway/access/policy.h"
 
@@ -20,7 +20,18 @@ static const struct {
     { "writeonly", STATEMENT("\"s3:PutObject\"", EVERYTHING) },
     { "consoleAdmin", STATEMENT("\"s3:*\"", EVERYTHING) },
     { "diagnostics", STATEMENT("\"s3:GetBucket*\",\"s3:Get*Configuration\",\"s3:ListAllMyBuckets\"", EVERYTHING) },
+    { "aws/AdministratorAccess", STATEMENT("\"s3:*\",\"iam:*\",\"sts:*\"", "\"*\"") },
+    { "aws/AmazonS3FullAccess", STATEMENT("\"s3:*\"", "\"*\"") },
+    { "aws/AmazonS3ReadOnlyAccess", STATEMENT("\"s3:Get*\",\"s3:List*\"", "\"*\"") },
+    { "aws/IAMFullAccess", STATEMENT("\"iam:*\"", "\"*\"") },
+    { "aws/IAMReadOnlyAccess", STATEMENT("\"iam:Get*\",\"iam:List*\",\"iam:Simulate*\"", "\"*\"") },
 };
+_Static_assert(sizeof(canned) / sizeof(canned[0]) == POLICY_CANNED_COUNT, "policy.h counts them");
+
+const char *policy_canned_name(size_t index)
+{
+    return canned[index].name;
+}
 
 const char *policy_canned(struct slice name)
 {

@@ -14,9 +14,9 @@ enum policy_principal_form {
     POLICY_PRINCIPAL_ANYONE,    /* "*", also those who don't sign */
     POLICY_PRINCIPAL_ACCOUNT,   /* account number; its root's ARN means the same */
     POLICY_PRINCIPAL_CANONICAL, /* canonical id of an account */
-    POLICY_PRINCIPAL_ARN,       /* of one user */
+    POLICY_PRINCIPAL_ARN,       /* of one user, role or session */
     POLICY_PRINCIPAL_USER_NAME, /* arn:aws:iam:::user/NAME, whatever his account */
-    POLICY_PRINCIPAL_FEDERATED, /* nobody who signs with a key, and no fixed principal either */
+    POLICY_PRINCIPAL_FEDERATED, /* a provider's ARN: nobody who signs with a key, and no fixed principal either */
     POLICY_PRINCIPAL_SERVICE,   /* of AWS: nobody here */
 };
 
@@ -50,6 +50,7 @@ struct policy_statement {
 struct policy {
     struct arena arena;
     enum policy_kind kind;
+    bool star_is_iam;
     struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;

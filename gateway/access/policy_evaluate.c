@@ -10,8 +10,8 @@ static bool principal_is(const struct policy_principal *named, const struct prin
     case POLICY_PRINCIPAL_ANYONE: return true;
     case POLICY_PRINCIPAL_ACCOUNT: return slice_equal(named->name, principal->account.number);
     case POLICY_PRINCIPAL_CANONICAL: return slice_equal(named->name, principal->account.canonical_id);
-    case POLICY_PRINCIPAL_ARN: return slice_equal(named->name, principal->arn);
-    case POLICY_PRINCIPAL_USER_NAME: return slice_equal(named->name, principal->name);
+    case POLICY_PRINCIPAL_ARN: return slice_equal(named->name, principal->arn) || slice_equal(named->name, principal->role_arn);
+    case POLICY_PRINCIPAL_USER_NAME: return principal->kind == PRINCIPAL_USER && slice_equal(named->name, principal_full_name(principal));
     case POLICY_PRINCIPAL_FEDERATED:
     case POLICY_PRINCIPAL_SERVICE: break;
     }
@@ -25,24 +25,36 @@ static bool principal_spared(const struct policy_principal *named, const struct 
     return principal_is(named, principal) && (!is_account || principal->kind == PRINCIPAL_ROOT || principal->owns_account);
 }
 
-static bool principals_match(const struct policy_principals *principals, const struct principal *principal)
+static bool names_enough(const struct policy_principal *named, const struct principal *principal, enum policy_naming naming)
+{
+    switch (naming) {
+    case POLICY_NAMES_ANYHOW: break;
+    case POLICY_NAMES_HIM: return named->form != POLICY_PRINCIPAL_ACCOUNT && named->form != POLICY_PRINCIPAL_CANONICAL;
+    case POLICY_NAMES_HIS_ARN: return named->form == POLICY_PRINCIPAL_USER_NAME || slice_equal(named->name, principal->arn);
+    }
+    return true;
+}
+
+static bool principals_match(const struct policy_principals *principals, const struct principal *principal, enum policy_naming naming)
 {
     for (size_t i = 0; i < principals->count; i++) {
         const struct policy_principal *named = &principals->items[i];
-        if (principals->negated ? principal_spared(named, principal) : principal_is(named, principal)) {
+        if (principals->negated ? principal_spared(named, principal)
+                                : principal_is(named, principal) && names_enough(named, principal, naming)) {
             return !principals->negated;
         }
     }
     return principals->negated;
 }
 
-static bool service_match(const struct policy_statement *statement, struct slice service)
+/* Of a service or a provider. */
+static bool outsider_match(const struct policy_statement *statement, enum policy_principal_form form, struct slice name)
 {
     const struct policy_principals *principals = &statement->principals;
     bool is_named = false, is_anyone = false;
     for (size_t i = 0; i < principals->count; i++) {
         const struct policy_principal *named = &principals->items[i];
-        is_named = is_named || (named->form == POLICY_PRINCIPAL_SERVICE && slice_equal(named->name, service));
+        is_named = is_named || (named->form == form && slice_equal(named->name, name));
         is_anyone = is_anyone || named->form == POLICY_PRINCIPAL_ANYONE;
     }
     return statement->effect == POLICY_DENY ? (is_named || is_anyone) != principals->negated : is_named && !principals->negated;
@@ -50,8 +62,40 @@ static bool service_match(const struct policy_statement *statement, struct slice
 
 static bool asker_match(const struct policy_statement *statement, const struct policy_request *request)
 {
-    return request->service.len > 0 ? service_match(statement, request->service)
-                                    : principals_match(&statement->principals, request->principal);
+    if (request->service.len > 0) {
+        return outsider_match(statement, POLICY_PRINCIPAL_SERVICE, request->service);
+    }
+    if (request->provider.len > 0) {
+        return outsider_match(statement, POLICY_PRINCIPAL_FEDERATED, request->provider);
+    }
+    const enum policy_naming naming = statement->effect == POLICY_ALLOW ? request->naming : POLICY_NAMES_ANYHOW;
+    return principals_match(&statement->principals, request->principal, naming);
+}
+
+static bool key_starts(struct slice key, const char *prefix)
+{
+    size_t len = strlen(prefix);
+    return key.len >= len && strncasecmp((const char *)key.data, prefix, len) == 0;
+}
+
+/* The service that an Allow has to name to give this action (struct policy_scope); NULL: "*" will do. */
+static const char *service_to_name(const struct policy *policy, const struct policy_request *request)
+{
+    if (request->is_limit || slice_starts(request->action, slice_str("s3:"))) {
+        return NULL;
+    }
+    return key_starts(request->action, "cairn:") ? "cairn:" : !policy->star_is_iam && key_starts(request->action, "iam:") ? "iam:" : NULL;
+}
+
+static bool action_is_named(const struct policy_patterns *actions, struct policy_view *view, const char *service)
+{
+    for (size_t i = 0; i < actions->count && !actions->negated; i++) {
+        const struct slice pattern = actions->items[i].text;
+        if (key_starts(pattern, service) && policy_text_matches(pattern, view->request->action, true, &view->steps)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool patterns_match(const struct policy_patterns *patterns, struct policy_view *view, struct slice text, bool any_case)
@@ -69,8 +113,10 @@ static bool patterns_match(const struct policy_patterns *patterns, struct policy
 static bool statement_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
 {
     const struct policy_request *request = view->request;
-    if (!patterns_match(&statement->actions, view, request->action, true)
-        || (policy->kind == POLICY_BUCKET && !asker_match(statement, request))
+    const char *service = statement->effect == POLICY_ALLOW ? service_to_name(policy, request) : NULL;
+    if (!(service != NULL ? action_is_named(&statement->actions, view, service)
+                          : patterns_match(&statement->actions, view, request->action, true))
+        || (policy->kind != POLICY_IDENTITY && !asker_match(statement, request))
         || !patterns_match(&statement->resources, view, request->resource, false)) {
         return false;
     }
@@ -98,12 +144,6 @@ struct policy_decision policy_evaluate(const struct policy *policy, const struct
     }
     policy_view_done(&view);
     return decision;
-}
-
-static bool key_starts(struct slice key, const char *prefix)
-{
-    size_t len = strlen(prefix);
-    return key.len >= len && strncasecmp((const char *)key.data, prefix, len) == 0;
 }
 
 static bool patterns_want(const struct policy_pattern *patterns, size_t count, const char *prefix)

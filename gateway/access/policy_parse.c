@@ -6,6 +6,7 @@
 
 /* A policy of POLICY_TEXT_BYTES_MAX made of the shortest elements there are needs less than half of this. */
 #define POLICY_ARENA_BYTES ((size_t)1024 * 1024)
+#define ARENA_SLACK_BYTES 4096 /* its last block */
 
 enum errc policy_too_large(const struct policy_parser *parser)
 {
@@ -97,6 +98,11 @@ static enum errc parse_subject(struct policy_parser *parser, const json_t *state
     const json_t *actions = NULL;
     const json_t *resources = NULL;
     enum errc rc = find_element(parser, statement, "Action", "NotAction", &actions, &ret->actions.negated);
+    if (rc == ERRC_OK && parser->scope->kind == POLICY_TRUST) {
+        bool named = json_object_get(statement, "Resource") != NULL || json_object_get(statement, "NotResource") != NULL;
+        ret->resources.negated = true; /* of none: it holds for its role */
+        return named ? refuse(parser, "Has prohibited field Resource") : policy_parse_actions(parser, actions, &ret->actions);
+    }
     if (rc == ERRC_OK) {
         rc = find_element(parser, statement, "Resource", "NotResource", &resources, &ret->resources.negated);
     }
@@ -202,6 +208,7 @@ enum errc policy_parse(struct slice text, const struct policy_scope *scope, stru
     }
     struct policy *policy = mem_zalloc(sizeof(*policy));
     policy->kind = scope->kind;
+    policy->star_is_iam = scope->star_is_iam;
     arena_init(&policy->arena, POLICY_ARENA_BYTES);
     parser.policy = policy;
     json_t *document = load(text);
@@ -223,4 +230,9 @@ void policy_name_set(struct policy *policy, struct slice name)
 struct slice policy_name(const struct policy *policy)
 {
     return policy->name;
+}
+
+size_t policy_bytes(const struct policy *policy)
+{
+    return policy != NULL ? sizeof(*policy) + policy->arena.used_bytes + ARENA_SLACK_BYTES : 0;
 }

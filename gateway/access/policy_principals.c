@@ -33,7 +33,7 @@ static bool arn_parse(struct slice arn, struct slice rest, struct policy_princip
     bool is_account = slice_equal_str(name, ":root");
     *ret = (struct policy_principal){ is_account ? POLICY_PRINCIPAL_ACCOUNT : POLICY_PRINCIPAL_ARN, is_account ? number : arn };
     bool is_named = false;
-    const char *const kinds[] = { ":user/", ":role/", ":assumed-role/" };
+    const char *const kinds[] = { ":user/", ":role/", ":assumed-role/", ":federated-user/" };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         is_named = is_named || (name.len > strlen(kinds[i]) && slice_starts(name, slice_str(kinds[i])));
     }

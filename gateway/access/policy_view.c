@@ -21,6 +21,8 @@ static struct slice principal_type(const struct principal *principal)
     case PRINCIPAL_ANONYMOUS: return slice_str("Anonymous");
     case PRINCIPAL_USER: return slice_str("User");
     case PRINCIPAL_ROOT: return slice_str("Account");
+    case PRINCIPAL_ROLE: return slice_str("AssumedRole");
+    case PRINCIPAL_FEDERATED: return slice_str("FederatedUser");
     }
     return SLICE_EMPTY;
 }
@@ -39,7 +41,7 @@ static bool principal_value(const struct principal *principal, struct slice key,
     } rows[] = {
         { "aws:username", principal->name },
         { "aws:userid", principal_user_id(principal) },
-        { "aws:PrincipalArn", principal->arn },
+        { "aws:PrincipalArn", principal->role_arn.len > 0 ? principal->role_arn : principal->arn },
         { "aws:PrincipalAccount", principal->account.number },
         { "aws:PrincipalType", principal_type(principal) },
     };
@@ -58,6 +60,13 @@ bool policy_view_values(const struct policy_view *view, struct slice key, struct
     if (principal_value(view->request->principal, key, room)) {
         *ret = (struct policy_values){ room, room->len > 0 ? 1 : 0 };
         return ret->count > 0;
+    }
+    const struct principal *principal = view->request->principal;
+    for (size_t i = 0; i < principal->key_count; i++) {
+        if (policy_names_equal(key, principal->keys[i].name)) {
+            *ret = (struct policy_values){ principal->keys[i].values, principal->keys[i].count };
+            return true;
+        }
     }
     return view->request->value(view->request->data, key, ret) && ret->count > 0;
 }

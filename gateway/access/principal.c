@@ -8,6 +8,8 @@
 
 #include <stdio.h>
 
+#define SHORT_TEXT_BYTES_MAX 128 /* that a journal keeps */
+
 static void stays(struct principal *principal)
 {
     (void)principal; /* static */
@@ -17,6 +19,19 @@ struct principal *principal_anonymous(void)
 {
     static struct principal nobody = { .references = 1, .kind = PRINCIPAL_ANONYMOUS, .destroy = stays };
     return principal_ref(&nobody);
+}
+
+struct slice principal_short_text(const struct principal *principal)
+{
+    switch (principal->kind) {
+    case PRINCIPAL_ANONYMOUS: return slice_str("anonymous");
+    case PRINCIPAL_ROOT: return slice_str(ACCOUNT_ROOT_NAME);
+    case PRINCIPAL_USER: return principal_full_name(principal);
+    case PRINCIPAL_ROLE:
+    case PRINCIPAL_FEDERATED: break;
+    }
+    const struct slice text = slice_skip(principal->arn, strlen("arn:aws:sts:::") + ACCOUNT_NUMBER_BYTES);
+    return slice_of(text.data, text.len < SHORT_TEXT_BYTES_MAX ? text.len : SHORT_TEXT_BYTES_MAX);
 }
 
 void account_canonical_id(struct slice account_number, char ret_text[CANONICAL_ID_BYTES + 1])

@@ -28,7 +28,8 @@ static bool claim_credential(struct slice text, struct auth_claim *claim)
 }
 
 /* The fixed parts of the scope, each with words of its own where it is wrong: who signs by hand has nothing else to go by. */
-static bool claim_scope(const struct auth_claim *claim, const char *start, struct arena *arena, const char **ret_message)
+static bool claim_scope(const struct auth_claim *claim, const char *service, const char *start, struct arena *arena,
+                        const char **ret_message)
 {
     bool is_day = claim->day.len == 8;
     for (size_t i = 0; i < claim->day.len; i++) {
@@ -37,9 +38,9 @@ static bool claim_scope(const struct auth_claim *claim, const char *start, struc
     if (!is_day) {
         *ret_message = arena_format(arena, "%s; incorrect date format \"%.*s\". The date of a credential has the form \"yyyyMMdd\".", start,
                                     (int)claim->day.len, (const char *)claim->day.data);
-    } else if (!slice_equal_str(claim->service, "s3")) {
-        *ret_message = arena_format(arena, "%s; incorrect service \"%.*s\". This endpoint belongs to \"s3\".", start,
-                                    (int)claim->service.len, (const char *)claim->service.data);
+    } else if (!slice_equal_str(claim->service, service)) {
+        *ret_message = arena_format(arena, "%s; incorrect service \"%.*s\". This endpoint belongs to \"%s\".", start,
+                                    (int)claim->service.len, (const char *)claim->service.data, service);
     } else if (!slice_equal_str(claim->terminator, "aws4_request")) {
         *ret_message = arena_format(arena, "%s; incorrect terminal \"%.*s\". This endpoint uses \"aws4_request\".", start,
                                     (int)claim->terminator.len, (const char *)claim->terminator.data);
@@ -129,8 +130,8 @@ static bool claim_date(const struct s3_request *request, struct auth_claim *clai
     return true;
 }
 
-enum s3_error auth_claim_header(const struct s3_request *request, struct slice authorization, struct auth_claim *ret,
-                                struct s3_error_info *err)
+enum s3_error auth_claim_header(const struct auth_config *config, const struct s3_request *request, struct slice authorization,
+                                struct auth_claim *ret, struct s3_error_info *err)
 {
     struct auth_claim claim = { .form = AUTH_FORM_HEADER };
     struct slice credential = SLICE_EMPTY;
@@ -146,7 +147,7 @@ enum s3_error auth_claim_header(const struct s3_request *request, struct slice a
     if (!claim_signed_names(claim.signed_names) || claim.signature.len == 0) { /* any other text is a signature that does not match */
         return claim_malformed(err, NULL);
     }
-    if (!claim_scope(&claim, IN_HEADER, request->arena, &message)) {
+    if (!claim_scope(&claim, auth_service(config), IN_HEADER, request->arena, &message)) {
         return claim_malformed(err, message);
     }
     if (!claim_date(request, &claim)) {
@@ -155,7 +156,8 @@ enum s3_error auth_claim_header(const struct s3_request *request, struct slice a
     if (!claim_day(&claim, IN_HEADER, request->arena, &message)) {
         return claim_malformed(err, message);
     }
-    if (!s3_header_get(request, "x-amz-content-sha256", &claim.payload)) {
+    claim.payload = config->body_hex;
+    if (claim.payload.len == 0 && !s3_header_get(request, "x-amz-content-sha256", &claim.payload)) {
         return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Missing required header for this request: x-amz-content-sha256");
     }
     claim.payload = s3_trim(claim.payload);
@@ -194,7 +196,8 @@ static struct slice claim_any_payload(const struct s3_request *request)
     return s3_value_get(request, "x-amz-content-sha256", &value) ? value : slice_str("UNSIGNED-PAYLOAD");
 }
 
-enum s3_error auth_claim_query(const struct s3_request *request, struct auth_claim *ret, struct s3_error_info *err)
+enum s3_error auth_claim_query(const struct auth_config *config, const struct s3_request *request, struct auth_claim *ret,
+                               struct s3_error_info *err)
 {
     static const char *const names[] = { "X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Expires",
                                          "X-Amz-SignedHeaders", "X-Amz-Signature" };
@@ -211,7 +214,7 @@ enum s3_error auth_claim_query(const struct s3_request *request, struct auth_cla
         return claim_query_error(err, IN_QUERY "; the Credential is mal-formed; "
                                                "expecting \"<YOUR-AKID>/YYYYMMDD/REGION/s3/aws4_request\".");
     }
-    if (!claim_scope(&claim, IN_QUERY, request->arena, &message)) {
+    if (!claim_scope(&claim, auth_service(config), IN_QUERY, request->arena, &message)) {
         return claim_query_error(err, message);
     }
     claim.signed_names = claim_param(request, "X-Amz-SignedHeaders");
@@ -229,7 +232,7 @@ enum s3_error auth_claim_query(const struct s3_request *request, struct auth_cla
     if (!claim_expires(claim_param(request, "X-Amz-Expires"), &claim.expires_seconds)) {
         return claim_query_error(err, "X-Amz-Expires must be between 0 and 604800 seconds");
     }
-    claim.payload = claim_any_payload(request);
+    claim.payload = config->body_hex.len > 0 ? config->body_hex : claim_any_payload(request);
     *ret = claim;
     return S3_ERROR_NONE;
 }
@@ -250,7 +253,7 @@ static enum s3_error claim_form_scope(struct slice credential, struct slice date
                                       struct s3_error_info *err)
 {
     const char *message = IN_QUERY "; the Credential is mal-formed; expecting \"<YOUR-AKID>/YYYYMMDD/REGION/s3/aws4_request\".";
-    if (!claim_credential(credential, claim) || !claim_scope(claim, IN_QUERY, arena, &message)) {
+    if (!claim_credential(credential, claim) || !claim_scope(claim, "s3", IN_QUERY, arena, &message)) {
         return s3_fail_argument(err, message, "X-Amz-Credential", credential);
     }
     if (!s3_time_parse_basic(date, &claim->date_ms)) {
@@ -370,10 +373,9 @@ enum s3_error auth_claim_region(const struct auth_claim *claim, const struct aut
     if (slice_equal(claim->region, config->region) || (config->any_region && claim->region.len <= 64)) {
         return S3_ERROR_NONE;
     }
-    if (!auth_key_known(config, claim->access_key)) { /* which comes before the region */
-        (void)s3_fail(err, S3_ERROR_INVALID_ACCESS_KEY_ID, NULL); /* returned below, with an element */
-        s3_error_add(err, "AWSAccessKeyId", claim->access_key);
-        return S3_ERROR_INVALID_ACCESS_KEY_ID;
+    enum s3_error code = auth_key_check(config, claim->access_key, err); /* which comes before the region */
+    if (code != S3_ERROR_NONE) {
+        return code;
     }
     const char *start = claim->form == AUTH_FORM_HEADER ? IN_HEADER : IN_QUERY;
     const char *message = arena_format(arena, "%s; the region '%.*s' is wrong; expecting '%.*s'", start, (int)claim->region.len,
@@ -381,7 +383,7 @@ enum s3_error auth_claim_region(const struct auth_claim *claim, const struct aut
     if (claim->form == AUTH_FORM_POST) {
         return s3_fail_argument(err, message, "X-Amz-Credential", claim->region);
     }
-    enum s3_error code =
+    code =
         s3_fail(err, claim->form == AUTH_FORM_PRESIGNED ? S3_ERROR_AUTHORIZATION_QUERY_PARAMETERS : S3_ERROR_AUTHORIZATION_HEADER_MALFORMED,
                 message);
     s3_error_add(err, "Region", config->region);

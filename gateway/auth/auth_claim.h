@@ -31,10 +31,10 @@ struct auth_claim {
 
 /* Authorization: AWS4-HMAC-SHA256 ... AuthorizationHeaderMalformed, AccessDenied (no date),
  * InvalidRequest (no x-amz-content-sha256). */
-MUST_CHECK enum s3_error auth_claim_header(const struct s3_request *request, struct slice authorization,
+MUST_CHECK enum s3_error auth_claim_header(const struct auth_config *config, const struct s3_request *request, struct slice authorization,
                                            struct auth_claim *ret, struct s3_error_info *err);
 /* X-Amz-* in the query. AuthorizationQueryParametersError. */
-MUST_CHECK enum s3_error auth_claim_query(const struct s3_request *request, struct auth_claim *ret,
+MUST_CHECK enum s3_error auth_claim_query(const struct auth_config *config, const struct s3_request *request, struct auth_claim *ret,
                                           struct s3_error_info *err);
 /* Fields of a form with a policy (S3-SURFACE 2.9). InvalidArgument: one is missing or malformed. */
 MUST_CHECK enum s3_error auth_claim_form(const struct s3_form *form, struct arena *arena, struct auth_claim *ret,

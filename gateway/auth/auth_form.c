@@ -35,16 +35,13 @@ static enum s3_error form_unsigned(struct form_run *run)
     return S3_ERROR_NONE;
 }
 
-/* What comes of a signature. Session tokens are not issued yet, so any is one too many. */
-static enum s3_error form_judge(struct form_run *run, const struct auth_claim *claim, bool is_known, bool is_equal)
+/* What comes of a signature. */
+static enum s3_error form_judge(struct form_run *run, const struct auth_claim *claim, const struct auth_identity *identity, bool is_equal)
 {
-    struct slice token;
     enum s3_error code = S3_ERROR_NONE;
-    if (!is_known) {
-        code = s3_fail(run->err, S3_ERROR_INVALID_ACCESS_KEY_ID, NULL);
-        s3_error_add(run->err, "AWSAccessKeyId", claim->access_key);
-    } else if (s3_form_get(run->form, "x-amz-security-token", &token)) {
-        code = s3_fail(run->err, S3_ERROR_INVALID_TOKEN, NULL);
+    run->result.principal = identity->principal;
+    if (identity->refusal != S3_ERROR_NONE) {
+        code = auth_identity_refuse(identity, claim->access_key, run->err);
     } else if (!is_equal) {
         code = s3_fail(run->err, S3_ERROR_SIGNATURE_DOES_NOT_MATCH, NULL);
         s3_error_add(run->err, "AWSAccessKeyId", claim->access_key);
@@ -58,6 +55,13 @@ static enum s3_error form_judge(struct form_run *run, const struct auth_claim *c
     return code;
 }
 
+static struct auth_signatory form_signatory(const struct form_run *run, const struct auth_claim *claim)
+{
+    struct auth_signatory who = { .access_key = claim->access_key };
+    who.has_token = s3_form_get(run->form, "x-amz-security-token", &who.token);
+    return who;
+}
+
 static enum s3_error form_signed(struct form_run *run)
 {
     struct auth_claim claim;
@@ -66,10 +70,11 @@ static enum s3_error form_signed(struct form_run *run)
         auth_claim_region(&claim, run->config, run->arena, run->err) != S3_ERROR_NONE) {
         return run->err->code;
     }
-    bool is_known = auth_key_find(run->config, claim.access_key, claim.day, claim.region, run->result.signing_key,
-                                  &run->result.principal);
+    struct auth_identity identity;
+    const struct auth_signatory who = form_signatory(run, &claim);
+    auth_key_find(run->config, &who, claim.day, claim.region, run->result.signing_key, &identity);
     auth_signature(run->result.signing_key, run->policy, computed);
-    return form_judge(run, &claim, is_known, auth_signature_equal(claim.signature, computed));
+    return form_judge(run, &claim, &identity, auth_signature_equal(claim.signature, computed));
 }
 
 static enum s3_error form_signed_v2(struct form_run *run)
@@ -84,11 +89,11 @@ static enum s3_error form_signed_v2(struct form_run *run)
     if (auth_claim_form_v2(run->form, run->arena, &claim, run->err) != S3_ERROR_NONE) {
         return run->err->code;
     }
-    bool is_known = auth_identity_find(run->config, claim.access_key, &identity);
+    const struct auth_signatory who = form_signatory(run, &claim);
+    auth_identity_find(run->config, &who, &identity);
     auth_sigv2_sign(slice_of(identity.secret, identity.secret_len), run->policy, computed);
     mem_wipe(identity.secret, sizeof(identity.secret));
-    run->result.principal = identity.principal;
-    return form_judge(run, &claim, is_known, auth_text_equal(claim.signature, slice_of(computed, AUTH_SIGV2_BYTES)));
+    return form_judge(run, &claim, &identity, auth_text_equal(claim.signature, slice_of(computed, AUTH_SIGV2_BYTES)));
 }
 
 static bool form_has(const struct form_run *run, const char *const *names)

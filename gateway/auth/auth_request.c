@@ -68,7 +68,7 @@ static enum s3_error run_scheme_header(struct auth_run *run, struct slice author
         size_t len = space == NULL ? authorization.len : (size_t)(space - authorization.data);
         return s3_fail_argument(run->err, "Unsupported Authorization Type", "Authorization", slice_of(authorization.data, len));
     }
-    return auth_claim_header(run->request, authorization, &run->claim, run->err);
+    return auth_claim_header(run->config, run->request, authorization, &run->claim, run->err);
 }
 
 static enum s3_error run_scheme_query(struct auth_run *run)
@@ -77,7 +77,7 @@ static enum s3_error run_scheme_query(struct auth_run *run)
     if (algorithm == NULL || !slice_equal_str(algorithm->value, "AWS4-HMAC-SHA256")) {
         return s3_fail(run->err, S3_ERROR_AUTHORIZATION_QUERY_PARAMETERS, "X-Amz-Algorithm only supports \"AWS4-HMAC-SHA256\"");
     }
-    return auth_claim_query(run->request, &run->claim, run->err);
+    return auth_claim_query(run->config, run->request, &run->claim, run->err);
 }
 
 static bool run_is_credential(struct slice param_name)
@@ -316,9 +316,8 @@ static enum s3_error run_scope(struct auth_run *run)
     if (code != S3_ERROR_NONE) {
         return code;
     }
-    int len = snprintf(run->result.scope, sizeof(run->result.scope), "%.8s/%.*s/s3/aws4_request",
-                       (const char *)run->claim.day.data, (int)run->claim.region.len,
-                       (const char *)run->claim.region.data);
+    int len = snprintf(run->result.scope, sizeof(run->result.scope), "%.8s/%.*s/%s/aws4_request", (const char *)run->claim.day.data,
+                       (int)run->claim.region.len, (const char *)run->claim.region.data, auth_service(run->config));
     if (len < 0 || (size_t)len >= sizeof(run->result.scope)) {
         return s3_fail(run->err, S3_ERROR_AUTHORIZATION_HEADER_MALFORMED, NULL);
     }
@@ -346,22 +345,22 @@ static enum s3_error run_mismatch(struct auth_run *run, struct slice canonical, 
     return code;
 }
 
-static bool run_has_token(const struct auth_run *run)
+static struct auth_signatory run_signatory(const struct auth_run *run)
 {
-    struct slice token;
-    return s3_header_get(run->request, "x-amz-security-token", &token) || s3_value_get(run->request, "x-amz-security-token", &token);
+    struct auth_signatory who = { .access_key = run->claim.access_key };
+    who.has_token = s3_header_get(run->request, "x-amz-security-token", &who.token) ||
+                    s3_value_get(run->request, "x-amz-security-token", &who.token);
+    who.token = s3_trim(who.token);
+    return who;
 }
 
-/* What comes of a signature, in the order in which S3 tells it. Session tokens are not issued yet, so any is one too many. */
-static enum s3_error run_judge(struct auth_run *run, bool is_known, bool is_equal, struct slice canonical, struct slice to_sign)
+/* What comes of a signature, in the order in which S3 tells it. */
+static enum s3_error run_judge(struct auth_run *run, const struct auth_identity *identity, bool is_equal, struct slice canonical,
+                               struct slice to_sign)
 {
-    if (!is_known) {
-        enum s3_error code = s3_fail(run->err, S3_ERROR_INVALID_ACCESS_KEY_ID, NULL);
-        s3_error_add(run->err, "AWSAccessKeyId", run->claim.access_key);
-        return code;
-    }
-    if (run_has_token(run)) {
-        return s3_fail(run->err, S3_ERROR_INVALID_TOKEN, NULL);
+    run->result.principal = identity->principal;
+    if (identity->refusal != S3_ERROR_NONE) {
+        return auth_identity_refuse(identity, run->claim.access_key, run->err);
     }
     return is_equal ? S3_ERROR_NONE : run_mismatch(run, canonical, to_sign);
 }
@@ -382,8 +381,9 @@ static bool run_signs(struct auth_run *run, const struct s3_request *request, st
 /* Unknown keys run the same steps with nobody's secret and are told apart only at the end. */
 static enum s3_error run_verify(struct auth_run *run)
 {
-    bool is_known = auth_key_find(run->config, run->claim.access_key, run->claim.day, run->claim.region, run->result.signing_key,
-                                  &run->result.principal);
+    struct auth_identity identity;
+    const struct auth_signatory who = run_signatory(run);
+    auth_key_find(run->config, &who, run->claim.day, run->claim.region, run->result.signing_key, &identity);
     struct enc canonical = ENC_INIT;
     struct enc to_sign = ENC_INIT;
     bool is_equal = run_signs(run, run->request, &canonical, &to_sign);
@@ -393,7 +393,7 @@ static enum s3_error run_verify(struct auth_run *run)
         is_equal = run_signs(run, &unsorted, &canonical, &to_sign);
     }
 
-    enum s3_error code = run_judge(run, is_known, is_equal, enc_slice(&canonical), enc_slice(&to_sign));
+    enum s3_error code = run_judge(run, &identity, is_equal, enc_slice(&canonical), enc_slice(&to_sign));
     if (code == S3_ERROR_NONE && auth_payload_has_chunk_signatures(run->result.payload)) {
         run->result.arena = run->request->arena;
         run->result.canonical = arena_copy(run->request->arena, enc_slice(&canonical)); /* without, a refusal says less */
@@ -407,7 +407,8 @@ static enum s3_error run_verify(struct auth_run *run)
 static enum s3_error run_verify_v2(struct auth_run *run)
 {
     struct auth_identity identity;
-    bool is_known = auth_identity_find(run->config, run->claim.access_key, &identity);
+    const struct auth_signatory who = run_signatory(run);
+    auth_identity_find(run->config, &who, &identity);
     bool is_equal = false;
     struct enc shown = ENC_INIT; /* the simplest style */
     for (unsigned style = AUTH_SIGV2_STYLES; style-- > 0;) {
@@ -418,8 +419,7 @@ static enum s3_error run_verify_v2(struct auth_run *run)
         is_equal = (auth_text_equal(run->claim.signature, slice_of(computed, AUTH_SIGV2_BYTES)) && is_style) || is_equal;
     }
     mem_wipe(identity.secret, sizeof(identity.secret));
-    run->result.principal = identity.principal;
-    enum s3_error code = run_judge(run, is_known, is_equal, SLICE_EMPTY, enc_slice(&shown));
+    enum s3_error code = run_judge(run, &identity, is_equal, SLICE_EMPTY, enc_slice(&shown));
     enc_free(&shown);
     return code;
 }

@@ -32,6 +32,8 @@ struct auth_identity {
     char secret[AUTH_SECRET_BYTES_MAX];
     size_t secret_len;
     struct principal *principal; /* whose key it is */
+    enum s3_error refusal;       /* where it is nobody's; NONE: InvalidAccessKeyId. SlowDown: that has to be read first */
+    const char *why;             /* the refusal's message (static), or NULL */
 };
 
 struct auth_identities {
@@ -39,6 +41,8 @@ struct auth_identities {
      * and releases the principal. */
     bool (*find)(void *data, struct slice access_key, struct auth_identity *ret_identity);
     void *data;
+    /* The same for a key that comes with a session token. NULL: there are none. */
+    bool (*find_session)(void *data, struct slice access_key, struct slice token, struct auth_identity *ret_identity);
 };
 
 struct auth_key_cache; /* auth_sigv4.h */
@@ -51,7 +55,14 @@ struct auth_config {
     bool accepts_v2;                    /* signature version 2, else InvalidRequest */
     bool allow_anonymous;               /* no credentials at all: principal_anonymous(); else AccessDenied */
     struct auth_key_cache *cache;       /* may be NULL */
+    const char *service;                /* not NULL: a request of IAM or STS, signed for this service ... */
+    struct slice body_hex;              /* ... whose body has this SHA-256 */
 };
+
+static inline const char *auth_service(const struct auth_config *config)
+{
+    return config->service != NULL ? config->service : "s3";
+}
 
 enum auth_form { AUTH_FORM_NONE, AUTH_FORM_HEADER, AUTH_FORM_PRESIGNED, AUTH_FORM_POST };
 

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "gateway/access/session_token.h"
 
 #include <openssl/crypto.h>
 
@@ -118,35 +119,67 @@ void auth_key_cache_get(struct auth_key_cache *cache, struct slice access_key, s
     mem_wipe(&wanted, sizeof(wanted));
 }
 
-bool auth_identity_find(const struct auth_config *config, struct slice access_key, struct auth_identity *ret_identity)
+static bool is_temporary(struct slice access_key)
 {
-    *ret_identity = (struct auth_identity){ .secret_len = 0 };
-    bool is_known = config->identities.find(config->identities.data, access_key, ret_identity);
-    if (!is_known) {
-        *ret_identity = (struct auth_identity){ .secret_len = sizeof(AUTH_NOBODY_SECRET) - 1 };
-        memcpy(ret_identity->secret, AUTH_NOBODY_SECRET, ret_identity->secret_len);
-    }
-    ASSERT(ret_identity->secret_len <= AUTH_SECRET_BYTES_MAX);
-    return is_known;
+    return slice_starts(access_key, slice_str(SESSION_KEY_PREFIX));
 }
 
-bool auth_key_find(const struct auth_config *config, struct slice access_key, struct slice day, struct slice region,
-                   uint8_t ret_key[SHA256_BYTES], struct principal **ret_principal)
-{
-    struct auth_identity identity;
-    bool is_known = auth_identity_find(config, access_key, &identity);
-    auth_key_cache_get(config->cache, is_known ? access_key : SLICE_EMPTY, slice_of(identity.secret, identity.secret_len), day, region,
-                       slice_str("s3"), ret_key);
-    mem_wipe(identity.secret, sizeof(identity.secret));
-    *ret_principal = identity.principal;
-    return is_known;
-}
-
-bool auth_key_known(const struct auth_config *config, struct slice access_key)
+/* NONE: it is somebody's. */
+static enum s3_error key_refusal(const struct auth_config *config, struct slice access_key)
 {
     struct auth_identity identity = { .secret_len = 0 };
     bool is_known = config->identities.find(config->identities.data, access_key, &identity);
     mem_wipe(identity.secret, sizeof(identity.secret));
     principal_unref(identity.principal);
-    return is_known;
+    return is_known ? S3_ERROR_NONE : identity.refusal != S3_ERROR_NONE ? identity.refusal : S3_ERROR_INVALID_ACCESS_KEY_ID;
+}
+
+/* Beside a permanent key a token is one too many; that the key is unknown is told first. */
+static bool session_find(const struct auth_config *config, const struct auth_signatory *who, struct auth_identity *ret_identity)
+{
+    const struct auth_identities *identities = &config->identities;
+    if (is_temporary(who->access_key) && identities->find_session != NULL) {
+        return identities->find_session(identities->data, who->access_key, who->token, ret_identity);
+    }
+    const enum s3_error refusal = key_refusal(config, who->access_key);
+    ret_identity->refusal = refusal != S3_ERROR_NONE ? refusal : S3_ERROR_INVALID_TOKEN;
+    return false;
+}
+
+void auth_identity_find(const struct auth_config *config, const struct auth_signatory *who, struct auth_identity *ret_identity)
+{
+    *ret_identity = (struct auth_identity){ .secret_len = 0 };
+    if (!(who->has_token ? session_find(config, who, ret_identity)
+                         : config->identities.find(config->identities.data, who->access_key, ret_identity))) {
+        ret_identity->refusal = ret_identity->refusal != S3_ERROR_NONE ? ret_identity->refusal : S3_ERROR_INVALID_ACCESS_KEY_ID;
+        ret_identity->principal = NULL;
+        ret_identity->secret_len = sizeof(AUTH_NOBODY_SECRET) - 1;
+        memcpy(ret_identity->secret, AUTH_NOBODY_SECRET, ret_identity->secret_len);
+    }
+    ASSERT(ret_identity->secret_len <= AUTH_SECRET_BYTES_MAX);
+}
+
+void auth_key_find(const struct auth_config *config, const struct auth_signatory *who, struct slice day, struct slice region,
+                   uint8_t ret_key[SHA256_BYTES], struct auth_identity *ret_identity)
+{
+    auth_identity_find(config, who, ret_identity);
+    auth_key_cache_get(config->cache, ret_identity->refusal == S3_ERROR_NONE ? who->access_key : SLICE_EMPTY,
+                       slice_of(ret_identity->secret, ret_identity->secret_len), day, region, slice_str(auth_service(config)), ret_key);
+    mem_wipe(ret_identity->secret, sizeof(ret_identity->secret));
+}
+
+enum s3_error auth_identity_refuse(const struct auth_identity *identity, struct slice access_key, struct s3_error_info *err)
+{
+    enum s3_error code = s3_fail(err, identity->refusal, identity->why);
+    if (code == S3_ERROR_INVALID_ACCESS_KEY_ID) {
+        s3_error_add(err, "AWSAccessKeyId", access_key);
+    }
+    return code;
+}
+
+enum s3_error auth_key_check(const struct auth_config *config, struct slice access_key, struct s3_error_info *err)
+{
+    const bool may_be = is_temporary(access_key) && config->identities.find_session != NULL;
+    const struct auth_identity identity = { .refusal = may_be ? S3_ERROR_NONE : key_refusal(config, access_key) };
+    return identity.refusal != S3_ERROR_NONE ? auth_identity_refuse(&identity, access_key, err) : S3_ERROR_NONE;
 }

@@ -35,12 +35,22 @@ void auth_key_cache_get(struct auth_key_cache *cache, struct slice access_key, s
                         struct slice day, struct slice region, struct slice service,
                         uint8_t ret_key[SHA256_BYTES]);
 
-/* The key that this access key signs with, and whose it is (a reference). False: nobody's; *ret_key is then one that no one
- * signs with, and *ret_principal NULL, so that the caller does the same work before it refuses. */
-bool auth_key_find(const struct auth_config *config, struct slice access_key, struct slice day, struct slice region,
-                   uint8_t ret_key[SHA256_BYTES], struct principal **ret_principal);
-/* The same for who signs with the secret itself. identity  the caller wipes its secret and releases its principal */
-bool auth_identity_find(const struct auth_config *config, struct slice access_key, struct auth_identity *ret_identity);
-bool auth_key_known(const struct auth_config *config, struct slice access_key);
+/* Who says that he signs. */
+struct auth_signatory {
+    struct slice access_key;
+    bool has_token;
+    struct slice token;
+};
+
+/* His secret and whose it is. If he is nobody, *ret_identity has a secret that no one signs with, no principal, and a refusal: the
+ * caller does the same work before it refuses. The caller wipes the secret and releases the principal. */
+void auth_identity_find(const struct auth_config *config, const struct auth_signatory *who, struct auth_identity *ret_identity);
+/* The same, with the key of that day in place of the secret, which is wiped. */
+void auth_key_find(const struct auth_config *config, const struct auth_signatory *who, struct slice day, struct slice region,
+                   uint8_t ret_key[SHA256_BYTES], struct auth_identity *ret_identity);
+/* Sets the error of one who is nobody. */
+enum s3_error auth_identity_refuse(const struct auth_identity *identity, struct slice access_key, struct s3_error_info *err);
+/* Refuses a key that is nobody's; a temporary one is not judged without its token. */
+MUST_CHECK enum s3_error auth_key_check(const struct auth_config *config, struct slice access_key, struct s3_error_info *err);
 
 #endif

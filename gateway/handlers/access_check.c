@@ -6,6 +6,7 @@
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/replica_request.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/request_end.h"
 #include "gateway/handlers/upload_target.h"
 
@@ -289,7 +290,7 @@ static enum access_verdict need_decide(struct request *r, struct access_check *c
     check->deciding = need;
     enum access_verdict verdict = access_decide(&question, need, &check->why);
     check->deciding = NULL;
-    if (r->values.used_bytes > VALUES_BYTES_MAX) {
+    if (r->values.used_bytes > VALUES_BYTES_MAX || request_accounts_missing(r)) {
         check->why = "the policies ask for more than one request may cost";
         verdict = ACCESS_DENIED;
         if (ret_ground != NULL) {
@@ -352,7 +353,11 @@ static void check_decide(struct request *r)
     while (check->at < check->need_count) {
         const struct access_need *need = &check->needs[check->at];
         struct access_ground ground;
-        switch (need_decide(r, check, need, &ground)) {
+        const enum access_verdict verdict = need_decide(r, check, need, &ground);
+        if (request_accounts_await(r, check_decide)) { /* a condition asks whose the bucket is */
+            return;
+        }
+        switch (verdict) {
         case ACCESS_ALLOWED: check->ground = check->at == 0 || check->ground.by == ACCESS_BY_RULE ? ground : check->ground; break;
         case ACCESS_DENIED:
             check->ground = ground;

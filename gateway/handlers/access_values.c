@@ -2,6 +2,7 @@
 #include "gateway/handlers/access_check.h"
 
 #include "gateway/handlers/object_attributes.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/s3/s3_tags.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_uri.h"
@@ -54,20 +55,18 @@ static bool time_value(struct request *r, uint64_t wall_ms, struct policy_values
 static bool owner_account(struct access_check *check, struct policy_values *ret)
 {
     struct request *r = check->request;
-    const struct account_directory *accounts = &request_config(r)->accounts;
-    struct principal *owner = check->bucket.id != 0 && accounts->by_canonical_id != NULL
-                                  ? accounts->by_canonical_id(accounts->data, check->bucket.owner)
-                                  : NULL;
-    struct slice number = owner != NULL ? arena_copy(&r->values, owner->account.number) : SLICE_EMPTY;
-    principal_unref(owner);
-    return number.len > 0 && number.data != NULL && one(r, number, ret);
+    const struct principal *owner = r->auth.principal;
+    if (check->bucket.id != 0 && !slice_equal(owner->account.canonical_id, check->bucket.owner)) {
+        owner = request_account(r, ACCOUNT_BY_CANONICAL_ID, check->bucket.owner);
+    }
+    return check->bucket.id != 0 && owner != NULL && one(r, owner->account.number, ret);
 }
 
 static bool global_value(struct access_check *check, struct slice key, struct policy_values *ret)
 {
     struct request *r = check->request;
     if (s3_name_equal(key, "SourceIp")) {
-        return one(r, request_address(r), ret);
+        return one(r, http_peer_address(r->http), ret);
     }
     if (s3_name_equal(key, "SecureTransport")) {
         return one(r, slice_str(r->s3.is_tls ? "true" : "false"), ret);

@@ -1,6 +1,7 @@
 #include "gateway/handlers/acl_request.h"
 
 #include "common/base/assert.h"
+#include "gateway/handlers/request_accounts.h"
 
 static struct slice keep(struct request *r, struct enc *bytes)
 {
@@ -27,7 +28,8 @@ static enum s3_error headers_encode(struct request *r, const struct acl_place *p
     if (has_canned) {
         return acl_canned(canned, place, out, &r->err);
     }
-    return grants.grant_count > 0 ? acl_resolve(&grants, place, &request_config(r)->accounts, out, &r->err) : S3_ERROR_NONE;
+    const struct account_directory accounts = request_accounts(r);
+    return grants.grant_count > 0 ? acl_resolve(&grants, place, &accounts, out, &r->err) : S3_ERROR_NONE;
 }
 
 enum s3_error acl_headers_resolve(struct request *r, const struct acl_place *place, enum bucket_ownership ownership, struct slice *ret_acl)
@@ -48,6 +50,22 @@ enum s3_error acl_headers_resolve(struct request *r, const struct acl_place *pla
     bool asks = acl_headers_present(&r->s3);
     bool changes = asks && !canned_full && (acl.len == 0 || !acl_is_owners(acl, place));
     return changes ? s3_fail(&r->err, S3_ERROR_ACCESS_CONTROL_LIST_NOT_SUPPORTED, NULL) : S3_ERROR_NONE;
+}
+
+/* What does not parse is refused later, in its turn. */
+bool acl_grantees_await(struct request *r, request_step *again)
+{
+    struct s3_acl acl = { .grant_count = 0 };
+    struct s3_error_info unread = S3_ERROR_INFO_INIT;
+    const enum s3_error code = acl_grants_present(&r->s3) ? s3_acl_headers_read(&r->s3, &acl, &unread)
+                               : r->body.document.len > 0 ? s3_acl_read(&r->scratch, r->body.document, &acl, &unread) : S3_ERROR_NONE;
+    for (size_t i = 0; code == S3_ERROR_NONE && i < acl.grant_count; i++) {
+        const struct s3_grant *grant = &acl.grants[i];
+        if (grant->grantee != S3_GRANTEE_GROUP) {
+            (void)request_account(r, grant->grantee == S3_GRANTEE_EMAIL ? ACCOUNT_BY_EMAIL : ACCOUNT_BY_CANONICAL_ID, grant->value);
+        }
+    }
+    return request_accounts_await(r, again);
 }
 
 /* ---- documents ---- */
@@ -76,7 +94,8 @@ enum s3_error acl_body_resolve(struct request *r, const struct acl_place *place,
     }
     enum s3_error code = s3_acl_read(&r->scratch, r->body.document, &wanted, &r->err);
     if (code == S3_ERROR_NONE) {
-        code = acl_resolve(&wanted, place, &request_config(r)->accounts, &bytes, &r->err);
+        const struct account_directory accounts = request_accounts(r);
+        code = acl_resolve(&wanted, place, &accounts, &bytes, &r->err);
     }
     *ret_acl = keep(r, &bytes);
     if (code != S3_ERROR_NONE || ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED) {

@@ -49,6 +49,9 @@ static void put_read(struct request *r)
 {
     struct slice *acl = r->state;
     struct acl_place place = { .is_bucket = true, .owner = r->bucket.owner, .bucket_owner = r->bucket.owner };
+    if (acl_grantees_await(r, put_read)) {
+        return;
+    }
     if (acl_body_check(r) != S3_ERROR_NONE || acl_body_resolve(r, &place, acl) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (r->access.documents->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED) {

@@ -115,7 +115,7 @@ static void create_done(struct request *r, uint64_t bucket_id)
         create_answer(r);
         return;
     }
-    const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { bucket_id, who->name } };
+    const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { bucket_id, principal_full_name(who) } };
     (void)request_propose(r, &command, user_decided); /* found again as r->calls */
 }
 

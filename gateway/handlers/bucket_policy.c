@@ -12,6 +12,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/policy.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/s3/s3_xml_read.h"
 #include "gateway/s3/s3_xml_write.h"
 
@@ -54,17 +55,29 @@ static void block_known(struct request *r)
     }
 }
 
+/* While one is missing all are taken, so that the others are asked for with him. */
+static bool principal_exists(void *data, struct slice name)
+{
+    struct request *r = data;
+    return request_account(r, ACCOUNT_BY_PRINCIPAL, name) != NULL || request_accounts_missing(r) ||
+           request_config(r)->accounts.find == NULL;
+}
+
 static void put_read(struct request *r)
 {
-    const struct account_directory *accounts = &request_config(r)->accounts;
-    struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = r->s3.bucket, .principal_exists = accounts->exists,
-                                  .data = accounts->data, .is_new = true };
+    struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = r->s3.bucket, .principal_exists = principal_exists, .data = r,
+                                  .is_new = true };
     struct policy *policy = NULL;
     struct error error = ERROR_INIT;
     if (is_foreign(r)) { /* now */
         return;
     }
-    if (policy_parse(r->body.document, &scope, &policy, &error) != ERRC_OK) {
+    const enum errc rc = policy_parse(r->body.document, &scope, &policy, &error);
+    if (request_accounts_await(r, put_read)) {
+        policy_destroy(policy);
+        return;
+    }
+    if (rc != ERRC_OK) {
         char where[POLICY_FLAW_BYTES];
         (void)s3_fail(&r->err, S3_ERROR_MALFORMED_POLICY, arena_strndup(&r->scratch, error.text, strlen(error.text)));
         if (policy_flaw(r->body.document, where)) { /* beside AWS's message, which does not say where */

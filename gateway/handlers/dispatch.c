@@ -8,6 +8,7 @@
 #include "gateway/handlers/dispatch.h"
 
 #include "common/base/assert.h"
+#include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/cors.h"
 #include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
@@ -329,6 +330,10 @@ static void bodyless_start(struct request *r, const struct handler *handler)
 static void operation_start(struct request *r)
 {
     const struct handler *handler = handler_find(r->s3.operation);
+    const bool is_read = slice_equal_str(r->s3.method, "GET") || slice_equal_str(r->s3.method, "HEAD");
+    if (!is_read && acl_grantees_await(r, operation_start)) {
+        return;
+    }
     if (handler->takes_body) {
         handler_start(r, handler);
     } else {

@@ -7,6 +7,7 @@
 #include "gateway/handlers/foresight.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/replica_request.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/request_end.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_range.h"
@@ -132,13 +133,6 @@ struct request_call *request_query(struct request *r, const struct meta_query *q
     return call;
 }
 
-struct slice request_address(const struct request *r)
-{
-    const char *peer = r->http->peer, *colon = strrchr(peer, ':');
-    size_t len = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
-    return peer[0] == '[' && len >= 2 ? slice_of(peer + 1, len - 2) : slice_of(peer, len);
-}
-
 static struct meta_origin origin_of(const struct request *r)
 {
     const struct principal *principal = r->auth.principal;
@@ -147,9 +141,8 @@ static struct meta_origin origin_of(const struct request *r)
     return (struct meta_origin){
         .given = true,
         .way = copies ? META_WAY_COPY : operation == S3_OPERATION_POST_OBJECT ? META_WAY_FORM : META_WAY_PLAIN,
-        .principal = principal->kind == PRINCIPAL_USER ? principal->name
-        : slice_str(principal->kind == PRINCIPAL_ROOT ? "root" : "anonymous"),
-        .address = request_address(r),
+        .principal = principal_short_text(principal),
+        .address = http_peer_address(r->http),
         .request_id = slice_str(r->id),
         .host_id = slice_str(r->host_id),
     };
@@ -324,16 +317,18 @@ void request_header_checksum(struct request *r, const struct checksum_value *val
     request_header_str(r, "x-amz-checksum-type", checksum_type_name(value->type));
 }
 
-/* Rows of a page have the same owner mostly. */
-struct s3_owner request_owner(struct request *r, struct slice canonical_id)
+struct s3_owner request_owner(const struct request *r, struct slice canonical_id)
 {
-    struct slice id = canonical_id.len > 0 ? canonical_id : r->bucket.owner;
-    if (!slice_equal(r->owner.id, id)) {
-        bool is_root = slice_equal_str(id, r->gateway->canonical_id);
-        r->owner = (struct s3_owner){ id, is_root ? r->gateway->config.display_name
-                                                  : account_name(&r->gateway->config.accounts, id, &r->scratch) };
-    }
-    return r->owner;
+    return (struct s3_owner){ .id = canonical_id.len > 0 ? canonical_id : r->bucket.owner };
+}
+
+struct s3_owner request_initiator(struct request *r, struct slice canonical_id)
+{
+    struct s3_owner initiator = request_owner(r, canonical_id);
+    const bool is_root = slice_equal_str(initiator.id, r->gateway->canonical_id);
+    const struct principal *found = is_root ? NULL : request_account(r, ACCOUNT_BY_CANONICAL_ID, initiator.id);
+    initiator.display_name = is_root ? r->gateway->config.display_name : found != NULL ? found->account.display_name : SLICE_EMPTY;
+    return initiator;
 }
 
 bool request_wants_opaque_etag(const struct request *r)

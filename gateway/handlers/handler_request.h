@@ -39,6 +39,7 @@
 
 struct quota_check;
 struct replica_request;
+struct request_accounts;
 struct s3_document;
 struct site;
 struct s3_xml_node;
@@ -76,7 +77,7 @@ struct request {
     struct span_context span, span_parent; /* request_span.h */
 
     struct meta_bucket bucket;     /* after the bucket check, where the operation wants it */
-    struct s3_owner owner;         /* request_owner()'s last answer */
+    struct request_accounts *accounts; /* request_accounts.c's own */
 
     struct access_check access;    /* of the operation (access_check.h) */
     struct access_check *checking; /* the one under way */
@@ -216,9 +217,9 @@ void request_fail_errc(struct request *r, enum errc code, const struct error *st
 /* An outcome other than META_OK; META_QUOTA: that of the newest call. */
 void request_fail_outcome(struct request *r, enum meta_outcome outcome);
 
-struct slice request_address(const struct request *r); /* of the client, without its port */
-/* Who this canonical id is; empty: the owner of r->bucket. */
-struct s3_owner request_owner(struct request *r, struct slice canonical_id);
+/* canonical_id empty: the owner of r->bucket. An initiator is shown with his name: request_accounts_await() comes before the answer. */
+struct s3_owner request_owner(const struct request *r, struct slice canonical_id);
+struct s3_owner request_initiator(struct request *r, struct slice canonical_id);
 
 /* r->bucket's writes need no MD5 for their ETag (gateway/s3/s3_etag.h); the bytes of a new one in its place. */
 bool request_wants_opaque_etag(const struct request *r);

@@ -58,11 +58,8 @@ struct gateway_config {
     struct s3_config s3;                  /* base domains, region */
     struct s3_config site;                /* base domains of the website endpoint */
     struct auth_identities identities;    /* find() is called on every loop: must be safe from any thread */
-    /* Looks for newer identities because find() did not know a key, or what it knows is not current, and calls `done` once, on any
-     * thread. Both NULL: identities do not change. */
-    bool (*identities_are_current)(void *identities_data);
-    void (*identities_refresh)(void *identities_data, void (*done)(void *data, enum errc status), void *data);
-    struct account_directory accounts;    /* who canonical ids and addresses are; functions may be NULL: nobody is known */
+    bool (*identities_are_current)(void *identities_data); /* no: accounts.refresh() first. NULL: they do not change */
+    struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
     struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/EDGE.md) */
     struct edge_answers *edge_answers;

@@ -1,6 +1,7 @@
 #include "gateway/handlers/logging_check.h"
 
 #include "gateway/access/delivery.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/s3/s3_name.h"
 
 #include <stdio.h>
@@ -40,21 +41,17 @@ const char *logging_target_refusal(const struct meta_documents_reply *target, co
     return requester_pays ? "the target bucket is requester-pays" : delivery_refusal(&delivery);
 }
 
-void logging_account(const struct account_directory *accounts, struct slice canonical_id, char ret[ACCOUNT_NUMBER_BYTES + 1])
+struct slice logging_account(const struct principal *owner)
 {
-    struct principal *owner = accounts->by_canonical_id != NULL ? accounts->by_canonical_id(accounts->data, canonical_id) : NULL;
-    struct slice number = owner != NULL ? owner->account.number : slice_str(ACCOUNT_ROOT);
-    (void)snprintf(ret, ACCOUNT_NUMBER_BYTES + 1, "%.*s", (int)number.len, (const char *)number.data);
-    principal_unref(owner);
+    return owner != NULL ? owner->account.number : slice_str(ACCOUNT_ROOT);
 }
 
 /* The real ones have other times and ends. */
 static struct slice file_key(struct request *r, const struct s3_logging *logging)
 {
-    char account[ACCOUNT_NUMBER_BYTES + 1];
+    const struct principal *owner = request_account(r, ACCOUNT_BY_CANONICAL_ID, r->bucket.owner);
     struct enc key = ENC_INIT;
-    logging_account(&request_config(r)->accounts, r->bucket.owner, account);
-    const struct s3_log_file file = { slice_str(account), r->bucket.region.len > 0 ? r->bucket.region : request_config(r)->s3.region,
+    const struct s3_log_file file = { logging_account(owner), r->bucket.region.len > 0 ? r->bucket.region : request_config(r)->s3.region,
                                       r->s3.bucket, r->wall_ms, r->wall_ms, 0 };
     s3_logging_key(&key, logging, &file);
     struct slice copy = slice_of(memcpy(request_zalloc(r, key.len), key.data, key.len), key.len);
@@ -81,6 +78,9 @@ static void target_asked(struct request *r)
     }
     const struct meta_documents_reply *target = &r->calls->op.documents;
     struct slice key = file_key(r, &state->logging);
+    if (request_accounts_await(r, target_asked)) {
+        return;
+    }
     const char *why = logging_target_refusal(target, &state->logging, r->s3.bucket, r->bucket.owner, key, r->wall_ms);
     if (key.len > KEY_BYTES_MAX) {
         request_fail_with(r, S3_ERROR_INVALID_ARGUMENT, "TargetPrefix is too long for the keys of log files.");

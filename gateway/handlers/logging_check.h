@@ -18,7 +18,7 @@ void logging_check(struct request *r, const struct s3_logging *logging, request_
 struct meta_query logging_target_query(const struct s3_logging *logging);
 const char *logging_target_refusal(const struct meta_documents_reply *target, const struct s3_logging *logging, struct slice source,
                                    struct slice source_owner, struct slice key, uint64_t wall_ms);
-/* The number of an account; that of root where none is known. */
-void logging_account(const struct account_directory *accounts, struct slice canonical_id, char ret[ACCOUNT_NUMBER_BYTES + 1]);
+/* The number of an account; that of root where its owner is NULL. */
+struct slice logging_account(const struct principal *owner);
 
 #endif

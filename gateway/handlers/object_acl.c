@@ -91,6 +91,9 @@ static void put_asked(struct request *r)
 
 static void put_read(struct request *r)
 {
+    if (acl_grantees_await(r, put_read)) {
+        return;
+    }
     if (r->err.code != S3_ERROR_NONE || acl_body_check(r) != S3_ERROR_NONE) {
         request_fail(r);
         return;

@@ -1,9 +1,14 @@
-/*   CHECK -> (identities old, or access key unknown) REFRESHING the identities -> CHECK -> next          */
+/*
+ *   CHECK -> (identities old, or the signer not known) REFRESHING the identities -> CHECK -> next
+ *                                                        ^ more has to be read -------'
+ */
 #include "gateway/handlers/request_authenticate.h"
 
 #include "gateway/auth/auth_form.h"
 #include "gateway/handlers/cors.h"
 #include "gateway/handlers/gateway_state.h"
+
+#define ROUNDS_MAX 8
 
 /* Newer identities that are waited for. In the request's scratch arena. */
 struct refresh {
@@ -11,6 +16,7 @@ struct refresh {
     struct request *request;
     request_step *next;
     enum errc status;
+    unsigned rounds;
 };
 
 /* The fields of the form are complete; so far the request was nobody's. */
@@ -39,13 +45,6 @@ static enum s3_error check_signature(struct request *r)
     return code == S3_ERROR_NONE && r->http->content_length == 0 && !is_read ? upload_body_check_empty(r) : code; /* before the bucket */
 }
 
-/* A rate is his whose signature it is: nobody uses up another's. */
-static enum s3_error check(struct request *r)
-{
-    enum s3_error code = check_signature(r);
-    return code == S3_ERROR_NONE ? request_rate_admit(r) : code;
-}
-
 /* Signed for another region: SDKs take the right one from the document, and of an answer to HEAD from the header. */
 static void refuse(struct request *r)
 {
@@ -61,20 +60,13 @@ static void refuse(struct request *r)
     }
 }
 
-static void refreshed_run(struct task *task)
+/* A rate is his whose signature it is: nobody uses up another's. */
+static void checked(struct request *r, enum s3_error code, request_step *next)
 {
-    const struct refresh *refresh = container_of(task, struct refresh, task);
-    struct request *r = refresh->request;
-    request_resume(r);
-    if (refresh->status != ERRC_OK) { /* nobody can say whether there is such a key: worth another try */
-        request_fail_errc(r, refresh->status, NULL);
-        return;
-    }
-    r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
-    if (check(r) != S3_ERROR_NONE) {
-        refuse(r);
+    if (code == S3_ERROR_NONE && request_rate_admit(r) == S3_ERROR_NONE) {
+        next(r);
     } else {
-        refresh->next(r);
+        refuse(r);
     }
 }
 
@@ -86,19 +78,41 @@ static void refreshed(void *data, enum errc status)
     executor_post(refresh->request->executor, &refresh->task);
 }
 
+static void refresh_begin(struct refresh *refresh)
+{
+    const struct account_source *accounts = &request_config(refresh->request)->accounts;
+    request_hold(refresh->request);
+    accounts->refresh(accounts->data, refreshed, refresh);
+}
+
+static void refreshed_run(struct task *task)
+{
+    struct refresh *refresh = container_of(task, struct refresh, task);
+    struct request *r = refresh->request;
+    request_resume(r);
+    if (refresh->status != ERRC_OK) { /* nobody can say whether there is such a key: worth another try */
+        request_fail_errc(r, refresh->status, NULL);
+        return;
+    }
+    r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
+    enum s3_error code = check_signature(r);
+    if (code == S3_ERROR_SLOW_DOWN && ++refresh->rounds < ROUNDS_MAX) {
+        refresh_begin(refresh);
+    } else {
+        checked(r, code, refresh->next);
+    }
+}
+
 void request_authenticate(struct request *r, request_step *next)
 {
     const struct gateway_config *config = &r->gateway->config;
     bool is_current = config->identities_are_current == NULL || config->identities_are_current(config->identities.data);
-    enum s3_error code = is_current ? check(r) : S3_ERROR_INVALID_ACCESS_KEY_ID; /* so far nobody can say */
-    if (code == S3_ERROR_NONE) {
-        next(r);
-    } else if (code != S3_ERROR_INVALID_ACCESS_KEY_ID || config->identities_refresh == NULL) {
-        refuse(r);
-    } else {
-        struct refresh *refresh = request_zalloc(r, sizeof(*refresh));
-        *refresh = (struct refresh){ .task.run = refreshed_run, .request = r, .next = next };
-        request_hold(r);
-        config->identities_refresh(config->identities.data, refreshed, refresh);
+    enum s3_error code = is_current ? check_signature(r) : S3_ERROR_SLOW_DOWN; /* so far nobody can say */
+    if ((code != S3_ERROR_INVALID_ACCESS_KEY_ID && code != S3_ERROR_SLOW_DOWN) || config->accounts.refresh == NULL) {
+        checked(r, code, next);
+        return;
     }
+    struct refresh *refresh = request_zalloc(r, sizeof(*refresh));
+    *refresh = (struct refresh){ .task.run = refreshed_run, .request = r, .next = next };
+    refresh_begin(refresh);
 }

@@ -1,6 +1,7 @@
 #include "gateway/handlers/request_rate.h"
 
 #include "common/base/amount_text.h"
+#include "gateway/access/session_token.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 
@@ -11,9 +12,12 @@
 #define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there, and rates are */
 #define RETRY_AFTER_S_MAX 3600
 
+/* Sessions count for the key that asked for them: nobody gets around his rate with temporary keys. */
 static struct rate_caller caller_of(const struct request *r)
 {
-    return (struct rate_caller){ r->auth.principal->account.number, r->auth.access_key };
+    const struct session_token *session = r->auth.principal->session;
+    return (struct rate_caller){ r->auth.principal->account.number,
+                                 session != NULL && session->parent_key.len > 0 ? session->parent_key : r->auth.access_key };
 }
 
 static uint64_t now_ns(const struct request *r)

@@ -1,6 +1,7 @@
 /*   ListParts: ASKED -> answered.                                                                       */
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/upload_target.h"
 
 #include "common/base/assert.h"
@@ -44,6 +45,10 @@ static void parts_answered(struct request *r)
         request_fail_outcome(r, (enum meta_outcome)reply->outcome);
         return;
     }
+    const struct s3_owner initiator = request_initiator(r, upload_initiator(&reply->upload.row));
+    if (request_accounts_await(r, parts_answered)) {
+        return;
+    }
     struct s3_multipart_rules rules = upload_target_rules(r, &reply->upload.row);
     uint32_t count = state->max == 0 ? 0 : reply->count;
     struct s3_part_entry *parts = request_zalloc(r, (count + 1) * sizeof(*parts));
@@ -55,7 +60,7 @@ static void parts_answered(struct request *r)
         .bucket = r->s3.bucket,
         .key = r->s3.key,
         .upload_id = rules.upload_id,
-        .initiator = request_owner(r, upload_initiator(&reply->upload.row)),
+        .initiator = initiator,
         .owner = acl_shown_owner(r, reply->upload.row.owner),
         .storage_class = storage_class.len > 0 ? storage_class : slice_str("STANDARD"),
         .part_number_marker = state->marker,

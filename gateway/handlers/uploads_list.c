@@ -2,6 +2,7 @@
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/listing_rows.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/upload_target.h"
 
 #include "common/base/assert.h"
@@ -20,7 +21,7 @@ static struct s3_upload_entry upload_entry(struct request *r, const struct meta_
         .upload_id = slice_str(id),
         .initiated_ms = upload->initiated_ms,
         .storage_class = row->storage_class.len > 0 ? row->storage_class : slice_str("STANDARD"),
-        .initiator = request_owner(r, upload_initiator(row)),
+        .initiator = request_initiator(r, upload_initiator(row)),
         .owner = acl_shown_owner(r, row->owner),
     };
     if (row->checksum_algorithm < CHECKSUM_KIND_COUNT) {
@@ -79,7 +80,12 @@ static void uploads_answered(struct request *r)
         request_fail_outcome(r, (enum meta_outcome)call->op.uploads.outcome);
         return;
     }
-    uploads_answer(r, &call->op.uploads);
+    for (uint32_t i = 0; i < call->op.uploads.count; i++) {
+        (void)request_initiator(r, upload_initiator(&call->op.uploads.uploads[i].row)); /* asked again for the answer */
+    }
+    if (!request_accounts_await(r, uploads_answered)) {
+        uploads_answer(r, &call->op.uploads);
+    }
 }
 
 void uploads_list(struct request *r)

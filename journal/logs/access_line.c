@@ -183,7 +183,7 @@ void access_line_write(struct enc *out, const struct request_record *record)
     text_field(out, subject->bucket_name);
     enc_format(out, " [%.2s/%.3s/%.4s:%.8s +0000]", t + 5, t + 8, t + 12, t + 17);
     text_field(out, record->address);
-    text_field(out, who == NULL ? SLICE_EMPTY : who->kind == PRINCIPAL_USER ? who->arn : who->account.canonical_id);
+    text_field(out, who == NULL ? SLICE_EMPTY : who->kind == PRINCIPAL_ROOT ? who->account.canonical_id : who->arn);
     word_field(out, record->id);
     operation_field(out, record);
     enc_raw(out, " -", subject->key.len > 0 ? 1 : 2);

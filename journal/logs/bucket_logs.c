@@ -55,6 +55,8 @@ struct bucket_logs {
     uint64_t stop_ns;
     struct batch *batch;       /* that is worked on */
     struct job_call call;
+    struct task owner_read;        /* the number of the batch's account has been looked for */
+    enum errc owner_status;
     struct own_object file;
     struct object_writer *writer;
     struct slice unwritten;
@@ -179,17 +181,43 @@ static void target_asked(struct meta_op *op)
     pump(logs);
 }
 
+static void delivery_begin(struct bucket_logs *logs, struct batch *batch);
+
+static void owner_read_run(struct task *task)
+{
+    struct bucket_logs *logs = container_of(task, struct bucket_logs, owner_read);
+    if (logs->owner_status == ERRC_OK) {
+        delivery_begin(logs, logs->batch);
+    } else {
+        turn_fail(logs, logs->owner_status, &(struct error)ERROR_INIT);
+    }
+}
+
+/* On any thread. */
+static void on_owner_read(void *data, enum errc status)
+{
+    struct bucket_logs *logs = data;
+    logs->owner_status = status;
+    logs->owner_read.run = owner_read_run;
+    executor_post(logs->config.caller.executor, &logs->owner_read);
+}
+
 static void delivery_begin(struct bucket_logs *logs, struct batch *batch)
 {
     const struct meta_query query = logging_target_query(&batch->logging);
+    const struct account_source *accounts = &logs->config.accounts;
     struct env *env = logs->config.caller.env;
+    struct principal *owner = NULL;
+    if (batch->key.len == 0 && accounts->find != NULL && !accounts->find(accounts->data, ACCOUNT_BY_CANONICAL_ID, batch->owner, &owner)) {
+        accounts->refresh(accounts->data, on_owner_read, logs);
+        return;
+    }
     if (batch->key.len == 0) {
-        char account[ACCOUNT_NUMBER_BYTES + 1];
-        logging_account(&logs->config.accounts, batch->owner, account);
-        struct s3_log_file file = { slice_str(account), batch->region, batch->name, batch->first_ms, env_wall_ms(env), 0 };
+        struct s3_log_file file = { logging_account(owner), batch->region, batch->name, batch->first_ms, env_wall_ms(env), 0 };
         env_random(env, &file.unique, sizeof(file.unique));
         s3_logging_key(&batch->key, &batch->logging, &file);
     }
+    principal_unref(owner);
     job_call_query(&logs->config.caller, &logs->call, &query, target_asked, logs);
 }
 

@@ -20,7 +20,7 @@
 struct bucket_logs_config {
     struct job_caller caller;
     struct data_store *store;
-    struct account_directory accounts;
+    struct account_source accounts;
     struct slice region;
     uint64_t interval_ms;
 };

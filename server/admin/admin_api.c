@@ -201,23 +201,44 @@ struct admin_answer admin_answer_error(unsigned status, const char *text)
     return (struct admin_answer){ status, answer != NULL ? answer : strdup("{\"error\":\"internal error\"}") };
 }
 
-/* The same choke point as on the S3 port. True: the head is signed with the root keys, for a body that has this hash. */
-static bool head_authenticate(struct server *server, struct http_request *http, uint8_t ret_sha256[SHA256_BYTES])
+enum s3_error admin_request_view(const struct server *server, const struct http_request *http, struct arena *arena, struct s3_request *ret,
+                                 struct s3_error_info *info)
 {
-    struct s3_error_info info = S3_ERROR_INFO_INIT;
     const struct s3_config config = { NULL, 0, server->s3.config.region };
-    struct s3_header *headers = arena_alloc(&http->arena, (http->header_count + 1) * sizeof(*headers));
+    struct s3_header *headers = arena_alloc(arena, (http->header_count + 1) * sizeof(*headers));
     if (headers == NULL) {
-        return false;
+        return s3_fail(info, S3_ERROR_INVALID_REQUEST, NULL);
     }
     for (size_t i = 0; i < http->header_count; i++) {
         headers[i] = (struct s3_header){ http->headers[i].name, http->headers[i].value };
     }
-    struct s3_request view = {
+    *ret = (struct s3_request){
         .method = http->method, .target = http->target, .headers = headers, .header_count = http->header_count, .is_tls = http->is_tls
     };
+    return s3_request_read(ret, &config, arena, info);
+}
+
+bool admin_host_is_bucket(const struct server *server, struct http_request *http)
+{
+    const struct s3_config *config = &server->s3.config;
+    struct s3_error_info info = S3_ERROR_INFO_INIT;
+    if (config->base_domain_count == 0) {
+        return false;
+    }
+    const struct s3_header host = { slice_str("Host"), http_header_find(http, "Host") };
+    struct s3_request view = { /* of the Host alone */
+        .method = slice_str("GET"), .target = slice_str("/"), .headers = &host, .header_count = 1, .is_tls = http->is_tls
+    };
+    return s3_request_parse(&view, config, &http->arena, &info) != S3_ERROR_NONE || view.is_virtual_hosted;
+}
+
+/* The same choke point as on the S3 port. True: the head is signed with the root keys, for a body that has this hash. */
+static bool head_authenticate(struct server *server, struct http_request *http, uint8_t ret_sha256[SHA256_BYTES])
+{
+    struct s3_error_info info = S3_ERROR_INFO_INIT;
+    struct s3_request view;
     struct auth_result auth;
-    if (s3_request_read(&view, &config, &http->arena, &info) != S3_ERROR_NONE ||
+    if (admin_request_view(server, http, &http->arena, &view, &info) != S3_ERROR_NONE ||
         auth_check(&server->admin.auth, &view, env_wall_ms(server->env), &auth, &info) != S3_ERROR_NONE) {
         return false;
     }

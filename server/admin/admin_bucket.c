@@ -80,15 +80,14 @@ static bool is_public(const struct bucket_doors *doors)
 /* ---- list ---- */
 
 /* The user whose account it is, or root; null: nobody's any more. */
-static json_t *owner_json(const struct identity_set *set, struct slice canonical_id)
+static json_t *owner_json(struct identity_set *set, struct slice canonical_id)
 {
-    struct principal *owner = identity_set_by_canonical_id(set, canonical_id);
+    struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, canonical_id);
     json_t *json = owner == NULL ? json_null() : owner->name.len > 0 ? identity_text_json(owner->name) : json_string(ACCOUNT_ROOT_NAME);
-    principal_unref(owner);
     return json;
 }
 
-static json_t *bucket_json(const struct meta_bucket *bucket, const struct identity_set *set, bool open)
+static json_t *bucket_json(const struct meta_bucket *bucket, struct identity_set *set, bool open)
 {
     static const char *const versioning[] = { "unset", "enabled", "suspended" };
     char code[16];
@@ -107,7 +106,7 @@ static json_t *bucket_json(const struct meta_bucket *bucket, const struct identi
     return json;
 }
 
-static enum errc entry_add(struct server *server, const struct meta_bucket *bucket, const struct identity_set *set, json_t *buckets,
+static enum errc entry_add(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, json_t *buckets,
                            struct error *e)
 {
     bool open = false;
@@ -124,7 +123,7 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
     return ERRC_OK;
 }
 
-static json_t *buckets_page(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *buckets_page(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
     struct arena arena;
@@ -255,7 +254,7 @@ static enum errc lifecycle_set(struct server *server, const struct meta_bucket *
     return rc;
 }
 
-static enum errc bucket_describe(struct server *server, const struct meta_bucket *bucket, const struct identity_set *set, json_t **ret_json,
+static enum errc bucket_describe(struct server *server, const struct meta_bucket *bucket, struct identity_set *set, json_t **ret_json,
                                  struct error *e)
 {
     struct bucket_doors doors;
@@ -288,7 +287,7 @@ static unsigned bucket_unknown(struct slice name, struct error *e)
     return identity_fail(e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", len, (const char *)name.data);
 }
 
-static json_t *bucket_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *bucket_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
     struct slice name = slice_str(query->name != NULL ? query->name : "");

@@ -12,19 +12,19 @@ static uint32_t membership_find(const struct identity *user, struct slice group)
     return i;
 }
 
-static json_t *members_json(const struct identity_set *set, struct slice group)
+static bool member_add(void *data, const struct identity *user)
+{
+    return json_array_append_new(data, identity_text_json(user->name)) == 0;
+}
+
+static json_t *members_json(struct identity_set *set, struct slice group)
 {
     json_t *members = json_array();
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *user = identity_set_at(set, i);
-        if (user->kind == IDENTITY_USER && membership_find(user, group) < user->group_count) {
-            (void)json_array_append_new(members, identity_text_json(user->name));
-        }
-    }
+    (void)identity_set_walk(set, identity_term_having(IDENTITY_GROUP, group), SLICE_EMPTY, member_add, members);
     return members;
 }
 
-static json_t *group_json(const struct identity_set *set, const struct identity *group)
+static json_t *group_json(struct identity_set *set, const struct identity *group)
 {
     json_t *json = json_pack("{s:o,s:s,s:o,s:o}", "name", identity_text_json(group->name), "state",
                              group->damage == ERRC_OK ? "ok" : "damaged", "members", members_json(set, group->name), "created",
@@ -32,19 +32,17 @@ static json_t *group_json(const struct identity_set *set, const struct identity 
     return identity_holder_json(group, json);
 }
 
-static json_t *groups_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static void group_add(const struct admin_query *query, struct identity_set *set, const struct identity *group, json_t *groups)
 {
-    json_t *groups = json_array();
     (void)query;
+    (void)json_array_append_new(groups, group_json(set, group));
+}
+
+static json_t *groups_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
+{
     (void)ret_status;
     (void)e;
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *group = identity_set_at(set, i);
-        if (group->kind == IDENTITY_GROUP) {
-            (void)json_array_append_new(groups, group_json(set, group));
-        }
-    }
-    return json_pack("{s:o}", "groups", groups);
+    return identity_page_json(query, set, IDENTITY_GROUP, "groups", group_add);
 }
 
 unsigned admin_groups(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -57,7 +55,7 @@ static unsigned create_decide(struct users_change *change)
     return identity_target_new(change, IDENTITY_GROUP, identity_body_text(change->query, "name"), "AGPA");
 }
 
-static json_t *name_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *name_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
     return json_pack("{s:o}", "name", identity_text_json(change->target.name));
@@ -124,7 +122,7 @@ static unsigned member_decide(struct users_change *change)
     return 200;
 }
 
-static json_t *member_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *member_answer(const struct users_change *change, struct identity_set *set)
 {
     const struct identity *group = identity_set_find(set, IDENTITY_GROUP, slice_str(identity_body_text(change->query, "group")));
     return group != NULL ? group_json(set, group) : json_object();

@@ -70,6 +70,7 @@ unsigned identity_key_add(struct users_change *change)
         slice_equal_str(access_key, change->server->credentials.access_key)) {
         return server_fail(change->e, 409, "this access key is somebody's already");
     }
+    change->only_adds = !change->replaces;
     user->keys[user->key_count++] = (struct identity_key){
         .access_key = access_key, .secret_key = slice_str(change->secret_key), .created_ms = change->now_ms,
         .expires_ms = seconds > 0 ? change->now_ms + seconds * 1000 : 0,
@@ -92,7 +93,7 @@ static unsigned create_decide(struct users_change *change)
     return status == 200 ? identity_key_add(change) : status;
 }
 
-static json_t *create_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *create_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
     return identity_key_answer(change, json_pack("{s:o}", "user", identity_text_json(change->target.name)));
@@ -105,21 +106,25 @@ unsigned admin_key_create(const struct admin_query *query, json_t **ret_json, st
 
 /* ---- list ---- */
 
-static json_t *keys_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static void keys_add(const struct admin_query *query, struct identity_set *set, const struct identity *user, json_t *keys)
 {
-    json_t *keys = json_array();
-    if (query->name != NULL && identity_set_find(set, IDENTITY_USER, slice_str(query->name)) == NULL) {
+    json_t *his = identity_keys_json(user, env_wall_ms(query->server->env));
+    (void)set;
+    (void)json_array_extend(keys, his);
+    json_decref(his);
+}
+
+static json_t *keys_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
+{
+    if (query->name == NULL) {
+        return identity_page_json(query, set, IDENTITY_USER, "keys", keys_add);
+    }
+    const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(query->name));
+    if (user == NULL) {
         *ret_status = identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", query->name);
+        return NULL;
     }
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *user = identity_set_at(set, i);
-        if (user->kind == IDENTITY_USER && (query->name == NULL || user == identity_set_find(set, IDENTITY_USER, slice_str(query->name)))) {
-            json_t *his = identity_keys_json(user, env_wall_ms(query->server->env));
-            (void)json_array_extend(keys, his);
-            json_decref(his);
-        }
-    }
-    return json_pack("{s:o}", "keys", keys);
+    return json_pack("{s:o}", "keys", identity_keys_json(user, env_wall_ms(query->server->env)));
 }
 
 unsigned admin_keys(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -179,7 +184,7 @@ static unsigned delete_decide(struct users_change *change)
     return status;
 }
 
-static json_t *key_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *key_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
     return json_pack("{s:s,s:o}", "access_key", identity_body_text(change->query, "access_key"), "user",

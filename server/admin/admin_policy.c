@@ -32,32 +32,37 @@ static uint32_t inline_find(const struct identity *holder, struct slice policy)
 
 /* ---- list, show ---- */
 
-static unsigned attached_count(const struct identity_set *set, struct slice policy)
+/* As a boundary too. */
+static unsigned attached_count(struct identity_set *set, struct slice policy)
 {
-    unsigned count = 0;
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *holder = identity_set_at(set, i);
-        count += attached_find(holder, policy) < holder->attached_count ? 1 : 0;
-    }
-    return count;
+    return (unsigned)(identity_set_walk(set, identity_term_having(IDENTITY_POLICY, policy), SLICE_EMPTY, NULL, NULL) +
+                      identity_set_walk(set, identity_term_bounded_by(policy), SLICE_EMPTY, NULL, NULL));
 }
 
-static json_t *policies_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static void policy_add(const struct admin_query *query, struct identity_set *set, const struct identity *policy, json_t *policies)
 {
-    json_t *policies = json_array();
+    json_t *json = json_pack("{s:o,s:b,s:i,s:o,s:s}", "name", identity_text_json(policy->name), "built_in", policy->canned, "attached",
+                             (int)attached_count(set, policy->name), "created", identity_time_json(policy->created_ms), "state",
+                             policy->damage == ERRC_OK ? "ok" : "damaged");
+    size_t at = json_array_size(policies);
     (void)query;
+    while (at > 0 &&
+           slice_compare(policy->name, slice_str(json_string_value(json_object_get(json_array_get(policies, at - 1), "name")))) < 0) {
+        at--;
+    }
+    (void)json_array_insert_new(policies, at, json);
+}
+
+/* The built-in ones are on the first page. */
+static json_t *policies_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
+{
+    json_t *page = identity_page_json(query, set, IDENTITY_POLICY, "policies", policy_add);
     (void)ret_status;
     (void)e;
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *policy = identity_set_at(set, i);
-        if (policy->kind == IDENTITY_POLICY) {
-            json_t *json = json_pack("{s:o,s:b,s:i,s:o}", "name", identity_text_json(policy->name), "built_in", policy->canned, "attached",
-                                     (int)attached_count(set, policy->name), "created", identity_time_json(policy->created_ms));
-            (void)json_object_set_new(json, "state", json_string(policy->damage == ERRC_OK ? "ok" : "damaged"));
-            (void)json_array_append_new(policies, json);
-        }
+    for (size_t i = 0; i < POLICY_CANNED_COUNT && query->after == NULL; i++) {
+        policy_add(query, set, identity_set_find(set, IDENTITY_POLICY, slice_str(policy_canned_name(i))), json_object_get(page, "policies"));
     }
-    return json_pack("{s:o}", "policies", policies);
+    return page;
 }
 
 unsigned admin_policies(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -66,7 +71,7 @@ unsigned admin_policies(const struct admin_query *query, json_t **ret_json, stru
 }
 
 /* `name` is a policy's, or with `key` (user/NAME or group/NAME) one of that user's or group's own. */
-static json_t *policy_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *policy_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct slice name = slice_str(query->name != NULL ? query->name : "");
     struct slice text = SLICE_EMPTY;
@@ -142,7 +147,7 @@ static unsigned put_decide(struct users_change *change)
         return status;
     }
     if (names_holder(change->query)) {
-        return inline_put(change, (struct identity_document){ slice_str(name), text });
+        return inline_put(change, (struct identity_document){ .name = slice_str(name), .text = text });
     }
     if (found != NULL && found->canned) {
         return identity_fail(change->e, 409, "the policy '%s' is built in and stays as it is: choose another name", name);
@@ -157,7 +162,7 @@ static unsigned put_decide(struct users_change *change)
     return status;
 }
 
-static json_t *policy_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *policy_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
     json_t *json = json_pack("{s:s}", "name", identity_body_text(change->query, "name"));

@@ -22,7 +22,7 @@
 /* Whose quota a request means. */
 struct holder {
     struct server *server;
-    const struct identity_set *set;
+    struct identity_set *set;
     uint8_t scope;
     struct slice name;           /* as it is kept */
     uint64_t bucket_id;          /* of a bucket */
@@ -86,11 +86,11 @@ static unsigned user_find(struct holder *holder, const char *name, struct error 
     }
     holder->user = user;
     holder->name = user->name;
-    holder->account = user->damage == ERRC_OK ? identity_set_principal(user)->account.canonical_id : SLICE_EMPTY;
+    holder->account = user->damage == ERRC_OK ? identity_principal(holder->set, user)->account.canonical_id : SLICE_EMPTY;
     return 200;
 }
 
-static unsigned holder_find(const struct admin_query *query, const struct identity_set *set, uint8_t scope, const char *name,
+static unsigned holder_find(const struct admin_query *query, struct identity_set *set, uint8_t scope, const char *name,
                             struct holder *ret_holder, struct error *e)
 {
     *ret_holder = (struct holder){ .server = query->server, .set = set, .scope = scope };
@@ -103,7 +103,7 @@ static unsigned holder_find(const struct admin_query *query, const struct identi
     }
 }
 
-static unsigned body_holder_find(const struct admin_query *query, const struct identity_set *set, struct holder *ret_holder,
+static unsigned body_holder_find(const struct admin_query *query, struct identity_set *set, struct holder *ret_holder,
                                  struct error *e)
 {
     uint8_t scope = scope_of(slice_str(identity_body_text(query, "scope")));
@@ -175,12 +175,12 @@ static unsigned show_run(const struct admin_query *query, uint8_t scope, json_t 
 {
     struct identity_set *set;
     struct holder holder;
-    if (users_set_read(query->server, &set, e) != ERRC_OK) {
+    if (users_view_open(query->server, &set, e) != ERRC_OK) {
         return 503;
     }
     unsigned status = holder_find(query, set, scope, query->name, &holder, e);
     *ret_json = holder_show(&holder, &status, e);
-    identity_set_unref(set);
+    users_view_close(set);
     return status;
 }
 
@@ -202,7 +202,7 @@ unsigned admin_quota_of_user(const struct admin_query *query, json_t **ret_json,
 /* ---- list ---- */
 
 struct page {
-    const struct identity_set *set;
+    struct identity_set *set;
     json_t *quotas;
 };
 
@@ -213,7 +213,7 @@ static void page_see(void *data, const struct meta_quota *quota)
 }
 
 /* `after` and `next`: SCOPE/NAME, the name as it is kept. */
-static json_t *quotas_page(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *quotas_page(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct quota_cursor cursor = { .scope = 0 };
     const char *slash = query->after != NULL ? strchr(query->after, '/') : NULL;
@@ -280,7 +280,7 @@ static unsigned quota_set(const json_t *body, struct holder *holder, struct erro
     return status == 200 ? status_of(quota_rows_put(holder->server, &quota, e)) : status;
 }
 
-static json_t *set_run(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *set_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct holder holder;
     *ret_status = body_holder_find(query, set, &holder, e);
@@ -305,7 +305,7 @@ static enum errc quota_end(struct server *server, uint8_t scope, struct slice na
 }
 
 /* Whoever is not there is taken by the name that the list shows: the end of a user may have broken off before his quota went. */
-static json_t *remove_run(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *remove_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct holder holder;
     struct error unknown = ERROR_INIT;
@@ -350,7 +350,7 @@ enum errc admin_quota_user_end(struct server *server, const struct identity *use
 
 /* ---- whom a bucket counts for ---- */
 
-static json_t *assign_run(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *assign_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct holder bucket, user = { .name = SLICE_EMPTY };
     const json_t *name = json_object_get(query->body, "user");

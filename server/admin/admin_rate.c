@@ -97,7 +97,7 @@ unsigned admin_rates(const struct admin_query *query, json_t **ret_json, struct 
 /* ---- set, remove ---- */
 
 /* Scope, id and name of the one that the body means; where he is not there, as the body has them. */
-static unsigned holder_find(const struct admin_query *query, const struct identity_set *set, struct rate *ret_rate, struct error *e)
+static unsigned holder_find(const struct admin_query *query, struct identity_set *set, struct rate *ret_rate, struct error *e)
 {
     const char *scope = identity_body_text(query, "scope");
     const char *name = identity_body_text(query, "name");
@@ -140,7 +140,7 @@ static unsigned rate_set(const struct admin_query *query, struct rates *rates, s
     return status != 200 || rates_put(query->server, rates, e) == ERRC_OK ? status : 503;
 }
 
-static json_t *set_run(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *set_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct rates rates;
     struct rate rate;
@@ -172,7 +172,7 @@ static bool rate_remove(struct rate_list *list, const struct rate *rate)
     return false;
 }
 
-static json_t *remove_run(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *remove_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct rates rates;
     struct rate rate;

@@ -24,7 +24,7 @@
 
 struct simulation {
     struct server *server;
-    const struct identity_set *set;
+    struct identity_set *set;
     const struct identity *user;     /* NULL: root, or nobody */
     struct error *e;
     struct arena arena;
@@ -251,14 +251,14 @@ static unsigned principal_find(struct simulation *s, const char *name)
     if (s->user == NULL) {
         return identity_fail(s->e, 404, "there is no user '%.64s': see 'cairn user list'", name);
     }
-    if (s->user->damage != ERRC_OK || s->user->refused || s->user->disabled) {
+    if (s->user->damage != ERRC_OK || identity_is_refused(s->set, s->user) || s->user->disabled) {
         return identity_fail(s->e, 409, "the keys of '%.64s' are refused: see 'cairn user show'", name);
     }
-    s->question.principal = identity_set_principal(s->user);
+    s->question.principal = identity_principal(s->set, s->user);
     return 200;
 }
 
-static json_t *simulate(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *simulate(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct simulation s = { .server = query->server, .set = set, .e = e, .context = json_object_get(query->body, "context"),
                             .says = json_array(), .question = { .accepts_charge = true, .value = context_value } };

@@ -23,7 +23,7 @@
 
 struct report {
     struct server *server;
-    const struct identity_set *set;
+    struct identity_set *set;
     struct error *e;
     enum usage_by by;
     uint32_t now, first, end; /* hours: this one; from; to before */
@@ -41,9 +41,8 @@ struct report {
 static json_t *name_json(const struct report *r)
 {
     struct slice name = slice_skip(enc_slice(&r->series), 1);
-    struct principal *owner = r->by == USAGE_BY_ACCOUNT ? identity_set_by_canonical_id(r->set, name) : NULL;
+    struct principal *owner = r->by == USAGE_BY_ACCOUNT ? identity_account(r->set, ACCOUNT_BY_CANONICAL_ID, name) : NULL;
     json_t *json = identity_text_json(owner == NULL ? name : owner->kind == PRINCIPAL_ROOT ? slice_str(ACCOUNT_ROOT_NAME) : owner->name);
-    principal_unref(owner);
     return json;
 }
 
@@ -196,7 +195,7 @@ static unsigned name_read(struct report *r, struct slice name)
     if (r->by == USAGE_BY_ACCOUNT && name.len > 0 && name.len != CANONICAL_ID_BYTES) {
         const struct identity *user = identity_set_find(r->set, IDENTITY_USER, name);
         const struct principal *owner = slice_equal_str(name, ACCOUNT_ROOT_NAME) ? r->server->root
-                                        : user != NULL && user->damage == ERRC_OK ? identity_set_principal(user) : NULL;
+                                        : user != NULL && user->damage == ERRC_OK ? identity_principal(r->set, user) : NULL;
         if (owner == NULL) {
             return server_fail(r->e, 404, "there is no such user: see 'cairn user list'");
         }
@@ -210,7 +209,7 @@ static unsigned name_read(struct report *r, struct slice name)
     return r->wanted.len <= META_USAGE_SERIES_BYTES_MAX ? 200 : server_fail(r->e, 400, "the name is too long");
 }
 
-static json_t *report_make(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *report_make(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct slice by = slice_str(query->by != NULL ? query->by : "bucket");
     struct report r = { .server = query->server, .set = set, .e = e, .rows = json_array() };

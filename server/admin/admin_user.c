@@ -65,7 +65,7 @@ static unsigned account_open(struct users_change *change)
     if (email.len > 0 && !email_valid(email)) {
         return server_fail(change->e, 400, "the e-mail address makes no sense: NAME@DOMAIN");
     }
-    if (email.len > 0 && identity_set_email_owner(change->set, email) != NULL) {
+    if (email.len > 0 && identity_set_get(change->set, identity_term_email(email)) != NULL) {
         return server_fail(change->e, 409, "another user has this e-mail address: grants by address would mean both");
     }
     if (!display_name_valid(display_name)) {
@@ -75,7 +75,7 @@ static unsigned account_open(struct users_change *change)
         uint64_t random;
         env_random(change->server->env, &random, sizeof(random));
         (void)snprintf(change->account, sizeof(change->account), "%" PRIu64, ACCOUNT_NUMBER_FIRST + random % ACCOUNT_NUMBERS);
-    } while (identity_set_exists(change->set, slice_str(change->account)));
+    } while (identity_account(change->set, ACCOUNT_BY_PRINCIPAL, slice_str(change->account)) != NULL);
     change->target.account = slice_str(change->account);
     change->target.owns_account = true;
     change->target.email = email;
@@ -112,10 +112,10 @@ static unsigned create_decide(struct users_change *change)
     return status == 200 ? identity_key_add(change) : status;
 }
 
-static json_t *create_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *create_answer(const struct users_change *change, struct identity_set *set)
 {
     const struct identity *user = identity_set_find(set, IDENTITY_USER, change->target.name);
-    json_t *json = user != NULL ? identity_user_json(user) : json_object(); /* NULL: deleted again at once */
+    json_t *json = user != NULL ? identity_user_json(set, user) : json_object(); /* NULL: deleted again at once */
     return identity_key_answer(change, json);
 }
 
@@ -126,19 +126,17 @@ unsigned admin_user_create(const struct admin_query *query, json_t **ret_json, s
 
 /* ---- list, show ---- */
 
-static json_t *users_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static void user_add(const struct admin_query *query, struct identity_set *set, const struct identity *user, json_t *users)
 {
-    json_t *users = json_array();
     (void)query;
+    (void)json_array_append_new(users, identity_user_json(set, user));
+}
+
+static json_t *users_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
+{
     (void)ret_status;
     (void)e;
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *identity = identity_set_at(set, i);
-        if (identity->kind == IDENTITY_USER) {
-            (void)json_array_append_new(users, identity_user_json(identity));
-        }
-    }
-    return json_pack("{s:o}", "users", users);
+    return identity_page_json(query, set, IDENTITY_USER, "users", user_add);
 }
 
 unsigned admin_users(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -146,7 +144,7 @@ unsigned admin_users(const struct admin_query *query, json_t **ret_json, struct 
     return identity_show_run(query, users_show, ret_json, e);
 }
 
-static json_t *user_show(const struct admin_query *query, const struct identity_set *set, unsigned *ret_status, struct error *e)
+static json_t *user_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     const char *name = query->name != NULL ? query->name : "";
     const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(name));
@@ -154,7 +152,7 @@ static json_t *user_show(const struct admin_query *query, const struct identity_
         *ret_status = identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", name);
         return NULL;
     }
-    json_t *json = identity_user_json(user);
+    json_t *json = identity_user_json(set, user);
     (void)json_object_set_new(json, "keys", identity_keys_json(user, env_wall_ms(query->server->env)));
     if (quota_rows_of_user(query->server, user, set, json, e) != ERRC_OK || admin_rate_of_user(query->server, user, json, e) != ERRC_OK) {
         *ret_status = 503;
@@ -181,10 +179,10 @@ static unsigned state_decide(struct users_change *change)
     return 200;
 }
 
-static json_t *user_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *user_answer(const struct users_change *change, struct identity_set *set)
 {
     const struct identity *user = identity_set_find(set, IDENTITY_USER, change->target.name);
-    return user != NULL ? identity_user_json(user) : json_object();
+    return user != NULL ? identity_user_json(set, user) : json_object();
 }
 
 unsigned admin_user_state(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -234,30 +232,31 @@ static enum errc buckets_of(struct server *server, struct slice owner, struct na
     return bucket_walk_run(server, &walk, e);
 }
 
-/* Users of another's account. */
-static void joined_find(const struct identity_set *set, struct slice account, struct names *ret_names)
+static bool joined_add(void *data, const struct identity *other)
 {
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *other = identity_set_at(set, i);
-        bool is_joined = other->kind == IDENTITY_USER && other->damage == ERRC_OK && !other->owns_account;
-        if (is_joined && slice_equal(other->account, account)) {
-            names_add(ret_names, other->name);
-        }
+    struct names *names = data;
+    if (!other->owns_account) {
+        names_add(names, other->name);
     }
+    return names->shown == names->count;
 }
 
 static unsigned account_leave(struct users_change *change)
 {
-    struct names users = { .count = 0 };
     struct names buckets = { .count = 0 };
     const struct identity *user = &change->target;
+    char canonical_id[CANONICAL_ID_BYTES + 1];
     bool force = json_is_true(json_object_get(change->query->body, "force"));
-    joined_find(change->set, user->account, &users);
-    if (users.count > 0) {
-        return identity_fail(change->e, 409, "others are in this user's account: %s. Delete them first", users.text);
+    for (enum identity_kind kind = IDENTITY_USER; kind < IDENTITY_KIND_END; kind++) {
+        struct names others = { .count = 0 };
+        (void)identity_set_walk(change->set, identity_term_all_in(user->account, kind), SLICE_EMPTY, joined_add, &others);
+        if (others.count > 0) {
+            return identity_fail(change->e, 409, "others are in this user's account: %s%s%s. Delete them first",
+                                 kind == IDENTITY_USER ? "" : identity_kind_text(kind), kind == IDENTITY_USER ? "" : " ", others.text);
+        }
     }
-    const struct identity *found = identity_set_find(change->set, IDENTITY_USER, user->name);
-    if (buckets_of(change->server, identity_set_principal(found)->account.canonical_id, &buckets, change->e) != ERRC_OK) {
+    account_canonical_id(user->account, canonical_id);
+    if (buckets_of(change->server, slice_str(canonical_id), &buckets, change->e) != ERRC_OK) {
         return 503;
     }
     if (buckets.count > 0 && !force) {
@@ -291,7 +290,7 @@ static unsigned delete_decide(struct users_change *change)
     return user->damage == ERRC_OK && user->owns_account ? account_leave(change) : 200;
 }
 
-static json_t *name_answer(const struct users_change *change, const struct identity_set *set)
+static json_t *name_answer(const struct users_change *change, struct identity_set *set)
 {
     (void)set;
     return json_pack("{s:o}", "name", identity_text_json(change->target.name));

@@ -1,15 +1,12 @@
 #include "server/admin/limit_verbs.h"
 
-#include "common/base/level.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
 #include <inttypes.h>
 
-#define SETTING_ARENA_BYTES 8192
-
 /* A user's name goes before an account's number. */
-unsigned limit_account_find(struct server *server, const struct identity_set *set, const char *name, const struct principal **ret_owner,
+unsigned limit_account_find(struct server *server, struct identity_set *set, const char *name, const struct principal **ret_owner,
                             struct error *e)
 {
     char id[CANONICAL_ID_BYTES + 1];
@@ -17,8 +14,7 @@ unsigned limit_account_find(struct server *server, const struct identity_set *se
     bool is_user = user != NULL && user->damage == ERRC_OK;
     struct slice number = strcmp(name, ACCOUNT_ROOT_NAME) == 0 ? server->root->account.number : slice_str(name);
     account_canonical_id(is_user ? user->account : number, id);
-    struct principal *owner = identity_set_by_canonical_id(set, slice_str(id));
-    principal_unref(owner); /* the set keeps it */
+    struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, slice_str(id));
     if (owner == NULL) {
         return identity_fail(e, 404, "there is no account '%.64s': name root, or a user with an account of his own ('cairn user list')",
                              name);
@@ -54,19 +50,11 @@ json_t *limit_json(uint64_t limit, uint64_t none)
 
 unsigned limit_level_check(struct server *server, const char *what, unsigned needed, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LEVEL) };
-    arena_init(&arena, SETTING_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    bool is_set = rc == ERRC_OK && op.setting.outcome == META_OK;
-    struct dec dec = dec_of(is_set ? op.setting.value : SLICE_EMPTY);
-    uint64_t level = is_set ? dec_uint(&dec) : LEVEL_FIRST;
-    meta_op_release(&op);
-    arena_done(&arena);
+    unsigned level = 0;
+    enum errc rc = wait_level(&server->meta, server->completions, &level, e);
     if (rc != ERRC_OK || level >= needed) {
         return rc == ERRC_OK ? 200 : 503;
     }
-    return identity_fail(e, 409, "%s need level %u, and the cluster is at level %" PRIu64 ": upgrade every process, and it rises "
+    return identity_fail(e, 409, "%s need level %u, and the cluster is at level %u: upgrade every process, and it rises "
                          "by itself. 'cairn node list' shows which are behind", what, needed, level);
 }

@@ -6,14 +6,14 @@
 #ifndef SERVER_ADMIN_LIMIT_VERBS_H
 #define SERVER_ADMIN_LIMIT_VERBS_H
 
-#include "gateway/access/identity_set.h"
+#include "gateway/access/identity_login.h"
 
 #include <jansson.h>
 
 struct server;
 
 /* By the user whose account it is, root, or its number. *ret_owner: borrowed from the set. 404, 400: with what to say instead. */
-unsigned limit_account_find(struct server *server, const struct identity_set *set, const char *name, const struct principal **ret_owner,
+unsigned limit_account_find(struct server *server, struct identity_set *set, const char *name, const struct principal **ret_owner,
                             struct error *e);
 struct slice limit_account_name(const struct principal *owner); /* his, or root */
 

@@ -3,6 +3,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "gateway/access/identity_login.h"
 #include "gateway/handlers/metric_text.h"
 #include "server/admin/usage_tally.h"
 #include "server/cluster/cluster_duty.h"
@@ -20,6 +21,7 @@
 #define PAGE_BUCKETS 1000
 #define PAGE_ARENA_BYTES (4u << 20)
 #define MARKER_BYTES 256
+#define READINGS_MAX 4
 
 struct name_watch {
     struct server *server;
@@ -31,6 +33,7 @@ struct name_watch {
     struct usage_tally tally;
     struct users_read read;
     struct identity_set *set;
+    unsigned readings; /* of it, in this look */
     pthread_mutex_t lock;
     struct enc disks, tenants; /* under it */
 };
@@ -85,27 +88,35 @@ static bool answer_end(struct name_watch *watch)
     return goes_on;
 }
 
+static void owners_ask(struct name_watch *watch);
+
+/* The first text tells the set whom it lacks. */
 static void on_owners(struct users_read *read)
 {
     struct name_watch *watch = read->data;
-    if (read->set != NULL) {
-        identity_set_unref(watch->set);
-        watch->set = read->set;
-    }
+    struct enc text = ENC_INIT;
     if (read->status == ERRC_OK) {
-        struct enc text = ENC_INIT;
         usage_tally_write(&watch->tally, watch->set, &text);
-        text_replace(watch, &watch->tenants, text);
     }
-    look_end(watch, read->status == ERRC_OK);
+    const bool is_whole = read->status == ERRC_OK && !identity_set_wants(watch->set);
+    if (is_whole) {
+        text_replace(watch, &watch->tenants, text);
+    } else {
+        enc_free(&text);
+    }
+    if (!is_whole && read->status == ERRC_OK && !watch->duty.stopping && ++watch->readings < READINGS_MAX) {
+        owners_ask(watch);
+    } else {
+        look_end(watch, is_whole);
+    }
 }
 
 static void owners_ask(struct name_watch *watch)
 {
     struct server *server = watch->server;
-    watch->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .root = server->root, .known = watch->set,
-                                       .deadline_ns = env_now_ns(server->env) + QUERY_NS, .done = on_owners, .data = watch };
-    identity_record_key(&server->credentials, watch->read.key);
+    watch->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .credentials = &server->credentials,
+                                       .set = watch->set, .deadline_ns = env_now_ns(server->env) + QUERY_NS, .done = on_owners,
+                                       .data = watch };
     users_read_start(&watch->read);
 }
 
@@ -161,6 +172,7 @@ static void on_map(struct meta_op *op)
     }
     if (answer_end(watch)) {
         watch->marker[0] = '\0';
+        watch->readings = 0;
         watch->began_ns = env_now_ns(watch->server->env);
         buckets_ask(watch);
     }
@@ -187,6 +199,7 @@ struct name_watch *name_watch_start(struct server *server)
     }
     struct name_watch *watch = mem_zalloc(sizeof(*watch));
     watch->server = server;
+    watch->set = users_set_create(&server->credentials, server->root, NULL);
     (void)pthread_mutex_init(&watch->lock, NULL);
     cluster_duty_init(&watch->duty, server->completions, look_begin);
     cluster_duty_begin(&watch->duty);
@@ -199,7 +212,7 @@ void name_watch_stop(struct name_watch *watch)
         return;
     }
     cluster_duty_stop(&watch->duty);
-    identity_set_unref(watch->set);
+    identity_set_destroy(watch->set);
     enc_free(&watch->disks);
     enc_free(&watch->tenants);
     (void)pthread_mutex_destroy(&watch->lock);

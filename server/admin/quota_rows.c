@@ -29,15 +29,15 @@ bool quota_has_limits(const struct meta_quota *quota)
     return (quota->most.bytes & quota->most.objects & quota->soft.bytes & quota->soft.objects) != META_QUOTA_NONE;
 }
 
-struct slice quota_name(const struct meta_quota *quota, const struct identity_set *set)
+struct slice quota_name(const struct meta_quota *quota, struct identity_set *set)
 {
-    struct principal *owner = quota->scope == META_QUOTA_ACCOUNT && set != NULL ? identity_set_by_canonical_id(set, quota->name) : NULL;
+    struct principal *owner =
+        quota->scope == META_QUOTA_ACCOUNT && set != NULL ? identity_account(set, ACCOUNT_BY_CANONICAL_ID, quota->name) : NULL;
     struct slice name = owner != NULL ? limit_account_name(owner) : quota->name;
-    principal_unref(owner); /* the set keeps it */
     return name;
 }
 
-json_t *quota_json(const struct meta_quota *quota, const struct identity_set *set)
+json_t *quota_json(const struct meta_quota *quota, struct identity_set *set)
 {
     json_t *json = json_pack("{s:s,s:o,s:s}", "scope", quota_scope_text(quota->scope), "name", identity_text_json(quota_name(quota, set)),
                              "state", quota_state_text(quota_state_of(quota)));
@@ -93,7 +93,7 @@ enum errc quota_rows_get(struct server *server, struct meta_quota *quota, struct
     return rc;
 }
 
-enum errc quota_rows_add(struct server *server, uint8_t scope, struct slice name, const struct identity_set *set, json_t *quotas,
+enum errc quota_rows_add(struct server *server, uint8_t scope, struct slice name, struct identity_set *set, json_t *quotas,
                          struct error *e)
 {
     struct meta_quota quota = { .scope = scope, .name = name };
@@ -156,7 +156,7 @@ enum errc quota_rows_assign(struct server *server, uint64_t bucket_id, struct sl
 
 /* ---- for other verbs ---- */
 
-enum errc quota_rows_of_bucket(struct server *server, uint64_t bucket_id, const struct identity_set *set, json_t *json, struct error *e)
+enum errc quota_rows_of_bucket(struct server *server, uint64_t bucket_id, struct identity_set *set, json_t *json, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_QUOTAS, .bucket_id = bucket_id };
     struct asked asked;
@@ -171,7 +171,7 @@ enum errc quota_rows_of_bucket(struct server *server, uint64_t bucket_id, const 
     return rc;
 }
 
-enum errc quota_rows_of_user(struct server *server, const struct identity *user, const struct identity_set *set, json_t *json,
+enum errc quota_rows_of_user(struct server *server, const struct identity *user, struct identity_set *set, json_t *json,
                              struct error *e)
 {
     json_t *quotas = json_array();
@@ -180,7 +180,7 @@ enum errc quota_rows_of_user(struct server *server, const struct identity *user,
     if (rc != ERRC_OK || user->damage != ERRC_OK) {
         return rc;
     }
-    return quota_rows_add(server, META_QUOTA_ACCOUNT, identity_set_principal(user)->account.canonical_id, set, quotas, e);
+    return quota_rows_add(server, META_QUOTA_ACCOUNT, identity_principal(set, user)->account.canonical_id, set, quotas, e);
 }
 
 struct warnings {
@@ -197,7 +197,7 @@ static void warning_see(void *data, const struct meta_quota *quota)
     if (quota_state_of(quota) == QUOTA_OK || warnings->count++ >= WARNINGS_SHOWN) {
         return;
     }
-    if (quota->scope == META_QUOTA_ACCOUNT && warnings->set == NULL && users_set_read(warnings->server, &warnings->set, &e) != ERRC_OK) {
+    if (quota->scope == META_QUOTA_ACCOUNT && warnings->set == NULL && users_view_open(warnings->server, &warnings->set, &e) != ERRC_OK) {
         warnings->set = NULL; /* it goes by its canonical id */
     }
     (void)json_array_append_new(warnings->shown, quota_json(quota, warnings->set));
@@ -213,6 +213,6 @@ enum errc quota_rows_warnings(struct server *server, json_t *json, struct error 
     }
     (void)json_object_set_new(json, "quota_warnings", warnings.shown);
     json_number_set(json, "quota_warning_count", warnings.count);
-    identity_set_unref(warnings.set);
+    users_view_close(warnings.set);
     return rc;
 }

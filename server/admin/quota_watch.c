@@ -4,6 +4,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/access/identity_login.h"
 #include "gateway/handlers/metric_text.h"
 #include "gateway/handlers/quota_check.h"
 #include "server/admin/quota_rows.h"
@@ -15,6 +16,7 @@
 #include <inttypes.h>
 
 #define LOOK_NS UINT64_C(5000000000)
+#define READINGS_MAX 4
 #define PAGE_ARENA_BYTES (4u << 20)
 
 /* The quotas of one look, by scope and name. */
@@ -31,7 +33,8 @@ struct quota_watch {
     struct meta_op op;
     struct arena arena;
     struct users_read read;
-    struct identity_set *set; /* NULL: no account has had a quota */
+    struct identity_set *set; /* the owners of accounts that have quotas */
+    unsigned readings;        /* of it, in this look */
     struct look now, last;
     bool has_accounts;        /* now */
     pthread_mutex_t lock;
@@ -174,22 +177,28 @@ static void look_end(struct quota_watch *watch, bool is_whole)
     cluster_duty_sleep(&watch->duty, QUOTA_WATCH_MS);
 }
 
+static void names_ask(struct quota_watch *watch);
+
 static void on_names(struct users_read *read)
 {
     struct quota_watch *watch = read->data;
-    if (read->set != NULL) {
-        identity_set_unref(watch->set);
-        watch->set = read->set;
+    size_t count;
+    const struct meta_quota *quotas = look_quotas(&watch->now, &count);
+    for (size_t i = 0; i < count && read->status == ERRC_OK; i++) {
+        (void)quota_name(&quotas[i], watch->set); /* tells the set whom it lacks */
     }
-    look_end(watch, read->status == ERRC_OK);
+    if (identity_set_wants(watch->set) && ++watch->readings < READINGS_MAX) {
+        names_ask(watch);
+    } else {
+        look_end(watch, read->status == ERRC_OK && !identity_set_wants(watch->set));
+    }
 }
 
 static void names_ask(struct quota_watch *watch)
 {
     struct server *server = watch->server;
-    watch->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .root = server->root, .known = watch->set,
-                                       .deadline_ns = watch->deadline_ns, .done = on_names, .data = watch };
-    identity_record_key(&server->credentials, watch->read.key);
+    watch->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .credentials = &server->credentials,
+                                       .set = watch->set, .deadline_ns = watch->deadline_ns, .done = on_names, .data = watch };
     users_read_start(&watch->read);
 }
 
@@ -238,6 +247,7 @@ static void look_begin(struct cluster_duty *duty)
     struct quota_watch *watch = container_of(duty, struct quota_watch, duty);
     watch->cursor = (struct quota_cursor){ .scope = 0 };
     watch->has_accounts = false;
+    watch->readings = 0;
     watch->deadline_ns = env_now_ns(watch->server->env) + LOOK_NS;
     if (voter_leads(watch->server->voter)) {
         page_ask(watch);
@@ -253,6 +263,7 @@ struct quota_watch *quota_watch_start(struct server *server)
     }
     struct quota_watch *watch = mem_zalloc(sizeof(*watch));
     watch->server = server;
+    watch->set = users_set_create(&server->credentials, server->root, NULL);
     look_clear(&watch->now);
     look_clear(&watch->last);
     (void)pthread_mutex_init(&watch->lock, NULL);
@@ -269,7 +280,7 @@ void quota_watch_stop(struct quota_watch *watch)
     cluster_duty_stop(&watch->duty);
     look_clear(&watch->now);
     look_clear(&watch->last);
-    identity_set_unref(watch->set);
+    identity_set_destroy(watch->set);
     enc_free(&watch->text);
     (void)pthread_mutex_destroy(&watch->lock);
     mem_free(watch);

@@ -81,12 +81,11 @@ void usage_tally_add(struct usage_tally *tally, const struct meta_bucket *bucket
     }
 }
 
-static void labels_write(const struct row *row, const struct identity_set *set, struct enc *out)
+static void labels_write(const struct row *row, struct identity_set *set, struct enc *out)
 {
-    struct principal *owner = set != NULL ? identity_set_by_canonical_id(set, slice_str(row->owner)) : NULL;
+    struct principal *owner = set != NULL ? identity_account(set, ACCOUNT_BY_CANONICAL_ID, slice_str(row->owner)) : NULL;
     enc_format(out, "account=\"");
     metric_text_label(out, owner != NULL ? limit_account_name(owner) : slice_str(row->owner));
-    principal_unref(owner);
     if (row->bucket[0] != '\0') {
         enc_format(out, "\",bucket=\"");
         metric_text_label(out, slice_str(row->bucket));
@@ -106,7 +105,7 @@ static const struct family {
     { "cairn_bucket_objects", "Current objects in it.", false, FIGURE_OBJECTS },
 };
 
-void usage_tally_write(struct usage_tally *tally, const struct identity_set *set, struct enc *out)
+void usage_tally_write(struct usage_tally *tally, struct identity_set *set, struct enc *out)
 {
     largest_keep(&tally->buckets);
     largest_keep(&tally->accounts);

@@ -19,7 +19,7 @@ struct usage_tally { /* all zero: empty */
 
 void usage_tally_add(struct usage_tally *tally, const struct meta_bucket *bucket);
 /* An account that the set does not know goes by its canonical id; NULL knows none. Nothing may be added afterwards. */
-void usage_tally_write(struct usage_tally *tally, const struct identity_set *set, struct enc *out);
+void usage_tally_write(struct usage_tally *tally, struct identity_set *set, struct enc *out);
 void usage_tally_done(struct usage_tally *tally); /* leaves it empty */
 
 #endif

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/s3/s3_request.h"
+#include "server/admin/admin_api.h"
 #include "server/minio/minio_admin.h"
 #include "server/minio/minio_metrics.h"
 #include "server/minio/minio_token.h"
@@ -143,16 +144,6 @@ static void cluster_read(struct door_call *call)
 
 /* ---- metrics ---- */
 
-static struct slice header_find(const struct http_request *http, const char *name)
-{
-    for (size_t i = 0; i < http->header_count; i++) {
-        if (s3_name_equal(http->headers[i].name, name)) {
-            return http->headers[i].value;
-        }
-    }
-    return SLICE_EMPTY;
-}
-
 static bool is_bearer(struct slice authorization)
 {
     return authorization.len > strlen(BEARER) && strncasecmp((const char *)authorization.data, BEARER, strlen(BEARER)) == 0;
@@ -181,7 +172,7 @@ static void metrics_make(struct task *task)
 static void metrics(struct door_call *call)
 {
     struct server *server = call->door->server;
-    struct slice authorization = header_find(call->http, "Authorization");
+    struct slice authorization = http_header_find(call->http, "Authorization");
     struct slice token = is_bearer(authorization) ? slice_skip(authorization, strlen(BEARER)) : SLICE_EMPTY;
     if (!server->options.minio.metrics_are_public &&
         !minio_token_valid(token, server->credentials.access_key, server->credentials.secret_key, env_wall_ms(server->env) / 1000)) {
@@ -207,7 +198,7 @@ static void admin(struct door_call *call)
 /* Clients of S3 have other names: theirs are the objects of a bucket `minio`, if there is one. */
 static bool is_admin_client(const struct http_request *http)
 {
-    struct slice agent = header_find(http, "User-Agent");
+    struct slice agent = http_header_find(http, "User-Agent");
     return agent.len > 0 && memmem(agent.data, agent.len, ADMIN_CLIENT, strlen(ADMIN_CLIENT)) != NULL;
 }
 
@@ -240,24 +231,9 @@ static const struct door_path *path_find(struct slice target)
 /* With a signature the object is meant. */
 static bool is_signed(const struct http_request *http)
 {
-    struct slice authorization = header_find(http, "Authorization");
+    struct slice authorization = http_header_find(http, "Authorization");
     return (authorization.len > 0 && !is_bearer(authorization)) ||
            memmem(http->target.data, http->target.len, "Signature=", strlen("Signature=")) != NULL;
-}
-
-/* Of a bucket that stands in the Host it is a key. */
-static bool is_virtual_hosted(const struct minio_door *door, struct http_request *http)
-{
-    const struct s3_config *config = &door->server->s3.config;
-    struct s3_error_info info = S3_ERROR_INFO_INIT;
-    if (config->base_domain_count == 0) {
-        return false;
-    }
-    const struct s3_header host = { slice_str("Host"), header_find(http, "Host") };
-    struct s3_request view = { /* of the Host alone */
-        .method = slice_str("GET"), .target = slice_str("/"), .headers = &host, .header_count = 1, .is_tls = http->is_tls
-    };
-    return s3_request_parse(&view, config, &http->arena, &info) != S3_ERROR_NONE || view.is_virtual_hosted;
 }
 
 /* Once for each request: the object's, if there is a bucket, or ours. Whoever ends last, the request or the question, frees the call. */
@@ -330,7 +306,7 @@ static void on_request(void *data, struct http_request *http)
 {
     struct minio_door *door = data;
     const struct door_path *path = slice_starts(http->target, slice_str("/" BUCKET "/")) ? path_of(door, http) : NULL;
-    if (path == NULL || is_virtual_hosted(door, http)) {
+    if (path == NULL || admin_host_is_bucket(door->server, http)) {
         door->gateway.on_request(door->gateway.data, http);
     } else {
         ask(door, http, path);

@@ -4,6 +4,8 @@
 #include "server/server.h"
 #include "server/users/users_change.h"
 #include "server/users/users_directory.h"
+#include "server/users/users_read.h"
+#include "server/users/users_write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,12 +104,36 @@ static unsigned identities_read(struct server *server, struct site_items *ret, s
     return status;
 }
 
+/* *ret_is: the stand-by is at level 9, and its records have terms. */
+static unsigned index_ensure(struct server *server, bool *ret_is, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    unsigned level = 0;
+    uint8_t outcome;
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_is = level >= META_IDENTITY_LEVEL;
+    unsigned status = *ret_is ? site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e) : 200;
+    if (*ret_is && status == 200 && !call.op.identity_find.is_indexed) {
+        status = users_index_build(server, call.op.identity_find.revision, &outcome, e) == ERRC_OK ? 200 : 503;
+    }
+    job_call_end(&call);
+    return status;
+}
+
 static unsigned identity_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
     struct enc record = ENC_INIT;
+    struct identity_terms terms;
+    bool is_indexed = false;
     if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
         return refuse(e, "the record", name, "cannot be read at the first site: delete it and make it anew");
+    }
+    unsigned status = index_ensure(server, &is_indexed, e);
+    if (status != 200) {
+        return status;
     }
     if (value != NULL) {
         identity_record_key(&server->credentials, key);
@@ -115,9 +141,8 @@ static unsigned identity_take(struct server *server, struct slice name, const st
         sealed_box_close(key, nonce, name, *value, &record);
         mem_wipe(key, sizeof(key));
     }
-    const struct meta_command command = { .type = META_CMD_IDENTITY_PUT,
-                                          .identity_put = { .access_key = name, .record = enc_slice(&record), .remove = value == NULL } };
-    unsigned status = mirror_propose(server, &command, e);
+    const struct meta_command command = users_write_command(server, name, enc_slice(&record), is_indexed ? &terms : NULL);
+    status = mirror_propose(server, &command, e);
     enc_free(&record);
     return status;
 }

@@ -21,7 +21,7 @@
 static void admin_prepare(struct server *server)
 {
     server->s3.config.region = slice_str(server->options.region);
-    server->admin.auth = (struct auth_config){ .identities = { server_root_find, server },
+    server->admin.auth = (struct auth_config){ .identities = { .find = server_root_find, .data = server },
                                                .region = server->s3.config.region, .any_region = true };
     server->admin.version_cipher = server_version_cipher(server);
 }

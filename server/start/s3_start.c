@@ -8,6 +8,7 @@
 #include "server/admin/trace.h"
 #include "server/cluster/server_journal.h"
 #include "server/cluster/server_logs.h"
+#include "server/iam/query_door.h"
 #include "server/minio/minio_door.h"
 #include "server/server.h"
 #include "server/start/access_log.h"
@@ -112,8 +113,8 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     server->s3.functions = functions_create(server);
     struct gateway_config config = {
         .env = server->env, .store = &server->store, .s3 = server->s3.config, .transform_caller = server->s3.functions,
-        .identities = { users_directory_find, server->identities },
-        .identities_are_current = users_directory_is_current, .identities_refresh = users_directory_refresh,
+        .identities = users_directory_identities(server->identities),
+        .identities_are_current = users_directory_is_current,
         .edge_cache = server->s3.edge_cache, .edge_answers = server->s3.edge_answers,
         .accounts = users_directory_accounts(server->identities),
         .any_region = options->any_region, .accepts_signature_v2 = strcmp(options->signature_v2, "on") == 0,
@@ -175,6 +176,7 @@ enum errc server_step_front(struct server *server, struct error *e)
     const struct server_options *options = &server->options;
     server->s3.minio = minio_door_create(server, gateway_handler(server->s3.gateway));
     server->s3.site = site_door_create(server, minio_door_handler(server->s3.minio));
+    server->s3.query = query_door_create(server, site_door_handler(server->s3.site));
     struct http_front_options front = {
         .env = server->env,
         .loops = server->s3.loops,
@@ -182,7 +184,7 @@ enum errc server_step_front(struct server *server, struct error *e)
         .address = options->s3_listen.host,
         .port = options->s3_listen.port,
         .tls = server->tls,
-        .handler = site_door_handler(server->s3.site),
+        .handler = query_door_handler(server->s3.query),
     };
     enum errc rc = http_front_start(&front, &server->s3.front, e);
     if (rc != ERRC_OK || options->website_listen.host[0] == '\0') {
@@ -230,6 +232,7 @@ void server_s3_drain(struct server *server)
     if (server->s3.gateway != NULL) {
         requests_await(server->s3.gateway);
     }
+    query_door_drain(server->s3.query);
 }
 
 void server_s3_join(struct server *server)
@@ -256,6 +259,7 @@ void server_s3_end(struct server *server)
 
 void server_s3_free(struct server *server)
 {
+    query_door_destroy(server->s3.query);
     site_door_destroy(server->s3.site);
     minio_door_destroy(server->s3.minio);
     gateway_destroy(server->s3.gateway);

@@ -402,6 +402,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
     server->options = *options;
     server->root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);
+    (void)pthread_mutex_init(&server->identities_lock, NULL);
     const server_step *steps = alone;
     if (options->command != SERVER_ALL) {
         server->cluster = mem_zalloc(sizeof(*server->cluster));
@@ -585,6 +586,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     mem_wipe(&server->credentials, sizeof(server->credentials));
     principal_unref(server->root);
     (void)pthread_mutex_destroy(&server->dirs_lock);
+    (void)pthread_mutex_destroy(&server->identities_lock);
     mem_free(server);
     return ERRC_OK;
 }

@@ -1,5 +1,5 @@
 /*
- *   READ everything -> DECIDE -> WRITE -> what the gateways knew is void
+ *   READ -> DECIDE -> WRITE -> what the gateways knew is void
  *     ^ something has changed meanwhile ---'
  */
 #include "server/users/users_change.h"
@@ -12,153 +12,199 @@
 #include "server/users/users_directory.h"
 #include "server/users/users_lookup.h"
 #include "server/users/users_read.h"
+#include "server/users/users_write.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
 
-#define ATTEMPTS_MAX 10
+#define ATTEMPTS_MAX 30
+#define BACKOFF_MS 20 /* at most, at random: processes that met do not meet again */
 
-/* ---- reading and writing ---- */
-
-struct read_there {
-    struct users_read read;
-    struct waiter waiter;
-};
-
-static void on_read(struct users_read *read)
+static void rest(uint64_t ms)
 {
-    waiter_wake(read->data, read->status);
+    struct timespec left = { .tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000 };
+    while (nanosleep(&left, &left) != 0) {
+    }
 }
 
-static void read_there(void *data)
-{
-    users_read_start(&((struct read_there *)data)->read);
-}
+/* ---- writing ---- */
 
-enum errc users_set_read(struct server *server, struct identity_set **ret_set, struct error *e)
+static unsigned target_check(struct users_change *change)
 {
-    struct read_there there = { .read = { .meta = &server->meta, .executor = server->completions, .root = server->root, .done = on_read } };
-    there.read.data = &there.waiter;
-    identity_record_key(&server->credentials, there.read.key);
-    waiter_init(&there.waiter);
-    wait_run(server->completions, read_there, &there);
-    if (waiter_wait(&there.waiter) != ERRC_OK) {
-        return error_set(e, there.read.status, "%s", there.read.error.text);
+    struct identity_terms terms;
+    struct identity *target = &change->target;
+    target->account = target->account.len > 0 ? target->account : slice_str(ACCOUNT_ROOT);
+    if (!users_view_is_indexed(change->set) && (identity_is_newer(target) || change->former_name.len > 0)) {
+        return identity_fail(change->e, 409, "this needs level %d: upgrade every process, and the cluster rises by itself. "
+                             "'cairn node list' shows which are behind", META_IDENTITY_LEVEL);
     }
-    *ret_set = there.read.set;
-    return ERRC_OK;
-}
-
-static unsigned target_write(struct users_change *change, bool *ret_stale)
-{
-    struct server *server = change->server;
-    struct enc record = ENC_INIT;
-    struct meta_op op;
-    char name[IDENTITY_RECORD_NAME_BYTES];
-    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
-    enum errc rc = ERRC_OK;
-    if (!change->remove) {
-        identity_record_key(&server->credentials, key);
-        env_random(server->env, nonce, sizeof(nonce));
-        rc = identity_record_seal(&change->target, key, nonce, &record);
-        mem_wipe(key, sizeof(key));
-    }
-    if (rc != ERRC_OK) {
-        enc_free(&record);
-        return identity_fail(change->e, 409, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
-                             (int)change->target.name.len, (const char *)change->target.name.data, IDENTITY_RECORD_BYTES_MAX >> 10);
-    }
-    identity_record_name(change->target.kind, change->target.name, name);
-    const struct meta_command command = {
-        .type = META_CMD_IDENTITY_PUT,
-        .identity_put = { slice_str(name), enc_slice(&record), change->remove, true, identity_set_revision(change->set) },
-    };
-    rc = wait_propose(&server->meta, server->completions, &op, &command, change->e);
-    *ret_stale = rc == ERRC_OK && op.result.outcome == META_STALE;
-    bool taken = rc == ERRC_OK && op.result.outcome == META_OK;
-    bool is_stand_by = rc == ERRC_OK && op.result.outcome == META_STAND_BY;
-    meta_op_release(&op);
-    enc_free(&record);
-    if (is_stand_by) {
-        return server_fail(change->e, 409, ADMIN_STAND_BY);
-    }
-    return taken || *ret_stale ? 200 : rc == ERRC_OK ? server_fail(change->e, 500, "the change was not taken") : 503;
-}
-
-/* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
-static void gateways_await(struct server *server)
-{
-    server_identities_await(server);
-    if (server->cluster != NULL) {
-        const long ms = (long)IDENTITY_DIRECTORY_LEASE_MS + 100; /* clocks do not run quite alike */
-        struct timespec rest = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000 };
-        while (nanosleep(&rest, &rest) != 0) {
+    identity_terms_of(target, &terms);
+    for (uint32_t i = 0; i < terms.unique_count; i++) {
+        const struct identity *other = identity_set_get(change->set, terms.all[i]);
+        if (other != NULL && !slice_equal(other->name, target->name) && !slice_equal(other->name, change->former_name)) {
+            return identity_fail(change->e, 409, "there is a %s of this name in the account already, or one with this key or address",
+                                 identity_kind_text(other->kind));
         }
     }
-}
-
-static void change_log(const struct users_change *change)
-{
-    LOG_INFO(log_event(change->remove ? "identity_removed" : "identity_changed"), log_text("kind", identity_kind_text(change->target.kind)),
-             log_slice("name", change->target.name));
-}
-
-/* The answer says what is there now: a reader of it need not guess what the change has done. */
-static unsigned answer_make(const struct users_change *change, identity_answer *answer, json_t **ret_json, struct error *e)
-{
-    struct identity_set *set = NULL;
-    if (users_set_read(change->server, &set, e) != ERRC_OK) {
-        return 503;
-    }
-    *ret_json = answer(change, set);
-    identity_set_unref(set);
     return 200;
 }
 
-unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
-                             struct error *e)
+static unsigned target_seal(struct users_change *change, struct enc *ret_record)
 {
-    struct server *server = query->server;
-    unsigned status = 200;
-    bool stale = true;
-    for (unsigned attempt = 0; status == 200 && stale; attempt++) {
-        struct identity_set *set = NULL;
-        if (attempt == ATTEMPTS_MAX) {
-            return server_fail(e, 503, "others change users, groups or policies all the time: try again");
-        }
-        if (users_set_read(server, &set, e) != ERRC_OK) {
-            return 503;
-        }
-        struct users_change change = { .server = server, .query = query, .set = set, .now_ms = env_wall_ms(server->env), .e = e };
-        status = decide(&change);
-        stale = false;
-        if (status == 200 && !change.same) {
-            status = target_write(&change, &stale);
-        }
-        if (status == 200 && !stale) {
-            change_log(&change);
-            gateways_await(server);
-            status = change.afterwards != NULL ? change.afterwards(&change) : 200;
-            status = status == 200 ? answer_make(&change, answer, ret_json, e) : status;
-        }
-        mem_wipe(change.secret_key, sizeof(change.secret_key));
-        identity_set_unref(set);
+    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
+    identity_record_key(&change->server->credentials, key);
+    env_random(change->server->env, nonce, sizeof(nonce));
+    const enum errc rc = identity_record_seal(&change->target, key, nonce, ret_record);
+    mem_wipe(key, sizeof(key));
+    return rc == ERRC_OK ? 200
+                         : identity_fail(change->e, 409, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
+                                         (int)change->target.name.len, (const char *)change->target.name.data,
+                                         IDENTITY_RECORD_BYTES_MAX >> 10);
+}
+
+static unsigned record_write(struct users_change *change, struct slice record, bool *ret_stale)
+{
+    struct server *server = change->server;
+    struct identity_terms terms;
+    char name[IDENTITY_RECORD_NAME_BYTES], former[IDENTITY_RECORD_NAME_BYTES] = "";
+    uint8_t outcome = META_OK;
+    identity_record_name(change->target.kind, change->target.name, name);
+    if (change->former_name.len > 0 && !slice_equal(change->former_name, change->target.name)) {
+        identity_record_name(change->target.kind, change->former_name, former);
     }
+    struct meta_command command = users_write_command(server, slice_str(name), record, users_view_is_indexed(change->set) ? &terms : NULL);
+    if (command.type == META_CMD_IDENTITY_SET) {
+        command.identity_set.replaces = slice_str(former);
+        command.identity_set.check = true;
+        command.identity_set.revision = identity_set_revision(change->set);
+    } else {
+        command.identity_put.check = true;
+        command.identity_put.revision = identity_set_revision(change->set);
+    }
+    if (wait_outcome(&server->meta, server->completions, &command, &outcome, change->e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_stale = outcome == META_STALE;
+    return outcome == META_OK || *ret_stale ? 200
+           : outcome == META_STAND_BY       ? server_fail(change->e, 409, ADMIN_STAND_BY)
+                                            : server_fail(change->e, 500, "the change was not taken");
+}
+
+/* 200 and *ret_stale: once more. */
+static unsigned decide_and_write(const struct users_changer *changer, struct users_change *change, bool *ret_stale)
+{
+    struct enc record = ENC_INIT;
+    uint8_t outcome;
+    if (!users_view_is_indexed(change->set) && users_view_level(change->set) >= META_IDENTITY_LEVEL) {
+        *ret_stale = true;
+        return users_index_build(change->server, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK ? 200 : 503;
+    }
+    unsigned status = changer->decide(change);
+    const bool writes = !change->same && !change->remove;
+    status = status == 200 && writes ? target_check(change) : status;
+    status = status == 200 && writes ? target_seal(change, &record) : status;
+    status = users_view_status(change->set, change->e) == ERRC_OK ? status : 503;
+    status = status == 200 && !change->same ? record_write(change, enc_slice(&record), ret_stale) : status;
+    enc_free(&record);
     return status;
 }
 
-unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, const struct identity_set *set,
+/* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
+static void gateways_await(const struct users_changer *changer, const struct users_change *change)
+{
+    const uint64_t lease_ms = IDENTITY_DIRECTORY_LEASE_MS + 100; /* clocks do not run quite alike */
+    if (change->only_adds && users_view_is_indexed(change->set)) {
+        return;
+    }
+    if (change->server->cluster == NULL) {
+        server_identities_await(change->server);
+    } else if (changer->ret_wait_ms != NULL) {
+        *changer->ret_wait_ms = lease_ms;
+    } else {
+        rest(lease_ms);
+    }
+}
+
+static unsigned attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
+{
+    struct server *server = changer->server;
+    struct users_change change = { .server = server, .query = changer->query, .data = changer->data, .e = e };
+    *ret_stale = false;
+    (void)pthread_mutex_lock(&server->identities_lock);
+    change.now_ms = env_wall_ms(server->env);
+    unsigned status = users_view_open(server, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : 503;
+    (void)pthread_mutex_unlock(&server->identities_lock);
+    if (status == 200 && !*ret_stale) {
+        LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
+                 log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
+        gateways_await(changer, &change);
+        status = change.afterwards != NULL ? change.afterwards(&change) : 200;
+        if (status == 200 && changer->decided != NULL) {
+            changer->decided(&change);
+        }
+    }
+    mem_wipe(change.secret_key, sizeof(change.secret_key));
+    enc_free(&change.list);
+    users_view_close(change.set);
+    return status;
+}
+
+unsigned users_change_make(const struct users_changer *changer, struct error *e)
+{
+    for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
+        bool stale;
+        uint8_t random;
+        const unsigned status = attempt(changer, &stale, e);
+        if (status != 200 || !stale) {
+            return status;
+        }
+        env_random(changer->server->env, &random, sizeof(random));
+        rest(i > 0 ? random % BACKOFF_MS : 0);
+    }
+    return server_fail(e, 503, "others change users, groups or policies all the time: try again");
+}
+
+/* ---- admin verbs ---- */
+
+struct verb {
+    identity_answer *answer;
+    json_t **ret_json;
+    unsigned status;
+};
+
+/* The answer says what is there now: a reader of it need not guess what the change has done. */
+static void verb_answer(const struct users_change *change)
+{
+    struct verb *verb = change->data;
+    struct identity_set *set = NULL;
+    if (users_view_open(change->server, &set, change->e) == ERRC_OK) {
+        *verb->ret_json = verb->answer(change, set);
+        verb->status = users_view_status(set, change->e) == ERRC_OK ? 200 : 503;
+        users_view_close(set);
+    }
+}
+
+unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
+                          struct error *e)
+{
+    struct verb verb = { answer, ret_json, 503 };
+    const unsigned status = users_change_make(&(struct users_changer){ query->server, query, &verb, decide, verb_answer, NULL }, e);
+    return status == 200 ? verb.status : status;
+}
+
+unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, struct identity_set *set,
                                                                            unsigned *ret_status, struct error *e),
                            json_t **ret_json, struct error *e)
 {
     struct identity_set *set = NULL;
     unsigned status = 200;
-    if (users_set_read(query->server, &set, e) != ERRC_OK) {
+    if (users_view_open(query->server, &set, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = show(query, set, &status, e);
-    identity_set_unref(set);
+    status = users_view_status(set, e) == ERRC_OK ? status : 503;
+    users_view_close(set);
     return status;
 }
 
@@ -195,22 +241,38 @@ unsigned identity_target(struct users_change *change, enum identity_kind kind, c
     return 200;
 }
 
-unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
+unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
+                                const char *id_prefix)
 {
     const char *what = identity_kind_text(kind);
+    const bool is_roots = slice_equal_str(account, ACCOUNT_ROOT);
     if (!identity_name_valid(kind, slice_str(name))) {
         return identity_fail(change->e, 400, "a %s is called by 1 to %d of A-Z, a-z, 0-9 and _+=,.@-", what,
-                             kind == IDENTITY_USER ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
+                             kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
     }
-    if (identity_set_find(change->set, kind, slice_str(name)) != NULL) {
+    (void)snprintf(change->name, sizeof(change->name), "%.*s%s%s", is_roots ? 0 : (int)account.len, (const char *)account.data,
+                   is_roots ? "" : "/", name);
+    if (identity_set_find(change->set, kind, slice_str(change->name)) != NULL) {
         return identity_fail(change->e, 409, "there is a %s '%s' already (names differ in more than case)", what, name);
     }
-    if (identity_set_count(change->set) >= IDENTITIES_MAX) {
-        return identity_fail(change->e, 409, "there are %d users, groups and policies already: delete some", IDENTITIES_MAX);
+    if (!users_view_is_indexed(change->set) && identity_set_count(change->set) >= IDENTITIES_UNINDEXED_MAX) {
+        return identity_fail(change->e, 409, "there are %d users, groups and policies already: delete some, or upgrade every process",
+                             IDENTITIES_UNINDEXED_MAX);
+    }
+    if (!is_roots &&
+        identity_set_walk(change->set, identity_term_all_in(account, kind), SLICE_EMPTY, NULL, NULL) >= IDENTITIES_OF_ACCOUNT_MAX) {
+        return identity_fail(change->e, 409, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
     }
     credentials_id_make(change->server->env, id_prefix, change->id);
-    change->target = (struct identity){ .kind = kind, .name = slice_str(name), .id = slice_str(change->id), .created_ms = change->now_ms };
+    change->target = (struct identity){ .kind = kind, .name = slice_str(change->name), .id = slice_str(change->id), .account = account,
+                                        .created_ms = change->now_ms };
+    change->only_adds = kind <= IDENTITY_ROLE;
     return 200;
+}
+
+unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
+{
+    return identity_target_new_in(change, slice_str(ACCOUNT_ROOT), kind, name, id_prefix);
 }
 
 unsigned identity_target_holder(struct users_change *change)

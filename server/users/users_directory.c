@@ -4,16 +4,16 @@
 #include "server/users/users_directory.h"
 
 #include "common/base/assert.h"
-#include "common/base/digest.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/access/identity_login.h"
 #include "server/users/users_read.h"
 
 #include <pthread.h>
 
 #define POLL_MS 500
-#define PAUSE_MS 100           /* between two reads that somebody waits for */
+#define PAUSE_MS 100           /* between two reads that somebody waits for, and that ask for nothing new */
 #define READ_NS UINT64_C(5000000000)
 #define WAITING_MAX 4096u
 
@@ -35,7 +35,7 @@ struct users_directory {
     void *stopped_data;
 
     pthread_mutex_t lock;
-    struct identity_set *set;      /* NULL: none was read yet */
+    struct identity_set *set;
     _Atomic uint64_t current_until_ns;
     struct list waiting;           /* for the next read */
     unsigned waiting_count;
@@ -43,11 +43,6 @@ struct users_directory {
     bool kicked;
     bool stopping;
 };
-
-void identity_record_key(const struct credentials *credentials, uint8_t ret_key[SHA256_BYTES])
-{
-    hmac_sha256(slice_of(credentials->cluster_secret, CLUSTER_SECRET_BYTES), slice_str("identity records"), ret_key);
-}
 
 /* ---- reading ---- */
 
@@ -58,7 +53,7 @@ static void directory_free(struct users_directory *directory)
     void (*done)(void *data) = directory->stopped;
     void *data = directory->stopped_data;
     timer_stop(directory->config.executor, &directory->timer);
-    identity_set_unref(directory->set);
+    identity_set_destroy(directory->set);
     (void)pthread_mutex_destroy(&directory->lock);
     mem_free(directory);
     done(data);
@@ -73,30 +68,9 @@ static void list_answer(struct list *list, enum errc status)
     }
 }
 
-static void damage_log(const struct identity_set *set)
-{
-    for (size_t i = 0; i < identity_set_count(set); i++) {
-        const struct identity *identity = identity_set_at(set, i);
-        if (identity->damage != ERRC_OK || identity->refused) {
-            LOG_ERROR(log_event("identity_unusable"), log_text("kind", identity_kind_text(identity->kind)),
-                      log_slice("name", identity->name),
-                      log_text("reason", identity->damage != ERRC_OK ? errc_text(identity->damage) : "a policy or group of this user is unusable"));
-        }
-    }
-}
-
 static void on_read(struct users_read *read)
 {
     struct users_directory *directory = read->data;
-    struct identity_set *older = NULL;
-    if (read->set != NULL) {
-        damage_log(read->set);
-        (void)pthread_mutex_lock(&directory->lock);
-        older = directory->set;
-        directory->set = read->set;
-        (void)pthread_mutex_unlock(&directory->lock);
-    }
-    identity_set_unref(older);
     if (read->status == ERRC_OK) {
         directory->current_until_ns = directory->began_ns + IDENTITY_DIRECTORY_LEASE_MS * UINT64_C(1000000);
     }
@@ -117,13 +91,14 @@ static void read_begin(struct users_directory *directory)
     (void)pthread_mutex_lock(&directory->lock);
     list_move_all(&directory->served, &directory->waiting);
     directory->waiting_count = 0;
+    if (identity_set_bytes(directory->set) > IDENTITY_DIRECTORY_BYTES) {
+        identity_set_shrink(directory->set);
+    }
     (void)pthread_mutex_unlock(&directory->lock);
     directory->read = (struct users_read){
-        .meta = directory->config.meta, .executor = directory->config.executor, .root = directory->config.root,
-        .known = directory->set, /* changed on this executor only */
-        .deadline_ns = directory->began_ns + READ_NS, .done = on_read, .data = directory,
+        .meta = directory->config.meta, .executor = directory->config.executor, .credentials = directory->config.credentials,
+        .set = directory->set, .lock = &directory->lock, .deadline_ns = directory->began_ns + READ_NS, .done = on_read, .data = directory,
     };
-    identity_record_key(directory->config.credentials, directory->read.key);
     users_read_start(&directory->read);
 }
 
@@ -139,7 +114,7 @@ static void directory_sleep(struct users_directory *directory)
     (void)pthread_mutex_lock(&directory->lock);
     bool stopping = directory->stopping;
     bool kicked = directory->kicked;
-    uint64_t pause_ms = directory->waiting_count > 0 ? PAUSE_MS : POLL_MS;
+    uint64_t pause_ms = directory->waiting_count == 0 ? POLL_MS : identity_set_wants(directory->set) ? 0 : PAUSE_MS;
     (void)pthread_mutex_unlock(&directory->lock);
     if (directory->reading || kicked) {
         return; /* either comes here again */
@@ -165,6 +140,7 @@ struct users_directory *users_directory_start(const struct users_directory_confi
 {
     struct users_directory *directory = mem_zalloc(sizeof(*directory));
     directory->config = *config;
+    directory->set = users_set_create(config->credentials, config->root, NULL);
     directory->timer.task.run = on_timer;
     directory->kick.run = on_kick;
     list_init(&directory->served);
@@ -224,37 +200,56 @@ void users_directory_refresh(void *data, void (*done)(void *data, enum errc stat
 
 /* ---- questions ---- */
 
-static struct identity_set *set_now(struct users_directory *directory)
-{
-    (void)pthread_mutex_lock(&directory->lock);
-    struct identity_set *set = directory->set != NULL ? identity_set_ref(directory->set) : NULL;
-    (void)pthread_mutex_unlock(&directory->lock);
-    return set;
-}
-
 static void identity_fill(struct slice secret, struct principal *principal, struct auth_identity *ret_identity)
 {
     ASSERT(secret.len <= sizeof(ret_identity->secret));
-    *ret_identity = (struct auth_identity){ .secret_len = secret.len, .principal = principal };
+    *ret_identity = (struct auth_identity){ .secret_len = secret.len, .principal = principal_ref(principal) };
     memcpy(ret_identity->secret, secret.data, secret.len);
 }
 
-bool users_directory_find(void *data, struct slice access_key, struct auth_identity *ret_identity)
+/* token NULL: a permanent key. */
+static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, struct auth_identity *ret_identity)
+{
+    static const enum s3_error refusals[] = { [LOGIN_UNKNOWN] = S3_ERROR_INVALID_ACCESS_KEY_ID, [LOGIN_BAD_TOKEN] = S3_ERROR_INVALID_TOKEN,
+                                              [LOGIN_EXPIRED] = S3_ERROR_EXPIRED_TOKEN, [LOGIN_VOID] = S3_ERROR_INVALID_ACCESS_KEY_ID };
+    struct identity_set *set = directory->set;
+    struct identity_login found;
+    const uint64_t wall_ms = env_wall_ms(directory->config.env);
+    (void)pthread_mutex_lock(&directory->lock);
+    const uint64_t misses = identity_set_misses(set);
+    const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, wall_ms, &found)
+                                                     : identity_login_key(set, access_key, wall_ms, &found);
+    if (outcome == LOGIN_OK) {
+        identity_fill(found.secret_key, found.principal, ret_identity);
+    } else if (identity_set_misses(set) != misses) {
+        ret_identity->refusal = S3_ERROR_SLOW_DOWN;
+    } else {
+        ret_identity->refusal = refusals[outcome];
+        ret_identity->why = outcome == LOGIN_VOID ? "This session has been revoked, or what it was issued for is gone." : NULL;
+    }
+    (void)pthread_mutex_unlock(&directory->lock);
+    return outcome == LOGIN_OK;
+}
+
+static bool key_find(void *data, struct slice access_key, struct auth_identity *ret_identity)
 {
     struct users_directory *directory = data;
     const struct credentials *root = directory->config.credentials;
     if (slice_equal_str(access_key, root->access_key)) {
-        identity_fill(slice_str(root->secret_key), principal_ref(directory->config.root), ret_identity);
+        identity_fill(slice_str(root->secret_key), directory->config.root, ret_identity);
         return true;
     }
-    struct identity_login login;
-    struct identity_set *set = set_now(directory);
-    bool is_known = set != NULL && identity_set_login(set, access_key, env_wall_ms(directory->config.env), &login);
-    if (is_known) {
-        identity_fill(login.secret_key, login.principal, ret_identity);
-    }
-    identity_set_unref(set);
-    return is_known;
+    return login(directory, access_key, NULL, ret_identity);
+}
+
+static bool session_find(void *data, struct slice access_key, struct slice token, struct auth_identity *ret_identity)
+{
+    return login(data, access_key, &token, ret_identity);
+}
+
+struct auth_identities users_directory_identities(struct users_directory *directory)
+{
+    return (struct auth_identities){ key_find, directory, session_find };
 }
 
 bool users_directory_is_current(void *data)
@@ -263,38 +258,27 @@ bool users_directory_is_current(void *data)
     return env_now_ns(directory->config.env) < directory->current_until_ns;
 }
 
-static struct principal *account_find(void *data, struct slice text,
-                                      struct principal *(*find)(const struct identity_set *set, struct slice text))
+static bool account_find(void *data, enum account_question question, struct slice text, struct principal **ret_found)
 {
-    struct identity_set *set = set_now(data);
-    struct principal *found = set != NULL ? find(set, text) : NULL;
-    identity_set_unref(set);
-    return found;
+    struct users_directory *directory = data;
+    (void)pthread_mutex_lock(&directory->lock);
+    const uint64_t misses = identity_set_misses(directory->set);
+    struct principal *found = identity_account(directory->set, question, text);
+    const bool is_known = identity_set_misses(directory->set) == misses;
+    *ret_found = is_known && found != NULL ? principal_ref(found) : NULL;
+    (void)pthread_mutex_unlock(&directory->lock);
+    return is_known;
 }
 
-static struct principal *by_canonical_id(void *data, struct slice canonical_id)
+struct account_source users_directory_accounts(struct users_directory *directory)
 {
-    const struct users_directory *directory = data;
-    if (slice_equal(canonical_id, directory->config.root->account.canonical_id)) { /* also before the first read */
-        return principal_ref(directory->config.root);
-    }
-    return account_find(data, canonical_id, identity_set_by_canonical_id);
+    return (struct account_source){ account_find, users_directory_refresh, directory };
 }
 
-static struct principal *by_email(void *data, struct slice email)
+struct users_directory_stats users_directory_stats(struct users_directory *directory)
 {
-    return account_find(data, email, identity_set_by_email);
-}
-
-static bool exists(void *data, struct slice name)
-{
-    struct identity_set *set = set_now(data);
-    bool found = set != NULL && identity_set_exists(set, name);
-    identity_set_unref(set);
-    return found;
-}
-
-struct account_directory users_directory_accounts(struct users_directory *directory)
-{
-    return (struct account_directory){ by_canonical_id, by_email, exists, directory };
+    (void)pthread_mutex_lock(&directory->lock);
+    const struct users_directory_stats stats = { identity_set_count(directory->set), identity_set_bytes(directory->set) };
+    (void)pthread_mutex_unlock(&directory->lock);
+    return stats;
 }

@@ -190,7 +190,7 @@ static void bench_open(struct bench *bench, uint64_t seed)
 {
     const struct auth_signer signer = { slice_str(KNOWN_KEY), slice_str(SECRET), slice_str("us-east-1") };
     bench->random = seed * 2654435769u + 88172645463325252u;
-    bench->config = (struct auth_config){ .identities = { identity_find, NULL }, .region = slice_str("us-east-1"),
+    bench->config = (struct auth_config){ .identities = { .find = identity_find, .data = NULL }, .region = slice_str("us-east-1"),
                                           .cache = auth_key_cache_create() };
     arena_init(&bench->arena, 1u << 20);
     enum errc rc = auth_sign(&signer, &bench->arena, "GET", slice_str(TARGET), slice_str(HOST), NULL, 0,

@@ -36,7 +36,7 @@ static struct slice next_field(struct slice *rest)
 static enum s3_error answer(struct slice line, struct arena *arena)
 {
     struct s3_config s3 = { .region = slice_str("us-east-1") };
-    struct auth_config config = { .identities = { find_identity, NULL }, .region = slice_str("us-east-1") };
+    struct auth_config config = { .identities = { .find = find_identity, .data = NULL }, .region = slice_str("us-east-1") };
     struct s3_header headers[HEADERS_MAX];
     struct s3_request request = { .headers = headers };
     struct auth_result result;

@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice domains[] = { slice_str("s3.test"), slice_str("s3.amazonaws.com") };
     struct s3_config s3 = { .base_domains = domains, .base_domain_count = 2, .region = slice_str("us-east-1") };
-    struct auth_config config = { .identities = { find_identity, NULL }, .region = slice_str("us-east-1"),
+    struct auth_config config = { .identities = { .find = find_identity, .data = NULL }, .region = slice_str("us-east-1"),
                                   .accepts_v2 = true };
     struct s3_header headers[HEADERS_MAX];
     struct slice rest = slice_of(data, size);

@@ -94,7 +94,7 @@ static void fixture_init(struct fixture *f)
     memset(f, 0, sizeof(*f));
     arena_init(&f->arena, 1u << 20);
     f->root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
-    f->config = (struct auth_config){ .identities = { find_identity, f }, .region = slice_str("us-east-1") };
+    f->config = (struct auth_config){ .identities = { .find = find_identity, .data = f }, .region = slice_str("us-east-1") };
     f->request = (struct s3_request){ .bucket = slice_str("sigv4examplebucket"), .arena = &f->arena };
     f->form.fields = f->fields;
 }

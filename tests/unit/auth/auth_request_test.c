@@ -52,7 +52,7 @@ static void fixture_init(struct fixture *f)
 {
     memset(f, 0, sizeof(*f));
     arena_init(&f->arena, 1u << 20);
-    f->config.identities = (struct auth_identities){ find_identity, f };
+    f->config.identities = (struct auth_identities){ .find = find_identity, .data = f };
     f->config.region = slice_str("us-east-1");
     f->config.cache = auth_key_cache_create();
     f->now_ms = DATE_MS;

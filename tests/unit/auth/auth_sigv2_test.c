@@ -45,7 +45,8 @@ static void fixture_init(struct fixture *f)
 {
     memset(f, 0, sizeof(*f));
     arena_init(&f->arena, 8u << 20);
-    f->config = (struct auth_config){ .identities = { find_identity, f }, .region = slice_str("us-east-1"), .accepts_v2 = true };
+    f->config =
+        (struct auth_config){ .identities = { .find = find_identity, .data = f }, .region = slice_str("us-east-1"), .accepts_v2 = true };
     f->now_ms = DATE_MS + DAY_MS;
     f->root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
 }

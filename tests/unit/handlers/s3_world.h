@@ -417,7 +417,7 @@ static int world_open(void **state)
     world.root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     struct gateway_config config = {
         .env = &world.env.env, .store = &world.store, .s3 = { .region = slice_str("us-east-1") },
-        .identities = { identity_find, world.root }, .class_k = 4, .class_m = 2, .loop_count = 1, .access_log = on_access,
+        .identities = { .find = identity_find, .data = world.root }, .class_k = 4, .class_m = 2, .loop_count = 1, .access_log = on_access,
     };
     world.gateway = gateway_create(&config);
     world.handler = gateway_handler(world.gateway);

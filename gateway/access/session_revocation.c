@@ -1,0 +1,62 @@
+#include "gateway/access/session_revocation.h"
+
+#include "gateway/access/principal.h"
+
+#define KEPT_MS ((SESSION_SECONDS_MAX + UINT64_C(86400)) * 1000) /* a day more, for clocks that differ */
+
+bool session_revocation_next(struct slice *rest, struct session_revocation *ret)
+{
+    struct dec dec = dec_of(*rest);
+    const uint8_t of = dec_u8(&dec);
+    ret->of = of < REVOCATION_OF_END ? (enum revocation_of)of : REVOCATION_OF_ALL; /* what is not understood lets nobody through */
+    ret->name = dec_bytes(&dec);
+    ret->revision = dec_uint(&dec);
+    ret->made_ms = dec_uint(&dec);
+    *rest = dec.failed ? SLICE_EMPTY : slice_skip(*rest, rest->len - dec_left(&dec));
+    return !dec.failed;
+}
+
+static void line_add(const struct session_revocation *line, struct enc *out)
+{
+    enc_u8(out, (uint8_t)line->of);
+    enc_bytes(out, line->name);
+    enc_uint(out, line->revision);
+    enc_uint(out, line->made_ms);
+}
+
+void session_revocation_add(struct slice text, const struct session_revocation *added, struct enc *out)
+{
+    for (struct session_revocation line; session_revocation_next(&text, &line);) {
+        const bool is_taken_in = added->of == REVOCATION_OF_ALL || (added->of == line.of && slice_equal(added->name, line.name));
+        if (!is_taken_in && line.made_ms + KEPT_MS > added->made_ms) {
+            line_add(&line, out);
+        }
+    }
+    line_add(added, out);
+}
+
+static bool is_meant(const struct session_token *session, const struct session_revocation *line)
+{
+    const bool is_users = session->kind == SESSION_USER || session->kind == SESSION_FEDERATED;
+    switch (line->of) {
+    case REVOCATION_OF_USER:
+        return is_users && slice_equal(line->name, session->source.len > 0 ? session->source : slice_str(ACCOUNT_ROOT_NAME));
+    case REVOCATION_OF_ROLE: return session->kind == SESSION_ROLE && slice_equal(line->name, session->source);
+    case REVOCATION_OF_PROVIDER: return slice_equal(line->name, session->provider);
+    case REVOCATION_OF_SUBJECT: return slice_equal(line->name, session->subject) || slice_equal(line->name, session->name);
+    case REVOCATION_OF_KEY: return slice_equal(line->name, session->access_key) || slice_equal(line->name, session->parent_key);
+    case REVOCATION_OF_ALL:
+    case REVOCATION_OF_END: break;
+    }
+    return true;
+}
+
+bool session_is_revoked(const struct session_token *session, struct slice text)
+{
+    for (struct session_revocation line; session_revocation_next(&text, &line);) {
+        if (session->revision < line.revision && is_meant(session, &line)) {
+            return true;
+        }
+    }
+    return false;
+}

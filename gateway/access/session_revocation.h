@@ -1,0 +1,36 @@
+/*
+ * session_revocation - "the sessions of X that were issued so far are void": the text of the one record of that kind.
+ *
+ * "So far" is a revision of the identities, not a time: clocks of gateways differ. A line is kept as long as a session can last. Pure.
+ */
+#ifndef GATEWAY_ACCESS_SESSION_REVOCATION_H
+#define GATEWAY_ACCESS_SESSION_REVOCATION_H
+
+#include "gateway/access/session_token.h"
+
+#define SESSION_REVOCATIONS_NAME "all"
+
+enum revocation_of {
+    REVOCATION_OF_ALL,
+    REVOCATION_OF_USER,     /* his name, or root: his own sessions and his guests' */
+    REVOCATION_OF_ROLE,
+    REVOCATION_OF_PROVIDER,
+    REVOCATION_OF_SUBJECT,  /* as a provider knows him, or the name of a session */
+    REVOCATION_OF_KEY,      /* a temporary access key; or a permanent one, which asked for them */
+    REVOCATION_OF_END
+};
+
+struct session_revocation {
+    enum revocation_of of;
+    struct slice name;
+    uint64_t revision;      /* at which it is written: sessions of lower ones are void */
+    uint64_t made_ms;
+};
+
+/* Takes the first off *rest. False: there is none. */
+bool session_revocation_next(struct slice *rest, struct session_revocation *ret);
+/* Appends `text` with one more, without those that it takes in and those that no session is old enough for. */
+void session_revocation_add(struct slice text, const struct session_revocation *added, struct enc *out);
+bool session_is_revoked(const struct session_token *session, struct slice text);
+
+#endif

@@ -1,0 +1,97 @@
+/*
+ * query_call - one call of AWS's Query protocol, as IAM and STS speak it (S3-SURFACE 6): its parameters, who may, and the answer.
+ *
+ * An action runs on a thread that may wait. It returns true and has written the members of its result to `out`, or false and has set the
+ * error. Functions here that return false have set it. Memory: texts live in the call's arena, until it is answered.
+ */
+#ifndef SERVER_IAM_QUERY_CALL_H
+#define SERVER_IAM_QUERY_CALL_H
+
+#include "gateway/access/access_decide.h"
+#include "gateway/s3/s3_request.h"
+
+#define QUERY_MESSAGE_BYTES 1024
+
+struct http_request;
+struct identity_set;
+struct query_call;
+struct query_values;
+struct server;
+
+/* Each has threads of its own: who waits for a provider holds up nobody who needs none. */
+enum query_lane { QUERY_LANE_IAM, QUERY_LANE_STS, QUERY_LANE_PROVIDERS, QUERY_LANES };
+
+enum query_flag {
+    QUERY_UNSIGNED = 1,  /* it brings its own proof, and has no principal */
+    QUERY_NO_RESULT = 2, /* its answer has no Result element */
+    QUERY_RECORDED = 4,  /* it changes something, or gives keys: a line in the log and the audit */
+};
+
+struct query_action {
+    const char *name;
+    bool (*run)(struct query_call *call);
+    const char *parameters; /* all that it heeds, with a space between; of a list its name. Any other is refused */
+    unsigned flags;
+};
+
+struct query_service {
+    const char *name, *version, *xmlns;
+    const struct query_action *(*find)(struct slice action); /* NULL: there is none */
+};
+
+struct query_call {
+    struct server *server;
+    const struct http_request *http;  /* not to be answered */
+    const struct query_service *service;
+    const struct query_action *action;
+    struct arena arena;
+    struct s3_param *params;          /* of the query and of the body; each value is UTF-8 without NUL, and ends with one */
+    size_t param_count;
+    struct principal *principal;      /* NULL: QUERY_UNSIGNED */
+    struct slice access_key;
+    uint64_t now_ms;
+    struct enc context;               /* condition keys, as pairs of text_list.h */
+    const struct query_values *values; /* those of them that policies have asked for */
+
+    struct enc out;
+    uint64_t wait_ms;                 /* before the answer leaves: a change is in force at every gateway by then */
+    struct slice given;               /* for the record: whom keys were given to */
+    unsigned status;
+    const char *code;
+    char message[QUERY_MESSAGE_BYTES];
+};
+
+/* Sets the error, unless one is set. Returns false. code: static */
+__attribute__((format(printf, 4, 5))) bool query_fail(struct query_call *call, unsigned status, const char *code, const char *format, ...);
+/* 503: the metadata do not answer. Takes the place of any other. */
+bool query_fail_unavailable(struct query_call *call, const struct error *story);
+
+/* ---- parameters ---- */
+
+const char *query_text(const struct query_call *call, const char *name); /* NULL: not given */
+/* NAME.member.N, or with a field NAME.member.N.FIELD; N from 1. */
+const char *query_member(const struct query_call *call, const char *name, size_t number, const char *field);
+/* How many members the list has. More than `most`, or a gap in their numbers: ValidationError. */
+bool query_member_count(struct query_call *call, const char *name, size_t most, size_t *ret_count);
+/* Of `least` to `most` characters; `others`: all that it may have besides letters and digits (NULL: any). least 0: it may be left out. */
+bool query_text_check(struct query_call *call, const char *name, size_t least, size_t most, const char *others, const char **ret_text);
+/* *number stays as it is where none is given. */
+bool query_number(struct query_call *call, const char *name, uint32_t least, uint32_t most, uint32_t *number);
+/* Tags.member.N.Key and .Value as pairs, no two alike but for case. They become aws:RequestTag/KEY and aws:TagKeys as well. */
+bool query_tags(struct query_call *call, struct slice *ret_pairs);
+/* A copy in the call's arena, which holds whatever a request and some records can make; the encoder is freed. */
+struct slice query_keep(struct query_call *call, struct enc *bytes);
+
+/* ---- who may ---- */
+
+void query_context_add(struct query_call *call, const char *prefix, struct slice name, struct slice value); /* a key may have several */
+/* With the call's condition keys and its principal, the anonymous one where it has none. */
+struct policy_request query_request(struct query_call *call, const char *action, struct slice resource);
+bool query_deny(struct query_call *call, const char *action, struct slice resource, const char *why); /* AccessDenied */
+/* May the caller do this ("iam:CreateUser") by his own policies? */
+bool query_authorize(struct query_call *call, const char *action, struct slice resource);
+
+/* Opens a view of the identities (server/users/users_view.h) around `run`; what that decided counts only if all could be read. */
+bool query_with_identities(struct query_call *call, bool (*run)(struct query_call *call, struct identity_set *set));
+
+#endif
