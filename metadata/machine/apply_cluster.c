@@ -3,6 +3,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/messages/metadata_last_use.h"
 #include "metadata/machine/machine_state.h"
 
 /* ---- sessions ---- */
@@ -448,6 +449,10 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
         machine_site_set(a->m, cmd->value);
     }
     key_table_raw(&key, TABLE_SETTING, cmd->name.data, cmd->name.len);
+    if (cmd->value.len == 0 && slice_starts(cmd->name, slice_str(META_SETTING_LAST_USE))) {
+        apply_delete(a, &key);
+        return ERRC_OK;
+    }
     struct enc *record = machine_record(a->m);
     record_bytes_encode(record, cmd->value);
     apply_put(a, &key, record);

@@ -9,18 +9,9 @@
 #include "gateway/auth/auth_request.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
-#include "server/admin/admin_apply.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
-#include "server/admin/admin_inventory.h"
-#include "server/admin/admin_job.h"
-#include "server/admin/admin_journal.h"
-#include "server/admin/admin_replication.h"
-#include "server/admin/admin_site.h"
-#include "server/admin/admin_quota.h"
-#include "server/admin/admin_rate.h"
-#include "server/admin/admin_transform.h"
-#include "server/admin/admin_usage.h"
+#include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/server_logs.h"
@@ -35,138 +26,6 @@
 #define LOGGED_BODY_BYTES 256u
 #define READY_TEXT_BYTES 80
 #define ACCESS_DENIED "access denied: sign the request with the root keys"
-
-typedef unsigned (*admin_verb)(const struct admin_query *query, json_t **ret_json, struct error *e);
-
-enum admin_place {
-    BY_LEADER,  /* by voters, for the one that leads */
-    BY_VOTER,   /* by voters, of themselves */
-    BY_EACH,    /* gateways too, of themselves */
-    BY_NODE     /* by storage nodes, whom the voter that leads asks over RPC; not served by HTTP */
-};
-
-struct admin_route {
-    const char *method;
-    const char *path;
-    admin_verb verb;
-    enum admin_place place;
-};
-
-static const struct admin_route routes[] = {
-    { "GET", "/admin/v1/status", admin_status, BY_LEADER },
-    { "GET", "/admin/v1/durability", admin_durability, BY_LEADER },
-    { "GET", "/admin/v1/trace", admin_trace, BY_EACH },
-    { "GET", "/admin/v1/config", admin_config, BY_EACH },
-    { "GET", "/admin/v1/log", admin_log, BY_EACH },
-    { "GET", "/admin/v1/topology", admin_topology, BY_LEADER },
-    { "POST", "/admin/v1/fsck", admin_fsck_begin, BY_LEADER },
-    { "GET", "/admin/v1/fsck", admin_fsck_show, BY_LEADER },
-    { "GET", "/admin/v1/repair", admin_repair_show, BY_LEADER },
-    { "POST", "/admin/v1/repair", admin_repair_change, BY_LEADER },
-    { "GET", "/admin/v1/rebalance", admin_rebalance_show, BY_LEADER },
-    { "POST", "/admin/v1/rebalance", admin_rebalance_change, BY_LEADER },
-    { "GET", "/admin/v1/disks", admin_disks, BY_LEADER },
-    { "GET", "/admin/v1/scrub", admin_scrub_show, BY_LEADER },
-    { "POST", "/admin/v1/scrub", admin_scrub_start, BY_LEADER },
-    { "POST", "/node/v1/scrub", node_verb_scrub, BY_NODE },
-    { "GET", "/admin/v1/buckets", admin_buckets, BY_LEADER },
-    { "GET", "/admin/v1/buckets/show", admin_bucket_show, BY_LEADER },
-    { "POST", "/admin/v1/buckets/class", admin_bucket_class, BY_LEADER },
-    { "POST", "/admin/v1/buckets/etag", admin_bucket_etag, BY_LEADER },
-    { "GET", "/admin/v1/lifecycle", admin_lifecycle, BY_LEADER },
-    { "GET", "/admin/v1/lifecycle/preview", admin_lifecycle_preview, BY_LEADER },
-    { "POST", "/admin/v1/lifecycle/start", admin_lifecycle_start, BY_LEADER },
-    { "POST", "/admin/v1/lifecycle/confirm-day", admin_lifecycle_confirm_day, BY_LEADER },
-    { "GET", "/admin/v1/jobs", admin_jobs, BY_LEADER },
-    { "POST", "/admin/v1/jobs", admin_batch_begin, BY_LEADER },
-    { "GET", "/admin/v1/jobs/show", admin_job_show, BY_LEADER },
-    { "POST", "/admin/v1/jobs/keys", admin_job_keys, BY_LEADER },
-    { "POST", "/admin/v1/jobs/state", admin_job_state, BY_LEADER },
-    { "GET", "/admin/v1/inventories", admin_inventories, BY_LEADER },
-    { "GET", "/admin/v1/inventories/piece", admin_inventory_piece, BY_LEADER },
-    { "GET", "/admin/v1/usage", admin_usage, BY_LEADER },
-    { "GET", "/admin/v1/usage/tracked", admin_usage_tracked, BY_LEADER },
-    { "POST", "/admin/v1/usage/track", admin_usage_track, BY_LEADER },
-    { "POST", "/admin/v1/usage/untrack", admin_usage_untrack, BY_LEADER },
-    { "POST", "/admin/v1/apply/turn", admin_apply_turn, BY_LEADER },
-    { "GET", "/admin/v1/classes", admin_classes, BY_LEADER },
-    { "POST", "/admin/v1/classes", admin_class_set, BY_LEADER },
-    { "POST", "/admin/v1/classes/remove", admin_class_remove, BY_LEADER },
-    { "GET", "/admin/v1/users", admin_users, BY_LEADER },
-    { "GET", "/admin/v1/users/show", admin_user_show, BY_LEADER },
-    { "POST", "/admin/v1/users", admin_user_create, BY_LEADER },
-    { "POST", "/admin/v1/users/state", admin_user_state, BY_LEADER },
-    { "POST", "/admin/v1/users/delete", admin_user_delete, BY_LEADER },
-    { "GET", "/admin/v1/keys", admin_keys, BY_LEADER },
-    { "POST", "/admin/v1/keys", admin_key_create, BY_LEADER },
-    { "POST", "/admin/v1/keys/state", admin_key_state, BY_LEADER },
-    { "POST", "/admin/v1/keys/delete", admin_key_delete, BY_LEADER },
-    { "GET", "/admin/v1/policies", admin_policies, BY_LEADER },
-    { "GET", "/admin/v1/policies/show", admin_policy_show, BY_LEADER },
-    { "POST", "/admin/v1/policies", admin_policy_put, BY_LEADER },
-    { "POST", "/admin/v1/policies/delete", admin_policy_delete, BY_LEADER },
-    { "POST", "/admin/v1/policies/attach", admin_policy_attach, BY_LEADER },
-    { "POST", "/admin/v1/policies/detach", admin_policy_detach, BY_LEADER },
-    { "POST", "/admin/v1/policies/simulate", admin_policy_simulate, BY_LEADER },
-    { "GET", "/admin/v1/groups", admin_groups, BY_LEADER },
-    { "POST", "/admin/v1/groups", admin_group_create, BY_LEADER },
-    { "POST", "/admin/v1/groups/delete", admin_group_delete, BY_LEADER },
-    { "POST", "/admin/v1/groups/member", admin_group_member, BY_LEADER },
-    { "GET", "/admin/v1/quotas", admin_quotas, BY_LEADER },
-    { "GET", "/admin/v1/quotas/bucket", admin_quota_of_bucket, BY_LEADER },
-    { "GET", "/admin/v1/quotas/account", admin_quota_of_account, BY_LEADER },
-    { "GET", "/admin/v1/quotas/user", admin_quota_of_user, BY_LEADER },
-    { "POST", "/admin/v1/quotas", admin_quota_set, BY_LEADER },
-    { "POST", "/admin/v1/quotas/remove", admin_quota_remove, BY_LEADER },
-    { "POST", "/admin/v1/quotas/assign", admin_quota_assign, BY_LEADER },
-    { "GET", "/admin/v1/rates", admin_rates, BY_LEADER },
-    { "POST", "/admin/v1/rates", admin_rate_set, BY_LEADER },
-    { "POST", "/admin/v1/rates/remove", admin_rate_remove, BY_LEADER },
-    { "GET", "/admin/v1/journal", admin_journal, BY_LEADER },
-    { "POST", "/admin/v1/journal/limits", admin_journal_limits, BY_LEADER },
-    { "GET", "/admin/v1/changes", admin_changes, BY_LEADER },
-    { "POST", "/admin/v1/changes", admin_changes_open, BY_LEADER },
-    { "POST", "/admin/v1/changes/ack", admin_changes_ack, BY_LEADER },
-    { "POST", "/admin/v1/changes/remove", admin_changes_remove, BY_LEADER },
-    { "GET", "/admin/v1/transforms", admin_transforms, BY_LEADER },
-    { "POST", "/admin/v1/transforms", admin_transform_add, BY_LEADER },
-    { "POST", "/admin/v1/transforms/remove", admin_transform_remove, BY_LEADER },
-    { "POST", "/admin/v1/transforms/bind", admin_transform_bind, BY_LEADER },
-    { "POST", "/admin/v1/transforms/unbind", admin_transform_unbind, BY_LEADER },
-    { "GET", "/admin/v1/targets", admin_targets, BY_LEADER },
-    { "POST", "/admin/v1/targets", admin_target_add, BY_LEADER },
-    { "POST", "/admin/v1/targets/test", admin_target_test, BY_LEADER },
-    { "POST", "/admin/v1/targets/skip", admin_target_skip, BY_LEADER },
-    { "POST", "/admin/v1/targets/remove", admin_target_remove, BY_LEADER },
-    { "GET", "/admin/v1/remotes", admin_remotes, BY_LEADER },
-    { "POST", "/admin/v1/remotes", admin_remote_add, BY_LEADER },
-    { "POST", "/admin/v1/remotes/test", admin_remote_test, BY_LEADER },
-    { "POST", "/admin/v1/remotes/remove", admin_remote_remove, BY_LEADER },
-    { "GET", "/admin/v1/replication", admin_replication, BY_LEADER },
-    { "POST", "/admin/v1/replication/resync", admin_replication_resync, BY_LEADER },
-    { "GET", "/admin/v1/site", admin_site, BY_LEADER },
-    { "POST", "/admin/v1/site", admin_site_add, BY_LEADER },
-    { "POST", "/admin/v1/site/promote", admin_site_promote, BY_LEADER },
-    { "POST", "/admin/v1/site/remove", admin_site_remove, BY_LEADER },
-    { "GET", "/admin/v1/explain", admin_explain, BY_LEADER },
-    { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER },
-    { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER },
-    { "POST", "/admin/v1/disks/state", admin_disk_state, BY_LEADER },
-    { "POST", "/node/v1/disks", node_verb_disk_add, BY_NODE },
-    { "POST", "/node/v1/disks/judge", node_verb_disk_judge, BY_NODE },
-    { "POST", "/node/v1/logs", node_verb_logs, BY_NODE },
-    { "GET", "/admin/v1/nodes", admin_nodes, BY_LEADER },
-    { "POST", "/admin/v1/nodes/state", admin_node_state, BY_LEADER },
-    { "POST", "/admin/v1/tokens", admin_token_create, BY_LEADER },
-    { "GET", "/admin/v1/metadata", admin_metadata, BY_VOTER },
-    { "GET", "/admin/v1/metadata/checkpoint", admin_checkpoint, BY_LEADER },
-    { "GET", "/admin/v1/metadata/checkpoint/piece", admin_checkpoint_piece, BY_LEADER },
-    { "POST", "/admin/v1/metadata/salvage", admin_salvage_begin, BY_LEADER },
-    { "GET", "/admin/v1/metadata/salvage", admin_salvage_show, BY_LEADER },
-    { "POST", "/admin/v1/metadata/promote", admin_metadata_promote, BY_LEADER },
-    { "POST", "/admin/v1/metadata/remove", admin_metadata_remove, BY_LEADER },
-};
-#define ROUTE_COUNT (sizeof(routes) / sizeof(routes[0]))
 
 /* A signed request on its way: loop -> job executor -> loop. */
 struct admin_job {
@@ -350,26 +209,6 @@ struct admin_answer admin_verb_run(struct server *server, const struct admin_rou
     return answer;
 }
 
-const struct admin_route *admin_route_find(struct slice method, struct slice path)
-{
-    for (size_t i = 0; i < ROUTE_COUNT; i++) {
-        if (slice_equal_str(path, routes[i].path) && slice_equal_str(method, routes[i].method)) {
-            return &routes[i];
-        }
-    }
-    return NULL;
-}
-
-bool admin_route_is_leaders(const struct admin_route *route)
-{
-    return route->place == BY_LEADER;
-}
-
-bool admin_route_is_nodes(const struct admin_route *route)
-{
-    return route->place == BY_NODE;
-}
-
 /* ---- requests ---- */
 
 static void job_reply(struct task *task)
@@ -509,21 +348,6 @@ static const struct open_path *open_path_find(struct slice path)
     return NULL;
 }
 
-static bool verb_is_served(const struct server *server, const struct admin_route *route)
-{
-    return route->place != BY_NODE && (server->voter != NULL || route->place == BY_EACH);
-}
-
-static bool path_has_verb(const struct server *server, struct slice path)
-{
-    for (size_t i = 0; i < ROUTE_COUNT; i++) {
-        if (slice_equal_str(path, routes[i].path) && verb_is_served(server, &routes[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void on_call(void *data, struct admin_call *call)
 {
     struct server *server = data;
@@ -532,9 +356,9 @@ static void on_call(void *data, struct admin_call *call)
     const struct admin_route *route = admin_route_find(request->method, request->path);
     if (open != NULL && (call->http->is_head || slice_equal_str(request->method, "GET"))) {
         open->answer(server, call);
-    } else if (route != NULL && verb_is_served(server, route)) {
+    } else if (route != NULL && admin_route_is_served(server, route)) {
         verb_begin(server, route, call);
-    } else if (open != NULL || path_has_verb(server, request->path)) {
+    } else if (open != NULL || admin_path_is_served(server, request->path)) {
         admin_call_reply(call, 405, "text/plain", slice_str("method not allowed\n"));
     } else {
         admin_call_reply(call, 404, "text/plain", slice_str("not found\n"));

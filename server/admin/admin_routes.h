@@ -1,0 +1,31 @@
+/*
+ * admin_routes - the table of admin verbs: method and path, who answers, and the action that a policy has to allow. Thread: any.
+ */
+#ifndef SERVER_ADMIN_ADMIN_ROUTES_H
+#define SERVER_ADMIN_ADMIN_ROUTES_H
+
+#include "gateway/access/operator_action.h"
+#include "server/admin/admin_verb.h"
+#include "server/admin_query.h"
+
+typedef unsigned (*admin_verb)(const struct admin_query *query, json_t **ret_json, struct error *e);
+
+enum admin_place {
+    BY_LEADER,  /* by voters, for the one that leads */
+    BY_VOTER,   /* by voters, of themselves */
+    BY_EACH,    /* gateways too, of themselves */
+    BY_NODE     /* by storage nodes, whom the voter that leads asks over RPC; not served by HTTP */
+};
+
+struct admin_route {
+    const char *method;
+    const char *path;
+    admin_verb verb;
+    enum admin_place place;
+    enum operator_action action;
+};
+
+bool admin_route_is_served(const struct server *server, const struct admin_route *route); /* by this process, over HTTP */
+bool admin_path_is_served(const struct server *server, struct slice path);                /* with any method */
+
+#endif
