@@ -335,7 +335,8 @@ void identity_set_advance(struct identity_set *set, uint64_t revision, const str
 static void further_add(const struct identity_set *set, struct identity_term term, struct enc *further)
 {
     const struct row *row = row_find(set, term);
-    if (row == NULL || row->is_wanted) {
+    const bool is_listed = further->len > 0 && memmem(further->data, further->len, &term, sizeof(term)) != NULL;
+    if ((row == NULL || row->is_wanted) && !is_listed) { /* many users name one policy: it is read and parsed once */
         enc_raw(further, &term, sizeof(term));
     }
 }

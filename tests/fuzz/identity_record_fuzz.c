@@ -15,7 +15,7 @@ static void record_name_of(struct slice text, char name[IDENTITY_RECORD_NAME_BYT
     (void)dec_u8(&dec); /* version */
     uint8_t kind = dec_u8(&dec);
     struct slice own = dec_bytes(&dec);
-    bool fits = kind >= IDENTITY_USER && kind < IDENTITY_KIND_END && own.len <= IDENTITY_NAME_BYTES_MAX;
+    bool fits = kind >= IDENTITY_USER && kind < IDENTITY_KIND_END && own.len <= IDENTITY_FULL_NAME_BYTES_MAX;
     identity_record_name(fits ? (enum identity_kind)kind : IDENTITY_USER, fits ? own : SLICE_EMPTY, name);
 }
 

@@ -488,6 +488,18 @@ static void identity_put_draw(struct meta_identity_put *to)
     to->revision = to->check ? number() : 0;
 }
 
+static void identity_set_draw(struct meta_identity_set *to)
+{
+    to->step = small(META_IDENTITY_PUT, META_IDENTITY_INDEXED);
+    to->name = text(META_IDENTITY_NAME_BYTES_MAX);
+    to->record = text(300);
+    to->replaces = text(META_IDENTITY_NAME_BYTES_MAX);
+    to->term_count = small(0, META_IDENTITY_TERMS_MAX);
+    to->terms = slice_of(pool + below(1000), (size_t)to->term_count * META_IDENTITY_TERM_BYTES);
+    to->check = flag();
+    to->revision = number();
+}
+
 static void setting_put_draw(struct meta_setting_put *to)
 {
     to->name = text(256);
@@ -1123,6 +1135,17 @@ void random_meta_identities_reply(struct meta_identities_reply *to)
         to->identities[i].access_key = text(300);
         to->identities[i].record = text(300);
     }
+}
+
+void random_meta_identity_find_reply(struct meta_identity_find_reply *to)
+{
+    to->revision = number();
+    to->is_indexed = flag();
+    to->all_changed = flag();
+    to->changed_count = below(4);
+    to->changed = slice_of(pool + below(1000), (size_t)to->changed_count * META_IDENTITY_TERM_BYTES);
+    to->answered = (uint32_t)number();
+    random_meta_identities_reply(&to->found);
 }
 
 void random_meta_setting_reply(struct meta_setting_reply *to)

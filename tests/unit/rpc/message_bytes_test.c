@@ -42,6 +42,7 @@ static const struct {
     { "REPLICATION_PUT", 0xca2e2201 },
     { "REPLICATION_ACK", 0xc158813c },
     { "OBJECT_PUT of a replica", 0xae4d0db2 },
+    { "IDENTITY_SET", 0x3a877b4d }, { "meta_identity_find_reply", 0x5e418656 },
     { "meta_result", 0x92ff00d7 }, { "meta_query", 0x893ba641 },
     { "meta_object_reply", 0x2321e387 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
     { "meta_parts_reply", 0xd9d9e319 }, { "meta_buckets_reply", 0xc9ef6e75 }, { "meta_extent_reply", 0xcc4cba0d },

@@ -1,27 +1,24 @@
-/* What a gateway knows of users while they change: when it looks, whom it believes, and how often it asks. Virtual time. */
-#include "common/rpc/rpc_schema.h"
-#include "gateway/access/identity_record.h"
+/*
+ * What a gateway knows of users while they change: when it looks, whom it believes, and how often it asks. Virtual time; the real state
+ * machine with its index, without, and as a voter of level 8.
+ */
 #include "server/users/users_directory.h"
+#include "server/users/users_read.h"
+#include "tests/lib/identity_voter.h"
 #include "tests/lib/turn_env.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
-/* A metadata service that has one user. */
-static struct service {
-    struct rpc_channel channel; /* first */
-    uint64_t revision;
-    struct enc record;          /* of user/ann; empty: there is none */
-    unsigned revisions_asked, pages_asked;
-    unsigned changes;           /* so many pages change the revision behind themselves */
-    enum errc fail;
-} service;
-
+static enum identity_voter_age age;
+static struct identity_voter service;
+static unsigned changes; /* so many answers have a change behind them */
 static struct turn_env env;
 static struct credentials credentials = { .access_key = "ROOT", .secret_key = "root-secret", .cluster_secret = { 1, 2, 3 } };
 static struct metadata_client meta;
@@ -30,63 +27,34 @@ static struct users_directory *directory;
 
 static void user_put(bool disabled)
 {
-    uint8_t key[SEALED_BOX_KEY_BYTES];
-    const uint8_t nonce[SEALED_BOX_NONCE_BYTES] = { (uint8_t)service.revision };
     const struct identity ann = {
         .kind = IDENTITY_USER, .name = slice_str("ann"), .id = slice_str("AIDA"), .account = slice_str("123456789012"),
-        .owns_account = true,
-        .disabled = disabled, .key_count = 1, .keys = { { slice_str("KEY-ANN"), slice_str("secret"), false, 0, 0 } },
+        .owns_account = true, .disabled = disabled, .key_count = 1,
+        .keys = { { .access_key = slice_str("KEY-ANN"), .secret_key = slice_str("secret") } },
     };
-    identity_record_key(&credentials, key);
-    enc_reset(&service.record);
-    assert_int_equal(identity_record_seal(&ann, key, nonce, &service.record), ERRC_OK);
-    service.revision++;
+    identity_voter_put(&service, &ann);
 }
 
-static void setting_answer(struct enc *reply)
+static void other_put(void)
 {
-    struct enc value = ENC_INIT;
-    enc_uint(&value, service.revision);
-    const struct meta_setting_reply answer = { .outcome = META_OK, .value = enc_slice(&value) };
-    meta_setting_reply_encode(reply, &answer);
-    enc_free(&value);
-    service.revisions_asked++;
+    identity_voter_put(&service, &(struct identity){ .kind = IDENTITY_GROUP, .name = slice_str("other") });
 }
 
-static void page_answer(const struct meta_query *query, struct enc *reply)
+static void on_answered(enum meta_query_type type)
 {
-    struct meta_identity ann = { slice_str("user/ann"), enc_slice(&service.record) };
-    const struct meta_identities_reply answer = { .count = query->name.len == 0 && service.record.len > 0 ? 1 : 0, .identities = &ann };
-    meta_identities_reply_encode(reply, &answer);
-    service.pages_asked++;
-    if (service.changes > 0) {
-        service.changes--;
-        service.revision++;
+    if (changes > 0 && type == META_QRY_IDENTITIES) {
+        changes--;
+        other_put();
     }
-}
-
-static void service_call(struct rpc_channel *channel, struct rpc_call *call)
-{
-    struct arena arena;
-    struct meta_query query;
-    (void)channel;
-    assert_int_equal(call->method, RPC_META_QUERY);
-    arena_init(&arena, 1u << 16);
-    assert_int_equal(meta_query_decode(call->head, &arena, &query), ERRC_OK);
-    if (service.fail == ERRC_OK && query.type == META_QRY_SETTING) {
-        setting_answer(&call->reply);
-    } else if (service.fail == ERRC_OK) {
-        page_answer(&query, &call->reply);
-    }
-    arena_done(&arena);
-    rpc_call_finish(call, service.fail);
 }
 
 static int setup(void **state)
 {
-    static const struct rpc_channel_vt vt = { service_call };
+    uint8_t key[SEALED_BOX_KEY_BYTES];
     (void)state;
-    service = (struct service){ .channel.vt = &vt };
+    identity_record_key(&credentials, key);
+    identity_voter_open(&service, age, key);
+    service.answered = on_answered;
     turn_env_init(&env);
     metadata_client_init(&meta, &service.channel, &env.env, 1000);
     root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
@@ -111,7 +79,7 @@ static int teardown(void **state)
     assert_int_equal(stopped, 1);
     assert_int_equal(root->references, 1); /* nothing of any set is left */
     principal_unref(root);
-    enc_free(&service.record);
+    identity_voter_close(&service);
     metadata_client_done(&meta);
     turn_env_done(&env);
     return 0;
@@ -130,14 +98,21 @@ static void time_pass(uint64_t ms)
     env.now_ns = env.now_ns > end_ns ? env.now_ns : end_ns;
 }
 
+/* NONE: it opens. SLOW_DOWN: that has to be read. */
+static enum s3_error key_ask(const char *access_key)
+{
+    const struct auth_identities identities = users_directory_identities(directory);
+    struct auth_identity identity;
+    if (!identities.find(identities.data, slice_str(access_key), &identity)) {
+        return identity.refusal;
+    }
+    principal_unref(identity.principal);
+    return S3_ERROR_NONE;
+}
+
 static bool is_known(const char *access_key)
 {
-    struct auth_identity identity;
-    bool found = users_directory_find(directory, slice_str(access_key), &identity);
-    if (found) {
-        principal_unref(identity.principal);
-    }
-    return found;
+    return key_ask(access_key) == S3_ERROR_NONE;
 }
 
 static void on_refreshed(void *data, enum errc status)
@@ -159,6 +134,15 @@ static enum errc refresh(void)
     return status;
 }
 
+/* As a request does it. */
+static enum s3_error key_read(const char *access_key)
+{
+    if (key_ask(access_key) == S3_ERROR_SLOW_DOWN) {
+        assert_int_equal(refresh(), ERRC_OK);
+    }
+    return key_ask(access_key);
+}
+
 static void a_new_key_is_known_after_one_look(void **state)
 {
     (void)state;
@@ -168,8 +152,11 @@ static void a_new_key_is_known_after_one_look(void **state)
     assert_false(is_known("KEY-ANN"));
     assert_int_equal(refresh(), ERRC_OK);
     assert_true(is_known("KEY-ANN"));
-    struct account_directory accounts = users_directory_accounts(directory);
-    assert_true(accounts.exists(accounts.data, slice_str("arn:aws:iam:::user/ann")));
+    const struct account_source accounts = users_directory_accounts(directory);
+    struct principal *found;
+    assert_true(accounts.find(accounts.data, ACCOUNT_BY_PRINCIPAL, slice_str("arn:aws:iam:::user/ann"), &found));
+    assert_true(slice_equal_str(found->name, "ann"));
+    principal_unref(found);
 }
 
 static void a_disabled_user_ends_within_a_second(void **state)
@@ -177,10 +164,10 @@ static void a_disabled_user_ends_within_a_second(void **state)
     (void)state;
     user_put(false);
     time_pass(1000);
-    assert_true(is_known("KEY-ANN"));
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
     user_put(true);
     time_pass(1000);
-    assert_false(is_known("KEY-ANN"));
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
 }
 
 /* What it knows counts for a second after the look that brought it, however long the metadata are silent. */
@@ -204,20 +191,22 @@ static void what_has_not_changed_is_not_read_again(void **state)
     (void)state;
     user_put(false);
     time_pass(1000);
-    unsigned pages = service.pages_asked, revisions = service.revisions_asked;
+    unsigned pages = service.pages_asked, revisions = service.finds_asked;
     time_pass(10000);
     assert_int_equal(service.pages_asked, pages);
-    assert_in_range(service.revisions_asked - revisions, 15, 21);
+    assert_in_range(service.finds_asked - revisions, 15, 21);
 }
 
-/* Whoever sends keys that nobody has costs ten questions a second, and each still gets an answer that is no older than he is. */
+/* Whoever sends a key that nobody has, again and again, costs ten questions a second, and each still gets an answer that is no older than he is. */
 static void strangers_do_not_make_it_ask_more(void **state)
 {
     (void)state;
     enum { STRANGERS = 1000 };
     static enum errc status[STRANGERS];
-    unsigned revisions = service.revisions_asked;
+    assert_int_equal(key_read("KEY-NOBODY"), S3_ERROR_INVALID_ACCESS_KEY_ID);
+    unsigned revisions = service.finds_asked;
     for (unsigned i = 0; i < STRANGERS; i++) {
+        assert_int_equal(key_ask("KEY-NOBODY"), S3_ERROR_INVALID_ACCESS_KEY_ID);
         status[i] = ERRC_COUNT;
         users_directory_refresh(directory, on_refreshed, &status[i]);
         time_pass(2);
@@ -226,7 +215,7 @@ static void strangers_do_not_make_it_ask_more(void **state)
     for (unsigned i = 0; i < STRANGERS; i++) {
         assert_int_equal(status[i], ERRC_OK);
     }
-    assert_in_range(service.revisions_asked - revisions, 15, 25);
+    assert_in_range(service.finds_asked - revisions, 15, 25);
 }
 
 static void without_metadata_it_goes_by_what_it_knows(void **state)
@@ -234,6 +223,7 @@ static void without_metadata_it_goes_by_what_it_knows(void **state)
     (void)state;
     user_put(false);
     assert_int_equal(refresh(), ERRC_OK);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
     service.fail = ERRC_UNAVAILABLE;
     assert_int_equal(refresh(), ERRC_UNAVAILABLE);
     assert_true(is_known("KEY-ANN"));
@@ -244,28 +234,131 @@ static void a_change_while_it_reads_is_read_too(void **state)
 {
     (void)state;
     user_put(false);
-    service.changes = 3;
+    changes = 3;
     assert_int_equal(refresh(), ERRC_OK);
     unsigned pages = service.pages_asked;
     assert_true(is_known("KEY-ANN"));
     assert_int_equal(refresh(), ERRC_OK);
     assert_int_equal(service.pages_asked, pages); /* it has the last revision */
-    service.changes = UINT32_MAX;
-    service.revision++;
+    changes = UINT32_MAX;
+    other_put();
     assert_int_equal(refresh(), ERRC_UNAVAILABLE); /* it ends */
-    service.changes = 0;
+    changes = 0;
 }
+
+static void the_index_comes_while_it_runs(void **state)
+{
+    (void)state;
+    user_put(false);
+    assert_int_equal(refresh(), ERRC_OK);
+    identity_voter_index(&service);
+    const unsigned pages = service.pages_asked;
+    assert_int_equal(refresh(), ERRC_OK);
+    assert_true(is_known("KEY-ANN"));
+    user_put(true);
+    assert_int_equal(refresh(), ERRC_OK);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
+    assert_int_equal(service.pages_asked, pages);
+}
+
+/* ---- with an index ---- */
+
+static void only_what_is_needed_is_read_and_stays(void **state)
+{
+    (void)state;
+    user_put(false);
+    other_put();
+    time_pass(1000);
+    assert_int_equal(users_directory_stats(directory).count, 0);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
+    assert_int_equal(users_directory_stats(directory).count, 1);
+    other_put();
+    time_pass(1000);
+    assert_true(is_known("KEY-ANN"));
+    assert_int_equal(service.pages_asked, 0);
+}
+
+static void who_is_far_behind_forgets_everything(void **state)
+{
+    (void)state;
+    user_put(false);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
+    user_put(true);
+    for (unsigned i = 0; i < 2 * META_IDENTITY_CHANGES_KEPT; i++) {
+        other_put();
+    }
+    assert_int_equal(refresh(), ERRC_OK);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
+}
+
+/* A program of level 8 had sent its change before the level rose. */
+static void a_change_without_terms_is_not_missed(void **state)
+{
+    (void)state;
+    user_put(false);
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
+    service.age = VOTER_UNINDEXED;
+    user_put(true);
+    assert_int_equal(refresh(), ERRC_OK);
+    assert_int_equal(key_ask("KEY-ANN"), S3_ERROR_INVALID_ACCESS_KEY_ID);
+}
+
+static void what_could_not_be_read_is_not_absent(void **state)
+{
+    (void)state;
+    user_put(false);
+    service.fail = ERRC_UNAVAILABLE;
+    assert_int_equal(key_ask("KEY-ANN"), S3_ERROR_SLOW_DOWN);
+    assert_int_equal(refresh(), ERRC_UNAVAILABLE);
+    assert_int_equal(key_ask("KEY-ANN"), S3_ERROR_SLOW_DOWN);
+    service.fail = ERRC_OK;
+    assert_int_equal(key_read("KEY-ANN"), S3_ERROR_NONE);
+}
+
+static void more_keys_than_one_query_takes_are_read_in_one_look(void **state)
+{
+    (void)state;
+    enum { USERS = META_IDENTITY_FIND_MAX + 44 };
+    char name[16];
+    identity_voter_put(&service, &(struct identity){ .kind = IDENTITY_GROUP, .name = slice_str("all") });
+    for (unsigned i = 0; i < USERS; i++) {
+        (void)snprintf(name, sizeof(name), "u%u", i);
+        identity_voter_put(&service, &(struct identity){ .kind = IDENTITY_USER, .name = slice_str(name), .account = slice_str(ACCOUNT_ROOT),
+                                                         .group_count = 1, .groups = { slice_str("all") }, .key_count = 1,
+                                                         .keys = { { .access_key = slice_str(name), .secret_key = slice_str("s") } } });
+        assert_int_equal(key_ask(name), S3_ERROR_SLOW_DOWN);
+    }
+    assert_int_equal(refresh(), ERRC_OK);
+    for (unsigned i = 0; i < USERS; i++) {
+        (void)snprintf(name, sizeof(name), "u%u", i);
+        assert_true(is_known(name));
+    }
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_new_key_is_known_after_one_look, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_disabled_user_ends_within_a_second, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_it_knows_grows_old, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_has_not_changed_is_not_read_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(strangers_do_not_make_it_ask_more, setup, teardown),
-        cmocka_unit_test_setup_teardown(without_metadata_it_goes_by_what_it_knows, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_change_while_it_reads_is_read_too, setup, teardown),
+    const struct CMUnitTest always[] = {
+        CASE(a_new_key_is_known_after_one_look),
+        CASE(a_disabled_user_ends_within_a_second),
+        CASE(what_it_knows_grows_old),
+        CASE(what_has_not_changed_is_not_read_again),
+        CASE(strangers_do_not_make_it_ask_more),
+        CASE(without_metadata_it_goes_by_what_it_knows),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest unindexed[] = { CASE(a_change_while_it_reads_is_read_too), CASE(the_index_comes_while_it_runs) };
+    const struct CMUnitTest indexed[] = {
+        CASE(only_what_is_needed_is_read_and_stays),
+        CASE(who_is_far_behind_forgets_everything),
+        CASE(a_change_without_terms_is_not_missed),
+        CASE(what_could_not_be_read_is_not_absent),
+        CASE(more_keys_than_one_query_takes_are_read_in_one_look),
+    };
+    int failed = 0;
+    for (age = VOTER_INDEXED; age <= VOTER_OLDER; age++) {
+        failed += cmocka_run_group_tests(always, NULL, NULL);
+        failed += age == VOTER_INDEXED ? cmocka_run_group_tests(indexed, NULL, NULL) : cmocka_run_group_tests(unindexed, NULL, NULL);
+    }
+    return failed;
 }

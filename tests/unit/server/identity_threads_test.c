@@ -1,8 +1,8 @@
-/* Loops ask who a key belongs to while the set of identities is replaced under them; under ThreadSanitizer too. */
+/* Loops ask who a key belongs to while its record changes under them; under ThreadSanitizer too. */
 #include "common/base/list.h"
-#include "common/rpc/rpc_schema.h"
-#include "gateway/access/identity_record.h"
 #include "server/users/users_directory.h"
+#include "server/users/users_read.h"
+#include "tests/lib/identity_voter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,68 +14,46 @@
 #include <cmocka.h>
 
 #define ASKERS 4
-#define CHANGES 60
+#define CHANGES 30
 
-/* A metadata service with one user, whose record is new with every revision. */
-static struct service {
-    struct rpc_channel channel; /* first */
-    _Atomic uint64_t revision;
-} service;
-
+static struct identity_voter voter;
 static struct credentials credentials = { .access_key = "ROOT", .secret_key = "root-secret", .cluster_secret = { 1, 2, 3 } };
 static struct users_directory *directory;
 static atomic_bool ended;
 
-static void record_make(struct enc *record)
+static void user_put(void)
 {
-    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
     const struct identity ann = {
         .kind = IDENTITY_USER, .name = slice_str("ann"), .id = slice_str("AIDA"), .account = slice_str("123456789012"),
         .owns_account = true, .email = slice_str("ann@example.com"), .key_count = 1,
-        .keys = { { slice_str("KEY-ANN"), slice_str("secret"), false, 0, 0 } },
+        .keys = { { .access_key = slice_str("KEY-ANN"), .secret_key = slice_str("secret") } },
     };
-    identity_record_key(&credentials, key);
-    env_random(env_real(), nonce, sizeof(nonce));
-    assert_int_equal(identity_record_seal(&ann, key, nonce, record), ERRC_OK);
+    identity_voter_put(&voter, &ann);
 }
 
-static void service_call(struct rpc_channel *channel, struct rpc_call *call)
-{
-    struct arena arena;
-    struct meta_query query;
-    struct enc value = ENC_INIT;
-    (void)channel;
-    arena_init(&arena, 1u << 16);
-    assert_int_equal(meta_query_decode(call->head, &arena, &query), ERRC_OK);
-    if (query.type == META_QRY_SETTING) {
-        enc_uint(&value, atomic_load(&service.revision));
-        const struct meta_setting_reply answer = { .outcome = META_OK, .value = enc_slice(&value) };
-        meta_setting_reply_encode(&call->reply, &answer);
-    } else {
-        record_make(&value);
-        struct meta_identity ann = { slice_str("user/ann"), enc_slice(&value) };
-        const struct meta_identities_reply answer = { .count = query.name.len == 0 ? 1 : 0, .identities = &ann };
-        meta_identities_reply_encode(&call->reply, &answer);
-    }
-    enc_free(&value);
-    arena_done(&arena);
-    rpc_call_finish(call, ERRC_OK);
-}
+static void refresh(void);
 
 /* Each principal is kept beyond the next one, as requests do. */
 static void *asker_run(void *data)
 {
-    struct principal *kept = principal_anonymous();
-    const struct account_directory accounts = users_directory_accounts(directory);
+    struct principal *kept = principal_anonymous(), *owner;
+    const struct account_source accounts = users_directory_accounts(directory);
+    const struct auth_identities identities = users_directory_identities(directory);
     (void)data;
-    while (!atomic_load(&ended)) {
+    while (!atomic_load(&ended) || kept->kind == PRINCIPAL_ANONYMOUS) {
         struct auth_identity identity;
-        assert_true(users_directory_find(directory, slice_str("KEY-ANN"), &identity));
+        if (!identities.find(identities.data, slice_str("KEY-ANN"), &identity)) {
+            assert_int_equal(identity.refusal, S3_ERROR_SLOW_DOWN); /* not read yet; never "there is none" */
+            refresh();
+            continue;
+        }
         assert_true(slice_equal_str(slice_of(identity.secret, identity.secret_len), "secret"));
         assert_true(kept->kind == PRINCIPAL_ANONYMOUS || slice_equal_str(kept->name, "ann"));
         principal_unref(kept);
         kept = identity.principal;
-        principal_unref(accounts.by_email(accounts.data, slice_str("ann@example.com")));
+        const bool is_known = accounts.find(accounts.data, ACCOUNT_BY_EMAIL, slice_str("ann@example.com"), &owner);
+        assert_int_equal(owner != NULL, is_known);
+        principal_unref(owner);
     }
     principal_unref(kept);
     return NULL;
@@ -129,17 +107,19 @@ static void refresh(void)
     (void)sem_destroy(&done);
 }
 
-static void askers_never_see_a_set_that_is_gone(void **state)
+static void askers_never_see_a_record_that_is_gone(void **state)
 {
-    static const struct rpc_channel_vt vt = { service_call };
+    uint8_t key[SEALED_BOX_KEY_BYTES];
     struct env *env = env_real();
     struct metadata_client meta;
     pthread_t askers[ASKERS];
-    (void)state;
-    service.channel.vt = &vt;
+    identity_record_key(&credentials, key);
+    identity_voter_open(&voter, *(enum identity_voter_age *)*state, key);
+    atomic_store(&ended, false);
+    user_put();
     struct executor *executor = env->vt->executor_create(env, "directory", 1);
     struct principal *root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
-    metadata_client_init(&meta, &service.channel, env, 1000);
+    metadata_client_init(&meta, &voter.channel, env, 1000);
     const struct users_directory_config config = { .env = env, .executor = executor, .meta = &meta, .credentials = &credentials,
                                                       .root = root };
     struct there there = { .config = &config };
@@ -149,7 +129,7 @@ static void askers_never_see_a_set_that_is_gone(void **state)
         assert_int_equal(pthread_create(&askers[i], NULL, asker_run, NULL), 0);
     }
     for (unsigned i = 0; i < CHANGES; i++) {
-        (void)atomic_fetch_add(&service.revision, 1);
+        user_put();
         refresh();
     }
     atomic_store(&ended, true);
@@ -159,12 +139,17 @@ static void askers_never_see_a_set_that_is_gone(void **state)
     run_there(&there, stop_there);
     executor_destroy(executor);
     metadata_client_done(&meta);
-    assert_int_equal(root->references, 1); /* every set was freed */
+    identity_voter_close(&voter);
+    assert_int_equal(root->references, 1); /* the set was freed */
     principal_unref(root);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(askers_never_see_a_set_that_is_gone) };
+    static enum identity_voter_age indexed = VOTER_INDEXED, older = VOTER_OLDER;
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_prestate(askers_never_see_a_record_that_is_gone, &indexed),
+        cmocka_unit_test_prestate(askers_never_see_a_record_that_is_gone, &older),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
