@@ -2,7 +2,7 @@
 #include "common/base/assert.h"
 #include "common/base/duration.h"
 #include "server/admin/admin_api.h"
-#include "server/admin/admin_rate.h"
+#include "server/admin/limits_end.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
@@ -162,22 +162,14 @@ static unsigned state_decide(struct users_change *change)
     return 200;
 }
 
-static unsigned rate_end(const struct users_change *change)
-{
-    if (admin_rate_key_end(change->server, slice_str(identity_body_text(change->query, "access_key")), change->e) == ERRC_OK) {
-        return 200;
-    }
-    (void)error_wrap(change->e, "the key is deleted, but its rate may be left ('cairn rate list')");
-    return 503;
-}
-
 static unsigned delete_decide(struct users_change *change)
 {
     uint32_t index = 0;
     struct identity *user = &change->target;
     unsigned status = key_find(change, &index);
     if (status == 200) {
-        change->afterwards = rate_end;
+        (void)snprintf(change->access_key, sizeof(change->access_key), "%s", identity_body_text(change->query, "access_key"));
+        change->afterwards = limits_end_of_key;
         user->key_count--;
         memmove(&user->keys[index], &user->keys[index + 1], (user->key_count - index) * sizeof(user->keys[0]));
     }

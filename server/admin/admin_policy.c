@@ -137,6 +137,17 @@ static unsigned inline_put(struct users_change *change, struct identity_document
     return status;
 }
 
+/* For who knows the policy through IAM, a new version takes the place of the one in force; its "*" is the operator's again. */
+static void version_replace(struct users_change *change)
+{
+    struct identity *policy = &change->target;
+    if (policy->star_is_iam || policy->versions_made > 1) {
+        policy->versions_made = policy->version = (policy->versions_made > 0 ? policy->versions_made : 1) + 1;
+        policy->version_ms = change->now_ms;
+    }
+    policy->star_is_iam = false;
+}
+
 static unsigned put_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
@@ -154,6 +165,7 @@ static unsigned put_decide(struct users_change *change)
     }
     if (found != NULL && found->id.len > 0) { /* also where its old text cannot be read */
         change->target = *found;
+        version_replace(change);
     } else {
         status = found != NULL ? identity_target(change, IDENTITY_POLICY, name)
                                : identity_target_new(change, IDENTITY_POLICY, name, "ANPA");

@@ -3,9 +3,9 @@
  * its user by accident.
  */
 #include "server/admin/admin_api.h"
-#include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/bucket_walk.h"
+#include "server/admin/limits_end.h"
 #include "server/admin/quota_rows.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
@@ -266,17 +266,6 @@ static unsigned account_leave(struct users_change *change)
     return 200;
 }
 
-/* Not before: a user whose deletion fails must not be left without his limits. */
-static unsigned limits_end(const struct users_change *change)
-{
-    if (admin_rate_user_end(change->server, &change->target, change->e) == ERRC_OK &&
-        admin_quota_user_end(change->server, &change->target, change->e) == ERRC_OK) {
-        return 200;
-    }
-    (void)error_wrap(change->e, "the user is deleted, but limits of his may be left ('cairn quota list', 'cairn rate list')");
-    return 503;
-}
-
 static unsigned delete_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
@@ -286,7 +275,7 @@ static unsigned delete_decide(struct users_change *change)
     }
     change->target = *user;
     change->remove = true;
-    change->afterwards = limits_end;
+    change->afterwards = limits_end_of_user;
     return user->damage == ERRC_OK && user->owns_account ? account_leave(change) : 200;
 }
 
