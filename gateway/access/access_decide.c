@@ -322,6 +322,7 @@ enum access_verdict access_decide(const struct access_question *question, const 
         verdict = run.own_allows ? ACCESS_ALLOWED : ACCESS_DENIED;
         run.why = "no policy of the user allows it";
     } else {
+        run.own_allows = run.own_allows && run.beyond == NULL; /* beyond a limit he has what the bucket gives him, and no more */
         verdict = bucket_decide(&run);
     }
     if (question->ground != NULL && (verdict == ACCESS_ALLOWED || verdict == ACCESS_DENIED)) {

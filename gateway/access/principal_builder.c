@@ -6,6 +6,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <strings.h>
 
 static void pointer_add(struct enc *list, const void *pointer)
 {
@@ -175,13 +176,28 @@ void principal_limit_named(struct built_principal *built, struct identity_set *s
 
 /* ---- condition keys ---- */
 
+/* An issuer that is called "aws" must not say where a request comes from. */
+static bool is_no_claim(struct slice name)
+{
+    static const char *const services[] = { "aws:", "s3:", "sts:", "iam:", "cairn:" };
+    bool is = false;
+    for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
+        is = is || (name.len >= strlen(services[i]) && strncasecmp((const char *)name.data, services[i], strlen(services[i])) == 0);
+    }
+    return is && !slice_equal_str(name, "aws:FederatedProvider");
+}
+
 void principal_keys(struct built_principal *built, const char *prefix, struct slice pairs)
 {
     struct slice *values = pairs.len > 0 ? block_make(built, (text_list_count(pairs) / 2 + 1) * sizeof(*values)) : NULL;
     struct slice name, value, before = SLICE_EMPTY;
     for (size_t i = 0; text_pair_next(&pairs, &name, &value); i++) {
         values[i] = value;
-        if (i > 0 && slice_equal(name, before)) {
+        if (name.len == 0 || (*prefix == '\0' && is_no_claim(name))) {
+            before = SLICE_EMPTY;
+            continue;
+        }
+        if (slice_equal(name, before)) {
             ((struct principal_key *)(void *)(built->keys.data + built->keys.len))[-1].count++;
             continue;
         }

@@ -1,6 +1,7 @@
 #include "server/iam/sts_session.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/session_revocation.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_xml_write.h"
@@ -167,12 +168,24 @@ static bool token_give(struct query_call *call, struct identity_set *set, const 
     return call->code == NULL;
 }
 
+/* A gateway lets it in for up to a second longer; what it got in that second would be younger than the revocation, and stay. */
+static bool caller_is_revoked(const struct query_call *call, struct identity_set *set)
+{
+    const struct session_token *caller = call->principal != NULL ? call->principal->session : NULL;
+    const struct identity *revoked =
+        caller != NULL ? identity_set_find(set, IDENTITY_REVOCATIONS, slice_str(SESSION_REVOCATIONS_NAME)) : NULL;
+    return revoked != NULL && session_is_revoked(caller, revoked->text);
+}
+
 bool sts_session_issue(struct query_call *call, struct identity_set *set, struct session_token *session)
 {
     char access_key[CREDENTIALS_ID_BYTES + 1], secret_key[CREDENTIALS_SECRET_BYTES + 1];
     if (!users_view_is_indexed(set) && users_view_level(set) < META_IDENTITY_LEVEL) {
         return query_fail(call, 503, "ServiceUnavailable", "Temporary keys need level %d: upgrade every process of the cluster",
                           META_IDENTITY_LEVEL);
+    }
+    if (caller_is_revoked(call, set)) {
+        return query_fail(call, 403, "InvalidClientTokenId", "This session has been revoked");
     }
     credentials_id_make(call->server->env, SESSION_KEY_PREFIX, access_key);
     credentials_secret_make(call->server->env, secret_key);

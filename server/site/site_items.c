@@ -1,6 +1,7 @@
 #include "server/site/site_items.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/session_revocation.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 #include "server/users/users_directory.h"
@@ -79,18 +80,26 @@ static unsigned mirror_propose(struct server *server, const struct meta_command 
 
 /* ---- identities ---- */
 
-/* One that does not open has no value. */
+#define REVOCATIONS_RECORD "revocations/" SESSION_REVOCATIONS_NAME
+
+/* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
 static unsigned identities_read(struct server *server, struct site_items *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     const struct meta_identities_reply *page = &call.op.identities;
     uint8_t key[SEALED_BOX_KEY_BYTES];
     unsigned status;
+    bool is_passed = false;
     identity_record_key(&server->credentials, key);
     do {
-        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = last_name(ret) }, e);
+        const struct slice after = is_passed ? slice_str(REVOCATIONS_RECORD) : last_name(ret);
+        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = after }, e);
         for (uint32_t i = 0; status == 200 && i < page->count; i++) {
             struct enc text = ENC_INIT;
+            is_passed = slice_equal_str(page->identities[i].access_key, REVOCATIONS_RECORD);
+            if (is_passed) {
+                continue;
+            }
             bool opens = sealed_box_open(key, page->identities[i].access_key, page->identities[i].record, &text) == ERRC_OK;
             site_items_add(ret, page->identities[i].access_key, opens ? enc_slice(&text) : SLICE_EMPTY);
             if (opens) {

@@ -128,6 +128,163 @@ static void a_rebuilt_history_goes_on_far_above(void **state)
     fixture_close(&f);
 }
 
+/* ---- the index. A term is sixteen of one letter ---- */
+
+static struct slice terms_of(struct fixture *f, const char *letters)
+{
+    uint8_t *terms = arena_alloc(&f->arena, strlen(letters) * META_IDENTITY_TERM_BYTES + 1);
+    for (size_t i = 0; letters[i] != '\0'; i++) {
+        memset(terms + i * META_IDENTITY_TERM_BYTES, letters[i], META_IDENTITY_TERM_BYTES);
+    }
+    return slice_of(terms, strlen(letters) * META_IDENTITY_TERM_BYTES);
+}
+
+static uint8_t step(struct fixture *f, enum meta_identity_step which, const char *name, const char *letters, const char *replaces)
+{
+    const struct meta_command cmd = {
+        .type = META_CMD_IDENTITY_SET,
+        .identity_set = { (uint8_t)which, slice_str(name), slice_str(which == META_IDENTITY_PUT ? "record" : ""), slice_str(replaces),
+                          (uint32_t)strlen(letters), terms_of(f, letters), true, revision_of(f) },
+    };
+    return fixture_apply(f, &cmd).outcome;
+}
+
+static void set(struct fixture *f, const char *name, const char *letters)
+{
+    assert_int_equal(step(f, *letters != '\0' ? META_IDENTITY_PUT : META_IDENTITY_REMOVE, name, letters, ""), META_OK);
+}
+
+static void indexed_open(struct fixture *f)
+{
+    fixture_open(f);
+    fixture_level(f, META_IDENTITY_LEVEL);
+    assert_int_equal(step(f, META_IDENTITY_INDEXED, "", "", ""), META_OK);
+}
+
+static struct meta_identity_find_reply find(struct fixture *f, const char *letters, uint64_t from)
+{
+    const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = terms_of(f, letters), .from = from };
+    struct meta_identity_find_reply reply;
+    assert_int_equal(meta_identity_find_reply_decode(fixture_query(f, &query), &f->arena, &reply), ERRC_OK);
+    return reply;
+}
+
+static const char *names_of(struct fixture *f, struct meta_identities_reply reply)
+{
+    const char *names = "";
+    for (uint32_t i = 0; i < reply.count; i++) {
+        const struct slice name = reply.identities[i].access_key;
+        names = arena_format(&f->arena, "%s%s%.*s", names, i > 0 ? " " : "", (int)name.len, (const char *)name.data);
+    }
+    return names;
+}
+
+static const char *walked(struct fixture *f, const char *letter, const char *after, uint32_t limit)
+{
+    const struct meta_query query = {
+        .type = META_QRY_IDENTITY_WALK, .ids = terms_of(f, letter), .name = slice_str(after), .limit = limit
+    };
+    struct meta_identities_reply reply;
+    assert_int_equal(meta_identities_reply_decode(fixture_query(f, &query), &f->arena, &reply), ERRC_OK);
+    return names_of(f, reply);
+}
+
+static void terms_come_and_go_with_their_record(void **state)
+{
+    (void)state;
+    struct fixture f;
+    indexed_open(&f);
+    set(&f, "bob", "bu");
+    set(&f, "ann", "aku");
+    set(&f, "anna", "n\xffu");
+    assert_string_equal(names_of(&f, find(&f, "kxb\xff", 0).found), "ann bob anna");
+    assert_int_equal(find(&f, "kxb", 0).answered, 3);
+    assert_string_equal(walked(&f, "u", "", 2), "ann anna");
+    assert_string_equal(walked(&f, "u", "ann", 0), "anna bob");
+    set(&f, "ann", "alu");
+    assert_string_equal(names_of(&f, find(&f, "kl", 0).found), "ann");
+    assert_string_equal(walked(&f, "k", "", 0), "");
+    set(&f, "ann", "");
+    set(&f, "ann", "a");
+    assert_string_equal(walked(&f, "u", "", 0), "anna bob");
+    fixture_close(&f);
+}
+
+static void a_rename_is_one_step(void **state)
+{
+    (void)state;
+    struct fixture f;
+    indexed_open(&f);
+    set(&f, "ann", "ak");
+    assert_int_equal(step(&f, META_IDENTITY_PUT, "zoe", "zk", "ann"), META_OK);
+    const struct meta_identity_find_reply reply = find(&f, "ak", 1);
+    assert_int_equal(reply.revision, 2);
+    assert_string_equal(names_of(&f, reply.found), "zoe");
+    assert_true(slice_equal(reply.changed, terms_of(&f, "a")));
+    assert_string_equal(names_of(&f, page(&f, SLICE_EMPTY)), "zoe");
+    assert_int_equal(step(&f, META_IDENTITY_PUT, "zoe", "z", "zoe"), META_INVALID);
+    assert_int_equal(step(&f, META_IDENTITY_PUT, "zoe", "", ""), META_INVALID);
+    assert_int_equal(step(&f, META_IDENTITY_REMOVE, "", "", ""), META_INVALID);
+    fixture_close(&f);
+}
+
+/* From every revision: all changes behind it, or the word that everything may have changed. Renames onto a record make two at once. */
+static void no_change_is_lost_when_the_list_runs_over(void **state)
+{
+    (void)state;
+    enum { REVISIONS = 2 * META_IDENTITY_CHANGES_KEPT };
+    static unsigned made[REVISIONS + 1]; /* changes up to that revision */
+    struct fixture f;
+    indexed_open(&f);
+    set(&f, "ann", "a");
+    for (unsigned i = 2; i <= REVISIONS; i++) {
+        assert_int_equal(step(&f, META_IDENTITY_PUT, i % 3 == 2 ? "bob" : "ann", i % 3 == 2 ? "b" : "a", i % 3 == 0 ? "bob" : ""), META_OK);
+        made[i] = made[i - 1] + (i % 3 == 2 ? 0 : i % 3 == 0 ? 2 : 1);
+    }
+    for (unsigned from = 0; from <= REVISIONS; from++) {
+        const struct meta_identity_find_reply reply = find(&f, "", from);
+        const unsigned behind = made[REVISIONS] - made[from];
+        assert_true(reply.all_changed ? behind >= META_IDENTITY_CHANGES_KEPT - 1 : reply.changed_count == behind);
+    }
+    assert_true(find(&f, "", 0).all_changed);
+    assert_true(find(&f, "", REVISIONS + 1).all_changed); /* of another history */
+    fixture_close(&f);
+}
+
+static void a_change_without_terms_ends_the_index_until_it_is_built_again(void **state)
+{
+    (void)state;
+    struct fixture f;
+    indexed_open(&f);
+    set(&f, "ann", "ak");
+    set(&f, "bob", "bu");
+    assert_int_equal(put(&f, "ann", slice_str("with another key"), false, 0), META_OK);
+    assert_int_equal(put(&f, "bob", SLICE_EMPTY, false, 0), META_OK);
+    set(&f, "eve", "eu");
+    assert_false(find(&f, "k", 2).is_indexed);
+    assert_int_equal(find(&f, "k", 2).answered, 0);
+    assert_int_equal(step(&f, META_IDENTITY_INDEX, "ann", "al", ""), META_OK);
+    assert_int_equal(step(&f, META_IDENTITY_INDEXED, "", "", ""), META_OK);
+    assert_int_equal(revision_of(&f), 5);
+    assert_true(find(&f, "", 2).all_changed);
+    assert_false(find(&f, "", 5).all_changed);
+    assert_string_equal(names_of(&f, find(&f, "kblu", 5).found), "ann eve");
+    fixture_close(&f);
+}
+
+static void a_rebuilt_history_keeps_the_index_and_no_changes(void **state)
+{
+    (void)state;
+    struct fixture f;
+    indexed_open(&f);
+    set(&f, "ann", "a");
+    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, 0, NULL), ERRC_OK);
+    f.index += 100;
+    assert_true(find(&f, "a", 1).all_changed);
+    assert_string_equal(names_of(&f, find(&f, "a", 1).found), "ann");
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +292,11 @@ int main(void)
         cmocka_unit_test(before_level_two_nothing_counts),
         cmocka_unit_test(pages_hold_what_a_frame_does),
         cmocka_unit_test(a_rebuilt_history_goes_on_far_above),
+        cmocka_unit_test(terms_come_and_go_with_their_record),
+        cmocka_unit_test(a_rename_is_one_step),
+        cmocka_unit_test(no_change_is_lost_when_the_list_runs_over),
+        cmocka_unit_test(a_change_without_terms_ends_the_index_until_it_is_built_again),
+        cmocka_unit_test(a_rebuilt_history_keeps_the_index_and_no_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -197,7 +197,8 @@ static void what_has_not_changed_is_not_read_again(void **state)
     assert_in_range(service.finds_asked - revisions, 15, 21);
 }
 
-/* Whoever sends a key that nobody has, again and again, costs ten questions a second, and each still gets an answer that is no older than he is. */
+/* Whoever sends a key that nobody has, again and again, costs ten questions a second, and each still gets an answer that is no older than
+ * he is. */
 static void strangers_do_not_make_it_ask_more(void **state)
 {
     (void)state;
