@@ -96,3 +96,8 @@ foreach(name limits echo)
     target_compile_options(bench_${name} PRIVATE ${CAIRN_WARNINGS})
     target_link_libraries(bench_${name} PRIVATE cairn_http cairn_erasure)
 endforeach()
+
+# What a decision of access costs, for `make iam-scale`.
+add_executable(bench_decide bench/decide.c)
+target_compile_options(bench_decide PRIVATE ${CAIRN_WARNINGS})
+target_link_libraries(bench_decide PRIVATE cairn_access)

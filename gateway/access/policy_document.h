@@ -54,6 +54,9 @@ struct policy {
     struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;
+    uint64_t key_marks; /* a bit for how each of its condition keys and variables begins: most requests need not look for any */
 };
+
+void policy_keys_mark(struct policy *policy); /* once it has its statements */
 
 #endif

@@ -98,21 +98,44 @@ static bool action_is_named(const struct policy_patterns *actions, struct policy
     return false;
 }
 
-static bool patterns_match(const struct policy_patterns *patterns, struct policy_view *view, struct slice text, bool any_case)
+/* After policy_pattern_may_fit(). */
+static bool pattern_fits(const struct policy_pattern *pattern, struct policy_view *view, struct slice text, bool any_case)
+{
+    struct slice expanded = pattern->text;
+    if (expanded.len == pattern->head_bytes + 1 && expanded.data[pattern->head_bytes] == PATTERN_MANY) { /* most are a prefix */
+        const struct slice head = slice_of(expanded.data, pattern->head_bytes);
+        return slice_starts(text, head) || (any_case && policy_names_equal(head, slice_of(text.data, head.len)));
+    }
+    return (pattern->pieces == NULL || policy_view_expand(view, pattern, &expanded)) &&
+           policy_text_matches(expanded, text, any_case, &view->steps);
+}
+
+static inline bool patterns_match(const struct policy_patterns *patterns, struct policy_view *view, struct slice text, bool any_case)
 {
     for (size_t i = 0; i < patterns->count; i++) {
-        struct slice pattern;
-        if (policy_view_expand(view, &patterns->items[i], &pattern) && policy_text_matches(pattern, text, any_case, &view->steps)) {
+        if (policy_pattern_may_fit(&patterns->items[i], text) && pattern_fits(&patterns->items[i], view, text, any_case)) {
             return !patterns->negated;
         }
     }
     return patterns->negated;
 }
 
+static bool patterns_may_match(const struct policy_patterns *patterns, struct slice text)
+{
+    bool may = patterns->negated;
+    for (size_t i = 0; i < patterns->count && !may; i++) {
+        may = policy_pattern_may_fit(&patterns->items[i], text);
+    }
+    return may;
+}
+
 /* What costs least comes first; conditions last, for their keys may have to be fetched. */
 static bool statement_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
 {
     const struct policy_request *request = view->request;
+    if (!patterns_may_match(&statement->resources, request->resource)) {
+        return false;
+    }
     const char *service = statement->effect == POLICY_ALLOW ? service_to_name(policy, request) : NULL;
     if (!(service != NULL ? action_is_named(&statement->actions, view, service)
                           : patterns_match(&statement->actions, view, request->action, true))
@@ -169,8 +192,39 @@ static bool statement_wants(const struct policy_statement *statement, const char
     return patterns_want(statement->resources.items, statement->resources.count, prefix);
 }
 
+/* All bits where it is too short to tell. */
+static uint64_t key_mark(struct slice key)
+{
+    return key.len < PATTERN_WORD_BYTES ? UINT64_MAX
+                                        : UINT64_C(1) << (policy_word_before(key, PATTERN_WORD_BYTES) * UINT64_C(0x9e3779b97f4a7c15) >> 58);
+}
+
+static uint64_t variables_mark(const struct policy_pattern *patterns, size_t count)
+{
+    uint64_t marks = 0;
+    for (size_t i = 0; i < count; i++) {
+        for (size_t j = 0; j + 1 < patterns[i].piece_count; j++) { /* the last piece has no key */
+            marks |= key_mark(patterns[i].pieces[j].key);
+        }
+    }
+    return marks;
+}
+
+void policy_keys_mark(struct policy *policy)
+{
+    for (const struct policy_statement *at = policy->statements; at < policy->statements + policy->statement_count; at++) {
+        policy->key_marks |= variables_mark(at->resources.items, at->resources.count);
+        for (size_t i = 0; i < at->condition_count; i++) {
+            policy->key_marks |= key_mark(at->conditions[i].key) | variables_mark(at->conditions[i].values, at->conditions[i].value_count);
+        }
+    }
+}
+
 bool policy_wants(const struct policy *policy, const char *prefix)
 {
+    if ((policy->key_marks & key_mark(slice_str(prefix))) == 0) {
+        return false;
+    }
     for (size_t i = 0; i < policy->statement_count; i++) {
         if (statement_wants(&policy->statements[i], prefix)) {
             return true;

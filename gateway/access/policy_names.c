@@ -168,10 +168,25 @@ bool policy_key_applies(struct slice key, struct slice pattern)
     return true;
 }
 
+/* jwt:groups, ldap:user, login.example.com/realm:sub. Another word before the colon is a misspelt service, not an issuer. */
+static bool is_claim(struct slice key)
+{
+    const uint8_t *colon = key.len > 0 ? memrchr(key.data, ':', key.len) : NULL;
+    const struct slice issuer = slice_of(key.data, colon != NULL ? (size_t)(colon - key.data) : 0);
+    bool is = policy_names_equal(issuer, slice_str("jwt")) || policy_names_equal(issuer, slice_str("ldap"));
+    for (size_t i = 0; i < issuer.len; i++) {
+        is = is || issuer.data[i] == '.' || issuer.data[i] == '/' || issuer.data[i] == ':';
+    }
+    return is && issuer.len + 1 < key.len;
+}
+
 bool policy_key_known(struct slice key)
 {
     if (key.len > 4 && strncasecmp((const char *)key.data, "aws:", 4) == 0) {
         return key_in(global_keys, COUNT(global_keys), slice_skip(key, 4));
     }
-    return key.len > 3 && strncasecmp((const char *)key.data, "s3:", 3) == 0 && key_in(s3_keys, COUNT(s3_keys), slice_skip(key, 3));
+    if (key.len > 3 && strncasecmp((const char *)key.data, "s3:", 3) == 0) {
+        return key_in(s3_keys, COUNT(s3_keys), slice_skip(key, 3));
+    }
+    return is_claim(key);
 }

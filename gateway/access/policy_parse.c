@@ -218,6 +218,7 @@ enum errc policy_parse(struct slice text, const struct policy_scope *scope, stru
         policy_destroy(policy);
         return rc;
     }
+    policy_keys_mark(policy);
     *ret = policy;
     return ERRC_OK;
 }

@@ -9,7 +9,8 @@ static uint8_t lower(uint8_t c)
 
 bool policy_names_equal(struct slice a, struct slice b)
 {
-    return a.len == b.len && (a.len == 0 || strncasecmp((const char *)a.data, (const char *)b.data, a.len) == 0);
+    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0 ||
+                              strncasecmp((const char *)a.data, (const char *)b.data, a.len) == 0);
 }
 
 static struct slice trimmed(struct slice text)
@@ -107,6 +108,17 @@ static void compile_finish(struct compiler *c, struct policy_pattern *ret)
     *ret = (struct policy_pattern){ .pieces = c->pieces, .piece_count = c->piece_count };
 }
 
+static void head_find(struct policy_pattern *pattern)
+{
+    const struct slice text = pattern->pieces != NULL ? pattern->pieces[0].text : pattern->text;
+    size_t len = 0;
+    while (len < text.len && text.data[len] != PATTERN_MANY && text.data[len] != PATTERN_ONE) {
+        len++;
+    }
+    pattern->head_bytes = len;
+    pattern->head_end = policy_word_before(text, len);
+}
+
 enum errc policy_pattern_compile(struct arena *arena, struct slice source, struct policy_syntax syntax, struct policy_pattern *ret)
 {
     size_t variables = syntax.variables ? variables_count(source) : 0;
@@ -124,6 +136,7 @@ enum errc policy_pattern_compile(struct arena *arena, struct slice source, struc
         }
     }
     compile_finish(&c, ret);
+    head_find(ret);
     return ERRC_OK;
 }
 
@@ -200,11 +213,31 @@ static size_t step_bytes(uint8_t pattern, struct slice text, size_t at, bool any
     return pattern == text.data[at] || (any_case && lower(pattern) == lower(text.data[at])) ? 1 : 0;
 }
 
+/* And all of it ASCII: no wildcard. */
+static bool is_same_word(const uint8_t *pattern, const uint8_t *text)
+{
+    uint64_t a, b;
+    memcpy(&a, pattern, sizeof(a));
+    memcpy(&b, text, sizeof(b));
+    return a == b && (a & UINT64_C(0x8080808080808080)) == 0;
+}
+
+/* The first place from `at` on where what follows a star may begin. */
+static size_t next_start(uint8_t pattern, struct slice text, size_t at, bool any_case)
+{
+    const uint8_t *found = any_case || pattern >= PATTERN_ONE ? text.data + at : find_byte(slice_skip(text, at), pattern);
+    return found != NULL ? (size_t)(found - text.data) : text.len;
+}
+
 /* Only the last star needs to be tried again: whatever an earlier one could take, it can take too. */
 bool policy_text_matches(struct slice pattern, struct slice text, bool any_case, size_t *steps)
 {
     size_t p = 0;
-    size_t t = 0;
+    while (p + PATTERN_WORD_BYTES <= pattern.len && p + PATTERN_WORD_BYTES <= text.len && is_same_word(pattern.data + p, text.data + p)) {
+        p += PATTERN_WORD_BYTES;
+        ++*steps;
+    }
+    size_t t = p;
     size_t star = SIZE_MAX; /* pattern after the last star */
     size_t star_text = 0;   /* what it has taken ends here */
     while (t < text.len) {
@@ -216,12 +249,15 @@ bool policy_text_matches(struct slice pattern, struct slice text, bool any_case,
         if (p < pattern.len && pattern.data[p] == PATTERN_MANY) {
             star = ++p;
             star_text = t;
+            if (star == pattern.len) {
+                return true;
+            }
         } else if (step > 0) {
             p++;
             t += step;
         } else if (star != SIZE_MAX) {
             p = star;
-            t = ++star_text;
+            t = star_text = next_start(pattern.data[star], text, star_text + 1, any_case);
         } else {
             return false;
         }

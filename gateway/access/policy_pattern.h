@@ -30,7 +30,32 @@ struct policy_pattern {
     struct slice text;                 /* compiled; of a pattern with variables empty */
     const struct policy_piece *pieces; /* NULL: no variables */
     size_t piece_count;
+    size_t head_bytes;                 /* before the first wildcard or variable: what fits begins with these */
+    uint64_t head_end;                 /* policy_word_before() their end */
 };
+
+#define PATTERN_WORD_BYTES 8
+#define PATTERN_WORD_FOLD UINT64_C(0x2020202020202020)
+
+/* The eight bytes before text[end], or as many as there are, in any case of letters (and some other bytes taken for one). */
+static inline uint64_t policy_word_before(struct slice text, size_t end)
+{
+    uint64_t word = 0;
+    if (end >= PATTERN_WORD_BYTES) {
+        memcpy(&word, text.data + end - PATTERN_WORD_BYTES, PATTERN_WORD_BYTES);
+        return word | PATTERN_WORD_FOLD;
+    }
+    for (size_t i = 0; i < end; i++) {
+        word = word << 8 | text.data[i];
+    }
+    return word | PATTERN_WORD_FOLD;
+}
+
+/* False: the text does not fit, in any case of letters. Patterns of one policy begin alike, and differ where their heads end. */
+static inline bool policy_pattern_may_fit(const struct policy_pattern *pattern, struct slice text)
+{
+    return text.len >= pattern->head_bytes && policy_word_before(text, pattern->head_bytes) == pattern->head_end;
+}
 
 struct policy_syntax {
     bool wildcards; /* * and ? are wildcards, else themselves */

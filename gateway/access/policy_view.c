@@ -32,26 +32,28 @@ static struct slice principal_user_id(const struct principal *principal)
     return principal->kind == PRINCIPAL_ANONYMOUS ? slice_str("anonymous") : principal->user_id;
 }
 
+static inline bool key_is(struct slice key, const char *name)
+{
+    return key.len == strlen(name) && policy_names_equal(key, slice_str(name));
+}
+
 /* False: the key isn't about the principal. */
 static bool principal_value(const struct principal *principal, struct slice key, struct slice *ret)
 {
-    const struct {
-        const char *key;
-        struct slice value;
-    } rows[] = {
-        { "aws:username", principal->name },
-        { "aws:userid", principal_user_id(principal) },
-        { "aws:PrincipalArn", principal->role_arn.len > 0 ? principal->role_arn : principal->arn },
-        { "aws:PrincipalAccount", principal->account.number },
-        { "aws:PrincipalType", principal_type(principal) },
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (policy_names_equal(key, slice_str(rows[i].key))) {
-            *ret = rows[i].value;
-            return true;
-        }
+    if (key_is(key, "aws:username")) {
+        *ret = principal->name;
+    } else if (key_is(key, "aws:userid")) {
+        *ret = principal_user_id(principal);
+    } else if (key_is(key, "aws:PrincipalArn")) {
+        *ret = principal->role_arn.len > 0 ? principal->role_arn : principal->arn;
+    } else if (key_is(key, "aws:PrincipalAccount")) {
+        *ret = principal->account.number;
+    } else if (key_is(key, "aws:PrincipalType")) {
+        *ret = principal_type(principal);
+    } else {
+        return false;
     }
-    return false;
+    return true;
 }
 
 bool policy_view_values(const struct policy_view *view, struct slice key, struct slice *room, struct policy_values *ret)

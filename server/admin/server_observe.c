@@ -14,6 +14,7 @@
 #include "server/cluster/server_node.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
+#include "server/users/users_directory.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -224,6 +225,13 @@ static void price_write(double price, struct enc *text)
     }
 }
 
+static void identities_write(struct users_directory *directory, struct enc *text)
+{
+    const struct users_directory_stats stats = users_directory_stats(directory);
+    single(text, "cairn_identities_held", "gauge", "Records of identities and sessions in this process's memory.", stats.count);
+    single(text, "cairn_identities_held_bytes", "gauge", "What they take. Beyond 192 MiB they are forgotten, and read again.", stats.bytes);
+}
+
 void server_metrics_write(struct server *server, bool for_root, struct enc *text)
 {
     bool names = for_root || server->options.metrics_names;
@@ -235,6 +243,9 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     process_write(server, text);
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);
+    }
+    if (server->identities != NULL) {
+        identities_write(server->identities, text);
     }
     if (server->s3.gateway != NULL && names) {
         gateway_metrics_write_named(server->s3.gateway, text);

@@ -6,6 +6,7 @@ import ipaddress
 import re
 
 MANY, ONE = object(), object()
+ACCOUNT, HIM, HIS_ARN = range(3)  # how closely a principal is named
 VARIABLE = re.compile(r"\$\{([^}]*)\}")
 
 
@@ -126,17 +127,19 @@ def condition_holds(operator, key, values, context, variables):
     return all(results) if several == "ForAllValues" or (not colon and negative) else any(results)
 
 
-def principal_named(named, who, by_account=True):
+def principal_named(named, who, closeness=ACCOUNT):
     if named == "*":
-        return True
-    ids = {"AWS": {"*", who["arn"], f"arn:aws:iam:::user/{who['name']}"}}
-    if by_account:
+        return closeness <= HIM
+    ids = {"AWS": {who["arn"]} | ({f"arn:aws:iam:::user/{who['name']}"} if who["type"] == "User" else set())}
+    if closeness <= HIM:
+        ids["AWS"] |= {"*", who.get("role")}
+    if closeness <= ACCOUNT:
         ids["AWS"] |= {who["number"], f"arn:aws:iam::{who['number']}:root"}
         ids["CanonicalUser"] = {who["canonical"]}
     return any(name in ids.get(kind, ()) for kind, names in named.items() for name in listed(names))
 
 
-def matches(statement, action, resource, who, context, variables):
+def matches(statement, action, resource, who, context, variables, guarded, closeness):
     def any_fits(names, text, fold, expanded):
         for name in listed(names):
             try:
@@ -146,30 +149,60 @@ def matches(statement, action, resource, who, context, variables):
             except Unresolved:
                 pass
         return False
-    if "Principal" in statement and not principal_named(statement["Principal"], who):
+    allows = statement["Effect"] == "Allow"
+    if "Principal" in statement and not principal_named(statement["Principal"], who, closeness if allows else ACCOUNT):
         return False
-    if "NotPrincipal" in statement and principal_named(statement["NotPrincipal"], who, who["type"] != "User"):
+    if "NotPrincipal" in statement and principal_named(statement["NotPrincipal"], who, ACCOUNT if who["type"] == "Account" else HIM):
+        return False
+    service = action.partition(":")[0]
+    if allows and service in guarded and not any_fits([name for name in listed(statement.get("Action", []))
+                                                       if name.lower().startswith(service + ":")], action, True, False):
         return False
     named = "Action" in statement
     if any_fits(statement["Action" if named else "NotAction"], action, True, False) != named:
         return False
     named = "Resource" in statement
-    if any_fits(statement["Resource" if named else "NotResource"], resource, False, variables) != named:
+    if any_fits(statement.get("Resource" if named else "NotResource", []), resource, False, variables) != named:
         return False
     return all(condition_holds(operator, key, values, context, variables)
                for operator, keys in statement.get("Condition", {}).items() for key, values in keys.items())
 
 
-def decide(policy, action, resource, who, context):
+GUARDED = {"I": ("iam", "cairn"), "J": ("cairn",), "B": ("iam", "cairn"), "T": ("iam", "cairn")}  # which "*" does not give, by kind
+
+
+def decide(policy, action, resource, who, context, kind, closeness=ACCOUNT):
     """N, A or D, and the number of the statement that decided."""
     variables = policy.get("Version") == "2012-10-17"
-    own = {"aws:username": who["name"], "aws:userid": who["id"], "aws:principalarn": who["arn"],
+    own = {"aws:username": who["name"], "aws:userid": who["id"], "aws:principalarn": who.get("role", who["arn"]),
            "aws:principalaccount": who["number"], "aws:principaltype": who["type"]}
-    context = {**{k.lower(): v for k, v in context.items()}, **{k: [v] for k, v in own.items() if v}}
+    context = {**{k.lower(): v for k, v in context.items()}, **{k: [v] for k, v in own.items() if v}, **who.get("keys", {})}
     hits = [(s["Effect"], i) for i, s in enumerate(listed(policy["Statement"]), 1)
-            if matches(s, action, resource, who, context, variables)]
+            if matches(s, action, resource, who, context, variables, GUARDED.get(kind, ()), closeness)]
     for effect in ("Deny", "Allow"):
         for have, number in hits:
             if have == effect:
                 return f"{effect[0]}{number}"
     return "N0"
+
+
+def allowed(policies, action, resource, who, context, owner):
+    """By all policies together, as "Policy evaluation logic" has it. `policies`: by their kinds of policy_verify.c."""
+    def says(kind, closeness=ACCOUNT):
+        return decide(policies[kind], action, resource, who, context, kind, closeness)[0] if kind in policies else "N"
+    is_role = action == "sts:AssumeRole"
+    theirs = "T" if is_role else "B" if action.startswith("s3:") else None
+    said = {kind: says(kind) for kind in "IJLKS" if kind in policies and who["type"] not in ("Account", "Anonymous")}
+    resource_says = says(theirs)
+    if "D" in (*said.values(), resource_says) or (is_role and resource_says != "A"):
+        return False
+    if who["type"] in ("Account", "Anonymous"):
+        return who["type"] == "Account" or resource_says == "A"
+    limits = [said[kind] for kind in "LKS" if kind in said]
+    within, own = "N" not in limits, "A" in (said.get("I"), said.get("J"))
+    if who["number"] != owner:
+        return within and own and (theirs is None or resource_says == "A")
+    if within and (own or (theirs == "B" and resource_says == "A")):
+        return True
+    shares_arn = who["type"] == "User" and ("K" in said or "S" in said)  # with the user, who has more
+    return not shares_arn and says(theirs, HIS_ARN if limits else HIM) == "A"

@@ -240,6 +240,26 @@ static void canned_policies_parse(void **state)
     assert_null(policy_canned(slice_str("none")));
 }
 
+static void a_bucket_policy_takes_claims_and_no_misspelt_service(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *key;
+        bool is_taken;
+    } rows[] = {
+        { "jwt:groups", true }, { "LDAP:user", true }, { "login.example.com:sub", true }, { "idp:8443/realms/a:aud", true },
+        { "jwt:", false }, { "asw:SourceIp", false }, { "aws:a.b:c", false }, { "s3:a/b:c", false }, { "example.com", false },
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        char text[256];
+        struct policy *policy = NULL;
+        (void)snprintf(text, sizeof(text), "{'Statement':{'Effect':'Deny','Principal':'*','Action':'s3:*','Resource':'arn:aws:s3:::photos',"
+                                           "'Condition':{'StringEquals':{'%s':'x'}}}}", rows[i].key);
+        assert_int_equal(parse_scoped(text, POLICY_BUCKET, true, &policy, NULL) == ERRC_OK, rows[i].is_taken);
+        policy_destroy(policy);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -251,6 +271,7 @@ int main(void)
         cmocka_unit_test(size_is_limited),
         cmocka_unit_test(densest_policies_fit),
         cmocka_unit_test(canned_policies_parse),
+        cmocka_unit_test(a_bucket_policy_takes_claims_and_no_misspelt_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
