@@ -71,6 +71,9 @@ void format_user(const json_t *json)
     row_print("groups", json_object_get(json, "groups"));
     row_print("policies", json_object_get(json, "policies"));
     row_print("own policies", json_object_get(json, "inline_policies"));
+    if (json_object_get(json, "boundary") != NULL) {
+        (void)printf("%-14s  %s\n", "boundary", text_of(json, "boundary"));
+    }
     format_quota_lines("quotas", 14, json_object_get(json, "quotas"));
     format_rate_lines("rates", 14, json_object_get(json, "rates"));
     (void)putchar('\n');

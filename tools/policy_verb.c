@@ -125,10 +125,12 @@ static const char policy_help[] =
     "   or: cairn policy attach NAME --user USER | --group GROUP [OPTION]...\n"
     "   or: cairn policy detach NAME --user USER | --group GROUP [OPTION]...\n"
     "   or: cairn policy simulate USER ACTION RESOURCE [KEY=VALUE]... [OPTION]...\n"
+    "   or: cairn policy bound NAME --user USER | unbound NAME --user USER [OPTION]...\n"
     "What users may do, as JSON in the language of AWS IAM. Nothing is allowed that no policy allows; any Deny wins.\n"
     "Built in: readwrite, readonly, writeonly, consoleAdmin, diagnostics.\n"
     "put     make or replace a policy from FILE (-: standard input); with --user or --group one that only that user or group has\n"
     "attach  a policy holds for the user, or for every member of the group, until it is detached\n"
+    "bound   the policy is his permissions boundary: he, and whom he makes through IAM, may do nothing that it does not allow\n"
     "simulate  would USER (root; - for a request without a signature) be allowed ACTION (s3:GetObject) on RESOURCE (BUCKET/KEY)? Says\n"
     "        which statement of which policy decides, with the condition keys that are given: aws:SourceIp=192.0.2.1\n";
 
@@ -156,7 +158,7 @@ int admin_policy_run(int argc, char **argv)
     if (strcmp(verb, "simulate") == 0 && options.argument_count >= SIMULATE_FIRST) {
         return simulate(&options);
     }
-    static const char *const changes[] = { "delete", "attach", "detach" };
+    static const char *const changes[] = { "delete", "attach", "detach", "bound", "unbound" };
     for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
         if (strcmp(verb, changes[i]) == 0 && options.argument_count == 2) {
             char target[64];

@@ -2,6 +2,7 @@
 
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_apply.h"
+#include "server/admin/admin_boundary.h"
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
@@ -66,6 +67,8 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/policies/show", admin_policy_show, BY_LEADER, MAY_IDENTITY_READ },
     { "POST", "/admin/v1/policies", admin_policy_put, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/policies/delete", admin_policy_delete, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/policies/bound", admin_boundary_set, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/policies/unbound", admin_boundary_remove, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/policies/attach", admin_policy_attach, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/policies/detach", admin_policy_detach, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/policies/simulate", admin_policy_simulate, BY_LEADER, MAY_IDENTITY_READ },

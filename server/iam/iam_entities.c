@@ -20,7 +20,8 @@ static size_t member_count(struct iam_call *call, const struct identity *group)
 bool iam_role_update(struct iam_call *call)
 {
     return iam_description_read(call, &call->target->description) &&
-           query_number(call->query, "MaxSessionDuration", IAM_ROLE_SECONDS_LEAST, STS_ROLE_SECONDS_MAX, &call->target->session_seconds_max);
+           query_number(call->query, "MaxSessionDuration", IAM_ROLE_SECONDS_LEAST, STS_ROLE_SECONDS_MAX,
+                        &call->target->session_seconds_max);
 }
 
 bool iam_role_describe(struct iam_call *call)
@@ -81,7 +82,8 @@ bool iam_entity_list(struct iam_call *call)
 static bool is_not_owner(struct iam_call *call)
 {
     return !call->entity->owns_account ||
-           query_fail(call->query, 400, "UnmodifiableEntity", "This user owns the account: he keeps his name, and the operator deletes him");
+           query_fail(call->query, 400, "UnmodifiableEntity",
+                      "This user owns the account: he keeps his name, and the operator deletes him");
 }
 
 bool iam_entity_delete(struct iam_call *call)

@@ -30,6 +30,9 @@ json_t *identity_holder_json(const struct identity *holder, json_t *json)
     }
     (void)json_object_set_new(json, "policies", attached);
     (void)json_object_set_new(json, "inline_policies", inlines);
+    if (holder->boundary.len > 0) {
+        (void)json_object_set_new(json, "boundary", identity_text_json(holder->boundary));
+    }
     return json;
 }
 
