@@ -87,6 +87,8 @@ clusters() {
     suite overload tests/server/overload.py
     suite identities tests/server/identities.py
     suite sessions tests/iam/sessions.py
+    suite iam tests/iam/iam.py
+    suite roles tests/iam/roles.py
     suite two_clusters tests/events/replication_chaos.py
     suite golden tests/golden/golden_test.py
     suite durability tests/durability/run_durability.py

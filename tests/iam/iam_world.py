@@ -75,3 +75,28 @@ def allow(action, resource="*", **more):
 
 def policy(*statements):
     return json.dumps({"Version": "2012-10-17", "Statement": list(statements)})
+
+
+def trust(principal, action="sts:AssumeRole", **more):
+    return policy({"Effect": "Allow", "Action": action, "Principal": {"AWS": principal}, **more})
+
+
+def tenant(up, name):
+    """The administrator of an account of his own."""
+    return user(up, name, "--policy", "aws/AdministratorAccess")
+
+
+def account_of(caller):
+    return caller.sts.get_caller_identity()["Account"]
+
+
+def member(admin, name, *statements, **more):
+    """A user whom IAM makes, with a key and a policy of his own."""
+    arn = admin.iam.create_user(UserName=name, **more)["User"]["Arn"]
+    if statements:
+        admin.iam.put_user_policy(UserName=name, PolicyName="own", PolicyDocument=policy(*statements))
+    return Caller(admin.port, {**admin.iam.create_access_key(UserName=name)["AccessKey"], "arn": arn})
+
+
+def tags(**pairs):
+    return [{"Key": key, "Value": value} for key, value in pairs.items()]
