@@ -9,6 +9,7 @@
 #include "tools/apply/apply_verb.h"
 #include "tools/bench/bench.h"
 #include "tools/cluster_verb.h"
+#include "tools/identity_verbs.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
@@ -71,6 +72,10 @@ static const struct command commands[] = {
     { "key", "list, make, disable, delete access keys of users", admin_key_run },
     { "policy", "say what users may do", admin_policy_run },
     { "group", "give several users the same policies", admin_group_run },
+    { "role", "say who gets temporary keys, and for what", admin_role_run },
+    { "account", "make and show tenants", admin_account_run },
+    { "session", "revoke temporary keys", admin_session_run },
+    { "access", "report who can reach a bucket, idle keys and broad policies", admin_access_run },
     { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },
     { "rate", "say how many requests and bytes a second an account or an access key may have", admin_rate_run },
     { "node", "list the processes of a cluster; drain, keep, remove a storage node", admin_node_run },

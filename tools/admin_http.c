@@ -94,7 +94,8 @@ static enum errc request_text(const struct admin_options *options, const char *a
     sha256_once(body != NULL ? body : "", body != NULL ? strlen(body) : 0, hash);
     char *url = mem_format("%s%s", admin, target);
     CURL *curl = curl_easy_init();
-    struct curl_slist *headers = curl_sign(&signer, method, target, hash);
+    struct curl_slist *headers =
+        curl_sign_with(&signer, method, target, hash, options->session_token[0] != '\0' ? "x-amz-security-token" : NULL, options->session_token);
     if (curl == NULL || headers == NULL) {
         rc = error_set(e, ERRC_INTERNAL, "the request cannot be made");
     } else {

@@ -8,7 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define PROFILE_LINE_BYTES 512
+#define PROFILE_LINE_BYTES (ADMIN_TOKEN_BYTES + 256)
+#define TEMPORARY_KEY "ASIA"
 
 static enum errc text_copy(char target[ADMIN_TEXT_BYTES], const char *text, const char *what, struct error *e)
 {
@@ -16,6 +17,15 @@ static enum errc text_copy(char target[ADMIN_TEXT_BYTES], const char *text, cons
         return error_set(e, ERRC_INVALID, "%s is longer than %d bytes", what, ADMIN_TEXT_BYTES - 1);
     }
     (void)snprintf(target, ADMIN_TEXT_BYTES, "%s", text);
+    return ERRC_OK;
+}
+
+static enum errc token_copy(struct admin_options *options, const char *text, struct error *e)
+{
+    if (strlen(text) >= ADMIN_TOKEN_BYTES || strpbrk(text, " \t\r\n") != NULL) {
+        return error_set(e, ERRC_INVALID, "a session token is one word of at most %d bytes", ADMIN_TOKEN_BYTES - 1);
+    }
+    (void)snprintf(options->session_token, ADMIN_TOKEN_BYTES, "%s", text);
     return ERRC_OK;
 }
 
@@ -82,6 +92,9 @@ static enum errc profile_line(struct admin_options *options, const char *path, u
     if (strcmp(name, "secret_key") == 0) {
         return text_copy(options->secret_key, value, "secret_key", e);
     }
+    if (strcmp(name, "session_token") == 0) {
+        return token_copy(options, value, e);
+    }
     if (strcmp(name, "admin") == 0) {
         return options->admin_count > 0 ? ERRC_OK : admin_set(options, value, e);
     }
@@ -117,6 +130,10 @@ static enum errc keys_find(struct admin_options *options, const char *profile, s
     if (access_key != NULL && secret_key != NULL) {
         rc = text_copy(options->access_key, access_key, "CAIRN_ACCESS_KEY", e);
         rc = rc == ERRC_OK ? text_copy(options->secret_key, secret_key, "CAIRN_SECRET_KEY", e) : rc;
+        const char *token = getenv("CAIRN_SESSION_TOKEN") != NULL ? getenv("CAIRN_SESSION_TOKEN") : getenv("AWS_SESSION_TOKEN");
+        if (rc == ERRC_OK && token != NULL && strncmp(access_key, TEMPORARY_KEY, strlen(TEMPORARY_KEY)) == 0) { /* else it is another's */
+            rc = token_copy(options, token, e);
+        }
     } else if (profile != NULL) {
         rc = profile_read(options, profile, true, e);
     } else if (getenv("HOME") != NULL) {
@@ -139,18 +156,18 @@ static const struct option_row {
     { "--for", " disk ", false, offsetof(struct admin_options, for_disk) },
     { "--wait", " status ", false, offsetof(struct admin_options, wait) },
     { "--version-id", " explain ", false, offsetof(struct admin_options, version_id) },
-    { "--role", " token ", false, offsetof(struct admin_options, role) },
+    { "--role", " token policy session ", false, offsetof(struct admin_options, role) },
     { "--expires", " token user key ", false, offsetof(struct admin_options, expires) },
-    { "--display-name", " user ", false, offsetof(struct admin_options, display_name) },
-    { "--email", " user ", false, offsetof(struct admin_options, email) },
-    { "--account", " user ", false, offsetof(struct admin_options, account) },
-    { "--policy", " user ", false, offsetof(struct admin_options, policy) },
+    { "--display-name", " user account ", false, offsetof(struct admin_options, display_name) },
+    { "--email", " user account ", false, offsetof(struct admin_options, email) },
+    { "--account", " user role ", false, offsetof(struct admin_options, account) },
+    { "--policy", " user key role ", false, offsetof(struct admin_options, policy) },
     { "--access-key", " user key ", false, offsetof(struct admin_options, new_access_key) },
     { "--secret-key-file", " user key ", false, offsetof(struct admin_options, secret_key_file) },
-    { "--force", " user ", true, offsetof(struct admin_options, force) },
-    { "--user", " policy ", false, offsetof(struct admin_options, user) },
+    { "--force", " user account ", true, offsetof(struct admin_options, force) },
+    { "--user", " policy session ", false, offsetof(struct admin_options, user) },
     { "--group", " policy ", false, offsetof(struct admin_options, group) },
-    { "--bucket", " trace ", false, offsetof(struct admin_options, bucket) },
+    { "--bucket", " trace access ", false, offsetof(struct admin_options, bucket) },
     { "--status", " trace ", false, offsetof(struct admin_options, status) },
     { "--output", " support ", false, offsetof(struct admin_options, output) },
     { "--to", " metadata ", false, offsetof(struct admin_options, place) },

@@ -1,7 +1,7 @@
 /*
  * admin_options - what every admin verb understands: --admin, --profile, --json, --help; and where its keys
- * come from: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, else the profile file (lines `access_key = ...`,
- * `secret_key = ...`, `admin = ADDR:PORT`; default ~/.config/cairn/profile).
+ * come from: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, with CAIRN_SESSION_TOKEN or AWS_SESSION_TOKEN where they are temporary; else the
+ * profile file (lines `access_key = ...`, `secret_key = ...`, `session_token = ...`, `admin = ADDR:PORT`; default ~/.config/cairn/profile).
  */
 #ifndef TOOLS_ADMIN_OPTIONS_H
 #define TOOLS_ADMIN_OPTIONS_H
@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #define ADMIN_TEXT_BYTES 256
+#define ADMIN_TOKEN_BYTES 12800
 #define ADMIN_ARGUMENTS_MAX 20
 #define ADMIN_ADDRESSES_MAX 16
 
@@ -19,6 +20,7 @@ struct admin_options {
     unsigned admin_count;               /* they are asked in turn until one answers */
     char access_key[ADMIN_TEXT_BYTES];
     char secret_key[ADMIN_TEXT_BYTES];
+    char session_token[ADMIN_TOKEN_BYTES]; /* empty: the keys are permanent */
     bool json;
     bool help;
     unsigned timeout_s;                 /* of each request, where a verb wants a short one; else 0 */

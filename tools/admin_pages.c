@@ -4,6 +4,7 @@
 #include "tools/admin_run.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* Returns how many rows there have been now. */
 static size_t page_print(const struct admin_pages *pages, const json_t *page, bool as_json, size_t before)
@@ -63,4 +64,38 @@ int admin_pages_print(const struct admin_options *options, const struct admin_pa
     }
     mem_free(after);
     return status;
+}
+
+enum errc admin_pages_join(const struct admin_options *options, const char *target, json_t **ret_json, struct error *e)
+{
+    json_t *all = NULL;
+    enum errc rc = admin_request(options, "GET", target, NULL, &all, e);
+    while (rc == ERRC_OK && json_is_string(json_object_get(all, "next"))) {
+        json_t *page = NULL, *value;
+        const char *member;
+        char *after = admin_escape(json_string_value(json_object_get(all, "next")));
+        char *further = mem_format("%s%cafter=%s", target, strchr(target, '?') != NULL ? '&' : '?', after);
+        rc = admin_request(options, "GET", further, NULL, &page, e);
+        (void)json_object_del(all, "next");
+        json_object_foreach(page, member, value) {
+            (void)(json_is_array(value) ? json_array_extend(json_object_get(all, member), value) : json_object_set(all, member, value));
+        }
+        json_decref(page);
+        mem_free(further);
+        mem_free(after);
+    }
+    *ret_json = rc == ERRC_OK ? json_incref(all) : NULL;
+    json_decref(all);
+    return rc;
+}
+
+int admin_joined_print(const struct admin_options *options, const char *target, void (*format)(const json_t *json))
+{
+    struct error e = ERROR_INIT;
+    json_t *json = NULL;
+    const int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    return admin_pages_join(options, target, &json, &e) == ERRC_OK ? admin_answer_print(options, json, format) : admin_fail(&e);
 }

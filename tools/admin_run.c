@@ -13,7 +13,7 @@ const char admin_common_help[] =
     "  --ca FILE          trust this certificate authority (https)\n"
     "  --json             print JSON with stable names\n"
     "  --help             print this text\n"
-    "\nKeys: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, else the profile file.\n";
+    "\nKeys: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY (temporary ones with CAIRN_SESSION_TOKEN), else the profile file.\n";
 
 int admin_fail(const struct error *e)
 {

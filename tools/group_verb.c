@@ -1,6 +1,7 @@
 /* `cairn group` */
 #include "tools/admin.h"
 
+#include "tools/admin_pages.h"
 #include "tools/admin_run.h"
 #include "tools/identity_format.h"
 
@@ -30,7 +31,7 @@ int admin_group_run(int argc, char **argv)
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
     if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/groups", NULL, format_groups);
+        return admin_joined_print(&options, "/admin/v1/groups", format_groups);
     }
     if (strcmp(verb, "create") == 0 && options.argument_count == 2) {
         return admin_post_print(&options, "/admin/v1/groups", json_pack("{s:s}", "name", options.arguments[1]), format_group_done);

@@ -115,11 +115,40 @@ void format_keys(const json_t *json)
 {
     size_t index;
     json_t *key;
-    (void)printf("%-24s  %-20s  %-8s  %-24s  %s\n", "ACCESS KEY", "USER", "STATE", "CREATED", "EXPIRES");
+    const bool has_use = json_object_get(json_array_get(json_object_get(json, "keys"), 0), "last_used") != NULL;
+    (void)printf("%-24s  %-20s  %-8s  %-24s  %-24s  %s%s\n", "ACCESS KEY", "USER", "STATE", "CREATED", "EXPIRES",
+                 has_use ? "LAST USED                 " : "", "NAME");
     json_array_foreach(json_object_get(json, "keys"), index, key) {
-        (void)printf("%-24s  %-20s  %-8s  %-24s  %s\n", text_of(key, "access_key"), text_of(key, "user"), text_of(key, "state"),
-                     text_of(key, "created"), text_of(key, "expires"));
+        (void)printf("%-24s  %-20s  %-8s  %-24s  %-24s  %-*s%s%s\n", text_of(key, "access_key"), text_of(key, "user"), text_of(key, "state"),
+                     text_of(key, "created"), text_of(key, "expires"), has_use ? 26 : 0, has_use ? text_of(key, "last_used") : "",
+                     text_of(key, "name"), format_flag(key, "has_policy") ? " (has a policy)" : "");
     }
+}
+
+/* Label and member in turn, then NULL. */
+static void members_print(const json_t *json, const char *const *rows)
+{
+    for (; *rows != NULL; rows += 2) {
+        (void)printf("%-14s  ", rows[0]);
+        format_key(text_of(json, rows[1]), strlen(text_of(json, rows[1])));
+        (void)putchar('\n');
+    }
+}
+
+static void document_print(const char *title, const json_t *document)
+{
+    if (json_is_object(document)) {
+        (void)printf("\n%s\n", title);
+        (void)json_dumpf(document, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        (void)putchar('\n');
+    }
+}
+
+void format_key_shown(const json_t *json)
+{
+    members_print(json, (const char *const[]){ "access key", "access_key", "user", "user", "state", "state", "name", "name", "description",
+                                               "description", "created", "created", "expires", "expires", "last used", "last_used", NULL });
+    document_print("It may do only what this allows too:", json_object_get(json, "policy"));
 }
 
 void format_key_created(const json_t *json)
@@ -159,5 +188,34 @@ void format_groups(const json_t *json)
         (void)printf("  ");
         names_print(json_object_get(group, "members"));
         (void)putchar('\n');
+    }
+}
+
+/* ---- roles ---- */
+
+void format_roles(const json_t *json)
+{
+    size_t index;
+    json_t *role;
+    (void)printf("%-32s  %-8s  %-12s  %-24s  %s\n", "ROLE", "STATE", "ACCOUNT", "BOUNDARY", "POLICIES");
+    json_array_foreach(json_object_get(json, "roles"), index, role) {
+        (void)printf("%-32s  %-8s  %-12s  %-24s  ", text_of(role, "name"), text_of(role, "state"), text_of(role, "account"),
+                     text_of(role, "boundary"));
+        names_print(json_object_get(role, "policies"));
+        (void)putchar('\n');
+    }
+}
+
+void format_role(const json_t *json)
+{
+    char longest[FORMAT_AMOUNT_BYTES];
+    members_print(json, (const char *const[]){ "role", "name", "state", "state", "ARN", "arn", "description", "description", "created",
+                                               "created", "last used", "last_used", "boundary", "boundary", NULL });
+    (void)printf("%-14s  up to %s\n", "sessions", format_duration(format_number(json, "max_session_seconds"), longest));
+    row_print("policies", json_object_get(json, "policies"));
+    row_print("own policies", json_object_get(json, "inline_policies"));
+    document_print("It trusts:", json_object_get(json, "trust"));
+    if (may_nothing(json)) {
+        (void)printf("\nThis role may do nothing yet: cairn policy attach NAME --role %s\n", text_of(json, "name"));
     }
 }

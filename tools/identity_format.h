@@ -1,4 +1,4 @@
-/* identity_format - users, keys, policies and groups as text for a person. */
+/* identity_format - users, keys, policies, groups and roles as text for a person. */
 #ifndef TOOLS_IDENTITY_FORMAT_H
 #define TOOLS_IDENTITY_FORMAT_H
 
@@ -10,8 +10,11 @@ void format_user_created(const json_t *json);
 void format_user_state(const json_t *json);
 void format_keys(const json_t *json);
 void format_key_created(const json_t *json);
+void format_key_shown(const json_t *json);
 void format_policies(const json_t *json);
 void format_policy(const json_t *json);
 void format_groups(const json_t *json);
+void format_roles(const json_t *json);
+void format_role(const json_t *json);
 
 #endif

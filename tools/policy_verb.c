@@ -1,54 +1,50 @@
 /* `cairn policy` */
 #include "common/base/mem.h"
 #include "tools/admin.h"
+#include "tools/admin_pages.h"
 #include "tools/admin_run.h"
 #include "tools/identity_format.h"
+#include "tools/policy_file.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define POLICY_BYTES_MAX 65536 /* the server takes less, and says so */
-
-/* With the user or group whose policy it is, where one is named. */
+/* With the user, group or role whose policy it is, where one is named. */
 static json_t *describe(const struct admin_options *options)
 {
     json_t *body = json_pack("{s:s}", "name", options->arguments[1]);
     body = admin_body_text(body, "user", options->user);
+    body = admin_body_text(body, "role", options->role);
     return admin_body_text(body, "group", options->group);
 }
 
 static void format_done(const json_t *json)
 {
-    const char *user = json_string_value(json_object_get(json, "user"));
-    const char *group = json_string_value(json_object_get(json, "group"));
-    (void)printf("Done: policy %s%s%s. Every gateway goes by it within a second.\n", json_string_value(json_object_get(json, "name")),
-                 user != NULL ? " of user " : group != NULL ? " of group " : "", user != NULL ? user : group != NULL ? group : "");
+    static const char *const kinds[] = { "user", "group", "role" };
+    (void)printf("Done: policy %s", json_string_value(json_object_get(json, "name")));
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (json_is_string(json_object_get(json, kinds[i]))) {
+            (void)printf(" of %s %s", kinds[i], json_string_value(json_object_get(json, kinds[i])));
+        }
+    }
+    (void)printf(". Every gateway goes by it within a second.\n");
 }
 
 static int put(const struct admin_options *options)
 {
-    const char *path = options->arguments[2];
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL) {
-        (void)fprintf(stderr, "cairn: cannot read '%s'\n", path);
-        return EXIT_FAILED;
-    }
-    char *text = mem_zalloc(POLICY_BYTES_MAX + 1);
-    text[fread(text, 1, POLICY_BYTES_MAX, file)] = '\0'; /* what is cut off is no JSON */
-    if (file != stdin) {
-        (void)fclose(file); /* read only: nothing to lose */
-    }
-    json_t *body = admin_body_text(describe(options), "policy", text);
-    mem_free(text);
-    return admin_post_print(options, "/admin/v1/policies", body, format_done);
+    struct error e = ERROR_INIT;
+    json_t *body = describe(options);
+    return policy_file_add(&body, "policy", options->arguments[2], &e) == ERRC_OK
+               ? admin_post_print(options, "/admin/v1/policies", body, format_done)
+               : admin_fail(&e);
 }
 
 static int show(const struct admin_options *options)
 {
-    const char *holder = options->user != NULL ? options->user : options->group;
+    const char *holder = options->user != NULL ? options->user : options->group != NULL ? options->group : options->role;
     char *name = admin_escape(options->arguments[1]);
     char *owner = holder != NULL ? admin_escape(holder) : NULL;
-    const char *kind = options->user != NULL ? "user" : "group";
+    const char *kind = options->user != NULL ? "user" : options->group != NULL ? "group" : "role";
     char *target = owner != NULL ? mem_format("/admin/v1/policies/show?name=%s&key=%s%%2F%s", name, kind, owner)
                                  : mem_format("/admin/v1/policies/show?name=%s", name);
     int status = admin_request_print(options, "GET", target, NULL, format_policy);
@@ -119,20 +115,26 @@ static int simulate(const struct admin_options *options)
 }
 
 static const char policy_help[] =
-    "Usage: cairn policy list | show NAME [--user USER | --group GROUP] [OPTION]...\n"
-    "   or: cairn policy put NAME FILE [--user USER | --group GROUP] [OPTION]...\n"
-    "   or: cairn policy delete NAME [--user USER | --group GROUP] [OPTION]...\n"
-    "   or: cairn policy attach NAME --user USER | --group GROUP [OPTION]...\n"
-    "   or: cairn policy detach NAME --user USER | --group GROUP [OPTION]...\n"
+    "Usage: cairn policy list | show NAME [HOLDER] [OPTION]...\n"
+    "   or: cairn policy put NAME FILE [HOLDER] [OPTION]...\n"
+    "   or: cairn policy delete NAME [HOLDER] [OPTION]...\n"
+    "   or: cairn policy attach NAME HOLDER [OPTION]...\n"
+    "   or: cairn policy detach NAME HOLDER [OPTION]...\n"
     "   or: cairn policy simulate USER ACTION RESOURCE [KEY=VALUE]... [OPTION]...\n"
-    "   or: cairn policy bound NAME --user USER | unbound NAME --user USER [OPTION]...\n"
+    "   or: cairn policy bound NAME HOLDER | unbound NAME HOLDER [OPTION]...\n"
     "What users may do, as JSON in the language of AWS IAM. Nothing is allowed that no policy allows; any Deny wins.\n"
-    "Built in: readwrite, readonly, writeonly, consoleAdmin, diagnostics.\n"
-    "put     make or replace a policy from FILE (-: standard input); with --user or --group one that only that user or group has\n"
+    "HOLDER is --user USER, --group GROUP or --role ROLE; what an account has made for itself is called NUMBER/NAME.\n"
+    "Built in: readwrite, readonly, writeonly, consoleAdmin, diagnostics; aws/AdministratorAccess and others of AWS; cairn/OnCall and\n"
+    "cairn/Observer, for operators. Admin verbs are the actions cairn:StatusRead, MetricsRead, SettingRead, IdentityRead, LogRead,\n"
+    "TraceRead, ObjectInspect, RepairRun, DiskReplace, DiskDrain, NodeDrain, ServiceRestart, LimitWrite, SettingWrite, LifecycleRun,\n"
+    "SessionRevoke, OwnKeyWrite; and, as good as root, IdentityWrite, JobWrite, EventWrite, SiteWrite, TokenCreate, MetadataBackup,\n"
+    "MetadataWrite.\n"
+    "put     make or replace a policy from FILE (-: standard input); with a HOLDER one that only he has\n"
     "attach  a policy holds for the user, or for every member of the group, until it is detached\n"
     "bound   the policy is his permissions boundary: he, and whom he makes through IAM, may do nothing that it does not allow\n"
-    "simulate  would USER (root; - for a request without a signature) be allowed ACTION (s3:GetObject) on RESOURCE (BUCKET/KEY)? Says\n"
-    "        which statement of which policy decides, with the condition keys that are given: aws:SourceIp=192.0.2.1\n";
+    "simulate  would USER (root; role/ROLE; key/KEY; - for a request without a signature) be allowed ACTION (s3:GetObject) on\n"
+    "        RESOURCE (BUCKET/KEY; * for cairn: actions)? Says which statement of which policy decides, with the condition\n"
+    "        keys that are given: aws:SourceIp=192.0.2.1\n";
 
 int admin_policy_run(int argc, char **argv)
 {
@@ -147,7 +149,7 @@ int admin_policy_run(int argc, char **argv)
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
     if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/policies", NULL, format_policies);
+        return admin_joined_print(&options, "/admin/v1/policies", format_policies);
     }
     if (strcmp(verb, "put") == 0 && options.argument_count == 3) {
         return put(&options);

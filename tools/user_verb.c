@@ -1,8 +1,10 @@
 /* `cairn user` and `cairn key` */
 #include "common/base/mem.h"
 #include "tools/admin.h"
+#include "tools/admin_pages.h"
 #include "tools/admin_run.h"
 #include "tools/identity_format.h"
+#include "tools/policy_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,14 +62,15 @@ static void format_deleted(const json_t *json)
     (void)printf("Deleted: %s\n", json_string_value(json_object_get(json, "name")));
 }
 
-static int user_create(const struct admin_options *options)
+static int user_create(const struct admin_options *options, const char *boundary)
 {
     json_t *body = json_pack("{s:s}", "name", options->arguments[1]);
     body = admin_body_text(body, "display_name", options->display_name);
     body = admin_body_text(body, "email", options->email);
     body = admin_body_text(body, "account", options->account);
     body = admin_body_text(body, "policy", options->policy);
-    return create(options, "/admin/v1/users", body, format_user_created);
+    body = admin_body_text(body, "boundary", boundary);
+    return create(options, boundary != NULL ? "/admin/v1/users/limited" : "/admin/v1/users", body, format_user_created);
 }
 
 static int state_change(const struct admin_options *options, const char *target, const char *what, void (*format)(const json_t *json))
@@ -83,11 +86,12 @@ static bool is_state(const char *verb)
 
 static const char user_help[] =
     "Usage: cairn user create NAME [--display-name TEXT] [--email ADDRESS] [--policy POLICY] [--account root|USER]\n"
-    "                         [--access-key KEY [--secret-key-file FILE]] [--expires 90d] [OPTION]...\n"
+    "                         [--boundary POLICY] [--access-key KEY [--secret-key-file FILE]] [--expires 90d] [OPTION]...\n"
     "   or: cairn user list | show NAME | disable NAME | enable NAME | delete NAME [--force] [OPTION]...\n"
     "Those who use S3 with keys of their own. docs/IDENTITIES.md is a walk-through.\n"
     "create   make a user with an access key, whose secret is shown once. A user may do nothing until a policy allows it.\n"
     "         --account  join the account of another user, or root's, and share its buckets as far as policies allow\n"
+    "         --boundary  whatever policies he gets, he may do nothing beyond this one\n"
     "         --access-key  take over a key that clients have already; its secret comes from --secret-key-file (-: standard\n"
     "         input) or CAIRN_NEW_SECRET_KEY\n"
     "disable  refuse every key of the user, at every gateway within a second\n"
@@ -97,7 +101,9 @@ int admin_user_run(int argc, char **argv)
 {
     struct admin_options options;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+    const char *boundary = NULL;
+    const struct admin_own_option own[] = { { "--boundary", &boundary, NULL }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     if (options.help) {
@@ -106,10 +112,10 @@ int admin_user_run(int argc, char **argv)
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
     if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/users", NULL, format_users);
+        return admin_joined_print(&options, "/admin/v1/users", format_users);
     }
     if (strcmp(verb, "create") == 0 && options.argument_count == 2) {
-        return user_create(&options);
+        return user_create(&options, boundary);
     }
     if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
         return admin_show_print(&options, "/admin/v1/users/show", format_user);
@@ -135,25 +141,42 @@ static int key_list(const struct admin_options *options)
 {
     char *name = options->argument_count == 2 ? admin_escape(options->arguments[1]) : NULL;
     char *target = mem_format("/admin/v1/keys%s%s", name != NULL ? "?name=" : "", name != NULL ? name : "");
-    int status = admin_request_print(options, "GET", target, NULL, format_keys);
+    int status = admin_joined_print(options, target, format_keys);
     mem_free(target);
     mem_free(name);
     return status;
 }
 
+static int key_create(const struct admin_options *options, const char *name, const char *description)
+{
+    struct error e = ERROR_INIT;
+    json_t *body = json_pack("{s:s}", "user", options->arguments[1]);
+    body = admin_body_text(admin_body_text(body, "key_name", name), "description", description);
+    if (policy_file_add(&body, "key_policy", options->policy, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    const bool is_limited = options->policy != NULL || name != NULL || description != NULL;
+    return create(options, is_limited ? "/admin/v1/keys/limited" : "/admin/v1/keys", body, format_key_created);
+}
+
 static const char key_help[] =
-    "Usage: cairn key create USER [--access-key KEY [--secret-key-file FILE]] [--expires 90d] [OPTION]...\n"
-    "   or: cairn key list [USER] | disable KEY | enable KEY | delete KEY [OPTION]...\n"
+    "Usage: cairn key create USER [--policy FILE] [--name TEXT] [--description TEXT] [--expires 90d]\n"
+    "                        [--access-key KEY [--secret-key-file FILE]] [OPTION]...\n"
+    "   or: cairn key list [USER] | show KEY | disable KEY | enable KEY | delete KEY [OPTION]...\n"
     "Access keys of users: at most 16 for each, so that every program can have its own, and a new one before the old one ends.\n"
     "create   make a key, whose secret is shown once. --access-key takes over one that clients have already; its secret comes from\n"
     "         --secret-key-file (-: standard input) or CAIRN_NEW_SECRET_KEY. --expires: 10m, 12h, 90d\n"
+    "         --policy  the key may do only what its user may and this policy allows too\n"
+    "list     of one user: with the last use of each\n"
     "disable  refuse the key, at every gateway within a second\n";
 
 int admin_key_run(int argc, char **argv)
 {
     struct admin_options options;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+    const char *name = NULL, *description = NULL;
+    const struct admin_own_option own[] = { { "--name", &name, NULL }, { "--description", &description, NULL }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     if (options.help) {
@@ -165,7 +188,10 @@ int admin_key_run(int argc, char **argv)
         return key_list(&options);
     }
     if (strcmp(verb, "create") == 0 && options.argument_count == 2) {
-        return create(&options, "/admin/v1/keys", json_pack("{s:s}", "user", options.arguments[1]), format_key_created);
+        return key_create(&options, name, description);
+    }
+    if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
+        return admin_show_print(&options, "/admin/v1/keys/show", format_key_shown);
     }
     if (is_state(verb) && options.argument_count == 2) {
         return state_change(&options, "/admin/v1/keys/state", "access_key", format_key_changed);
@@ -174,5 +200,5 @@ int admin_key_run(int argc, char **argv)
         return admin_post_print(&options, "/admin/v1/keys/delete", json_pack("{s:s}", "access_key", options.arguments[1]),
                                 format_key_changed);
     }
-    return admin_usage_fail("usage: cairn key create USER | list [USER] | disable KEY | enable KEY | delete KEY");
+    return admin_usage_fail("usage: cairn key create USER | list [USER] | show KEY | disable KEY | enable KEY | delete KEY");
 }

@@ -60,6 +60,7 @@ static struct policy_request request_of(const struct run *run, const char *actio
         .principal = question->principal,
         .value = question->value,
         .data = question->data,
+        .assume = question->assume,
     };
 }
 

@@ -73,6 +73,7 @@ struct access_question {
     bool (*value)(void *data, struct slice key, struct policy_values *ret); /* as in struct policy_request */
     void *data;
     struct access_ground *ground;   /* set with ALLOWED and DENIED; may be NULL */
+    enum policy_assume assume;
 };
 
 enum access_verdict {

@@ -114,7 +114,7 @@ enum login_outcome identity_login_key(struct identity_set *set, struct slice acc
     if (built == NULL || built->is_refused || has_ended(built->expires_ms, wall_ms)) {
         return LOGIN_UNKNOWN;
     }
-    *ret = (struct identity_login){ &built->principal, built->secret_key };
+    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms };
     return LOGIN_OK;
 }
 
@@ -257,7 +257,7 @@ enum login_outcome identity_login_session(struct identity_set *set, struct slice
     if (built == NULL || built->is_refused) {
         return LOGIN_VOID;
     }
-    *ret = (struct identity_login){ &built->principal, built->secret_key };
+    *ret = (struct identity_login){ &built->principal, built->secret_key, &built->note_ms };
     return has_ended(built->expires_ms, wall_ms) ? LOGIN_EXPIRED : LOGIN_OK;
 }
 

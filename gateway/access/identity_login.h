@@ -21,6 +21,7 @@ enum login_outcome {
 struct identity_login {
     struct principal *principal; /* no reference */
     struct slice secret_key;     /* of the principal */
+    uint64_t *note_ms;           /* the caller's, kept with the principal and 0 at first: when a use is to be noted again */
 };
 
 /* The time does not depend on how much of a key is right. */

@@ -36,7 +36,7 @@ struct policy_scope {
     bool (*principal_exists)(void *data, struct slice name);
     void *data;
     /* A bucket's policy that is to be stored, and is held to today's rules for conditions (S3-SURFACE B22). One read back from the store
-     * may have been taken before there were any, and goes on as it did. */
+     * may have been taken before there were any, and goes on as it did. A new identity policy names no unknown cairn: action. */
     bool is_new;
     /* An identity policy that was given through IAM, where "*" and NotAction allow iam: actions as well. In others they mean S3 and STS,
      * as they did before there was any IAM. cairn: actions are allowed only by what names them. */
@@ -66,6 +66,13 @@ enum policy_naming {
     POLICY_NAMES_HIS_ARN,
 };
 
+/* For reports: what is taken for granted of conditions whose keys do not follow from the principal. */
+enum policy_assume {
+    POLICY_ASSUME_NOTHING,
+    POLICY_ASSUME_BEST,   /* those of an Allow hold, those of a Deny do not */
+    POLICY_ASSUME_WORST,  /* the other way round */
+};
+
 struct policy_request {
     struct slice action;               /* s3:GetObject */
     struct slice resource;             /* arn:aws:s3:::bucket, arn:aws:s3:::bucket/key; of ListBuckets arn:aws:s3:::* */
@@ -84,6 +91,7 @@ struct policy_request {
     /* Not empty: somebody asks whom this provider (its ARN) vouches for. Likewise. */
     struct slice provider;
     enum policy_naming naming;
+    enum policy_assume assume;
     bool is_limit;                     /* the policy gives nothing: its "*" is every action */
 };
 
@@ -110,8 +118,8 @@ bool policy_is_public(const struct policy *policy);
 
 size_t policy_bytes(const struct policy *policy); /* of memory; NULL: 0 */
 
-/* Ready-made identity policies: readwrite, readonly ... as MinIO has them, aws/AmazonS3FullAccess ... as AWS has. */
-#define POLICY_CANNED_COUNT 10
+/* Ready-made identity policies: readwrite, readonly ... as MinIO has them, aws/AmazonS3FullAccess ... as AWS has, cairn/OnCall. */
+#define POLICY_CANNED_COUNT 12
 const char *policy_canned(struct slice name); /* NULL: no such name */
 const char *policy_canned_name(size_t index);
 

@@ -1,7 +1,7 @@
 /*
  * policy_canned - identity policies that everybody needs, under the names that MinIO's and AWS's administrators know.
  *
- * MinIO's speak of S3 only: the administration of Cairn has its own door and its own keys. So consoleAdmin is every S3 action, and
+ * MinIO's speak of S3 only: the administration of Cairn has actions of its own (cairn:). So consoleAdmin is every S3 action, and
  * diagnostics reads the configuration of buckets but no object.
  */
 #include "gateway/access/policy.h"
@@ -9,6 +9,7 @@
 #define STATEMENT(actions, resources) \
     "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\",\"Action\":[" actions "],\"Resource\":[" resources "]}]}"
 #define EVERYTHING "\"arn:aws:s3:::*\""
+#define OBSERVES "\"cairn:StatusRead\",\"cairn:MetricsRead\",\"cairn:SettingRead\""
 
 static const struct {
     const char *name;
@@ -25,6 +26,10 @@ static const struct {
     { "aws/AmazonS3ReadOnlyAccess", STATEMENT("\"s3:Get*\",\"s3:List*\"", "\"*\"") },
     { "aws/IAMFullAccess", STATEMENT("\"iam:*\"", "\"*\"") },
     { "aws/IAMReadOnlyAccess", STATEMENT("\"iam:Get*\",\"iam:List*\",\"iam:Simulate*\"", "\"*\"") },
+    { "cairn/Observer", STATEMENT(OBSERVES, "\"*\"") },
+    { "cairn/OnCall", STATEMENT(OBSERVES ",\"cairn:IdentityRead\",\"cairn:LogRead\",\"cairn:TraceRead\",\"cairn:ObjectInspect\","
+                                "\"cairn:RepairRun\",\"cairn:DiskReplace\",\"cairn:DiskDrain\",\"cairn:NodeDrain\",\"cairn:LimitWrite\","
+                                "\"cairn:SessionRevoke\"", "\"*\"") },
 };
 _Static_assert(sizeof(canned) / sizeof(canned[0]) == POLICY_CANNED_COUNT, "policy.h counts them");
 

@@ -1,4 +1,5 @@
 /* policy_elements - Action, Resource and Condition. Source: AWS "IAM JSON policy elements reference"; S3-SURFACE 4.17. */
+#include "gateway/access/operator_action.h"
 #include "gateway/access/policy_names.h"
 #include "gateway/access/policy_parser.h"
 
@@ -42,6 +43,9 @@ enum errc policy_parse_actions(struct policy_parser *parser, const json_t *value
         enum errc rc = compile(parser, text, (struct policy_syntax){ .wildcards = true }, message, &items[i]);
         if (rc != ERRC_OK) {
             return rc;
+        }
+        if (parser->scope->is_new && parser->scope->kind == POLICY_IDENTITY && operator_action_is_unknown(items[i].text)) {
+            return refuse(parser, "Policy has invalid action: there is no such cairn: action ('cairn policy --help' lists them)");
         }
         if (!action_known(parser, text, items[i].text)) {
             return refuse(parser, message);

@@ -129,6 +129,25 @@ static bool patterns_may_match(const struct policy_patterns *patterns, struct sl
     return may;
 }
 
+/* The tags of a role's sessions are not known before there is one. */
+static bool follows_from_principal(struct slice key, const struct principal *principal)
+{
+    if (key_starts(key, "aws:PrincipalTag/")) {
+        return principal->kind != PRINCIPAL_ROLE && principal->kind != PRINCIPAL_FEDERATED;
+    }
+    return key_starts(key, "aws:PrincipalA") || key_starts(key, "aws:PrincipalType") || key_starts(key, "aws:username") ||
+           (key_starts(key, "aws:userid") && principal->kind != PRINCIPAL_ROLE);
+}
+
+static bool condition_holds(const struct policy_statement *statement, const struct policy_condition *condition, struct policy_view *view)
+{
+    const struct policy_request *request = view->request;
+    if (request->assume == POLICY_ASSUME_NOTHING || follows_from_principal(condition->key, request->principal)) {
+        return policy_condition_holds(condition, view);
+    }
+    return (request->assume == POLICY_ASSUME_BEST) == (statement->effect == POLICY_ALLOW);
+}
+
 /* What costs least comes first; conditions last, for their keys may have to be fetched. */
 static bool statement_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
 {
@@ -144,7 +163,7 @@ static bool statement_matches(const struct policy *policy, const struct policy_s
         return false;
     }
     for (size_t i = 0; i < statement->condition_count; i++) {
-        if (!policy_condition_holds(&statement->conditions[i], view)) {
+        if (!condition_holds(statement, &statement->conditions[i], view)) {
             return false;
         }
     }

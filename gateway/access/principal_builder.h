@@ -10,6 +10,7 @@ struct built_principal {
     struct principal principal;
     struct slice secret_key;
     uint64_t expires_ms;  /* 0: never */
+    uint64_t note_ms;     /* the set's owner's: struct identity_login */
     bool is_refused;      /* something that it is made of cannot be read */
     struct enc held;      /* of struct identity_entry *: references */
     struct enc policies;  /* of const struct policy *, like the next */

@@ -120,7 +120,7 @@ void audit_line_write_admin(struct enc *out, struct env *env, const char *node, 
     size_t bracket = record->peer[0] == '[' && port != NULL ? 1 : 0;
     text_set(json, "operation", record->path);
     number_set(json, "status", record->status);
-    text_set(json, "principal", slice_str("arn:aws:iam::" ACCOUNT_ROOT ":root")); /* no other keys open the admin port */
+    text_set(json, "principal", record->principal);
     text_set(json, "address", port != NULL ? slice_of(record->peer + bracket, (size_t)(port - record->peer) - 2 * bracket) : SLICE_EMPTY);
     text_set(json, "method", record->method);
     text_set(json, "query", record->query);

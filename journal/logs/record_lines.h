@@ -14,6 +14,7 @@ struct admin_record {
     struct slice method, path, query;
     struct slice body; /* without secrets */
     unsigned status;
+    struct slice principal; /* ARN; empty: none signed */
 };
 
 void access_line_write(struct enc *out, const struct request_record *record);

@@ -11,6 +11,7 @@
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
+#include "server/admin/admin_gate.h"
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -25,7 +26,7 @@
 #define MAP_ARENA_BYTES (4u << 20)
 #define LOGGED_BODY_BYTES 256u
 #define READY_TEXT_BYTES 80
-#define ACCESS_DENIED "access denied: sign the request with the root keys"
+#define METRICS "/metrics"
 
 /* A signed request on its way: loop -> job executor -> loop. */
 struct admin_job {
@@ -33,6 +34,7 @@ struct admin_job {
     struct server *server;
     struct admin_call *call;
     const struct admin_route *route;
+    const struct admin_caller *caller;
     struct admin_answer answer;
 };
 
@@ -234,21 +236,24 @@ static char *body_shown(struct slice body)
     return text != NULL ? text : strdup(""); /* what is no JSON was refused */
 }
 
-void admin_change_log(const struct server *server, const char *peer, const struct admin_request *request, unsigned status)
+void admin_change_log(const struct server *server, const char *peer, struct slice principal_arn, const struct admin_request *request,
+                      unsigned status)
 {
     struct error e = ERROR_INIT;
     if (slice_equal_str(request->method, "GET") || slice_equal_str(request->path, "/admin/v1/changes/ack")) { /* a part of reading */
         return;
     }
     char *body = body_shown(request->body);
-    size_t body_len = strlen(body);
-    server_logs_admin(server->logs, &(struct admin_record){ peer, request->method, request->path, request->query, slice_of(body, body_len < LOGGED_BODY_BYTES ? body_len : LOGGED_BODY_BYTES), status });
+    const struct slice shown = slice_of(body, strnlen(body, LOGGED_BODY_BYTES));
+    const struct admin_record record = { peer, request->method, request->path, request->query, shown, status, principal_arn };
+    server_logs_admin(server->logs, &record);
     const struct log_field fields[] = {
         log_event("admin_change"),
         log_text("peer", peer),
         log_slice("path", request->path),
-        log_slice("body", slice_of(body, body_len < LOGGED_BODY_BYTES ? body_len : LOGGED_BODY_BYTES)),
+        log_slice("body", shown),
         log_u64("status", status),
+        log_slice("principal", principal_arn),
     };
     const size_t count = sizeof(fields) / sizeof(fields[0]);
     log_write(NULL, LOG_LEVEL_INFO, fields, count);
@@ -264,21 +269,22 @@ static void job_run(struct task *task)
     const struct admin_request *request = &job->call->request;
     job->answer = admin_forward_wanted(job->server, job->route) ? admin_forward(job->server, request)
                                                                 : admin_verb_run(job->server, job->route, request->query, request->body);
-    admin_change_log(job->server, job->call->http->peer, request, job->answer.status);
+    admin_change_log(job->server, job->call->http->peer, slice_str(job->caller->arn), request, job->answer.status);
     (void)atomic_fetch_sub(&job->server->admin.verbs, 1);
     job->task.run = job_reply;
     executor_post(job->call->http->executor, &job->task);
 }
 
-static void verb_begin(struct server *server, const struct admin_route *route, struct admin_call *call)
+static void verb_begin(struct server *server, struct admin_call *call, struct admin_caller *caller)
 {
-    if (!admin_authenticate(server, call)) {
-        LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_slice("path", call->request.path));
-        admin_call_fail(call, 403, ACCESS_DENIED);
+    if (caller->status != 200) {
+        admin_refusal_log(call, caller);
+        admin_call_fail(call, caller->status, caller->refusal);
         return;
     }
     struct admin_job *job = mem_zalloc(sizeof(*job));
-    *job = (struct admin_job){ .task.run = job_run, .server = server, .call = call, .route = route };
+    *job = (struct admin_job){ .task.run = job_run, .server = server, .call = call, .caller = caller,
+                               .route = admin_route_find(call->request.method, call->request.path) };
     (void)atomic_fetch_add(&server->admin.verbs, 1);
     executor_post(server->admin_jobs, &job->task);
 }
@@ -316,15 +322,14 @@ unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, jso
     return status;
 }
 
-static void metrics(struct server *server, struct admin_call *call)
+static void metrics(struct server *server, struct admin_call *call, struct admin_caller *caller)
 {
-    bool is_root = admin_authenticate(server, call);
-    if (server->options.metrics_auth && !is_root) {
-        admin_call_fail(call, 403, ACCESS_DENIED);
+    if (server->options.metrics_auth && caller->status != 200) {
+        admin_call_fail(call, caller->status, caller->refusal);
         return;
     }
     struct enc text = ENC_INIT;
-    server_metrics_write(server, is_root, &text);
+    server_metrics_write(server, caller->status == 200, &text);
     admin_call_reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", enc_slice(&text));
     enc_free(&text);
 }
@@ -339,7 +344,7 @@ struct open_path {
 
 static const struct open_path *open_path_find(struct slice path)
 {
-    static const struct open_path paths[] = { { "/healthz", healthz }, { "/readyz", readyz }, { "/metrics", metrics } };
+    static const struct open_path paths[] = { { "/healthz", healthz }, { "/readyz", readyz } };
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         if (slice_equal_str(path, paths[i].path)) {
             return &paths[i];
@@ -348,17 +353,19 @@ static const struct open_path *open_path_find(struct slice path)
     return NULL;
 }
 
-static void on_call(void *data, struct admin_call *call)
+static bool only_reads(const struct http_request *http)
+{
+    return http->is_head || slice_equal_str(http->method, "GET");
+}
+
+static void on_unsigned(void *data, struct admin_call *call)
 {
     struct server *server = data;
-    const struct admin_request *request = &call->request;
-    const struct open_path *open = open_path_find(request->path);
-    const struct admin_route *route = admin_route_find(request->method, request->path);
-    if (open != NULL && (call->http->is_head || slice_equal_str(request->method, "GET"))) {
+    const struct slice path = call->request.path;
+    const struct open_path *open = open_path_find(path);
+    if (open != NULL && only_reads(call->http)) {
         open->answer(server, call);
-    } else if (route != NULL && admin_route_is_served(server, route)) {
-        verb_begin(server, route, call);
-    } else if (open != NULL || admin_path_is_served(server, request->path)) {
+    } else if (open != NULL || slice_equal_str(path, METRICS) || admin_path_is_served(server, path)) {
         admin_call_reply(call, 405, "text/plain", slice_str("method not allowed\n"));
     } else {
         admin_call_reply(call, 404, "text/plain", slice_str("not found\n"));
@@ -367,7 +374,16 @@ static void on_call(void *data, struct admin_call *call)
 
 static void on_request(void *data, struct http_request *http)
 {
-    admin_request_read(data, http, on_call);
+    struct server *server = data;
+    const struct slice path = admin_target_path(http->target);
+    const struct admin_route *route = admin_route_find(http->method, path);
+    if (route != NULL && admin_route_is_served(server, route)) {
+        admin_gate_enter(server, http, (struct admin_need){ .action = route->action }, verb_begin);
+    } else if (slice_equal_str(path, METRICS) && only_reads(http)) {
+        admin_gate_enter(server, http, (struct admin_need){ .action = MAY_METRICS_READ }, metrics);
+    } else {
+        admin_request_read(server, http, on_unsigned);
+    }
 }
 
 struct http_handler admin_api_handler(struct server *server)

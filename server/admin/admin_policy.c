@@ -3,12 +3,14 @@
  */
 #include "gateway/access/policy.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_identities.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
 static bool names_holder(const struct admin_query *query)
 {
-    return *identity_body_text(query, "user") != '\0' || *identity_body_text(query, "group") != '\0';
+    return *identity_body_text(query, "user") != '\0' || *identity_body_text(query, "group") != '\0' ||
+           *identity_body_text(query, "role") != '\0';
 }
 
 /* Where a name stands among those attached; their count: nowhere. */
@@ -70,14 +72,16 @@ unsigned admin_policies(const struct admin_query *query, json_t **ret_json, stru
     return identity_show_run(query, policies_show, ret_json, e);
 }
 
-/* `name` is a policy's, or with `key` (user/NAME or group/NAME) one of that user's or group's own. */
+/* `name` is a policy's, or with `key` (user/NAME, group/NAME or role/NAME) one of that holder's own. */
 static json_t *policy_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct slice name = slice_str(query->name != NULL ? query->name : "");
     struct slice text = SLICE_EMPTY;
     const char *owner = query->key != NULL ? strchr(query->key, '/') : NULL;
     if (owner != NULL) {
-        enum identity_kind kind = slice_starts(slice_str(query->key), slice_str("group/")) ? IDENTITY_GROUP : IDENTITY_USER;
+        enum identity_kind kind = slice_starts(slice_str(query->key), slice_str("group/"))  ? IDENTITY_GROUP
+                                  : slice_starts(slice_str(query->key), slice_str("role/")) ? IDENTITY_ROLE
+                                                                                            : IDENTITY_USER;
         const struct identity *holder = identity_set_find(set, kind, slice_str(owner + 1));
         uint32_t at = holder != NULL ? inline_find(holder, name) : 0;
         text = holder != NULL && at < holder->inline_count ? holder->inlines[at].text : SLICE_EMPTY;
@@ -100,9 +104,14 @@ unsigned admin_policy_show(const struct admin_query *query, json_t **ret_json, s
 
 /* ---- put ---- */
 
-static unsigned text_check(const struct users_change *change, struct slice text)
+static bool principal_exists(void *data, struct slice name)
 {
-    const struct policy_scope scope = { .kind = POLICY_IDENTITY };
+    return identity_account(data, ACCOUNT_BY_PRINCIPAL, name) != NULL;
+}
+
+unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text)
+{
+    const struct policy_scope scope = { .kind = kind, .principal_exists = principal_exists, .data = change->set, .is_new = true };
     struct policy *policy = NULL;
     if (text.len > POLICY_TEXT_BYTES_MAX) {
         return identity_fail(change->e, 400, "a policy has at most %d bytes", POLICY_TEXT_BYTES_MAX);
@@ -153,7 +162,7 @@ static unsigned put_decide(struct users_change *change)
     const char *name = identity_body_text(change->query, "name");
     struct slice text = slice_str(identity_body_text(change->query, "policy"));
     const struct identity *found = identity_set_find(change->set, IDENTITY_POLICY, slice_str(name));
-    unsigned status = text_check(change, text);
+    unsigned status = identity_policy_check(change, POLICY_IDENTITY, text);
     if (status != 200) {
         return status;
     }
@@ -221,8 +230,8 @@ static unsigned delete_decide(struct users_change *change)
         return identity_fail(change->e, 409, "the policy '%s' is built in", name);
     }
     if (count > 0) {
-        return identity_fail(change->e, 409, "%u users or groups have this policy: 'cairn policy detach' it first ('cairn user list' and "
-                             "'cairn group list' show from whom)", count);
+        return identity_fail(change->e, 409, "%u users or groups have this policy: 'cairn policy detach' it first ('cairn user list', "
+                             "'cairn group list' and 'cairn role list' show from whom; a boundary goes with 'unbound')", count);
     }
     change->target = *policy;
     change->remove = true;
@@ -282,4 +291,29 @@ unsigned admin_policy_attach(const struct admin_query *query, json_t **ret_json,
 unsigned admin_policy_detach(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     return users_change_run(query, detach_decide, policy_answer, ret_json, e);
+}
+
+/* ---- of a new user or role ---- */
+
+/* *ret_name: as it is spelled there; empty for an empty one. */
+static unsigned policy_named(struct users_change *change, const char *member, struct slice *ret_name)
+{
+    const char *name = identity_body_text(change->query, member);
+    const struct identity *found = *name != '\0' ? identity_set_find(change->set, IDENTITY_POLICY, slice_str(name)) : NULL;
+    if (*name != '\0' && (found == NULL || found->damage != ERRC_OK)) {
+        return identity_fail(change->e, 404, "there is no policy '%.128s': see 'cairn policy list'", name);
+    }
+    *ret_name = found != NULL ? found->name : SLICE_EMPTY;
+    return 200;
+}
+
+unsigned identity_policies_give(struct users_change *change)
+{
+    struct identity *holder = &change->target;
+    unsigned status = policy_named(change, "policy", &holder->attached[0]);
+    holder->attached_count = holder->attached[0].len > 0 ? 1 : 0;
+    status = status == 200 ? policy_named(change, "boundary", &holder->boundary) : status;
+    return status == 200 && policy_canned(holder->boundary) != NULL
+               ? server_fail(change->e, 400, "an account may take a built-in boundary away itself: 'cairn policy put' one of your own")
+               : status;
 }

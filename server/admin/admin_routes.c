@@ -3,6 +3,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_apply.h"
 #include "server/admin/admin_boundary.h"
+#include "server/admin/admin_identities.h"
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
@@ -76,6 +77,23 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/groups", admin_group_create, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/groups/delete", admin_group_delete, BY_LEADER, MAY_IDENTITY_WRITE },
     { "POST", "/admin/v1/groups/member", admin_group_member, BY_LEADER, MAY_IDENTITY_WRITE },
+    /* "limited": for what has a boundary or a policy of its own, which an earlier release would drop without a word */
+    { "POST", "/admin/v1/users/limited", admin_user_create, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/keys/limited", admin_key_create, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "GET", "/admin/v1/keys/show", admin_key_show, BY_LEADER, MAY_IDENTITY_READ },
+    { "POST", "/admin/v1/keys/change", admin_key_change, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "GET", "/admin/v1/roles", admin_roles, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/roles/show", admin_role_show, BY_LEADER, MAY_IDENTITY_READ },
+    { "POST", "/admin/v1/roles", admin_role_create, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/roles/trust", admin_role_trust, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/roles/delete", admin_role_delete, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "GET", "/admin/v1/accounts", admin_accounts, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/accounts/show", admin_account_show, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/sessions/revoked", admin_sessions_revoked, BY_LEADER, MAY_IDENTITY_READ },
+    { "POST", "/admin/v1/sessions/revoke", admin_session_revoke, BY_LEADER, MAY_SESSION_REVOKE },
+    { "GET", "/admin/v1/access/bucket", admin_access_bucket, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/access/unused", admin_access_unused, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/access/broad", admin_access_broad, BY_LEADER, MAY_IDENTITY_READ },
     { "GET", "/admin/v1/quotas", admin_quotas, BY_LEADER, MAY_SETTING_READ },
     { "GET", "/admin/v1/quotas/bucket", admin_quota_of_bucket, BY_LEADER, MAY_SETTING_READ },
     { "GET", "/admin/v1/quotas/account", admin_quota_of_account, BY_LEADER, MAY_SETTING_READ },

@@ -4,6 +4,7 @@
  * The answer is that of the one decision (gateway/access/access_decide.h); the list of policies says what each alone says to it. Of the
  * conditions' keys a request has those that the caller names.
  */
+#include "gateway/access/operator_action.h"
 #include "server/admin/access_trial.h"
 #include "server/admin/admin_api.h"
 #include "server/server.h"
@@ -14,7 +15,7 @@
 struct simulation {
     struct server *server;
     struct identity_set *set;
-    const struct identity *user;     /* NULL: root, or nobody */
+    const struct identity *user;     /* or a role. NULL: root, or nobody */
     struct error *e;
     json_t *context;                 /* key: value, or a list of them */
     json_t *says;                    /* what each policy says */
@@ -45,14 +46,18 @@ static bool context_value(void *data, struct slice key, struct policy_values *re
 
 /* ---- what each policy says ---- */
 
-static void policy_ask(struct simulation *s, const struct policy *policy, struct slice name, const char *of, struct slice holder)
+static void policy_ask(struct simulation *s, const struct policy *policy, struct slice name, const char *of, struct slice holder,
+                       bool is_limit)
 {
     static const char *const effects[] = { "nothing", "allow", "deny" };
     struct policy_request request = { .action = slice_str(s->trial.need.action), .resource = s->trial.question.resource,
-                                      .principal = s->trial.question.principal, .value = context_value, .data = s };
+                                      .principal = s->trial.question.principal, .value = context_value, .data = s, .is_limit = is_limit };
     struct policy_decision decision = policy_evaluate(policy, &request);
     json_t *json = json_pack("{s:o,s:s,s:o,s:s}", "policy", identity_text_json(name), "of", of, "name", identity_text_json(holder), "says",
                              effects[decision.effect]);
+    if (is_limit) {
+        (void)json_object_set_new(json, "limit", json_true());
+    }
     if (decision.effect != POLICY_NONE) {
         (void)json_object_set_new(json, "statement", json_integer((json_int_t)decision.statement));
         (void)json_object_set_new(json, "sid", identity_text_json(decision.sid));
@@ -65,7 +70,7 @@ static void text_ask(struct simulation *s, struct slice text, struct slice name,
     struct policy *policy = NULL;
     struct error unread = ERROR_INIT;
     if (policy_parse(text, &(struct policy_scope){ .kind = POLICY_IDENTITY }, &policy, &unread) == ERRC_OK) {
-        policy_ask(s, policy, name, identity_kind_text(holder->kind), holder->name);
+        policy_ask(s, policy, name, identity_kind_text(holder->kind), holder->name, false);
         policy_destroy(policy);
     }
 }
@@ -87,8 +92,16 @@ static void policies_ask(struct simulation *s)
     for (uint32_t i = 0; s->user != NULL && i < s->user->group_count; i++) {
         holder_ask(s, identity_set_find(s->set, IDENTITY_GROUP, s->user->groups[i]));
     }
+    for (size_t kind = 0; s->user != NULL && kind < PRINCIPAL_LIMITS; kind++) {
+        const struct principal_limit *limit = &s->trial.question.principal->limits[kind];
+        const bool is_boundary = kind == PRINCIPAL_BOUNDARY;
+        for (size_t i = 0; i < limit->count; i++) {
+            policy_ask(s, limit->policies[i], is_boundary ? s->user->boundary : slice_str("key policy"), is_boundary ? "boundary" : "key",
+                       s->user->name, true);
+        }
+    }
     if (s->trial.documents != NULL && s->trial.documents->policy != NULL) {
-        policy_ask(s, s->trial.documents->policy, slice_str("bucket policy"), "bucket", s->trial.bucket);
+        policy_ask(s, s->trial.documents->policy, slice_str("bucket policy"), "bucket", s->trial.bucket, false);
     }
 }
 
@@ -97,7 +110,7 @@ static bool policy_allows(const struct simulation *s)
     size_t index;
     const json_t *policy;
     json_array_foreach(s->says, index, policy) {
-        if (strcmp(json_string_value(json_object_get(policy, "says")), "allow") == 0) {
+        if (strcmp(json_string_value(json_object_get(policy, "says")), "allow") == 0 && json_object_get(policy, "limit") == NULL) {
             return true;
         }
     }
@@ -132,7 +145,19 @@ static unsigned decide(struct simulation *s, json_t **ret_json)
 
 /* ---- who ---- */
 
-/* "root", "-" for a request without a signature, or a user's name. The principal belongs to the set, or is a reference. */
+static unsigned key_principal_find(struct simulation *s, const char *access_key)
+{
+    struct identity_login login;
+    if (identity_login_key(s->set, slice_str(access_key), env_wall_ms(s->server->env), &login) != LOGIN_OK) {
+        return identity_fail(s->e, 404, "no access key '%.128s' is in use: see 'cairn key list'", access_key);
+    }
+    s->user = identity_set_key_owner(s->set, slice_str(access_key));
+    s->trial.question.principal = login.principal;
+    return 200;
+}
+
+/* "root", "-" for a request without a signature, a user's name, role/NAME or key/KEY. The principal belongs to the set, or is a reference.
+ */
 static unsigned principal_find(struct simulation *s, const char *name)
 {
     if (strcmp(name, ACCOUNT_ROOT_NAME) == 0) {
@@ -143,14 +168,36 @@ static unsigned principal_find(struct simulation *s, const char *name)
         s->trial.question.principal = principal_anonymous(); /* static: the reference need not come back */
         return 200;
     }
-    s->user = identity_set_find(s->set, IDENTITY_USER, slice_str(name));
+    if (strncmp(name, "key/", strlen("key/")) == 0) {
+        return key_principal_find(s, name + strlen("key/"));
+    }
+    const enum identity_kind kind = strncmp(name, "role/", strlen("role/")) == 0 ? IDENTITY_ROLE : IDENTITY_USER;
+    name += kind == IDENTITY_ROLE ? strlen("role/") : 0;
+    s->user = identity_set_find(s->set, kind, slice_str(name));
     if (s->user == NULL) {
-        return identity_fail(s->e, 404, "there is no user '%.64s': see 'cairn user list'", name);
+        return identity_fail(s->e, 404, "there is no %s '%.64s': see 'cairn %s list'", identity_kind_text(kind), name,
+                             identity_kind_text(kind));
     }
     if (s->user->damage != ERRC_OK || identity_is_refused(s->set, s->user) || s->user->disabled) {
         return identity_fail(s->e, 409, "the keys of '%.64s' are refused: see 'cairn user show'", name);
     }
     s->trial.question.principal = identity_principal(s->set, s->user);
+    return 200;
+}
+
+static unsigned subject_read(struct simulation *s, const char *resource, const char *action)
+{
+    if (strncasecmp(action, "cairn:", strlen("cairn:")) != 0) {
+        return access_trial_subject(&s->trial, resource, action);
+    }
+    if (strpbrk(action, "*?") != NULL || operator_action_is_unknown(slice_str(action))) {
+        return identity_fail(s->e, 400, "'%.64s' is no action of Cairn's: 'cairn policy --help' lists them", action);
+    }
+    if (!slice_equal_str(s->trial.question.principal->account.number, ACCOUNT_ROOT)) {
+        return server_fail(s->e, 409, "admin verbs are for those of root's account only, whatever a policy says");
+    }
+    s->trial.need = (struct access_need){ .action = action, .on = ACCESS_ON_SERVICE };
+    s->trial.question.resource = slice_str("*");
     return 200;
 }
 
@@ -164,7 +211,7 @@ static json_t *simulate(const struct admin_query *query, struct identity_set *se
     s.trial.question.data = &s;
     *ret_status = principal_find(&s, identity_body_text(query, "user"));
     if (*ret_status == 200) {
-        *ret_status = access_trial_subject(&s.trial, identity_body_text(query, "resource"), identity_body_text(query, "action"));
+        *ret_status = subject_read(&s, identity_body_text(query, "resource"), identity_body_text(query, "action"));
     }
     if (*ret_status == 200) {
         *ret_status = decide(&s, &json);

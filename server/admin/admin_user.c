@@ -3,6 +3,7 @@
  * its user by accident.
  */
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_identities.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/bucket_walk.h"
 #include "server/admin/limits_end.h"
@@ -27,15 +28,11 @@ static unsigned account_join(struct users_change *change, const char *account)
     if (*identity_body_text(change->query, "email") != '\0' || *identity_body_text(change->query, "display_name") != '\0') {
         return server_fail(change->e, 400, "a user of another's account has that account's e-mail address and display name");
     }
-    if (strcmp(account, ACCOUNT_ROOT_NAME) == 0) {
-        change->target.account = slice_str(ACCOUNT_ROOT);
-        return 200;
-    }
-    const struct identity *owner = identity_set_find(change->set, IDENTITY_USER, slice_str(account));
-    if (owner == NULL || owner->damage != ERRC_OK || !owner->owns_account) {
+    const struct principal *owner = identity_account_named(change->set, account);
+    if (owner == NULL) {
         return identity_fail(change->e, 404, "'%.64s' is no user with an account of its own: name one, or root", account);
     }
-    change->target.account = owner->account;
+    change->target.account = owner->account.number;
     return 200;
 }
 
@@ -83,20 +80,6 @@ static unsigned account_open(struct users_change *change)
     return 200;
 }
 
-static unsigned policy_attach(struct users_change *change)
-{
-    const char *policy = identity_body_text(change->query, "policy");
-    if (*policy == '\0') {
-        return 200;
-    }
-    const struct identity *found = identity_set_find(change->set, IDENTITY_POLICY, slice_str(policy));
-    if (found == NULL || found->damage != ERRC_OK) {
-        return identity_fail(change->e, 404, "there is no policy '%.128s': see 'cairn policy list'", policy);
-    }
-    change->target.attached[change->target.attached_count++] = found->name;
-    return 200;
-}
-
 static unsigned create_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
@@ -108,7 +91,7 @@ static unsigned create_decide(struct users_change *change)
     if (status == 200) {
         status = *account != '\0' ? account_join(change, account) : account_open(change);
     }
-    status = status == 200 ? policy_attach(change) : status;
+    status = status == 200 ? identity_policies_give(change) : status;
     return status == 200 ? identity_key_add(change) : status;
 }
 
@@ -154,7 +137,8 @@ static json_t *user_show(const struct admin_query *query, struct identity_set *s
     }
     json_t *json = identity_user_json(set, user);
     (void)json_object_set_new(json, "keys", identity_keys_json(user, env_wall_ms(query->server->env)));
-    if (quota_rows_of_user(query->server, user, set, json, e) != ERRC_OK || admin_rate_of_user(query->server, user, json, e) != ERRC_OK) {
+    if (identity_keys_use_add(query->server, json_object_get(json, "keys"), e) != ERRC_OK ||
+        quota_rows_of_user(query->server, user, set, json, e) != ERRC_OK || admin_rate_of_user(query->server, user, json, e) != ERRC_OK) {
         *ret_status = 503;
     }
     return json;

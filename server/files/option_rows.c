@@ -69,7 +69,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "signature-v2", "on|off", OPTION_WORD, .commands = SERVER_FRONT, TO(signature_v2), .initial = "on",
       .help = "accept signature version 2, which boto3 still presigns URLs and forms with unless told otherwise" },
     { "minio-admin", "on|off", OPTION_WORD, .commands = SERVER_FRONT, TO(minio_admin), .initial = "on",
-      .help = "answer `mc admin` on the S3 port, signed with the root keys" },
+      .help = "answer `mc admin` on the S3 port, for root and operators" },
     { "bucket-defaults", "classic|aws", OPTION_WORD, .commands = SERVER_FRONT, TO(bucket_defaults), .initial = "classic",
       .help = "what new buckets begin with. classic: private ACLs that may be changed; aws: no ACLs, and all public access blocked",
       .more = "With classic, objects belong to the account that writes them; aws is BucketOwnerEnforced." },

@@ -154,7 +154,7 @@ static void record_write(struct query_call *call)
     const struct admin_request request = { .method = slice_str("POST"),
                                            .path = slice_str(path),
                                            .body = slice_str(body != NULL ? body : "") };
-    admin_change_log(call->server, call->http->peer, &request, call->code != NULL ? call->status : 200);
+    admin_change_log(call->server, call->http->peer, by, &request, call->code != NULL ? call->status : 200);
     free(body);
     json_decref(json);
 }

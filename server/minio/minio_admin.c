@@ -15,13 +15,14 @@
 
 #define ROOT "/minio/admin/v3/"
 #define ARENA_BYTES (64u << 10)
-#define DENIED "access denied: sign the request with the root keys"
+#define OWN_BACKLOG_MAX 4 /* verbs that wait, beyond which users do not add theirs: operators must get their turn */
 
 /* loop -> admin_jobs -> loop */
 struct minio_job {
     struct task task;
     struct server *server;
     struct admin_call *call;
+    struct admin_caller *caller;
     unsigned status;
     struct enc answer;
 };
@@ -43,13 +44,13 @@ static void error_write(struct enc *out, const char *code, const char *text)
     free(made);
 }
 
-static unsigned answer_write(struct server *server, const struct minio_verb *verb, json_t *json, struct enc *out)
+static unsigned answer_write(const struct minio_job *job, const struct minio_verb *verb, json_t *json, struct enc *out)
 {
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     struct slice plain = slice_str(text != NULL ? text : "");
     enum errc rc = ERRC_OK;
     if (text != NULL && verb->seals_answer) {
-        rc = minio_sealed_close(server->env, slice_str(server->credentials.secret_key), plain, out);
+        rc = minio_sealed_close(job->server->env, slice_str(job->caller->secret), plain, out);
         mem_wipe(text, plain.len); /* it may hold a new key */
     } else {
         enc_raw(out, plain.data, plain.len);
@@ -61,14 +62,14 @@ static unsigned answer_write(struct server *server, const struct minio_verb *ver
     return rc == ERRC_OK ? 200 : 503;
 }
 
-/* The body as JSON or text; false: it does not open with the root's secret. */
-static bool body_open(struct server *server, const struct minio_verb *verb, struct slice body, struct enc *ret_text)
+/* The body as JSON or text; false: it does not open with the caller's secret. */
+static bool body_open(const struct minio_job *job, const struct minio_verb *verb, struct slice body, struct enc *ret_text)
 {
     if (body.len == 0 || !verb->seals_body) {
         enc_raw(ret_text, body.data, body.len);
         return true;
     }
-    return minio_sealed_open(slice_str(server->credentials.secret_key), body, ret_text) == ERRC_OK;
+    return minio_sealed_open(slice_str(job->caller->secret), body, ret_text) == ERRC_OK;
 }
 
 /* A NUL would cut a parameter off: "alice%00x" is not alice. */
@@ -85,13 +86,14 @@ static bool query_read(struct minio_request *asked, struct slice query)
 static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
 {
     const struct admin_request *request = &job->call->request;
-    struct minio_request asked = { .server = job->server, .peer = job->call->http->peer, .code = "InvalidRequest", .e = ERROR_INIT };
+    struct minio_request asked = { .server = job->server, .peer = job->call->http->peer, .caller = job->caller,
+                                   .code = "InvalidRequest", .e = ERROR_INIT };
     struct enc text = ENC_INIT;
     json_t *json = NULL;
     arena_init(&asked.arena, ARENA_BYTES);
     if (!query_read(&asked, request->query)) {
         job->status = server_fail(&asked.e, 400, "the query makes no sense");
-    } else if (body_open(job->server, verb, request->body, &text)) {
+    } else if (body_open(job, verb, request->body, &text)) {
         asked.body = enc_slice(&text);
         job->status = verb->run(&asked, &json);
     } else {
@@ -100,7 +102,7 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
     if (job->status == 200 && verb->says_nothing) {
         job->status = 204;
     } else if (job->status == 200) {
-        job->status = answer_write(job->server, verb, json, &job->answer);
+        job->status = answer_write(job, verb, json, &job->answer);
     } else {
         error_write(&job->answer, asked.code, asked.e.text);
     }
@@ -130,38 +132,51 @@ static void job_run(struct task *task)
         job->status = 501;
         error_write(&job->answer, "NotImplemented", minio_verb_missing(name));
     }
+    mem_wipe(job->caller->secret, sizeof(job->caller->secret));
     (void)atomic_fetch_sub(&job->server->admin.verbs, 1);
     job->task.run = job_reply;
     executor_post(job->call->http->executor, &job->task);
 }
 
-static void denied(struct admin_call *call)
+static void refuse(struct admin_call *call, struct admin_caller *caller, unsigned status, const char *why)
 {
     struct enc text = ENC_INIT;
-    error_write(&text, "AccessDenied", DENIED);
-    admin_call_reply(call, 403, "application/json", enc_slice(&text));
+    mem_wipe(caller->secret, sizeof(caller->secret));
+    error_write(&text, status == 403 ? "AccessDenied" : "SlowDown", why);
+    admin_call_reply(call, status, "application/json", enc_slice(&text));
     enc_free(&text);
 }
 
-static void on_call(void *data, struct admin_call *call)
+static bool is_trace(struct slice method, struct slice path)
 {
-    struct server *server = data;
-    if (!admin_authenticate(server, call)) {
-        LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_slice("path", call->request.path));
-        denied(call);
-        return;
-    }
-    if (slice_equal_str(call->request.method, "GET") && slice_equal_str(call->request.path, ROOT "trace")) {
-        minio_trace_begin(server, admin_call_take(call));
-        return;
-    }
-    struct minio_job *job = mem_zalloc(sizeof(*job));
-    *job = (struct minio_job){ .task.run = job_run, .server = server, .call = call, .answer = ENC_INIT };
-    (void)atomic_fetch_add(&server->admin.verbs, 1);
-    executor_post(server->admin_jobs, &job->task);
+    return slice_equal_str(method, "GET") && slice_equal_str(path, ROOT "trace");
 }
 
+static void on_call(struct server *server, struct admin_call *call, struct admin_caller *caller)
+{
+    if (caller->status != 200) {
+        admin_refusal_log(call, caller);
+        refuse(call, caller, caller->status, caller->refusal);
+    } else if (caller->only_own && atomic_load(&server->admin.verbs) > OWN_BACKLOG_MAX) {
+        refuse(call, caller, 503, "too many admin calls wait: try again");
+    } else if (is_trace(call->request.method, call->request.path)) {
+        minio_trace_begin(server, admin_call_take(call));
+    } else {
+        struct minio_job *job = mem_zalloc(sizeof(*job));
+        *job = (struct minio_job){ .task.run = job_run, .server = server, .call = call, .caller = caller, .answer = ENC_INIT };
+        (void)atomic_fetch_add(&server->admin.verbs, 1);
+        executor_post(server->admin_jobs, &job->task);
+    }
+}
+
+/* Who may see the status may hear that a call is not offered. */
 void minio_admin_request(struct server *server, struct http_request *http)
 {
-    admin_request_read(server, http, on_call);
+    const struct slice path = admin_target_path(http->target);
+    const struct minio_verb *verb = minio_verb_find(http->method, slice_skip(path, strlen(ROOT)));
+    struct admin_need need = { .action = is_trace(http->method, path) ? MAY_TRACE_READ : MAY_STATUS_READ };
+    if (verb != NULL) {
+        need = (struct admin_need){ verb->action, minio_verb_is_of_keys(verb), verb->seals_body || verb->seals_answer };
+    }
+    admin_gate_enter(server, http, need, on_call);
 }

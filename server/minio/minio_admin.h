@@ -2,10 +2,10 @@
  * minio_admin - the admin API of MinIO as `mc admin` and scripts speak it, on the S3 port below /minio/admin/v3/.
  *
  * Each call becomes the verb of Cairn's own admin API that does the same (minio_verbs.h), so that both doors show and change the
- * same users. What has none is refused with a sentence that names Cairn's command. Only the root keys open it: whoever signs with
- * others, or wrongly, gets the same 403 for every path.
+ * same users. What has none is refused with a sentence that names Cairn's command. Who may ask: server/admin/admin_gate.h; a
+ * stranger gets the same 403 for every path. Bodies are sealed with the secret key that has signed.
  *
- *   request -> whole body -> signed by root? -> [admin_jobs: body opened, verb run, answer sealed] -> answered
+ *   request -> may he? -> whole body -> [admin_jobs: body opened, verb run, answer sealed] -> answered
  *
  * Thread: the loops of the S3 port; verbs on server->admin_jobs, one at a time.
  */

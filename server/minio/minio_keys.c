@@ -1,21 +1,26 @@
-/* Further access keys of users, which MinIO calls service accounts. */
+/* Further access keys of users, which MinIO calls service accounts. A user who has no admin action is let in for his own. */
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
+
+#include <stdlib.h>
 
 #define NO_KEY "XMinioInvalidIAMCredentials"
 #define NEVER "1970-01-01T00:00:00Z" /* of new keys and in lists, as `mc` reads it: without any time it breaks off */
 
+static const char *text_of(const json_t *json, const char *name)
+{
+    const char *text = json_string_value(json_object_get(json, name));
+    return text != NULL ? text : "";
+}
+
 /* `never`: what stands for no end; NULL: null. */
 static json_t *key_json(json_t *key, const char *never)
 {
-    const char *state = json_string_value(json_object_get(key, "state"));
-    json_t *json = json_pack("{s:O,s:O,s:s,s:b}", "accessKey", json_object_get(key, "access_key"), "parentUser",
-                             json_object_get(key, "user"), "accountStatus", strcmp(state, "enabled") == 0 ? "on" : "off",
-                             "impliedPolicy", 1);
-    json_t *expires = json_object_get(key, "expires");
-    json_t *end = json_is_string(expires) ? json_incref(expires) : never != NULL ? json_string(never) : json_null();
-    (void)json_object_set_new(json, "expiration", end);
-    return json;
+    const char *end = *text_of(key, "expires") != '\0' ? text_of(key, "expires") : never;
+    return json_pack("{s:s,s:s,s:s,s:b,s:s,s:s,s:s?}", "accessKey", text_of(key, "access_key"), "parentUser", text_of(key, "user"),
+                     "accountStatus", strcmp(text_of(key, "state"), "enabled") == 0 ? "on" : "off", "impliedPolicy",
+                     !json_is_true(json_object_get(key, "has_policy")), "name", text_of(key, "name"), "description",
+                     text_of(key, "description"), "expiration", end);
 }
 
 /* Is it the key that the user signs in with, named like him? */
@@ -24,16 +29,57 @@ static bool is_own(json_t *key)
     return json_equal(json_object_get(key, "access_key"), json_object_get(key, "user")) != 0;
 }
 
+/* ---- whose ---- */
+
+static unsigned denied(struct minio_request *request, const char *text)
+{
+    request->code = "AccessDenied";
+    return server_fail(&request->e, 403, text);
+}
+
+/* *ret_user: who is named, or the caller; "": root or a session, who have no further keys. */
+static unsigned user_meant(struct minio_request *request, const char *named, const char **ret_user)
+{
+    const struct admin_caller *caller = request->caller;
+    *ret_user = *named == '\0' || strcmp(named, caller->access_key) == 0 ? caller->user : named;
+    return !caller->only_own || strcmp(*ret_user, caller->user) == 0
+               ? 200
+               : denied(request, "access denied: the keys of others take cairn:IdentityRead to see, and cairn:IdentityWrite to change");
+}
+
+/* A key that ends must not make one that does not. */
+static unsigned changer_check(struct minio_request *request)
+{
+    json_t *key = NULL;
+    if (!request->caller->only_own) {
+        return 200;
+    }
+    const unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", request->caller->access_key, NULL, &key);
+    const bool ends = *text_of(key, "expires") != '\0';
+    json_decref(key);
+    return ends ? denied(request, "access denied: a key that expires makes and changes no keys without cairn:IdentityWrite") : status;
+}
+
+/* The key that the query names, for a change. Gives. */
+static json_t *key_named(struct minio_request *request)
+{
+    request->code = NO_KEY;
+    return json_pack("{s:s,s:s*}", "access_key", minio_param(request, "accessKey"), "user",
+                     request->caller->only_own ? request->caller->user : NULL);
+}
+
+/* ---- lists ---- */
+
 unsigned minio_keys(struct minio_request *request, json_t **ret_json)
 {
-    const char *user = minio_param(request, "user");
+    const char *user;
     json_t *answer = NULL;
     json_t *accounts = json_array();
     size_t index;
     json_t *key;
     request->code = "XMinioAdminNoSuchUser";
-    bool is_root = *user == '\0'; /* who has one pair */
-    unsigned status = is_root ? 200 : minio_ask(request, "GET", "/admin/v1/keys", user, NULL, &answer);
+    unsigned status = user_meant(request, minio_param(request, "user"), &user);
+    status = status == 200 && *user != '\0' ? minio_ask(request, "GET", "/admin/v1/keys", user, NULL, &answer) : status;
     json_array_foreach(json_object_get(answer, "keys"), index, key) {
         if (!is_own(key)) {
             (void)json_array_append_new(accounts, key_json(key, NEVER));
@@ -45,14 +91,11 @@ unsigned minio_keys(struct minio_request *request, json_t **ret_json)
     return status;
 }
 
-/* Those who are named in `users`, or all; else only who asks: root, who has no further keys. */
+/* Those who are named in `users`, or all; else only who asks. */
 static bool is_asked_for(struct minio_request *request, const char *user)
 {
-    bool asked = strcmp(minio_param(request, "all"), "true") == 0;
-    for (size_t i = 0; i < request->param_count; i++) {
-        asked = asked || (slice_equal_str(request->params[i].name, "users") && slice_equal_str(request->params[i].value, user));
-    }
-    return asked;
+    return strcmp(minio_param(request, "all"), "true") == 0 ||
+           (*minio_param(request, "users") != '\0' ? minio_is_asked(request, "users", user) : strcmp(user, request->caller->user) == 0);
 }
 
 unsigned minio_keys_of_all(struct minio_request *request, json_t **ret_json)
@@ -61,13 +104,15 @@ unsigned minio_keys_of_all(struct minio_request *request, json_t **ret_json)
     json_t *users = json_object();
     size_t index;
     json_t *key;
-    const char *kind = minio_param(request, "listType"); /* users-only, sts-only (there are none), svcacc-only, all */
+    const char *kind = minio_param(request, "listType"); /* users-only, sts-only (none are kept), svcacc-only, all */
+    const char *user;
     bool shows_users = strcmp(kind, "svcacc-only") != 0 && strcmp(kind, "sts-only") != 0;
     bool shows_keys = strcmp(kind, "users-only") != 0 && strcmp(kind, "sts-only") != 0;
-    unsigned status = minio_ask(request, "GET", "/admin/v1/keys", NULL, NULL, &answer);
+    unsigned status = user_meant(request, minio_param(request, "users"), &user);
+    status = status == 200 ? minio_ask(request, "GET", "/admin/v1/keys", request->caller->only_own ? user : NULL, NULL, &answer) : status;
     json_array_foreach(json_object_get(answer, "keys"), index, key) {
-        const char *user = json_string_value(json_object_get(key, "user"));
         bool shows_key = shows_keys && !is_own(key);
+        user = text_of(key, "user");
         if (!is_asked_for(request, user) || (!shows_users && !shows_key)) {
             continue;
         }
@@ -84,21 +129,32 @@ unsigned minio_keys_of_all(struct minio_request *request, json_t **ret_json)
     return status;
 }
 
+/* A document as the text of a member. Gives. */
+static json_t *document_text(const json_t *document)
+{
+    char *text = json_dumps(document, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_ENCODE_ANY);
+    json_t *json = json_string(text != NULL ? text : "");
+    free(text);
+    return json;
+}
+
+/* Another's key and one that is not there get the same answer. */
 unsigned minio_key(struct minio_request *request, json_t **ret_json)
 {
-    const char *access_key = minio_param(request, "accessKey");
-    json_t *answer = NULL;
-    size_t index;
-    json_t *key;
+    json_t *key = NULL;
     request->code = NO_KEY;
-    unsigned status = minio_ask(request, "GET", "/admin/v1/keys", NULL, NULL, &answer);
-    json_array_foreach(json_object_get(answer, "keys"), index, key) {
-        if (strcmp(json_string_value(json_object_get(key, "access_key")), access_key) == 0) {
-            *ret_json = key_json(key, NULL);
-        }
+    unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", minio_param(request, "accessKey"), NULL, &key);
+    if (status == 404 || (status == 200 && request->caller->only_own && strcmp(text_of(key, "user"), request->caller->user) != 0)) {
+        minio_forget(request);
+        status = server_fail(&request->e, 404, "there is no such access key: see 'cairn key list'");
     }
-    json_decref(answer);
-    return status == 200 && *ret_json == NULL ? server_fail(&request->e, 404, "there is no such access key: see 'cairn key list'") : status;
+    if (status == 200) {
+        const json_t *policy = json_object_get(key, "policy");
+        *ret_json = key_json(key, NULL);
+        (void)json_object_set_new(*ret_json, "policy", json_is_object(policy) ? document_text(policy) : json_string(""));
+    }
+    json_decref(key);
+    return status;
 }
 
 /* ---- changes ---- */
@@ -109,87 +165,89 @@ static bool is_given(json_t *body, const char *name)
     return text != NULL ? *text != '\0' : json_object_get(body, name) != NULL && !json_is_null(json_object_get(body, name));
 }
 
-/* What a key of a user cannot have here; NULL: nothing of it is asked. */
-static const char *key_refusal(json_t *body)
+static void member_take(json_t *asked, const char *ours, json_t *body, const char *theirs)
 {
-    if (is_given(body, "policy")) {
-        return "a key has no policy of its own yet: attach one to the user ('cairn policy attach'), or make a user for it";
+    if (is_given(body, theirs)) {
+        (void)json_object_set(asked, ours, json_object_get(body, theirs));
     }
-    if (is_given(body, "expiration")) {
-        return "an end that is a date cannot be given here: 'cairn key create USER --expires 90d'";
-    }
-    return is_given(body, "targetUser") ? NULL : "root has one pair of keys: name a user, whose key it will be";
 }
 
-static json_t *pair_json(json_t *body)
+/* As there, a policy without statements is none, and the year 1970 is no end. */
+static void limits_take(json_t *asked, json_t *body, const char *policy_member, const char *end_member)
 {
-    json_t *asked = json_pack("{s:O}", "user", json_object_get(body, "targetUser"));
-    if (is_given(body, "accessKey") || is_given(body, "secretKey")) {
-        (void)json_object_set(asked, "access_key", json_object_get(body, "accessKey"));
-        (void)json_object_set(asked, "secret_key", json_object_get(body, "secretKey"));
+    const json_t *policy = json_object_get(body, policy_member), *statements = json_object_get(policy, "Statement");
+    const bool is_none = json_is_object(policy) && json_object_size(policy) <= (json_object_get(policy, "Version") != NULL ? 1u : 0u) +
+                                                                                   (statements != NULL ? 1u : 0u) &&
+                         (statements == NULL || json_is_null(statements) || (json_is_array(statements) && json_array_size(statements) == 0));
+    if (is_given(body, policy_member)) {
+        (void)json_object_set_new(asked, "key_policy", is_none ? json_null() : document_text(policy));
     }
-    return asked;
+    member_take(asked, "expires_at", body, end_member);
+    if (strcmp(text_of(body, end_member), NEVER) == 0) {
+        (void)json_object_set_new(asked, "expires_at", json_null());
+    }
+}
+
+static unsigned key_add(struct minio_request *request, json_t *body, json_t **ret_made)
+{
+    const char *user;
+    unsigned status = user_meant(request, text_of(body, "targetUser"), &user);
+    status = status == 200 ? changer_check(request) : status;
+    if (status == 200 && *user == '\0') {
+        request->code = "NotImplemented";
+        return server_fail(&request->e, 501, "root has one pair of keys, and a session none: name a user, whose key it will be");
+    }
+    if (status != 200) {
+        return status;
+    }
+    json_t *asked = json_pack("{s:s}", "user", user);
+    member_take(asked, "access_key", body, "accessKey");
+    member_take(asked, "secret_key", body, "secretKey");
+    member_take(asked, "key_name", body, "name");
+    member_take(asked, "description", body, is_given(body, "description") ? "description" : "comment");
+    limits_take(asked, body, "policy", "expiration");
+    return minio_ask(request, "POST", "/admin/v1/keys", NULL, asked, ret_made);
 }
 
 unsigned minio_key_add(struct minio_request *request, json_t **ret_json)
 {
     json_t *made = NULL;
     json_t *body = minio_body(request);
-    const char *refusal = body != NULL ? key_refusal(body) : NULL;
-    unsigned status = body == NULL ? 400 : 501;
-    if (refusal != NULL) {
-        request->code = "NotImplemented";
-        status = server_fail(&request->e, status, refusal);
-    } else if (body != NULL) {
-        status = minio_ask(request, "POST", "/admin/v1/keys", NULL, pair_json(body), &made);
-    }
+    const unsigned status = body != NULL ? key_add(request, body, &made) : 400;
     if (status == 200) {
-        *ret_json = json_pack("{s:{s:O,s:O,s:s}}", "credentials", "accessKey", json_object_get(made, "access_key"), "secretKey",
-                              json_object_get(made, "secret_key"), "expiration", NEVER);
+        *ret_json = json_pack("{s:{s:s,s:s,s:s}}", "credentials", "accessKey", text_of(made, "access_key"), "secretKey",
+                              text_of(made, "secret_key"), "expiration", is_given(made, "expires") ? text_of(made, "expires") : NEVER);
     }
     json_decref(made);
     json_decref(body);
     return status;
 }
 
-/* Another secret key, policy, end, name ...: they come beside a status too. */
-static bool wants_other_changes(json_t *body)
-{
-    const char *name;
-    json_t *value;
-    bool found = false;
-    json_object_foreach(body, name, value) {
-        found = found || (strncmp(name, "new", 3) == 0 && strcmp(name, "newStatus") != 0 && is_given(body, name));
-    }
-    return found || !is_given(body, "newStatus");
-}
-
 /* "on" and "off" are what `mc` says. */
-static unsigned key_state_set(struct minio_request *request, const char *state)
+static unsigned key_change(struct minio_request *request, json_t *body)
 {
-    bool enabled = strcmp(state, "on") == 0 || strcmp(state, "enabled") == 0;
-    if (!enabled && strcmp(state, "off") != 0 && strcmp(state, "disabled") != 0) {
+    const char *state = text_of(body, "newStatus");
+    const bool enabled = strcmp(state, "on") == 0 || strcmp(state, "enabled") == 0;
+    if (is_given(body, "newStatus") && !enabled && strcmp(state, "off") != 0 && strcmp(state, "disabled") != 0) {
         return server_fail(&request->e, 400, "the status of a key is on or off");
     }
-    request->code = NO_KEY;
-    return minio_change(request, "/admin/v1/keys/state",
-                        json_pack("{s:s,s:b}", "access_key", minio_param(request, "accessKey"), "enabled", enabled));
+    json_t *asked = key_named(request);
+    if (*state != '\0') {
+        (void)json_object_set_new(asked, "enabled", json_boolean(enabled));
+    }
+    member_take(asked, "secret_key", body, "newSecretKey");
+    member_take(asked, "key_name", body, "newName");
+    member_take(asked, "description", body, "newDescription");
+    limits_take(asked, body, "newPolicy", "newExpiration");
+    return minio_change(request, "/admin/v1/keys/change", asked);
 }
 
 unsigned minio_key_change(struct minio_request *request, json_t **ret_json)
 {
     json_t *body = minio_body(request);
-    const char *state = json_string_value(json_object_get(body, "newStatus"));
     (void)ret_json;
-    unsigned status = 400;
-    if (body != NULL && wants_other_changes(body)) {
-        request->code = "NotImplemented";
-        status = server_fail(&request->e, 501,
-                             "only the status of a key can be changed: 'cairn key create' makes another one, "
-                             "and 'cairn key delete' takes this one away");
-    } else if (body != NULL) {
-        status = key_state_set(request, state != NULL ? state : "");
-    }
+    unsigned status = body != NULL ? changer_check(request) : 400;
+    status = status == 200 ? key_change(request, body) : status;
     json_decref(body);
     return status;
 }
@@ -197,6 +255,6 @@ unsigned minio_key_change(struct minio_request *request, json_t **ret_json)
 unsigned minio_key_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
-    request->code = NO_KEY;
-    return minio_change(request, "/admin/v1/keys/delete", json_pack("{s:s}", "access_key", minio_param(request, "accessKey")));
+    const unsigned status = changer_check(request);
+    return status == 200 ? minio_change(request, "/admin/v1/keys/delete", key_named(request)) : status;
 }

@@ -10,35 +10,35 @@
 #include <stdlib.h>
 
 static const struct minio_verb verbs[] = {
-    /* method, path, verb, sealed body, sealed answer, 204 */
-    { "GET", "info", minio_info, false, false, false },
-    { "POST", "service", minio_service, false, false, false },
-    { "GET", "list-users", minio_users, false, true, false },
-    { "GET", "user-info", minio_user, false, false, false },
-    { "PUT", "add-user", minio_user_add, true, false, false },
-    { "PUT", "set-user-status", minio_user_state, false, false, false },
-    { "DELETE", "remove-user", minio_user_remove, false, false, false },
-    { "GET", "groups", minio_groups, false, false, false },
-    { "GET", "group", minio_group, false, false, false },
-    { "PUT", "update-group-members", minio_group_update, false, false, false },
-    { "PUT", "set-group-status", minio_group_state, false, false, false },
-    { "GET", "list-canned-policies", minio_policies, false, false, false },
-    { "GET", "info-canned-policy", minio_policy, false, false, false },
-    { "PUT", "add-canned-policy", minio_policy_add, false, false, false },
-    { "DELETE", "remove-canned-policy", minio_policy_remove, false, false, false },
-    { "POST", "idp/builtin/policy/attach", minio_policy_attach, true, true, false },
-    { "POST", "idp/builtin/policy/detach", minio_policy_detach, true, true, false },
-    { "PUT", "set-user-or-group-policy", minio_policy_set, false, false, false },
-    { "GET", "idp/builtin/policy-entities", minio_policy_entities, false, true, false },
-    { "PUT", "add-service-account", minio_key_add, true, true, false },
-    { "POST", "update-service-account", minio_key_change, true, false, true },
-    { "GET", "list-service-accounts", minio_keys, false, true, false },
-    { "GET", "list-access-keys-bulk", minio_keys_of_all, false, true, false },
-    { "GET", "info-service-account", minio_key, false, true, false },
-    { "GET", "info-access-key", minio_key, false, true, false },
-    { "DELETE", "delete-service-account", minio_key_remove, false, false, true },
-    { "GET", "get-bucket-quota", minio_quota, false, false, false },
-    { "PUT", "set-bucket-quota", minio_quota_set, false, false, false },
+    /* method, path, verb, sealed body, sealed answer, 204, action */
+    { "GET", "info", minio_info, false, false, false, MAY_STATUS_READ },
+    { "POST", "service", minio_service, false, false, false, MAY_SERVICE_RESTART },
+    { "GET", "list-users", minio_users, false, true, false, MAY_IDENTITY_READ },
+    { "GET", "user-info", minio_user, false, false, false, MAY_IDENTITY_READ },
+    { "PUT", "add-user", minio_user_add, true, false, false, MAY_IDENTITY_WRITE },
+    { "PUT", "set-user-status", minio_user_state, false, false, false, MAY_IDENTITY_WRITE },
+    { "DELETE", "remove-user", minio_user_remove, false, false, false, MAY_IDENTITY_WRITE },
+    { "GET", "groups", minio_groups, false, false, false, MAY_IDENTITY_READ },
+    { "GET", "group", minio_group, false, false, false, MAY_IDENTITY_READ },
+    { "PUT", "update-group-members", minio_group_update, false, false, false, MAY_IDENTITY_WRITE },
+    { "PUT", "set-group-status", minio_group_state, false, false, false, MAY_IDENTITY_WRITE },
+    { "GET", "list-canned-policies", minio_policies, false, false, false, MAY_IDENTITY_READ },
+    { "GET", "info-canned-policy", minio_policy, false, false, false, MAY_IDENTITY_READ },
+    { "PUT", "add-canned-policy", minio_policy_add, false, false, false, MAY_IDENTITY_WRITE },
+    { "DELETE", "remove-canned-policy", minio_policy_remove, false, false, false, MAY_IDENTITY_WRITE },
+    { "POST", "idp/builtin/policy/attach", minio_policy_attach, true, true, false, MAY_IDENTITY_WRITE },
+    { "POST", "idp/builtin/policy/detach", minio_policy_detach, true, true, false, MAY_IDENTITY_WRITE },
+    { "PUT", "set-user-or-group-policy", minio_policy_set, false, false, false, MAY_IDENTITY_WRITE },
+    { "GET", "idp/builtin/policy-entities", minio_policy_entities, false, true, false, MAY_IDENTITY_READ },
+    { "PUT", "add-service-account", minio_key_add, true, true, false, MAY_IDENTITY_WRITE },
+    { "POST", "update-service-account", minio_key_change, true, false, true, MAY_IDENTITY_WRITE },
+    { "GET", "list-service-accounts", minio_keys, false, true, false, MAY_IDENTITY_READ },
+    { "GET", "list-access-keys-bulk", minio_keys_of_all, false, true, false, MAY_IDENTITY_READ },
+    { "GET", "info-service-account", minio_key, false, true, false, MAY_IDENTITY_READ },
+    { "GET", "info-access-key", minio_key, false, true, false, MAY_IDENTITY_READ },
+    { "DELETE", "delete-service-account", minio_key_remove, false, false, true, MAY_IDENTITY_WRITE },
+    { "GET", "get-bucket-quota", minio_quota, false, false, false, MAY_SETTING_READ },
+    { "PUT", "set-bucket-quota", minio_quota_set, false, false, false, MAY_LIMIT_WRITE },
 };
 
 const struct minio_verb *minio_verb_find(struct slice method, struct slice name)
@@ -49,6 +49,12 @@ const struct minio_verb *minio_verb_find(struct slice method, struct slice name)
         }
     }
     return NULL;
+}
+
+bool minio_verb_is_of_keys(const struct minio_verb *verb)
+{
+    return verb->run == minio_keys || verb->run == minio_keys_of_all || verb->run == minio_key || verb->run == minio_key_add ||
+           verb->run == minio_key_change || verb->run == minio_key_remove;
 }
 
 const char *minio_verb_missing(struct slice name)
@@ -131,18 +137,19 @@ static struct admin_answer verb_run(struct server *server, const struct admin_re
                                                : admin_verb_run(server, route, request->query, request->body);
 }
 
-unsigned minio_ask(struct minio_request *request, const char *method, const char *path, const char *name, json_t *body,
-                   json_t **ret_json)
+/* `parameter`: "name=" or "after=". */
+static unsigned page_ask(struct minio_request *request, const char *method, const char *path, const char *parameter, const char *name,
+                         json_t *body, json_t **ret_json)
 {
     struct enc query = ENC_INIT;
     if (name != NULL) {
-        enc_raw(&query, "name=", strlen("name="));
+        enc_raw(&query, parameter, strlen(parameter));
         s3_uri_encode(&query, slice_str(name), false);
     }
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
     const struct admin_request asked = { slice_str(method), slice_str(path), enc_slice(&query), slice_str(text != NULL ? text : "") };
     struct admin_answer answer = verb_run(request->server, &asked);
-    admin_change_log(request->server, request->peer, &asked, answer.status);
+    admin_change_log(request->server, request->peer, slice_str(request->caller->arn), &asked, answer.status);
     json_t *json = json_loads(answer.text, 0, NULL);
     if (answer.status != 200) {
         const char *error = json_string_value(json_object_get(json, "error"));
@@ -161,6 +168,28 @@ unsigned minio_ask(struct minio_request *request, const char *method, const char
     free(answer.text);
     enc_free(&query);
     return answer.status;
+}
+
+unsigned minio_ask(struct minio_request *request, const char *method, const char *path, const char *name, json_t *body,
+                   json_t **ret_json)
+{
+    json_t *all = NULL;
+    unsigned status = page_ask(request, method, path, "name=", name, body, &all);
+    while (status == 200 && json_is_string(json_object_get(all, "next"))) {
+        json_t *page = NULL, *value;
+        const char *member;
+        status = page_ask(request, method, path, "after=", json_string_value(json_object_get(all, "next")), NULL, &page);
+        (void)json_object_del(all, "next");
+        json_object_foreach(page, member, value) {
+            (void)(json_is_array(value) ? json_array_extend(json_object_get(all, member), value) : json_object_set(all, member, value));
+        }
+        json_decref(page);
+    }
+    if (status == 200 && ret_json != NULL) {
+        *ret_json = json_incref(all);
+    }
+    json_decref(all);
+    return status;
 }
 
 unsigned minio_change(struct minio_request *request, const char *path, json_t *body)

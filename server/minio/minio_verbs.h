@@ -11,6 +11,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "gateway/s3/s3_request.h"
+#include "server/admin/admin_gate.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -20,6 +21,7 @@ struct server;
 struct minio_request {
     struct server *server;
     const char *peer;        /* who asks, for the log of changes */
+    const struct admin_caller *caller;
     struct s3_param *params; /* of the query */
     size_t param_count;
     struct slice body;       /* opened */
@@ -34,9 +36,11 @@ struct minio_verb {
     unsigned (*run)(struct minio_request *request, json_t **ret_json); /* status; *ret_json may stay NULL: an empty answer */
     bool seals_body, seals_answer;
     bool says_nothing; /* 204: the client takes a 200 for an error */
+    enum operator_action action;
 };
 
 const struct minio_verb *minio_verb_find(struct slice method, struct slice name); /* NULL: not offered */
+bool minio_verb_is_of_keys(const struct minio_verb *verb); /* a user may ask it for his own */
 /* What to say of a call that is not offered. */
 const char *minio_verb_missing(struct slice name);
 
@@ -51,7 +55,7 @@ json_t *minio_body(struct minio_request *request);
 /* Is it a list of texts, of which there may be none? */
 bool minio_are_texts(json_t *list);
 /* Runs one of Cairn's verbs: `name` goes into the query, `body` (NULL: none) is taken over. Its answer in *ret_json, which gives and may
- * be NULL. */
+ * be NULL; of a list every page. */
 unsigned minio_ask(struct minio_request *request, const char *method, const char *path, const char *name, json_t *body,
                    json_t **ret_json);
 /* The same for a change of which only the status counts. */

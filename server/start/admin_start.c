@@ -12,7 +12,10 @@
 #include "server/users/users_lookup.h"
 #include "server/wait.h"
 
+#include <time.h>
+
 #define ADMIN_DRAIN_MS 3000
+#define DRAIN_STEP_NS 5000000
 #define ADMIN_CONNECTIONS_MAX 256
 #define ADMIN_IDLE_MS 30000
 #define ADMIN_STALL_MS 60000 /* of an answer that its client does not take */
@@ -24,6 +27,7 @@ static void admin_prepare(struct server *server)
     server->admin.auth = (struct auth_config){ .identities = { .find = server_root_find, .data = server },
                                                .region = server->s3.config.region, .any_region = true };
     server->admin.version_cipher = server_version_cipher(server);
+    server_identities_on_demand(server);
 }
 
 enum errc server_step_admin(struct server *server, struct error *e)
@@ -76,7 +80,8 @@ void server_admin_drain(struct server *server)
     http_front_drain(server->admin.front, ADMIN_DRAIN_MS, on_ended, &waiter);
     (void)waiter_wait(&waiter);
     http_front_destroy(server->admin.front);
-    if (atomic_load(&server->admin.verbs) > 0) { /* they have all that they need until they end, though nobody hears how */
+    while (atomic_load(&server->admin.verbs) > 0) { /* they have all that they need until they end, though nobody hears how */
+        (void)nanosleep(&(struct timespec){ .tv_nsec = DRAIN_STEP_NS }, NULL); /* some wait to hear who asks, which has a deadline */
         wait_run(server->admin_jobs, nothing, NULL);
     }
 }

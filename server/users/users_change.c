@@ -9,6 +9,7 @@
 #include "common/io/log.h"
 #include "gateway/s3/s3_time.h"
 #include "server/server.h"
+#include "server/users/key_use.h"
 #include "server/users/users_directory.h"
 #include "server/users/users_lookup.h"
 #include "server/users/users_read.h"
@@ -98,7 +99,8 @@ static unsigned decide_and_write(const struct users_changer *changer, struct use
     uint8_t outcome;
     if (!users_view_is_indexed(change->set) && users_view_level(change->set) >= META_IDENTITY_LEVEL) {
         *ret_stale = true;
-        return users_index_build(change->server, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK ? 200 : 503;
+        return key_use_begin(change->server, change->e) == ERRC_OK &&
+                       users_index_build(change->server, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK ? 200 : 503;
     }
     unsigned status = changer->decide(change);
     const bool writes = !change->same && !change->remove;
@@ -126,6 +128,20 @@ static void gateways_await(const struct users_changer *changer, const struct use
     }
 }
 
+/* The set still has the record as it was. */
+static void uses_forget(const struct users_change *change)
+{
+    const struct identity *target = &change->target;
+    if (change->same || change->only_adds || (target->kind != IDENTITY_USER && target->kind != IDENTITY_ROLE)) {
+        return;
+    }
+    const struct identity *before =
+        identity_set_find(change->set, target->kind, change->former_name.len > 0 ? change->former_name : target->name);
+    if (before != NULL) {
+        key_use_forget(change->server, before, change->remove ? NULL : target);
+    }
+}
+
 static unsigned attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
 {
     struct server *server = changer->server;
@@ -139,6 +155,7 @@ static unsigned attempt(const struct users_changer *changer, bool *ret_stale, st
         LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
                  log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
         gateways_await(changer, &change);
+        uses_forget(&change);
         status = change.afterwards != NULL ? change.afterwards(&change) : 200;
         if (status == 200 && changer->decided != NULL) {
             changer->decided(&change);
@@ -279,8 +296,11 @@ unsigned identity_target_holder(struct users_change *change)
 {
     const char *user = identity_body_text(change->query, "user");
     const char *group = identity_body_text(change->query, "group");
-    if ((*user != '\0') == (*group != '\0')) {
-        return server_fail(change->e, 400, "name a user or a group: --user NAME or --group NAME");
+    const char *role = identity_body_text(change->query, "role");
+    if ((*user != '\0') + (*group != '\0') + (*role != '\0') != 1) {
+        return server_fail(change->e, 400, "name a user or a group or a role: --user NAME, --group NAME or --role NAME");
     }
-    return *user != '\0' ? identity_target(change, IDENTITY_USER, user) : identity_target(change, IDENTITY_GROUP, group);
+    return *user != '\0'    ? identity_target(change, IDENTITY_USER, user)
+           : *group != '\0' ? identity_target(change, IDENTITY_GROUP, group)
+                            : identity_target(change, IDENTITY_ROLE, role);
 }

@@ -74,7 +74,7 @@ unsigned identity_target_new(struct users_change *change, enum identity_kind kin
 /* The same for an account, whose own it is called then (identity_record.h). */
 unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
                                 const char *id_prefix);
-/* Whose policies the body means: "user" or "group". */
+/* Whose policies the body means: "user", "group" or "role". */
 unsigned identity_target_holder(struct users_change *change);
 
 /* admin_key.c: another access key for the target, as the body says; and the one answer that has its secret. */

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/identity_login.h"
+#include "server/users/key_use.h"
 #include "server/users/users_read.h"
 
 #include <pthread.h>
@@ -114,6 +115,7 @@ static void directory_sleep(struct users_directory *directory)
     (void)pthread_mutex_lock(&directory->lock);
     bool stopping = directory->stopping;
     bool kicked = directory->kicked;
+    bool rests = directory->config.on_demand && directory->waiting_count == 0;
     uint64_t pause_ms = directory->waiting_count == 0 ? POLL_MS : identity_set_wants(directory->set) ? 0 : PAUSE_MS;
     (void)pthread_mutex_unlock(&directory->lock);
     if (directory->reading || kicked) {
@@ -124,7 +126,9 @@ static void directory_sleep(struct users_directory *directory)
         directory_free(directory);
         return;
     }
-    timer_start(directory->config.executor, &directory->timer, since_ms < pause_ms ? pause_ms - since_ms : 0);
+    if (!rests) {
+        timer_start(directory->config.executor, &directory->timer, since_ms < pause_ms ? pause_ms - since_ms : 0);
+    }
 }
 
 static void on_kick(struct task *task)
@@ -146,8 +150,15 @@ struct users_directory *users_directory_start(const struct users_directory_confi
     list_init(&directory->served);
     list_init(&directory->waiting);
     (void)pthread_mutex_init(&directory->lock, NULL);
-    read_begin(directory);
+    if (!config->on_demand) {
+        read_begin(directory);
+    }
     return directory;
+}
+
+struct key_use *users_directory_use(const struct users_directory *directory)
+{
+    return directory->config.use;
 }
 
 void users_directory_stop(struct users_directory *directory, void (*done)(void *data), void *data)
@@ -207,6 +218,20 @@ static void identity_fill(struct slice secret, struct principal *principal, stru
     memcpy(ret_identity->secret, secret.data, secret.len);
 }
 
+/* A session counts for its role, or else for the key that asked for it. */
+static __attribute__((cold)) void use_note(const struct users_directory *directory, struct slice access_key,
+                                           const struct identity_login *found, uint64_t wall_ms)
+{
+    const struct session_token *session = found->principal->session;
+    const struct identity_term term = session == NULL                 ? identity_term_key(access_key)
+                                      : session->kind == SESSION_ROLE ? identity_term_name(IDENTITY_ROLE, session->source)
+                                                                      : identity_term_key(session->parent_key);
+    const bool has_record = session == NULL || session->source.len > 0;
+    if (directory->config.use == NULL || !has_record || key_use_note(directory->config.use, term)) {
+        *found->note_ms = wall_ms + KEY_USE_EVERY_MS;
+    }
+}
+
 /* token NULL: a permanent key. */
 static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, struct auth_identity *ret_identity)
 {
@@ -221,6 +246,9 @@ static bool login(struct users_directory *directory, struct slice access_key, co
                                                      : identity_login_key(set, access_key, wall_ms, &found);
     if (outcome == LOGIN_OK) {
         identity_fill(found.secret_key, found.principal, ret_identity);
+        if (wall_ms >= *found.note_ms) {
+            use_note(directory, access_key, &found, wall_ms);
+        }
     } else if (identity_set_misses(set) != misses) {
         ret_identity->refusal = S3_ERROR_SLOW_DOWN;
     } else {

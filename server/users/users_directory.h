@@ -1,5 +1,5 @@
 /*
- * users_directory - who an access key belongs to, in a process that serves S3.
+ * users_directory - who an access key belongs to, in a process that serves S3 or the admin port.
  *
  * Holds the identities that requests have needed (identity_set), within IDENTITY_DIRECTORY_BYTES, and looks twice a second which of them
  * have changed. What it knows counts for IDENTITY_DIRECTORY_LEASE_MS from the begin of that look, then a request waits for the next one: so
@@ -18,6 +18,7 @@
 #define IDENTITY_DIRECTORY_LEASE_MS 1000
 #define IDENTITY_DIRECTORY_BYTES ((size_t)192 << 20) /* beyond it all is forgotten, and read again as it is needed */
 
+struct key_use;
 struct users_directory;
 
 struct users_directory_config {
@@ -26,11 +27,14 @@ struct users_directory_config {
     struct metadata_client *meta;
     const struct credentials *credentials; /* borrowed: root keys; the records' key is derived from the secret */
     struct principal *root;                /* borrowed */
+    bool on_demand;                        /* it looks only when somebody waits: a voter's, which few ask */
+    struct key_use *use;                   /* borrowed; NULL: uses are not noted */
 };
 
 struct users_directory *users_directory_start(const struct users_directory_config *config);
 /* Freed before done; nobody asks any more. */
 void users_directory_stop(struct users_directory *directory, void (*done)(void *data), void *data);
+struct key_use *users_directory_use(const struct users_directory *directory);
 
 /* For struct gateway_config; `data` is the directory. */
 struct auth_identities users_directory_identities(struct users_directory *directory);

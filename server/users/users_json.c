@@ -5,7 +5,7 @@
 
 json_t *identity_text_json(struct slice text)
 {
-    return json_stringn((const char *)text.data, text.len);
+    return json_stringn(text.len > 0 ? (const char *)text.data : "", text.len);
 }
 
 json_t *identity_time_json(uint64_t wall_ms)
@@ -84,6 +84,9 @@ json_t *identity_keys_json(const struct identity *user, uint64_t now_ms)
         (void)json_object_set_new(json, "state", json_string(state));
         (void)json_object_set_new(json, "created", identity_time_json(key->created_ms));
         (void)json_object_set_new(json, "expires", identity_time_json(key->expires_ms));
+        (void)json_object_set_new(json, "name", identity_text_json(key->label));
+        (void)json_object_set_new(json, "description", identity_text_json(key->description));
+        (void)json_object_set_new(json, "has_policy", json_boolean(key->policy.len > 0));
         (void)json_array_append_new(keys, json);
     }
     return keys;

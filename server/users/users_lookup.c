@@ -1,8 +1,9 @@
 /*
- * Who may ask this process: root at the admin port, root and the users at the S3 port.
+ * Who may ask this process: start and end of its directory of users.
  */
 #include "common/base/mem.h"
 #include "server/server.h"
+#include "server/users/key_use.h"
 #include "server/users/users_directory.h"
 #include "server/users/users_lookup.h"
 
@@ -23,7 +24,7 @@ static void start_there(void *data)
     struct server *server = data;
     const struct users_directory_config config = {
         .env = server->env, .executor = server->completions, .meta = &server->meta, .credentials = &server->credentials,
-        .root = server->root,
+        .root = server->root, .on_demand = server->cluster != NULL && server->voter != NULL, .use = key_use_create(server),
     };
     server->identities = users_directory_start(&config);
 }
@@ -36,7 +37,7 @@ static void on_refreshed(void *data, enum errc status)
 void server_identities_await(struct server *server)
 {
     struct waiter waiter;
-    if (server->identities != NULL) { /* a voter of a cluster has none */
+    if (server->identities != NULL) { /* a storage node has none */
         waiter_init(&waiter);
         users_directory_refresh(server->identities, on_refreshed, &waiter);
         (void)waiter_wait(&waiter); /* what is not known now will be: it looks twice a second */
@@ -49,6 +50,13 @@ enum errc server_step_identities(struct server *server, struct error *e)
     wait_run(server->completions, start_there, server);
     server_identities_await(server);
     return ERRC_OK;
+}
+
+void server_identities_on_demand(struct server *server)
+{
+    if (server->identities == NULL) {
+        wait_run(server->completions, start_there, server);
+    }
 }
 
 struct stop {
@@ -73,6 +81,7 @@ void server_identities_stop(struct server *server)
     if (stop.identities == NULL) {
         return;
     }
+    key_use_destroy(users_directory_use(stop.identities)); /* no request is left that could note one */
     waiter_init(&stop.waiter);
     wait_run(server->completions, stop_there, &stop);
     (void)waiter_wait(&stop.waiter); /* always OK */

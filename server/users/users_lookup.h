@@ -1,5 +1,5 @@
 /*
- * users_lookup - who may ask this process: root at the admin port, root and the users at the S3 port.
+ * users_lookup - who may ask this process: root, and those whom its directory of users knows.
  *
  * Thread: main, but for what says so.
  */
@@ -12,6 +12,8 @@ struct server;
 
 /* Users and their keys, for a gateway: before it. */
 MUST_CHECK enum errc server_step_identities(struct server *server, struct error *e);
+/* The same for a voter, which has to start without a quorum: nothing is read before somebody other than root asks. */
+void server_identities_on_demand(struct server *server);
 void server_identities_stop(struct server *server);
 /* Waits until what this process knows of them is as new as this call, or cannot be had. */
 void server_identities_await(struct server *server);

@@ -302,15 +302,14 @@ def who_has_which_policy(world):
     equal(up.stop(), 0, "exit status")
 
 
-def of_a_key_only_the_status_changes(world):
+def a_key_changes_wholly_or_not_at_all(world):
     up = start(world, *world.dirs(2), env={"CAIRN_DEFAULT_USERS": "ann:anns-secret"})
     off = {"newStatus": "off"}
-    for change, status in (({**off, "newSecretKey": "another-secret"}, 501), ({**off, "newPolicy": {"Version": "2012-10-17"}}, 501),
-                           ({**off, "newExpiration": "2030-01-01T00:00:00Z"}, 501), ({"newName": "n"}, 501), ({}, 501),
-                           ({"newStatus": "of"}, 400), ({"newStatus": False}, 400)):
+    for change, status in (({**off, "newSecretKey": "short"}, 400), ({**off, "newPolicy": {"Statement": [{}]}}, 400),
+                           ({**off, "newExpiration": "2001-01-01T00:00:00Z"}, 400), ({**off, "newPolicy": "text"}, 400),
+                           ({"newName": "n"}, 204), ({}, 204), ({"newStatus": "of"}, 400), ({"newStatus": False}, 400)):
         answer = admin(up, "POST", "update-service-account", "accessKey=ann", change)
         equal(answer[0], status, f"{change}: {answer[1]}")
-        true(status == 400 or "cairn key create" in answer[1], f"no verb in {answer[1]}")
         equal(up.s3("ann", "anns-secret").request("GET", "/").status, 200, f"the key after {change}")
     for state, status in (("off", 403), ("on", 200), ("disabled", 403), ("enabled", 200)):
         change = {"newStatus": state, "newSecretKey": "", "newPolicy": None}

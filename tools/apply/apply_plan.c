@@ -1,6 +1,7 @@
 #include "tools/apply/apply_plan.h"
 
 #include "common/base/mem.h"
+#include "tools/admin_pages.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -75,7 +76,7 @@ enum errc apply_ask(const struct apply *apply, const char *path, const char *nam
     char *escaped = admin_escape(name != NULL ? name : "");
     char *target = mem_format("/admin/v1/%s%s%s", path, name != NULL ? "?name=" : "", escaped);
     *ret_json = NULL;
-    enum errc rc = apply->is_new ? ERRC_OK : admin_request(&apply->admin, "GET", target, NULL, ret_json, e);
+    enum errc rc = apply->is_new ? ERRC_OK : admin_pages_join(&apply->admin, target, ret_json, e);
     mem_free(target);
     mem_free(escaped);
     return rc;

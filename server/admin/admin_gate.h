@@ -1,0 +1,44 @@
+/*
+ * admin_gate - who asks for an admin verb, and whether he may: at the admin port, and at MinIO's admin API.
+ *
+ *   head signed by root? -- no -> whose key is it? [the directory reads] -> may he? -> body read, its hash compared -> on_gate
+ *
+ * Root is known without the metadata. Others are of root's account, and a policy of theirs allows the verb's action on "*". Whoever is
+ * refused has no thread, and his body is not read.
+ * Thread: the request's loop. Memory: the caller lives in the request's arena, until the answer.
+ */
+#ifndef SERVER_ADMIN_ADMIN_GATE_H
+#define SERVER_ADMIN_ADMIN_GATE_H
+
+#include "gateway/access/operator_action.h"
+#include "gateway/auth/auth_request.h"
+#include "server/admin/admin_call.h"
+
+struct server;
+
+struct admin_caller {
+    unsigned status;        /* 200: he may. Else 403 or 503, and ... */
+    const char *refusal;    /* ... why */
+    const char *arn;        /* "": not known */
+    const char *access_key;
+    const char *user;       /* his name, if he signs with a permanent key that has no policy; else "" */
+    bool only_own;          /* he lacks the action, and is let in for the keys of `user` alone */
+    char secret[AUTH_SECRET_BYTES_MAX + 1]; /* that signed, if it is wanted; then whoever has wanted it wipes it */
+};
+
+struct admin_need {
+    enum operator_action action;
+    bool or_own_keys;       /* any user will do for his own, unless a policy denies him cairn:OwnKeyWrite */
+    bool wants_secret;
+};
+
+typedef void admin_on_gate(struct server *server, struct admin_call *call, struct admin_caller *caller);
+
+/* Calls on_gate once, for those who are refused too; not if the body is refused or the client leaves. */
+void admin_gate_enter(struct server *server, struct http_request *http, struct admin_need need, admin_on_gate *on_gate);
+void admin_refusal_log(const struct admin_call *call, const struct admin_caller *caller);
+
+/* The path of a request's target. */
+struct slice admin_target_path(struct slice target);
+
+#endif

@@ -1,0 +1,245 @@
+#!/usr/bin/python3
+"""Operators at the admin port, roles, accounts and sessions on the command line, last use, the access report, MinIO's service accounts.
+
+    tests/iam/operators.py [CASE...]
+"""
+import json
+import os
+import re
+import subprocess
+import time
+
+from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
+from server_world import ROOT, S3, equal, has, run_cases, true  # first: it says where the next two are
+from cluster import Cluster
+from conda import programs
+
+DAY_S = 86400
+
+
+def file_of(world, text):
+    path = os.path.join(world.base, f"policy{len(os.listdir(world.base))}.json")
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+    return path
+
+
+def keys_of(who):
+    return {"CAIRN_ACCESS_KEY": who.access, "CAIRN_SECRET_KEY": who.secret, **({"AWS_SESSION_TOKEN": who.token} if who.token else {})}
+
+
+def refusal(up, who, *words):
+    """What a verb complains of; "" if it is done."""
+    return up.cli(*words, env=keys_of(who))[2]
+
+
+def until(what, holds, seconds=60):
+    deadline = time.monotonic() + seconds
+    while not holds():
+        true(time.monotonic() < deadline, what)
+        time.sleep(0.05)
+
+
+def an_operator_may_what_his_policies_name(world):
+    up = world.up(world.dirs(1))
+    pat = user(up, "pat", "--account", "root", "--policy", "cairn/OnCall")
+    equal([refusal(up, pat, *words) for words in (["status"], ["user", "list"], ["scrub", "start"])], [""] * 3, "on call")
+    has(refusal(up, pat, "user", "create", "eve"), "user/pat may not cairn:IdentityWrite")
+    true(re.search(r"admin_change.*/admin/v1/scrub.*user/pat", up.log), "the log says who")
+    has(refusal(up, user(up, "tenant", "--policy", "cairn/OnCall"), "status"), "not of root's account")
+    has(refusal(up, Caller(0, {**pat.keys, "secret_key": "not-his-secret"}), "status"), "sign the request with")
+    has(refusal(up, Caller(0, {**pat.keys, "access_key": "AKIANOBODY"}), "status"), "sign the request with")
+    session = pat.session(pat.sts.get_session_token())
+    equal(refusal(up, session, "status"), "", "his session")
+    has(refusal(up, pat.session(root_of(up).sts.get_session_token()), "status"), "cairn:StatusRead")
+    narrow = Caller(0, verb(up, "key", "create", "pat", "--policy", file_of(world, policy(allow("cairn:StatusRead")))))
+    equal(refusal(up, narrow, "status"), "", "a key with a policy")
+    has(refusal(up, narrow, "user", "list"), "the policy of the access key")
+
+    sam = user(up, "sam", "--account", "root")
+    for statement, may in ((allow("*"), False), (allow("cairn:*", Condition={"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}), False),
+                           (allow("cairn:Status*", Condition={"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}), True)):
+        verb(up, "policy", "put", "own", file_of(world, policy(statement)), "--user", "sam")
+        equal(refusal(up, sam, "status") == "", may, str(statement))
+    has(verb(up, "policy", "put", "typo", file_of(world, policy(allow("cairn:DiskReplase"))), code=1), "no such cairn: action")
+
+    with open(os.path.join(ROOT, "server", "admin", "admin_routes.c"), encoding="utf-8") as file:
+        routes = re.findall(r'\{ "(\w+)", "(/admin/[^"]+)", \w+, \w+, MAY_(\w+) \}', file.read())
+    true(len(routes) > 100, "routes")
+    door = S3("127.0.0.1", up.admin_port, sam.access, sam.secret)
+    for method, path, action in routes:
+        true(method == "GET" or action != "STATUS_READ", f"{path} changes something")
+        equal(door.request(method, path, body=b"{}" if method == "POST" else b"").status == 403, action != "STATUS_READ", f"{method} {path}")
+    verb(up, "user", "disable", "pat")
+    true(refusal(up, pat, "status") and refusal(up, session, "status"), "a disabled operator")
+    equal(up.stop(), 0, "exit status")
+
+
+def roles_accounts_and_revocations(world):
+    up = world.up(world.dirs(1))
+    root_of(up).s3.create_bucket(Bucket="lake")
+    ann = user(up, "ann", "--account", "root")
+    role = verb(up, "role", "create", "etl", "--trust-user", "ann", "--policy", "readwrite", "--max-session", "2h")
+    equal(role["arn"], f"arn:aws:iam::{ROOT_ACCOUNT}:role/etl", "ARN")
+
+    def assumed(name="job"):
+        return ann.session(ann.sts.assume_role(RoleArn=role["arn"], RoleSessionName=name, DurationSeconds=7200))
+
+    def writes(who):
+        return outcome(who.s3.put_object, Bucket="lake", Key="k", Body=b"")
+
+    first = assumed()
+    equal(writes(first), "ok", "the role")
+    verb(up, "policy", "put", "reads", file_of(world, policy(allow("s3:Get*"))))
+    verb(up, "policy", "bound", "reads", "--role", "etl")
+    equal(writes(first), "AccessDenied", "beyond its boundary")
+    said = verb(up, "policy", "simulate", "role/etl", "s3:PutObject", "lake/k")
+    equal((said["allowed"], [(p["of"], p["says"]) for p in said["policies"]]), (False, [("role", "allow"), ("boundary", "nothing")]), "simulate")
+    verb(up, "policy", "unbound", "reads", "--role", "etl")
+    other = assumed("other")
+    verb(up, "session", "revoke", "--subject", "job")
+    equal([writes(first), writes(other)], ["InvalidAccessKeyId", "ok"], "by name")
+    for words in (["--role", "ETL"], ["--key", ann.access], ["--all"]):
+        verb(up, "session", "revoke", *words)
+        equal(writes(other), "InvalidAccessKeyId", str(words))
+        other = assumed()
+        equal(writes(other), "ok", f"a new one after {words}")
+    equal([line["of"] for line in verb(up, "session", "list-revoked")["revocations"]], ["all"], "what --all has taken in")
+    verb(up, "session", "revoke", "--all", "--user", "ann", code=2)
+    verb(up, "session", "revoke", "--user", "nobody", code=1)
+    user(up, "bob")
+    verb(up, "role", "trust", "etl", "--trust-user", "bob")
+    equal(outcome(assumed), "AccessDenied", "no longer trusted")
+    verb(up, "role", "delete", "etl")
+    equal(writes(other), "InvalidAccessKeyId", "a deleted role")
+
+    made = verb(up, "account", "create", "acme")
+    Caller(up.port, made).iam.create_user(UserName="dev")
+    number = made["account"]
+    equal(verb(up, "role", "create", "ci", "--account", "acme", "--trust-user", f"{number}/dev")["name"], f"{number}/ci", "a tenant's role")
+    shown = verb(up, "account", "show", number)
+    equal((shown["name"], shown["users"], shown["roles"]), ("acme", 2, 1), "account show")
+    equal([a["name"] for a in verb(up, "account", "list")["accounts"]], ["root", "acme", "bob"], "account list")
+    has(verb(up, "account", "delete", "acme", code=1), "Delete them first")
+    verb(up, "user", "delete", f"{number}/dev")
+    verb(up, "role", "delete", f"{number}/ci")
+    verb(up, "account", "delete", number)
+
+
+def the_report_names_the_statement(world):
+    up = world.up(world.dirs(1))
+    s3 = root_of(up).s3
+    s3.create_bucket(Bucket="lake")
+    s3.delete_public_access_block(Bucket="lake")
+    user(up, "all", "--account", "root", "--policy", "readwrite")
+    user(up, "home", "--account", "root")
+    user(up, "outside", "--policy", "readwrite")
+    partner = user(up, "partner").keys["account"]
+    office = {"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}
+    verb(up, "policy", "put", "own", file_of(world, policy(allow("s3:GetObject", "arn:aws:s3:::lake/${aws:username}/*", Sid="Mine"),
+                                                           allow("s3:PutObject", "arn:aws:s3:::la*", Condition=office))), "--user", "home")
+    s3.put_bucket_policy(Bucket="lake", Policy=policy(allow("s3:GetObject", "arn:aws:s3:::lake/www/*", Principal="*"),
+                                                      allow("s3:ListBucket", "arn:aws:s3:::lake", Principal={"AWS": partner})))
+    anybody = {"Effect": "Allow", "Principal": {"AWS": "*"}, "Action": "sts:AssumeRole"}
+    verb(up, "role", "create", "open", "--trust", file_of(world, policy(anybody)))
+    everything = "read list write delete policy"
+    rows = verb(up, "access", "report", "--bucket", "lake")["access"]
+    equal([(r["kind"], r["name"], " ".join(r["may"]), r["on"], r["policy"], r["statement"], r["conditional"]) for r in rows], [
+        ("everybody", "", "read", "lake/www/*", "", 1, False), ("root", "", everything, "lake/*", "", 0, False),
+        ("user", "all", everything, "lake/*", "readwrite", 1, False), ("user", "home", "read", "lake/home/*", "own", 1, False),
+        ("user", "home", "write", "lake/*", "own", 2, True), ("account", "partner", "list", "lake/*", "", 2, False)], "who reaches it")
+    equal([(r["kind"], r["name"], r["statement"]) for r in verb(up, "access", "report", "--broad")["broad"]],
+          [("policy", "readwrite", 1), ("role", "open", 1), ("bucket", "lake", 1)], "what allows much")
+    door = S3("127.0.0.1", up.admin_port, up.access, up.secret)
+    page = json.loads(door.request("GET", "/admin/v1/access/bucket", "after=user%2Fhome&name=lake").body)
+    equal([r["name"] for r in page["access"]], ["partner"], "a later page")
+    has(verb(up, "access", "report", "--bucket", "nowhere", code=1), "there is no bucket")
+
+
+def idle_keys_are_found(world):
+    dirs = world.dirs(1)
+    up = world.up(dirs)
+    busy, idle, gone = (user(up, name, "--account", "root", "--policy", "cairn/Observer") for name in ("busy", "idle", "gone"))
+    equal(verb(up, "key", "show", gone.access)["last_used"], None, "before its use")
+    outcome(gone.s3.list_buckets)
+    until("a use is noted", lambda: verb(up, "key", "show", gone.access)["last_used"])
+    verb(up, "key", "delete", gone.access)
+    equal(up.cli("key", "create", "gone", "--access-key", gone.access, env={"CAIRN_NEW_SECRET_KEY": gone.secret})[0], 0, "the key again")
+    equal(verb(up, "key", "show", gone.access)["last_used"], None, "its time went with the key")
+    equal(verb(up, "access", "report")["noted_long_enough"], False, "on the first day")
+    equal(up.stop(), 0, "exit status")
+    library = os.path.join(world.base, "clock_shift.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(ROOT, "tests", "chaos", "clock_shift.c")], check=True)
+    later = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": str(91 * DAY_S), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    up = world.up(dirs, env=later)
+    equal(up.cli("status", env={**later, **keys_of(busy)})[0], 0, "a use after 91 days")
+    until("only the idle ones", lambda: [row["name"] for row in up.cli("access", "report", env=later)[1]["unused"]] == [gone.access, idle.access])
+    equal(up.cli("access", "report", "--unused-for", "92d", env=later)[1]["unused"], [], "longer than there have been keys")
+
+
+def service_accounts_with_mc(world):
+    program = os.path.join(programs("minio-client"), "mc")
+    up = world.up(world.dirs(1))
+    root = root_of(up)
+    root.s3.create_bucket(Bucket="lake")
+    ann, bob = (user(up, name, "--account", "root", "--policy", "readwrite") for name in ("ann", "bob"))
+
+    def mc(who, *words):
+        login = {"url": f"http://127.0.0.1:{up.port}", "accessKey": who.access, "secretKey": who.secret, "sessionToken": who.token or "",
+                 "api": "S3v4", "path": "auto"}
+        with open(os.path.join(world.base, "config.json"), "w", encoding="utf-8") as file:
+            json.dump({"version": "10", "aliases": {"m": login}}, file)
+        done = subprocess.run([program, "-C", world.base, "--json", "admin", *words], env=world.environment({"NO_PROXY": "*"}),
+                              capture_output=True, text=True, timeout=120, check=False)
+        return json.loads(done.stdout.splitlines()[0]) if done.returncode == 0 else done.stdout
+
+    def rights(who):
+        return [outcome(who.s3.list_objects_v2, Bucket="lake"), outcome(who.s3.put_object, Bucket="lake", Key="k", Body=b"")]
+
+    end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 30 * DAY_S))
+    made = mc(ann, "user", "svcacct", "add", "m", "ann", "--policy", file_of(world, policy(allow("s3:ListBucket"))), "--name", "lister",
+              "--description", "only lists", "--expiry", end)
+    true(isinstance(made, dict), f"svcacct add: {made}")
+    lister = Caller(up.port, {"access_key": made["accessKey"], "secret_key": made["secretKey"]})
+    equal(rights(lister), ["ok", "AccessDenied"], "a key with a policy")
+    info = mc(ann, "user", "svcacct", "info", "m", lister.access)
+    equal((info["name"], info["description"], info["expiration"], info["policy"]["Statement"][0]["Action"]),
+          ("lister", "only lists", end, "s3:ListBucket"), "svcacct info")
+    for who in (lister, ann.session(ann.sts.get_session_token())):
+        has(mc(who, "accesskey", "create", "m"), "cairn:IdentityWrite")
+    has(mc(Caller(0, verb(up, "key", "create", "ann", "--expires", "1d")), "accesskey", "create", "m"), "a key that expires")
+    has(mc(bob, "user", "svcacct", "add", "m", "ann"), "the keys of others")
+    for action in ("info", "disable", "rm"):
+        has(mc(bob, "user", "svcacct", action, "m", lister.access), "there is no")
+    has(json.dumps(mc(ann, "accesskey", "ls", "m", "--self")), lister.access)
+    mc(ann, "accesskey", "edit", "m", lister.access, "--policy", file_of(world, policy(allow("s3:PutObject"))), "--secret-key", "another-secret")
+    lister = Caller(up.port, {"access_key": lister.access, "secret_key": "another-secret"})
+    equal(rights(lister), ["AccessDenied", "ok"], "after edit")
+    mc(ann, "user", "svcacct", "rm", "m", lister.access)
+    equal(rights(lister)[0], "InvalidAccessKeyId", "after rm")
+    verb(up, "policy", "put", "none", file_of(world, policy({**allow("cairn:OwnKeyWrite"), "Effect": "Deny"})), "--user", "bob")
+    has(mc(bob, "accesskey", "create", "m"), "access denied")
+
+
+def in_a_cluster(world):
+    cluster = Cluster(nodes=3, disks=1, gateways=2)
+    try:
+        made = json.loads(cluster.cli("user", "create", "pat", "--account", "root", "--policy", "cairn/OnCall", "--json"))
+        pat = Caller(cluster.s3(0).port, made)
+        session = pat.session(pat.sts.get_session_token())
+        gateways = [session.at(cluster.s3(number).port) for number in (0, 1)]
+        equal([outcome(at.sts.get_caller_identity) for at in gateways], ["ok"] * 2, "before")
+        cluster.keys = keys_of(session)  # a voter knows him
+        cluster.cli("session", "revoke", "--user", "pat")
+        equal([outcome(at.sts.get_caller_identity) for at in gateways], ["InvalidClientTokenId"] * 2, "when the verb has returned")
+        cluster.cli("status", status=1)
+    finally:
+        cluster.close()
+
+
+CASES = {case.__name__: case for case in (
+    an_operator_may_what_his_policies_name, roles_accounts_and_revocations, the_report_names_the_statement, idle_keys_are_found,
+    service_accounts_with_mc, in_a_cluster)}
+
+if __name__ == "__main__":
+    run_cases("operators", CASES)
