@@ -90,6 +90,7 @@ code-test: install build ## cairn apply, also on machines over ssh (as root), an
 	@tests/code/apply.py
 	@tests/code/apply_nodes.py
 	@tests/code/providers.py
+	@tests/code/providers_iam.py
 
 edge-test: build ## a gateway's cache, and real Varnish, nginx and haproxy while objects change (5 minutes)
 	@tools/install.sh edge

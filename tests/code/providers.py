@@ -89,6 +89,18 @@ def companions_act(place):
     wait("the metric", lambda: s3.get("site", "public/index.html") and place.server.metric_or("cairn_bucket_requests_total", 0) > 0)
 
 
+def tofu_install(folder):
+    """The program. With FOLDER.rc as its configuration it finds the provider."""
+    prefix = os.path.dirname(programs("terraform-provider-aws"))
+    provider = os.path.dirname(glob.glob(f"{prefix}/plugins/**/terraform-provider-aws*", recursive=True)[0])
+    version, platform = provider.split(os.sep)[-2:]
+    os.makedirs(f"{folder}.mirror/registry.opentofu.org/hashicorp/aws/{version}")
+    os.symlink(provider, f"{folder}.mirror/registry.opentofu.org/hashicorp/aws/{version}/{platform}")
+    with open(folder + ".rc", "w", encoding="utf-8") as file:
+        file.write(f'provider_installation {{\n  filesystem_mirror {{ path = "{folder}.mirror" }}\n}}\n')
+    return os.path.join(programs("opentofu"), "tofu")
+
+
 def opentofu(counter, place):
     folder = os.path.join(place.server.base, "tofu")
     env = dict(place.server.client_environment(), TF_CLI_CONFIG_FILE=folder + ".rc", TF_VAR_endpoint=place.server.url,
@@ -96,14 +108,7 @@ def opentofu(counter, place):
     tofu = []
 
     def init(other):
-        tofu.append(os.path.join(programs("opentofu"), "tofu"))
-        prefix = os.path.dirname(programs("terraform-provider-aws"))
-        provider = os.path.dirname(glob.glob(f"{prefix}/plugins/**/terraform-provider-aws*", recursive=True)[0])
-        version, platform = provider.split(os.sep)[-2:]
-        os.makedirs(f"{folder}.mirror/registry.opentofu.org/hashicorp/aws/{version}")
-        os.symlink(provider, f"{folder}.mirror/registry.opentofu.org/hashicorp/aws/{version}/{platform}")
-        with open(folder + ".rc", "w", encoding="utf-8") as file:
-            file.write(f'provider_installation {{\n  filesystem_mirror {{ path = "{folder}.mirror" }}\n}}\n')
+        tofu.append(tofu_install(folder))
         shutil.copytree(os.path.join(EXAMPLES, "opentofu"), folder)
         place.s3.make_bucket("tofu-state")
         other.s3().make_bucket("site-copy")
@@ -147,13 +152,17 @@ def opentofu(counter, place):
                 break
 
 
+def play(env, name, variables):
+    """Whether each task has changed something."""
+    env = dict(env, ANSIBLE_STDOUT_CALLBACK="json", ANSIBLE_COLLECTIONS_PATH=client_ansible.installed(),
+               ANSIBLE_PYTHON_INTERPRETER="/usr/bin/python3", ANSIBLE_PIPELINING="1", LC_ALL="C.UTF-8")
+    story = execute(["ansible-playbook", os.path.join(EXAMPLES, "ansible", name), "-e", variables], env, timeout=2 * WAIT_S)
+    return {task["task"]["name"]: task["hosts"]["localhost"]["changed"] for task in json.loads(story)["plays"][0]["tasks"]}
+
+
 def ansible(counter, place):
     def changed():
-        env = dict(place.server.client_environment(), ANSIBLE_STDOUT_CALLBACK="json", ANSIBLE_COLLECTIONS_PATH=client_ansible.installed(),
-                   ANSIBLE_PYTHON_INTERPRETER="/usr/bin/python3", ANSIBLE_PIPELINING="1", LC_ALL="C.UTF-8")
-        story = execute(["ansible-playbook", os.path.join(EXAMPLES, "ansible", "buckets.yaml"), "-e", f"endpoint={place.server.url}"], env,
-                        timeout=2 * WAIT_S)
-        return {task["task"]["name"]: task["hosts"]["localhost"]["changed"] for task in json.loads(story)["plays"][0]["tasks"]}
+        return play(place.server.client_environment(), "buckets.yaml", f"endpoint={place.server.url}")
 
     for name, case in (("the first run makes all", lambda: equal(set(changed().values()), {True})),
                        ("companions act", lambda: companions_act(place)),
