@@ -5,6 +5,7 @@
 #define ITEMS_USUAL 100
 #define ITEMS_MAX 1000
 #define MARKER_CHARACTERS_MAX 320
+#define PAGE_BYTES_MAX (1u << 20) /* a page ends early: 1,000 roles may have 60 MB of trust policies */
 
 bool iam_page_begin(struct iam_call *call, struct iam_page *ret_page)
 {
@@ -28,7 +29,7 @@ bool iam_page_has_path(const struct iam_page *page, const struct identity *ident
 
 bool iam_page_takes(struct iam_page *page, struct slice key)
 {
-    if (page->left == 0) {
+    if (page->left == 0 || page->call->out->len > PAGE_BYTES_MAX) {
         page->is_truncated = true;
         return false;
     }

@@ -237,6 +237,14 @@ def providers_and_tags(world):
            (iam.delete_open_id_connect_provider, its, "ok"), (iam.get_open_id_connect_provider, its, "NoSuchEntity"))
 
 
+def a_large_page_ends_early(world):
+    iam = acme(world)[1].iam
+    for number in range(20):
+        iam.create_role(RoleName=f"r{number:02}", AssumeRolePolicyDocument=trust("*") + " " * 20000)  # three bytes each in an answer
+    pages = list(iam.get_paginator("list_roles").paginate())
+    equal((len(pages), [x["RoleName"] for page in pages for x in page["Roles"]]), (2, [f"r{n:02}" for n in range(20)]), "roles")
+
+
 def tenants_see_their_own(world):
     up, one = acme(world)
     other, root = tenant(up, "zeta"), root_of(up)
@@ -364,8 +372,9 @@ def simulations_say_what_requests_get(world):
 
 
 CASES = {case.__name__: case for case in (
-    users_and_their_keys, users_groups_and_roles_hold_policies, policies_have_versions, providers_and_tags, tenants_see_their_own,
-    who_may_is_said_by_policies, a_tenant_stays_within_the_operators_boundary, simulations_say_what_requests_get)}
+    users_and_their_keys, users_groups_and_roles_hold_policies, policies_have_versions, providers_and_tags, a_large_page_ends_early,
+    tenants_see_their_own, who_may_is_said_by_policies, a_tenant_stays_within_the_operators_boundary,
+    simulations_say_what_requests_get)}
 
 if __name__ == "__main__":
     run_cases("iam", CASES)
