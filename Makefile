@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -52,6 +52,9 @@ fuzz: ## fuzz each parser for MINUTES=10 of CPU time, or one: TARGET=name
 
 clients: build ## real S3 clients against a server of their own
 	@tests/clients/run_clients.py
+
+operators: build ## operators, roles, sessions and the access report; service accounts with mc
+	@tests/iam/operators.py
 
 clients-cluster: build ## the same against a cluster with two gateways behind haproxy
 	@tests/clients/run_clients.py --cluster

@@ -89,7 +89,7 @@ clusters() {
     suite sessions tests/iam/sessions.py
     suite iam tests/iam/iam.py
     suite roles tests/iam/roles.py
-    suite operators tests/iam/operators.py
+    suite operators tests/iam/operators.py --fast
     suite two_clusters tests/events/replication_chaos.py
     suite golden tests/golden/golden_test.py
     suite durability tests/durability/run_durability.py

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """Operators at the admin port, roles, accounts and sessions on the command line, last use, the access report, MinIO's service accounts.
 
-    tests/iam/operators.py [CASE...]
+    tests/iam/operators.py [--fast | CASE...]
+
+--fast leaves out `mc`, each of whose calls derives keys with Argon2.
 """
 import json
 import os
 import re
 import subprocess
+import sys
 import time
 
 from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
@@ -242,4 +245,6 @@ CASES = {case.__name__: case for case in (
     service_accounts_with_mc, in_a_cluster)}
 
 if __name__ == "__main__":
+    if sys.argv[1:] == ["--fast"]:
+        sys.argv[1:] = [name for name in CASES if name != "service_accounts_with_mc"]
     run_cases("operators", CASES)
