@@ -6,6 +6,7 @@
 import json
 import os
 import re
+import time
 
 from iam_world import (
     ROOT_ACCOUNT,
@@ -74,6 +75,10 @@ def users_and_their_keys(world):
 
     true("LastUsedDate" not in iam.get_access_key_last_used(AccessKeyId=bob.access)["AccessKeyLastUsed"], "a new key")
     equal(outcome(bob.s3.list_buckets), "ok", "his key")
+    until = time.monotonic() + 120
+    while "LastUsedDate" not in iam.get_access_key_last_used(AccessKeyId=bob.access)["AccessKeyLastUsed"]:
+        true(time.monotonic() < until, "the use of his key is not noted")
+        time.sleep(0.05)
     his = {"UserName": "bob", "AccessKeyId": bob.access}
     for status, wanted in (("Inactive", "InvalidAccessKeyId"), ("Active", "ok")):
         iam.update_access_key(Status=status, **his)
