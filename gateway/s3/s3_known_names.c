@@ -76,6 +76,7 @@ static const char *const s3_headers[] = {
 static const char *const carried_headers[] = {
     "x-amz-account-id",
     "x-amz-algorithm",
+    "x-amz-api-version",
     "x-amz-apigw-id",
     "x-amz-cf-id",
     "x-amz-cf-pop",

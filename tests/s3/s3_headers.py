@@ -260,7 +260,8 @@ def payer(world):
 
 @case("PutObject", "what SDKs add (amz-sdk-request, x-amz-user-agent, x-amzn-trace-id, signed or not) changes nothing", "API_PutObject")
 def sdk_headers(world):
-    put(world, {"x-amz-user-agent": "aws-sdk-js/3", "amz-sdk-request": "attempt=1; max=3", "amz-sdk-invocation-id": "a",
+    put(world, {"x-amz-api-version": "2006-03-01",  # of the SDK for C++, and so of Arrow
+                "x-amz-user-agent": "aws-sdk-js/3", "amz-sdk-request": "attempt=1; max=3", "amz-sdk-invocation-id": "a",
                 "x-amzn-trace-id": "Root=1"})
 
 
