@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -108,6 +108,15 @@ chaos-replication: build ## two clusters that replicate to each other, likewise,
 large: build ## a disk's index and metadata of 2 GB, restarted, damaged and read (ten minutes, 10 GB of disk)
 	@tools/build.sh release large_index
 	@tests/large/run_large.py
+
+iam-scale: build ## what a decision costs with policies at their limits; 100,000 users and 10,000 sessions (ten minutes)
+	@tools/build.sh release bench_decide
+	@build/release/tests/bench_decide
+	@tests/iam/scale.py
+
+lake-test: install build ## PyIceberg and Spark write tables with temporary keys that are limited to a prefix (fetches 1 GB)
+	@tools/install.sh lake
+	@tests/iam/lake.py
 
 planted: ## which defects, put in on purpose, the tests find, and how; fails if one is found by nothing (long)
 	@tests/sim/run_planted.sh
