@@ -154,7 +154,7 @@ void voter_leader_fill(struct voter *voter, struct enc *reply)
     struct raft_core_members members;
     struct meta_leader leader = { .term = voter->lead.term };
     const char *node = voter->raft.core != NULL && voter->lead.leader_id != 0 && voter->lead.leader_id != voter->dirs.state.raft_id
-                           ? voter_member_node(voter, voter->lead.leader_id, &members)
+                           ? voter_node_of(voter, voter->lead.leader_id, &members)
                            : NULL;
     if (node != NULL) {
         (void)id_from_hex(node, strlen(node), leader.node.bytes); /* left zero if it is no id */

@@ -138,6 +138,7 @@ struct voter_raft {
     uint64_t commit_index;
     uint64_t hard_term, hard_vote; /* to be durable before what raft says in them is sent; differ from the generation's until then */
     struct raft_core_members members; /* as committed; likewise */
+    struct raft_core_member caller; /* the last leader that sent something here, by its certificate; id 0: none */
     struct timer timer;
     uint64_t votes_from_ns;        /* after a start no vote is given before this: an older promise may still hold */
     struct voter_peer others[RAFT_MEMBERS_MAX];

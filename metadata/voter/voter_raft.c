@@ -100,6 +100,12 @@ const char *voter_member_node(const struct voter *voter, uint64_t id, struct raf
     return NULL;
 }
 
+const char *voter_node_of(const struct voter *voter, uint64_t id, struct raft_core_members *members)
+{
+    const char *node = voter_member_node(voter, id, members);
+    return node == NULL && id != 0 && id == voter->raft.caller.id ? voter->raft.caller.node : node;
+}
+
 /* NULL: there is no more room. Peers that are members no more give theirs up once nothing is under way to them. */
 static struct voter_peer *peer_get(struct voter *voter, uint64_t id)
 {
@@ -129,7 +135,7 @@ static void send_start(struct voter *voter, struct voter_send *send)
 {
     struct raft_core_members members;
     struct voter_peer *peer = peer_get(voter, send->to);
-    const char *node = voter_member_node(voter, send->to, &members);
+    const char *node = voter_node_of(voter, send->to, &members);
     struct rpc_channel *channel = node != NULL ? voter->peers->channel(voter->peers_data, node) : NULL;
     if (peer == NULL || channel == NULL || peer->calls >= PEER_CALLS_MAX ||
         (peer->bytes > 0 && peer->bytes + send->head.len > PEER_BYTES_MAX)) {
@@ -401,6 +407,16 @@ static bool sender_is(const struct voter *voter, const struct rpc_call *call, ui
     return strlen(node) != strlen(hex) || strcmp(node, hex) == 0;
 }
 
+/* The entry that makes the leader a member may be one that this voter still lacks: unanswered, the leader would never send it. */
+static void caller_note(struct voter *voter, const struct rpc_call *call, const struct core_message *message)
+{
+    bool leads = (message->kind == CORE_APPEND || message->kind == CORE_SNAPSHOT) && message->term >= voter->lead.term;
+    if (leads && call->peer != NULL && message->from != voter->raft.caller.id) {
+        voter->raft.caller.id = message->from;
+        id_hex(call->peer->node.bytes, voter->raft.caller.node);
+    }
+}
+
 static bool vote_is_early(struct voter *voter, const struct core_message *message)
 {
     return message->kind == CORE_VOTE && !message->disrupt && env_now_ns(voter->env) < voter->raft.votes_from_ns;
@@ -486,9 +502,12 @@ void voter_on_message(struct rpc_call *call)
     struct error e = ERROR_INIT;
     enum errc rc = core_message_decode(call->head, &message, &entries, &call->error);
     rc = rc == ERRC_OK ? message_check(voter, call, &message) : rc;
+    if (rc == ERRC_OK) {
+        caller_note(voter, call, &message);
+    }
     if (rc == ERRC_OK && message.kind == CORE_SNAPSHOT && message.term >= voter->lead.term) {
         struct raft_core_members members;
-        voter_fetch_begin(voter, voter_member_node(voter, message.from, &members));
+        voter_fetch_begin(voter, voter_node_of(voter, message.from, &members));
     }
     if (rc == ERRC_OK) {
         refusal_look(voter, &message);

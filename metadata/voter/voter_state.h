@@ -127,6 +127,8 @@ const struct voter_peer *voter_peer_find(struct voter *voter, uint64_t id); /* N
 void voter_peers_forget(struct voter *voter);   /* what they took from this leader: it begins to lead */
 /* The member's name; NULL: it is none. It points into `members`. */
 const char *voter_member_node(const struct voter *voter, uint64_t id, struct raft_core_members *members);
+/* Likewise, or that of a leader whom the members lack, as far as this voter's log has come. */
+const char *voter_node_of(const struct voter *voter, uint64_t id, struct raft_core_members *members);
 
 /* voter_lead.c */
 uint64_t voter_lease_clock_ns(struct voter *voter); /* nobody sets it, and it runs while the machine sleeps */

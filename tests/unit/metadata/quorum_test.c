@@ -9,6 +9,7 @@
 #include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/base/role.h"
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/machine/key.h"
@@ -39,6 +40,7 @@ struct link {
     struct rpc_channel channel;
     struct world *world;
     unsigned from, to;
+    struct rpc_peer peer; /* `from`, as a certificate would name it */
 };
 
 struct member {
@@ -79,6 +81,7 @@ static void link_call(struct rpc_channel *channel, struct rpc_call *call)
     if (voter == NULL || w->members[link->to].closing || w->cut[link->from][link->to]) {
         rpc_call_finish(call, error_set(&call->error, ERRC_TIMEOUT, "the link is cut"));
     } else {
+        call->peer = &link->peer;
         rpc_call_start(voter_channel(voter), call);
     }
 }
@@ -416,7 +419,8 @@ static void world_begin_with(struct world *w, uint64_t seed, uint64_t checkpoint
         (void)snprintf(m->path, sizeof(m->path), "/v%u", i);
         assert_int_equal(env->vt->mkdir(env, m->path, NULL), ERRC_OK);
         for (unsigned k = 0; k < MEMBERS; k++) {
-            m->links[k] = (struct link){ { &link_vt }, w, i, k };
+            m->links[k] = (struct link){ { &link_vt }, w, i, k, { .role = ROLE_METADATA } };
+            memcpy(m->links[k].peer.node.bytes, id, sizeof(id));
         }
     }
     assert_int_equal(env->vt->fsync_dir(env, "/", NULL), ERRC_OK);
@@ -753,6 +757,61 @@ static void a_stand_by_that_is_down_is_not_promoted(void **state)
     put_many(w, 10, 20);
     member_open(stand_by, false);
     stand_by_promote(stand_by);
+    has_many(w, 0, 20);
+    world_done(w);
+    mem_free(w);
+}
+
+static void first_voter_leaves(struct world *w)
+{
+    enum errc rc = ERRC_UNAVAILABLE;
+    for (unsigned i = 0; i < 50 && rc == ERRC_UNAVAILABLE; i++) {
+        rc = member_change(leader_of(w), MEMBER_REMOVE, &w->members[0]);
+        env_sim_run_ms(w->sim, 100);
+    }
+    assert_int_equal(rc, ERRC_OK);
+    member_close(&w->members[0]);
+}
+
+/* The checkpoint that it begins with is older than a change of members that knows nothing of today's leader. */
+static void one_joins_through_changes_that_lack_the_leader(void **state)
+{
+    (void)state;
+    struct world *w = mem_zalloc(sizeof(*w));
+    world_begin_with(w, 34, 0);
+    struct member *first = &w->members[0], *second = &w->members[1], *third = &w->members[2];
+    struct error e = ERROR_INIT;
+    member_open(first, true);
+    put_many(w, 0, 5);
+    assert_int_equal(member_seed(second, &e), ERRC_UNAVAILABLE); /* asking has the checkpoint made */
+    env_sim_run_ms(w->sim, 2000);
+    assert_int_equal(member_change(first, MEMBER_ADD, third), ERRC_OK);
+    assert_int_equal(member_change(first, MEMBER_REMOVE, third), ERRC_OK);
+    put_many(w, 5, 400);
+    member_join(second);
+    first_voter_leaves(w);
+    member_join(third);
+    has_many(w, 0, 400);
+    world_done(w);
+    mem_free(w);
+}
+
+static void one_comes_back_to_a_leader_that_joined_meanwhile(void **state)
+{
+    (void)state;
+    struct world *w = mem_zalloc(sizeof(*w));
+    world_begin_with(w, 35, 0);
+    struct member *away = &w->members[1];
+    member_open(&w->members[0], true);
+    put_many(w, 0, 5);
+    stand_by_join(away);
+    put_many(w, 5, 10);
+    member_close(away);
+    member_join(&w->members[2]);
+    first_voter_leaves(w);
+    put_many(w, 10, 20);
+    member_open(away, false);
+    stand_by_promote(away);
     has_many(w, 0, 20);
     world_done(w);
     mem_free(w);
@@ -1480,6 +1539,8 @@ int main(void)
         cmocka_unit_test(a_member_is_removed),
         cmocka_unit_test(no_member_is_removed_that_is_needed),
         cmocka_unit_test(a_stand_by_that_is_down_is_not_promoted),
+        cmocka_unit_test(one_joins_through_changes_that_lack_the_leader),
+        cmocka_unit_test(one_comes_back_to_a_leader_that_joined_meanwhile),
         cmocka_unit_test(one_that_was_removed_for_ever_is_not_taken_back),
         cmocka_unit_test(a_leader_that_is_removed_hands_over),
         cmocka_unit_test(a_voter_whose_state_differs_leaves),
