@@ -8,7 +8,9 @@
 #include "gateway/handlers/operations.h"
 
 #include "common/base/assert.h"
+#include "common/base/id.h"
 
+#define CLUSTER_HEADER "x-amz-cairn-cluster" /* ours */
 #define BUCKETS_PAGE 1000
 #define BUCKETS_MAX 10000       /* of max-buckets, and the default where paging is asked for */
 #define BUCKETS_WHOLE_MAX 100000 /* of a list without parameters */
@@ -68,6 +70,18 @@ static enum s3_error params_read(struct request *r, struct buckets_state *state)
         state->marker = position.key;
     }
     return S3_ERROR_NONE;
+}
+
+/* Two clusters may have the same keys: who knows one by its admin port asks in this way whether this is its S3 port. */
+static enum s3_error cluster_check(struct request *r)
+{
+    struct slice named;
+    uint8_t id[ID_BYTES];
+    if (!s3_value_get(&r->s3, CLUSTER_HEADER, &named) ||
+        (id_from_hex((const char *)named.data, named.len, id) && load_le64(id) == request_config(r)->origin)) {
+        return S3_ERROR_NONE;
+    }
+    return s3_fail_argument(&r->err, "This is the S3 port of another cluster.", CLUSTER_HEADER, named);
 }
 
 static void buckets_answer(struct request *r, struct buckets_state *state)
@@ -157,7 +171,7 @@ void bucket_list(struct request *r)
 {
     struct buckets_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
-    if (params_read(r, state) != S3_ERROR_NONE) {
+    if (cluster_check(r) != S3_ERROR_NONE || params_read(r, state) != S3_ERROR_NONE) {
         request_fail(r);
         return;
     }

@@ -10,6 +10,7 @@ static const char *const s3_headers[] = {
     "x-amz-bucket-object-lock-enabled",
     "x-amz-bucket-object-lock-token",
     "x-amz-bypass-governance-retention",
+    "x-amz-cairn-cluster", /* ours */
     "x-amz-cairn-owner", /* ours */
     "x-amz-client-token",
     "x-amz-confirm-remove-self-bucket-access",

@@ -65,7 +65,8 @@ class Place:
             file.write(text if isinstance(text, bytes) else text.encode())
 
     def command(self, *args):
-        return [binary(), "apply", self.path, "--admin", f"127.0.0.1:{self.server.admin_port}", "--endpoint", self.server.url, *args]
+        endpoint = [] if "--endpoint" in args else ["--endpoint", self.server.url]
+        return [binary(), "apply", self.path, "--admin", f"127.0.0.1:{self.server.admin_port}", *endpoint, *args]
 
     def apply(self, text, *args, status=0):
         self.write("cairn.yaml", text)
@@ -197,12 +198,40 @@ def only_root_names_an_owner(place):
     equal(place.root.request("PUT", "/logs", headers=owner).code, "BucketAlreadyExists")
 
 
+def revokes_before_it_grants(place):
+    def file(policies, members, enabled):
+        return json.dumps({
+            "policies": {"fence": {"Statement": {"Effect": "Deny", "Action": "s3:DeleteObject", "Resource": "*"}}},
+            "users": {"eve": {"policies": policies, "enabled": not enabled}, "joe": {"enabled": enabled}},
+            "groups": {"staff": {"policies": policies[:1], "members": members}, "fenced": {"policies": ["fence"], "members": members}}})
+
+    place.apply(file(["readonly", "fence"], ["joe"], True), "--yes")
+    changes = place.apply(file(["writeonly"], [], False), "--yes", "--json")["changes"]
+    equal([f"{each['action']} {each['name']}: {each['what']}" for each in changes], [
+        "remove eve: policy readonly", "change joe: disabled", "remove staff: policy readonly", "remove staff: member joe",
+        "add eve: policy writeonly", "add staff: policy writeonly",
+        "change eve: enabled", "remove eve: policy fence", "remove fenced: member joe"])
+
+
+def refuses_the_port_of_another_cluster(place):
+    """With the same root keys."""
+    twin = Server(disks=1)
+    twin.access, twin.secret = place.server.access, place.server.secret
+    with twin:
+        equal(twin.s3().request("PUT", "/vault").status, 200, "the other cluster's bucket")
+        said = place.apply("users: {stray: {}}\nbuckets: {vault: {tags: {a: b}}, fresh: {}}", "--yes", "--endpoint", twin.url, status=2)
+        true(f"{twin.url} is the S3 port of another cluster" in said, said)
+        equal([twin.s3().request("HEAD", "/fresh").status, twin.cli("bucket", "show", "vault")["tags"]], [404, []], "the other cluster")
+    true("stray" not in place.users(), "nor is anything changed in this one")
+
+
 def main():
     counter = Counter("apply")
     with Server(disks=2, args=["--region", REGION]) as server:
         place = Place(server)
         for case in (makes_all_once, changes_what_differs, a_new_secret_keeps_the_keys_end, refuses_bad_files, reads_what_editors_save,
-                     one_at_a_time, asks_at_a_terminal, only_root_names_an_owner):
+                     one_at_a_time, asks_at_a_terminal, only_root_names_an_owner, revokes_before_it_grants,
+                     refuses_the_port_of_another_cluster):
             counter.case(case.__name__, case, place)
     counter.finish()
 

@@ -18,6 +18,7 @@ void apply_leavers_plan(struct apply_plan *plan); /* last: a drain may take days
 void apply_quota_plan(struct apply_plan *plan, const json_t *wanted, const json_t *shown);
 /* A step that puts a policy, with the statements that go and come as its words. Either may be NULL. Takes `data`. */
 void apply_policy_plan(struct apply_plan *plan, const json_t *there, const json_t *wanted, apply_step_fn run, json_t *data);
+bool apply_policy_denies(const json_t *policy); /* in any statement */
 /* The name of the account that a user of the file or the cluster is in, or root is; NULL: there is no such user. */
 const char *apply_account_of(const struct apply_plan *plan, const char *user);
 /* {"address": ...} of a process as the admin port lists it; gives. NULL: it has none. */

@@ -42,7 +42,7 @@ void apply_plan_add(struct apply_plan *plan, enum apply_action action, apply_ste
     va_end(arguments);
     plan->steps = mem_realloc(plan->steps, (plan->count + 1) * sizeof(plan->steps[0]));
     plan->steps[plan->count++] = (struct apply_step){
-        action, plan->kind, mem_strdup(plan->name), mem_strdup(what != NULL ? json_string_value(what) : "?"), run, data,
+        action, plan->kind, mem_strdup(plan->name), mem_strdup(what != NULL ? json_string_value(what) : "?"), run, data, APPLY_IN_TURN,
     };
     json_decref(what);
 }
@@ -53,6 +53,23 @@ void apply_plan_note(struct apply_plan *plan, const char *format, ...)
     va_start(arguments, format);
     (void)json_array_append_new(plan->notes, json_vsprintf(format, arguments));
     va_end(arguments);
+}
+
+void apply_plan_rank(struct apply_plan *plan, enum apply_rank rank)
+{
+    plan->steps[plan->count - 1].rank = rank;
+}
+
+void apply_plan_sort(struct apply_plan *plan, size_t first)
+{
+    for (size_t i = first + 1; i < plan->count; i++) {
+        const struct apply_step step = plan->steps[i];
+        size_t at = i;
+        for (; at > first && plan->steps[at - 1].rank > step.rank; at--) {
+            plan->steps[at] = plan->steps[at - 1];
+        }
+        plan->steps[at] = step;
+    }
 }
 
 void apply_step_print(const struct apply_step *step)

@@ -6,6 +6,7 @@
 #ifndef TOOLS_APPLY_APPLY_PLAN_H
 #define TOOLS_APPLY_APPLY_PLAN_H
 
+#include "common/base/id.h"
 #include "remote/s3_client.h"
 #include "tools/admin_http.h"
 #include "tools/apply/apply_file.h"
@@ -18,9 +19,11 @@ struct apply {
     bool has_endpoint;   /* from the file or the command line */
     bool removes;        /* --remove */
     bool is_new;         /* there is no cluster yet: the admin port is not asked, and has nothing */
+    char cluster_id[ID_HEX_BYTES]; /* as the admin port says; empty: it has not answered yet */
 };
 
 enum apply_action { APPLY_ADD, APPLY_CHANGE, APPLY_REMOVE };
+enum apply_rank { APPLY_EARLY = -1, APPLY_IN_TURN, APPLY_LATE };
 
 typedef enum errc (*apply_step_fn)(struct apply *apply, const json_t *data, struct error *e);
 
@@ -30,6 +33,7 @@ struct apply_step {
     char *name, *what;
     apply_step_fn run;
     json_t *data;
+    enum apply_rank rank;
 };
 
 struct apply_plan {
@@ -53,6 +57,8 @@ __attribute__((format(printf, 5, 6))) void apply_plan_add(struct apply_plan *pla
                                                           json_t *data,
                                                           const char *format, ...);
 __attribute__((format(printf, 2, 3))) void apply_plan_note(struct apply_plan *plan, const char *format, ...);
+void apply_plan_rank(struct apply_plan *plan, enum apply_rank rank); /* of the step that was added last */
+void apply_plan_sort(struct apply_plan *plan, size_t first);         /* the steps from that one on by rank, else as they are */
 
 void apply_step_print(const struct apply_step *step);
 json_t *apply_plan_json(const struct apply_plan *plan, size_t first); /* the words of the steps from that one on; gives */

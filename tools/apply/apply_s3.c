@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define WORDS_BYTES 160
+#define CLUSTER_HEADER "x-amz-cairn-cluster"
 
 /* The text of an error document's element; empty: there is none. */
 static const char *element(const char *text, const char *opening, char ret_text[WORDS_BYTES])
@@ -53,6 +54,21 @@ enum errc apply_s3_ask(const struct apply *apply, const struct s3_question *ques
         mem_free(text);
     }
     return rc;
+}
+
+enum errc apply_s3_check(const struct apply *apply, struct error *e)
+{
+    const struct s3_question question = { "GET", "/?max-buckets=1", NULL, CLUSTER_HEADER, apply->cluster_id };
+    struct error why = ERROR_INIT;
+    char *text, argument[WORDS_BYTES];
+    enum errc rc = ask(apply->s3, &question, &text, &why);
+    bool is_foreign = strcmp(element(text, "<ArgumentName>", argument), CLUSTER_HEADER) == 0;
+    mem_free(text);
+    if (is_foreign) {
+        return error_set(e, ERRC_INVALID, "%s is the S3 port of another cluster than %s, and nothing was changed there: correct 's3:' or "
+                         "--endpoint", apply->s3.endpoint, apply->cluster_id);
+    }
+    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", why.text);
 }
 
 enum errc apply_s3_secret_fits(const struct apply *apply, const char *access_key, const char *secret_key, bool *ret_fits, struct error *e)

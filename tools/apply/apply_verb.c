@@ -5,7 +5,6 @@
  */
 #include "tools/apply/apply_verb.h"
 
-#include "common/base/id.h"
 #include "common/base/mem.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
@@ -44,7 +43,6 @@ struct run {
     const char *endpoint;
     struct apply_turn *turn;
     bool asks_voters;               /* those of the file */
-    char cluster_id[ID_HEX_BYTES]; /* empty: none has answered yet */
     size_t done_count;
 };
 
@@ -56,7 +54,7 @@ static enum errc cluster_check(struct run *run, struct apply_plan *plan, struct 
     const json_t *named = json_object_get(apply->file.root, "cluster");
     apply->is_new = false;
     enum errc rc = apply_ask(apply, "status", NULL, &plan->status, e);
-    if (rc == ERRC_UNAVAILABLE && run->asks_voters && run->cluster_id[0] == '\0') {
+    if (rc == ERRC_UNAVAILABLE && run->asks_voters && run->apply.cluster_id[0] == '\0') {
         apply->is_new = true; /* if the machines say so, too */
         error_clear(e);
         return ERRC_OK;
@@ -66,10 +64,10 @@ static enum errc cluster_check(struct run *run, struct apply_plan *plan, struct 
         const char *words = has_keys ? "these keys are not this cluster's" : "set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY";
         return rc == ERRC_DENIED ? error_wrap(e, "%s", words) : rc;
     }
-    (void)snprintf(run->cluster_id, sizeof(run->cluster_id), "%s", format_text(plan->status, "cluster_id"));
-    if (named != NULL && !apply_same(run->cluster_id, json_string_value(named))) {
+    (void)snprintf(run->apply.cluster_id, sizeof(run->apply.cluster_id), "%s", format_text(plan->status, "cluster_id"));
+    if (named != NULL && !apply_same(run->apply.cluster_id, json_string_value(named))) {
         return apply_file_fail(&apply->file, named, e, "this file is for the cluster %s, but %s is the cluster %s. Nothing was changed",
-                               json_string_value(named), apply->admin.admins[0], run->cluster_id);
+                               json_string_value(named), apply->admin.admins[0], run->apply.cluster_id);
     }
     return ERRC_OK;
 }
@@ -98,10 +96,10 @@ static void plan_print(const struct run *run, const struct apply_plan *plan)
         (void)printf("  note: %s\n", json_string_value(note));
     }
     if (plan->count == 0) {
-        (void)printf("Nothing to do: the cluster %s is as %s says.\n", run->cluster_id, run->apply.file.path);
+        (void)printf("Nothing to do: the cluster %s is as %s says.\n", run->apply.cluster_id, run->apply.file.path);
     } else {
         (void)printf("\n%zu change%s to %s%s%s.\n", plan->count, plan->count == 1 ? "" : "s",
-                     run->apply.is_new ? "machines on which no cluster runs" : "the cluster ", run->cluster_id,
+                     run->apply.is_new ? "machines on which no cluster runs" : "the cluster ", run->apply.cluster_id,
                      run->dry_run ? "; none is made (--dry-run)" : "");
     }
     (void)fflush(stdout); /* before whatever goes to the standard error */
@@ -182,7 +180,7 @@ static enum errc plan_run(struct run *run, const struct apply_plan *plan, struct
     rc = rc == ERRC_OK ? result_check(run, e) : rc;
     apply_turn_end(run->turn);
     if (rc == ERRC_OK && !run->apply.admin.json) {
-        (void)printf("Done: the cluster %s is as %s says.\n", run->cluster_id, run->apply.file.path);
+        (void)printf("Done: the cluster %s is as %s says.\n", run->apply.cluster_id, run->apply.file.path);
     }
     return rc;
 }
@@ -242,7 +240,8 @@ static int file_apply(struct run *run)
     }
     enum errc rc = plan.count > 0 && !run->dry_run ? plan_run(run, &plan, &e) : ERRC_OK;
     if (run->apply.admin.json) {
-        json_t *json = json_pack("{s:s?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", run->cluster_id[0] != '\0' ? run->cluster_id : NULL,
+        const char *cluster_id = run->apply.cluster_id;
+        json_t *json = json_pack("{s:s?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", cluster_id[0] != '\0' ? cluster_id : NULL,
                                  "changes", apply_plan_json(&plan, 0), "notes",
                                  plan.notes, "dry_run", run->dry_run, "done", (json_int_t)run->done_count, "error",
                                  rc != ERRC_OK ? e.text : NULL);

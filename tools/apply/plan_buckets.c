@@ -18,6 +18,13 @@ struct bucket {
 
 /* ---- steps ---- */
 
+/* A port that was still to come when the plan was made has not been looked at. */
+static enum errc change_ask(const struct apply *apply, const struct s3_question *question, struct error *e)
+{
+    enum errc rc = apply_s3_check(apply, e);
+    return rc == ERRC_OK ? apply_s3_ask(apply, question, NULL, e) : rc;
+}
+
 static enum errc bucket_make(struct apply *apply, const json_t *data, struct error *e)
 {
     json_t *owner = NULL;
@@ -27,7 +34,7 @@ static enum errc bucket_make(struct apply *apply, const json_t *data, struct err
     if (rc == ERRC_OK && owner != NULL && question.header_value == NULL) {
         rc = error_set(e, ERRC_CORRUPT, "its owner's record cannot be read");
     }
-    rc = rc == ERRC_OK ? apply_s3_ask(apply, &question, NULL, e) : rc;
+    rc = rc == ERRC_OK ? change_ask(apply, &question, e) : rc;
     json_decref(owner);
     return rc;
 }
@@ -42,7 +49,7 @@ static enum errc document_put(struct apply *apply, const json_t *data, struct er
     (void)base64_encode(digest, sizeof(digest), checksum);
     const struct s3_question question = { body != NULL ? "PUT" : "DELETE", apply_text(data, "target"), body,
                                           body != NULL ? "x-amz-checksum-sha256" : NULL, checksum };
-    return apply_s3_ask(apply, &question, NULL, e);
+    return change_ask(apply, &question, e);
 }
 
 static json_t *document_data(const struct apply_plan *plan, const char *part, const char *body)
@@ -211,8 +218,7 @@ enum errc apply_buckets_plan(struct apply_plan *plan, struct error *e)
                                "buckets are made through S3: say where, with 's3: http://HOST:PORT' or --endpoint");
     }
     /* A wrong address is to show before anything changes. */
-    const struct s3_question question = { .method = "GET", .target = "/?max-buckets=1" };
-    enum errc rc = plan->s3_is_to_come ? ERRC_OK : apply_s3_ask(apply, &question, NULL, e);
+    enum errc rc = plan->s3_is_to_come ? ERRC_OK : apply_s3_check(apply, e);
     json_object_foreach(buckets, name, wanted) {
         rc = rc == ERRC_OK ? bucket_plan(plan, name, wanted, e) : rc;
     }

@@ -1,4 +1,9 @@
-/* Policies, users and groups of the file. A list that the file gives is the whole list: else no right could be taken away. */
+/*
+ * Policies, users and groups of the file. A list that the file gives is the whole list: else no right could be taken away.
+ *
+ * What takes rights away comes before all else: nobody is to hold the old and the new ones at once, not in a run that is interrupted
+ * either. Whatever frees somebody of a Deny gives rights, and comes last, like the enabling of a user.
+ */
 #include "common/base/env.h"
 #include "gateway/access/policy.h"
 #include "gateway/s3/s3_time.h"
@@ -41,27 +46,39 @@ static enum errc policy_plan(struct identities *all, const char *name, const jso
     return rc;
 }
 
-static void attach_add(struct apply_plan *plan, const char *policy, bool attaches)
+/* Of one of the cluster's. One that cannot be read may. */
+static bool policy_denies(const struct identities *all, const char *name)
 {
+    struct error ignored = ERROR_INIT;
+    json_t *shown = NULL;
+    bool denies = apply_ask(all->plan->apply, "policies/show", name, &shown, &ignored) != ERRC_OK ||
+                  apply_policy_denies(json_object_get(shown, "policy"));
+    json_decref(shown);
+    return denies;
+}
+
+static void attach_add(struct identities *all, const char *policy, bool attaches)
+{
+    struct apply_plan *plan = all->plan;
     json_t *body = json_pack("{s:s,s:s}", "name", policy, plan->kind, plan->name);
     apply_plan_add(plan, attaches ? APPLY_ADD : APPLY_REMOVE, apply_post_step,
                    apply_post_data(attaches ? "policies/attach" : "policies/detach", body), "policy %s", policy);
+    apply_plan_rank(plan, attaches ? APPLY_IN_TURN : policy_denies(all, policy) ? APPLY_LATE : APPLY_EARLY);
 }
 
-/* The new ones first: whoever trades one policy for another is never without. */
-static void list_plan(struct apply_plan *plan, const json_t *wanted, const json_t *there,
-                      void (*add)(struct apply_plan *plan, const char *name, bool comes))
+static void list_plan(struct identities *all, const json_t *wanted, const json_t *there,
+                      void (*add)(struct identities *all, const char *name, bool comes))
 {
     size_t index;
     json_t *name;
     json_array_foreach(wanted, index, name) {
         if (!apply_listed(there, json_string_value(name))) {
-            add(plan, json_string_value(name), true);
+            add(all, json_string_value(name), true);
         }
     }
     json_array_foreach(wanted != NULL ? there : NULL, index, name) {
         if (!apply_listed(wanted, json_string_value(name))) {
-            add(plan, json_string_value(name), false);
+            add(all, json_string_value(name), false);
         }
     }
 }
@@ -77,7 +94,7 @@ static enum errc attached_plan(struct identities *all, const json_t *holder, con
             return apply_file_fail(all->file, entry, e, "there is no policy %s, in the file or in the cluster", name);
         }
     }
-    list_plan(all->plan, json_object_get(holder, "policies"), json_object_get(there, "policies"), attach_add);
+    list_plan(all, json_object_get(holder, "policies"), json_object_get(there, "policies"), attach_add);
     return ERRC_OK;
 }
 
@@ -213,6 +230,7 @@ static enum errc user_plan(struct identities *all, const char *name, const json_
         apply_plan_add(plan, APPLY_CHANGE, apply_post_step,
                        apply_post_data("users/state", json_pack("{s:s,s:O}", "name", name, "enabled", enabled)),
                        "%s", json_is_true(enabled) ? "enabled" : "disabled");
+        apply_plan_rank(plan, json_is_true(enabled) ? APPLY_LATE : there != NULL ? APPLY_EARLY : APPLY_IN_TURN);
     }
     rc = rc == ERRC_OK ? attached_plan(all, user, there, e) : rc;
     if (rc == ERRC_OK && there != NULL && json_object_get(user, "quota") != NULL) {
@@ -235,10 +253,24 @@ static enum errc joiner_plan(struct identities *all, const char *name, const jso
 
 /* ---- groups ---- */
 
-static void member_add(struct apply_plan *plan, const char *user, bool joins)
+static bool group_denies(const struct identities *all, const char *name)
 {
+    size_t index;
+    json_t *policy;
+    json_array_foreach(json_object_get(apply_named(all->groups, name), "policies"), index, policy) {
+        if (policy_denies(all, json_string_value(policy))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void member_add(struct identities *all, const char *user, bool joins)
+{
+    struct apply_plan *plan = all->plan;
     json_t *body = json_pack("{s:s,s:s,s:b}", "group", plan->name, "user", user, "member", joins);
     apply_plan_add(plan, joins ? APPLY_ADD : APPLY_REMOVE, apply_post_step, apply_post_data("groups/member", body), "member %s", user);
+    apply_plan_rank(plan, joins ? APPLY_IN_TURN : group_denies(all, plan->name) ? APPLY_LATE : APPLY_EARLY);
 }
 
 static enum errc group_plan(struct identities *all, const char *name, const json_t *group, struct error *e)
@@ -256,7 +288,7 @@ static enum errc group_plan(struct identities *all, const char *name, const json
         apply_plan_add(all->plan, APPLY_ADD, apply_post_step, apply_post_data("groups", json_pack("{s:s}", "name", name)), "%s", "");
     }
     enum errc rc = attached_plan(all, group, there, e);
-    list_plan(all->plan, json_object_get(group, "members"), json_object_get(there, "members"), member_add);
+    list_plan(all, json_object_get(group, "members"), json_object_get(there, "members"), member_add);
     return rc;
 }
 
@@ -277,6 +309,7 @@ static enum errc each_plan(struct identities *all, const char *table,
 enum errc apply_identities_plan(struct apply_plan *plan, struct error *e)
 {
     struct identities all = { .plan = plan, .file = &plan->apply->file };
+    size_t first = plan->count;
     enum errc rc = apply_ask_table(plan->apply, "users", "name", &plan->users, e);
     rc = rc == ERRC_OK ? apply_ask_table(plan->apply, "policies", "name", &all.policies, e) : rc;
     rc = rc == ERRC_OK ? apply_ask_table(plan->apply, "groups", "name", &all.groups, e) : rc;
@@ -285,6 +318,7 @@ enum errc apply_identities_plan(struct apply_plan *plan, struct error *e)
     rc = rc == ERRC_OK ? each_plan(&all, "users", owner_plan, e) : rc; /* an account before those who join it */
     rc = rc == ERRC_OK ? each_plan(&all, "users", joiner_plan, e) : rc;
     rc = rc == ERRC_OK ? each_plan(&all, "groups", group_plan, e) : rc;
+    apply_plan_sort(plan, first);
     json_decref(all.policies);
     json_decref(all.groups);
     json_decref(all.keys);

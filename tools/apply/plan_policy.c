@@ -11,6 +11,18 @@ static json_t *statements_of(const json_t *policy)
     return json_is_array(statements) ? json_incref(statements) : json_pack("[O*]", statements);
 }
 
+bool apply_policy_denies(const json_t *policy)
+{
+    json_t *statements = statements_of(policy), *statement;
+    size_t index;
+    bool denies = false;
+    json_array_foreach(statements, index, statement) {
+        denies = denies || apply_same(apply_text(statement, "Effect"), "Deny");
+    }
+    json_decref(statements);
+    return denies;
+}
+
 static void missing_write(struct enc *out, char sign, const json_t *statements, const json_t *others)
 {
     size_t index;
