@@ -3,7 +3,7 @@
 
     tests/kubernetes/chart.py [CASE...]
 
-The objects are held against Kubernetes' schemas by run_kubernetes.py, which has an API server.
+The objects are held against Kubernetes' schemas by run_kubernetes.py, with kubeconform: it has an API server to take them from.
 """
 import concurrent.futures
 import json

@@ -17,6 +17,8 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
 import process
+import schemas
+from chart import EVERYTHING
 from control_plane import ControlPlane, wait_for
 from counter import Counter, Skip, equal, true
 from load import Load
@@ -207,6 +209,19 @@ def scales_up(world):
     true(before.items() <= release.uids().items(), "a pod that was there has been restarted")
 
 
+def a_rollback_times_out(world):
+    """To three nodes, while repair is paused. Helm then takes no upgrade until a rollback has ended: here one to where it stands."""
+    release = world.release
+    deployed = json.loads(world.plane.helm("status", "cairn", "--namespace=cairn", "--output=json"))["version"]
+    release.cairn("repair", "pause")
+    world.plane.helm("rollback", "cairn", "--namespace=cairn", "--wait", "--timeout=2s", status=1)
+    wait_for("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare-back", status=None))
+    true("is in progress" in release.refusal({}), "helm says why it does not upgrade")
+    release.cairn("repair", "resume")
+    release.helm("rollback", str(deployed))
+    assert_whole(release, storage_nodes=4)
+
+
 def scales_down(world):
     """While repair is paused nothing is moved: the node must stay."""
     release = world.release
@@ -307,9 +322,19 @@ def takes_every_object(world):
         "--set=image.pullSecrets={a},storage.priorityClassName=high,storage.tolerations[0].operator=Exists,buckets.logs.versioning=true"))
 
 
-ALONE = (takes_every_object, one_server)
-IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, evicts_one_at_a_time, upgrades, scales_up, scales_down,
-           rolls_back, changes_the_root_keys, starts_all_at_once, stays_within_its_memory, loses_a_machine_for_good)
+def kubeconform_agrees(world):
+    folder = world.plane.path("schemas")
+    schemas.schemas_write(json.loads(world.plane.kubectl("get", "--raw", "/openapi/v2")), folder)
+    for values in ("mode=single", EVERYTHING, EVERYTHING + ",mode=cluster,zones.enabled=true"):
+        objects = world.plane.helm("template", "cairn", CHART, "--set", values)
+        equal(schemas.faults(folder, objects), "", values)
+    true("mountPoint" in schemas.faults(folder, objects.replace("readOnlyRootFilesystem", "mountPoint")), "an unknown field is found")
+
+
+ALONE = (takes_every_object, kubeconform_agrees, one_server)
+IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, evicts_one_at_a_time, upgrades, scales_up,
+           a_rollback_times_out, scales_down, rolls_back, changes_the_root_keys, starts_all_at_once, stays_within_its_memory,
+           loses_a_machine_for_good)
 
 
 def run_cases(counter, world, wanted):
@@ -332,6 +357,8 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the machines are taken down on the way out
     try:
         image = os.environ.get("CAIRN_IMAGE") or os.path.join(ROOT, process.run(["tools/image.sh"], None, ROOT, WAIT_S).strip())
+        if kubeconform_agrees in wanted:
+            schemas.kubeconform()  # fetched while there is a network
         isolate()
         with ControlPlane(API, api_options=API_OPTIONS) as plane, Workers(plane, ZONES, [image]) as workers:
             run_cases(counter, World(plane, workers), wanted)
