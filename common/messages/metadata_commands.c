@@ -490,7 +490,7 @@ static const struct {
     [META_CMD_IDENTITY_PUT] = { identity_put_says, &identity_put_more_fields },
 };
 
-/* ---- values that level 4, 6 or 7 was the first to know ---- */
+/* ---- values that level 4, 6, 7 or 9 was the first to know ---- */
 
 static bool lock_is_newer(const struct meta_bucket_lock *lock)
 {
@@ -535,6 +535,7 @@ static uint16_t level_bits(const struct meta_command *in)
 {
     return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
            (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0) | (says_level_7(in) ? META_COMMAND_LEVEL_7 : 0) |
+           (has_document(in, META_DOC_ABAC) ? META_COMMAND_LEVEL_9 : 0) |
            (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
 }
 
@@ -585,8 +586,8 @@ static struct command_head head_decode(struct dec *dec)
     }
     uint16_t type = dec_u16(dec);
     head.more = (type & META_COMMAND_MORE) != 0;
-    head.level_bits =
-        type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN | META_COMMAND_REPLICA);
+    head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_LEVEL_9 |
+                              META_COMMAND_ORIGIN | META_COMMAND_REPLICA);
     head.has_time = head.more || (type & (META_COMMAND_ORIGIN | META_COMMAND_REPLICA)) != 0;
     head.type = type & (uint16_t)~(META_COMMAND_MORE | head.level_bits);
     return head;
@@ -600,6 +601,7 @@ unsigned meta_command_level(struct slice bytes)
     unsigned said = (head.level_bits & META_COMMAND_LEVEL_6) != 0 ? 6 : head.level_bits != 0 ? 4 : head.more ? 2 : LEVEL_FIRST;
     said = (head.level_bits & (META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN)) != 0 ? META_JOURNAL_LEVEL : said;
     said = (head.level_bits & META_COMMAND_REPLICA) != 0 ? META_REPLICATION_LEVEL : said;
+    said = (head.level_bits & META_COMMAND_LEVEL_9) != 0 ? META_IDENTITY_LEVEL : said;
     return said > level ? said : level;
 }
 

@@ -86,6 +86,7 @@ enum meta_document_kind {
     META_DOC_LOGGING,              /* from level 7 on */
     META_DOC_REPLICATION,          /* this and the next one: from level 8 on, and not by DOCUMENT_PUT (metadata_replication.h) */
     META_DOC_REPLICATION_PLAN,
+    META_DOC_ABAC,                 /* from level 9 on. There is one where conditions see the bucket's tags */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -327,6 +328,7 @@ enum meta_command_type {
 #define META_COMMAND_LEVEL_7 0x0800 /* likewise */
 #define META_COMMAND_ORIGIN 0x0400  /* likewise: leader_ms follows it, and behind that who asked; of level 7 */
 #define META_COMMAND_REPLICA 0x0200 /* likewise: leader_ms follows it, and behind the origin a meta_replica; of level 8 */
+#define META_COMMAND_LEVEL_9 0x0100 /* like META_COMMAND_LEVEL_4 */
 
 /* Objects of these commands that say more than level 1 knew are encoded as a type of their own (META_COMMAND_MORE). */
 struct meta_bucket_create {

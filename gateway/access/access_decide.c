@@ -1,6 +1,7 @@
 #include "gateway/access/access_decide.h"
 
 #include "gateway/access/acl.h"
+#include "gateway/s3/s3_request.h"
 
 #include <stdio.h>
 
@@ -51,15 +52,29 @@ static bool wants_tags(const struct run *run)
     return access_wants(run->question->principal, run->question->bucket, "s3:ExistingObjectTag/");
 }
 
+/* The bucket's tags are answered here, for whoever asks: a request, or somebody who tries one out. */
+static bool tagged_value(void *data, struct slice key, struct policy_values *ret)
+{
+    static const char *const prefixes[] = { "aws:ResourceTag/", "s3:BucketTag/" };
+    const struct access_question *question = data;
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        if (s3_name_starts(key, prefixes[i])) {
+            return bucket_tag_values(question->bucket->tags, question->bucket->tag_count, slice_skip(key, strlen(prefixes[i])), ret);
+        }
+    }
+    return question->value(question->data, key, ret);
+}
+
 static struct policy_request request_of(const struct run *run, const char *action)
 {
     const struct access_question *question = run->question;
+    const bool is_tagged = question->bucket != NULL && question->bucket->tag_count > 0;
     return (struct policy_request){
         .action = slice_str(action),
         .resource = question->resource,
         .principal = question->principal,
-        .value = question->value,
-        .data = question->data,
+        .value = is_tagged ? tagged_value : question->value,
+        .data = is_tagged ? (void *)(uintptr_t)question : question->data,
         .assume = question->assume,
     };
 }

@@ -1,6 +1,8 @@
 #include "gateway/access/bucket_access.h"
 
 #include "common/base/mem.h"
+#include "gateway/s3/s3_documents.h"
+#include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_xml_write.h"
 
 #define RULES_ARENA_BYTES (16u << 20) /* the longest document, as it is read */
@@ -99,6 +101,49 @@ static void rules_take(struct bucket_access *access, struct slice document)
     arena_done(&arena);
 }
 
+static struct slice text_move(uint8_t **at, struct slice text)
+{
+    const struct slice moved = slice_of(*at, text.len);
+    if (text.len > 0) {
+        memcpy(*at, text.data, text.len);
+    }
+    *at += text.len;
+    return moved;
+}
+
+/* A Deny may depend on them: a bucket whose tags cannot be read is shut. */
+static void tags_take(struct bucket_access *access, struct slice document)
+{
+    struct arena arena;
+    struct s3_xml_node *root;
+    struct s3_error_info err = S3_ERROR_INFO_INIT;
+    struct s3_tag *tags = NULL;
+    size_t count = 0;
+    arena_init(&arena, RULES_ARENA_BYTES);
+    const bool is_read = s3_document_read(&arena, document, document.len, &s3_document_tagging, &root, &err) == S3_ERROR_NONE &&
+                         s3_tags_read(&arena, s3_xml_child(root, "TagSet"), &tags, &count, &err) == S3_ERROR_NONE;
+    access->is_unreadable = access->is_unreadable || !is_read;
+    access->tag_count = is_read ? count : 0;
+    access->tags = mem_alloc(access->tag_count * sizeof(*tags) + document.len);
+    uint8_t *at = (uint8_t *)(access->tags + access->tag_count);
+    for (size_t i = 0; i < access->tag_count; i++) {
+        access->tags[i].key = text_move(&at, tags[i].key);
+        access->tags[i].value = text_move(&at, tags[i].value);
+    }
+    arena_done(&arena);
+}
+
+bool bucket_tag_values(const struct s3_tag *tags, size_t count, struct slice key, struct policy_values *ret)
+{
+    *ret = (struct policy_values){ NULL, 0 };
+    for (size_t i = 0; i < count; i++) {
+        if (ret->count == 0 ? s3_names_equal(tags[i].key, key) : slice_equal(tags[i].key, key)) {
+            *ret = (struct policy_values){ &tags[i].value, 1 };
+        }
+    }
+    return ret->count > 0;
+}
+
 struct bucket_access *bucket_access_create(struct slice bucket, const struct bucket_documents *documents)
 {
     struct bucket_access *access = mem_zalloc(sizeof(*access) + documents->acl.len);
@@ -114,6 +159,9 @@ struct bucket_access *bucket_access_create(struct slice bucket, const struct buc
     access->block = public_access_block_parse(documents->public_access);
     arena_init(&access->arena, RULES_KEPT_BYTES);
     rules_take(access, documents->lifecycle);
+    if (documents->tagging.len > 0) {
+        tags_take(access, documents->tagging);
+    }
     access->requester_pays = document_has(documents->request_payment, "<Payer>Requester<");
     return access;
 }
@@ -129,6 +177,7 @@ void bucket_access_unref(struct bucket_access *access)
     if (access != NULL && --access->references == 0) {
         policy_destroy(access->policy);
         arena_done(&access->arena);
+        mem_free(access->tags);
         mem_free(access);
     }
 }

@@ -14,6 +14,7 @@
 #include "gateway/s3/s3_lifecycle_rules.h"
 
 #include "common/base/codec.h"
+#include "gateway/s3/s3_tags.h"
 
 enum bucket_ownership { OWNERSHIP_OBJECT_WRITER, OWNERSHIP_BUCKET_OWNER_PREFERRED, OWNERSHIP_BUCKET_OWNER_ENFORCED };
 #define OWNERSHIP_COUNT 3
@@ -32,6 +33,7 @@ struct public_access_block public_access_block_join(const struct public_access_b
 
 struct bucket_documents { /* as they are stored; empty: not there */
     struct slice policy, acl, ownership, public_access, request_payment, lifecycle;
+    struct slice tagging; /* only where ABAC is enabled */
 };
 
 struct bucket_access {
@@ -45,7 +47,12 @@ struct bucket_access {
     bool requester_pays;
     struct arena arena;          /* of the rules */
     struct lifecycle_rules expiring;
+    struct s3_tag *tags;         /* that conditions see; one block with their texts */
+    size_t tag_count;
 };
+
+/* The value of the tag that a condition key names: of exactly that key, else of the first that differs in case alone. */
+bool bucket_tag_values(const struct s3_tag *tags, size_t count, struct slice key, struct policy_values *ret);
 
 /* One reference, for bucket_access_unref(). */
 struct bucket_access *bucket_access_create(struct slice bucket, const struct bucket_documents *documents);

@@ -55,6 +55,7 @@ static void documents_hold(struct request *r, struct access_check *check, struct
 struct bucket_documents access_documents(const struct meta_documents_reply *reply)
 {
     struct bucket_documents documents = { .policy = SLICE_EMPTY };
+    const bool has_abac = (reply->bucket.documents & META_DOC_BIT(META_DOC_ABAC)) != 0;
     for (uint32_t i = 0; i < reply->count; i++) {
         const struct meta_document *document = &reply->documents[i];
         switch (document->kind) {
@@ -64,6 +65,7 @@ struct bucket_documents access_documents(const struct meta_documents_reply *repl
         case META_DOC_PUBLIC_ACCESS: documents.public_access = document->value; break;
         case META_DOC_REQUEST_PAYMENT: documents.request_payment = document->value; break;
         case META_DOC_LIFECYCLE: documents.lifecycle = document->value; break;
+        case META_DOC_TAGGING: documents.tagging = has_abac ? document->value : SLICE_EMPTY; break;
         default: break;
         }
     }
@@ -104,7 +106,7 @@ static bool documents_get(struct request *r, struct access_check *check)
     if (check->bucket.id == 0) {
         return true;
     }
-    struct bucket_access *access = (check->bucket.documents & ACCESS_DOCUMENTS) == 0
+    struct bucket_access *access = (check->bucket.documents & ACCESS_DOCUMENTS & ~META_DOC_BIT(META_DOC_TAGGING)) == 0 /* labels */
                                        ? access_cache_none(cache_of(r))
                                        : access_cache_find(cache_of(r), check->bucket.id, check->bucket.revision);
     if (access != NULL) {
@@ -329,6 +331,10 @@ static const struct {
     { S3_OPERATION_PUT_OBJECT_RETENTION, "s3:object-lock-" },
     { S3_OPERATION_PUT_OBJECT_LEGAL_HOLD, "s3:object-lock-" },
     { S3_OPERATION_CREATE_BUCKET, "s3:LocationConstraint" },
+    { S3_OPERATION_CREATE_BUCKET, "aws:RequestTag/" },
+    { S3_OPERATION_CREATE_BUCKET, "aws:TagKeys" },
+    { S3_OPERATION_TAG_RESOURCE, "aws:RequestTag/" },
+    { S3_OPERATION_TAG_RESOURCE, "aws:TagKeys" },
     { S3_OPERATION_PUT_BUCKET_INVENTORY, "s3:InventoryAccessibleOptionalFields" },
 };
 

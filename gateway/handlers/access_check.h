@@ -57,6 +57,8 @@ struct access_document {
     const struct meta_attributes *attributes; /* tags, retention, legal hold; NULL: none */
     struct slice location;          /* LocationConstraint */
     struct policy_values fields;    /* OptionalFields of an inventory */
+    const struct s3_tag *tags;      /* for a bucket: of CreateBucket and TagResource */
+    size_t tag_count;
 };
 
 /* Keeps documents for as long as the request. */
@@ -110,7 +112,8 @@ struct slice access_block_setting(struct arena *arena, struct slice canonical_id
 /* The documents of a bucket that a decision needs, or an answer, and the answer to that question. */
 #define ACCESS_DOCUMENTS                                                                                              \
     (META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_ACL) | META_DOC_BIT(META_DOC_OWNERSHIP) |                  \
-     META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_REQUEST_PAYMENT) | META_DOC_BIT(META_DOC_LIFECYCLE))
+     META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_REQUEST_PAYMENT) | META_DOC_BIT(META_DOC_LIFECYCLE) | \
+     META_DOC_BIT(META_DOC_TAGGING) | META_DOC_BIT(META_DOC_ABAC))
 struct bucket_documents access_documents(const struct meta_documents_reply *reply);
 
 /* access_values.c: condition keys of S3-SURFACE 4.17 but those of the principal; data: struct access_check. */

@@ -62,9 +62,33 @@ static bool owner_account(struct access_check *check, struct policy_values *ret)
     return check->bucket.id != 0 && owner != NULL && one(r, owner->account.number, ret);
 }
 
+static bool request_tag(struct request *r, struct slice name, struct policy_values *ret)
+{
+    return r->sent != NULL && bucket_tag_values(r->sent->tags, r->sent->tag_count, name, ret);
+}
+
+/* Those that are set, or that UntagResource takes away. */
+static bool request_tag_keys(struct request *r, struct policy_values *ret)
+{
+    const size_t sent = r->sent != NULL ? r->sent->tag_count : 0,
+                 params = r->s3.operation == S3_OPERATION_UNTAG_RESOURCE ? r->s3.param_count : 0;
+    struct slice *keys = arena_alloc(&r->values, (sent + params + 1) * sizeof(*keys));
+    *ret = (struct policy_values){ keys, 0 };
+    for (size_t i = 0; keys != NULL && i < sent; i++) {
+        keys[ret->count++] = r->sent->tags[i].key;
+    }
+    for (size_t i = 0; keys != NULL && i < params; i++) {
+        if (slice_equal_str(r->s3.params[i].name, "tagKeys")) {
+            keys[ret->count++] = r->s3.params[i].value;
+        }
+    }
+    return ret->count > 0;
+}
+
 static bool global_value(struct access_check *check, struct slice key, struct policy_values *ret)
 {
     struct request *r = check->request;
+    struct slice rest;
     if (s3_name_equal(key, "SourceIp")) {
         return one(r, http_peer_address(r->http), ret);
     }
@@ -88,6 +112,12 @@ static bool global_value(struct access_check *check, struct slice key, struct po
     }
     if (s3_name_equal(key, "ResourceAccount")) {
         return owner_account(check, ret);
+    }
+    if (key_under(key, "RequestTag/", &rest)) {
+        return request_tag(r, rest, ret);
+    }
+    if (s3_name_equal(key, "TagKeys")) {
+        return request_tag_keys(r, ret);
     }
     if (s3_name_equal(key, "PrincipalIsAWSService") || s3_name_equal(key, "ViaAWSService")) {
         return one(r, slice_str("false"), ret);

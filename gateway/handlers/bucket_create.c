@@ -250,7 +250,8 @@ static void create_read(struct request *r)
         request_fail(r);
         return;
     }
-    state->document.location = state->wanted.location;
+    state->document = (struct access_document){ .location = state->wanted.location, .tags = state->wanted.tags,
+                                                .tag_count = state->wanted.tag_count };
     access_document(r, &state->document, create_allowed);
 }
 

@@ -54,6 +54,8 @@ static const struct document_row rows[] = {
       S3_ERROR_NO_SUCH_LIFECYCLE_CONFIGURATION, NULL, NULL },
     { S3_OPERATION_PUT_BUCKET_REQUEST_PAYMENT, S3_OPERATION_GET_BUCKET_REQUEST_PAYMENT, 0, 0, META_DOC_REQUEST_PAYMENT,
       &s3_document_payment, S3_XML_BYTES_MAX, false, 200, S3_ERROR_NONE, "<Payer>BucketOwner</Payer>", NULL },
+    { S3_OPERATION_PUT_BUCKET_ABAC, S3_OPERATION_GET_BUCKET_ABAC, 0, 0, META_DOC_ABAC, &s3_document_abac, S3_XML_BYTES_MAX, false, 200,
+      S3_ERROR_NONE, "<Status>Disabled</Status>", NULL },
     { OPERATIONS(OWNERSHIP_CONTROLS), 0, META_DOC_OWNERSHIP, &s3_document_ownership, S3_XML_BYTES_MAX, false, 200,
       S3_ERROR_OWNERSHIP_CONTROLS_NOT_FOUND, NULL, NULL },
     { S3_OPERATION_PUT_PUBLIC_ACCESS_BLOCK, S3_OPERATION_GET_PUBLIC_ACCESS_BLOCK, S3_OPERATION_DELETE_PUBLIC_ACCESS_BLOCK, 0,
@@ -157,6 +159,20 @@ static enum s3_error ownership_check(struct request *r, const struct s3_xml_node
     return s3_fail(&r->err, S3_ERROR_INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP, NULL);
 }
 
+static bool has_abac(const struct request *r)
+{
+    return (r->bucket.documents & META_DOC_BIT(META_DOC_ABAC)) != 0;
+}
+
+/* Tags that give access are changed only by calls whose policies see which. */
+static enum s3_error tagging_check(struct request *r, const struct document_row *row)
+{
+    return row->kind == META_DOC_TAGGING && has_abac(r)
+               ? s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
+                         "ABAC is enabled for this bucket: change its tags with TagResource and UntagResource.")
+               : S3_ERROR_NONE;
+}
+
 /* ---- Put ---- */
 
 static void put_answer(struct request *r)
@@ -187,11 +203,12 @@ static void put_decided(struct request *r)
     }
 }
 
-/* Does it take the stored one away? No tags; no logging; STANDARD, which is the default without a document. */
+/* Does it take the stored one away? No tags; no logging; no ABAC; STANDARD, which is the default without a document. */
 static bool document_clears(const struct document_row *row, const struct s3_xml_node *root)
 {
     const struct s3_xml_node *tags = s3_xml_child(root, "TagSet");
     return (row->kind == META_DOC_TAGGING && (tags == NULL || tags->child == NULL)) ||
+           (row->kind == META_DOC_ABAC && slice_equal_str(s3_xml_child_text(root, "Status"), "Disabled")) ||
            (row->kind == META_DOC_LOGGING && root->child == NULL) ||
            (row->kind == META_DOC_DEFAULT_CLASS && slice_equal_str(s3_xml_child_text(root, "DefaultStorageClass"), "STANDARD"));
 }
@@ -274,8 +291,10 @@ static void put_read(struct request *r)
     static const struct storage_classes none;
     const struct document_row *row = row_of(r);
     struct slice id;
-    if (id_read(r, row, &id) != S3_ERROR_NONE || document_write(r, row, id) != S3_ERROR_NONE) {
+    if (id_read(r, row, &id) != S3_ERROR_NONE || tagging_check(r, row) != S3_ERROR_NONE || document_write(r, row, id) != S3_ERROR_NONE) {
         request_fail(r);
+    } else if (row->kind == META_DOC_ABAC && r->out.len == 0 && !has_abac(r)) {
+        put_answer(r); /* at any level */
     } else if (row->kind == META_DOC_LOGGING) {
         logging_put(r);
     } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
@@ -388,7 +407,7 @@ void bucket_document_delete(struct request *r)
 {
     const struct document_row *row = row_of(r);
     struct slice id;
-    if (id_read(r, row, &id) != S3_ERROR_NONE) {
+    if (id_read(r, row, &id) != S3_ERROR_NONE || tagging_check(r, row) != S3_ERROR_NONE) {
         request_fail(r);
         return;
     }

@@ -89,6 +89,8 @@ static const struct handler handlers[] = {
     { S3_OPERATION_DELETE_BUCKET_LIFECYCLE, bucket_document_delete, true, false },
     { S3_OPERATION_PUT_BUCKET_REQUEST_PAYMENT, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_REQUEST_PAYMENT, bucket_document_get, true, false },
+    { S3_OPERATION_PUT_BUCKET_ABAC, bucket_document_put, true, true },
+    { S3_OPERATION_GET_BUCKET_ABAC, bucket_document_get, true, false },
     { S3_OPERATION_PUT_BUCKET_ACCELERATE_CONFIGURATION, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_ACCELERATE_CONFIGURATION, bucket_document_get, true, false },
     { S3_OPERATION_PUT_BUCKET_NOTIFICATION_CONFIGURATION, bucket_document_put, true, true },

@@ -19,6 +19,7 @@
 struct tags_state {
     struct s3_tag *sent; /* to add */
     size_t sent_count;
+    struct access_document document;
     struct s3_tag tags[TAGS_MAX];
     size_t count;
 };
@@ -125,6 +126,11 @@ static void add_known(struct request *r)
     }
 }
 
+static void add_allowed(struct request *r)
+{
+    stored_ask(r, add_known);
+}
+
 static void add_read(struct request *r)
 {
     struct tags_state *state = r->state;
@@ -134,7 +140,8 @@ static void add_read(struct request *r)
         request_fail(r);
         return;
     }
-    stored_ask(r, add_known);
+    state->document = (struct access_document){ .tags = state->sent, .tag_count = state->sent_count };
+    access_document(r, &state->document, add_allowed);
 }
 
 void resource_tags_add(struct request *r)

@@ -52,6 +52,12 @@ const struct s3_document s3_document_default_class = { &default_class_rule, NULL
 
 /* ---- access ---- */
 
+static const struct s3_xml_rule abac_rules[] = {
+    { .name = "Status", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "Enabled|Disabled" }, S3_XML_RULES_END
+};
+static const struct s3_xml_rule abac_rule = { .name = "AbacStatus", .children = abac_rules };
+const struct s3_document s3_document_abac = { &abac_rule, NULL, NULL };
+
 static const struct s3_xml_rule ownership_rules[] = {
     { .name = "ObjectOwnership", .min = 1, .max = 1, .kind = S3_XML_ENUM,
       .values = "BucketOwnerEnforced|BucketOwnerPreferred|ObjectWriter" },

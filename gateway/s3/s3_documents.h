@@ -23,6 +23,7 @@ extern const struct s3_document s3_document_tagging;
 extern const struct s3_document s3_document_cors;
 extern const struct s3_document s3_document_website;
 extern const struct s3_document s3_document_payment;
+extern const struct s3_document s3_document_abac;
 extern const struct s3_document s3_document_ownership;
 extern const struct s3_document s3_document_public_access;
 extern const struct s3_document s3_document_accelerate;

@@ -14,7 +14,7 @@
 #define PAGE_ROWS 1000
 #define BLOCK_SETTING_BYTES (sizeof(META_SETTING_BLOCKS) + CANONICAL_ID_BYTES)
 /* The others name targets and remotes of their own site, or have a site write objects of its own. */
-#define KINDS_MIRRORED (META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY))
+#define KINDS_MIRRORED ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC))
 
 /* ---- lists ---- */
 
