@@ -6,6 +6,7 @@ import time
 import xml.etree.ElementTree as ElementTree
 
 from sets import S3, equal, pattern, quote, true
+from query_api import query as call
 from s3http import md5_base64
 
 PACKED = 48
@@ -168,6 +169,29 @@ def put_level_8(s3, cli):
     return [answers[3].headers["x-amz-version-id"], replica]
 
 
+def statement(**members):
+    return json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **members}]})
+
+
+def put_level_9(s3, cli):
+    """A tenant's user; a role, whose policy's second version reads buckets by their tag; a revocation."""
+    tenant = cli("user", "create", "acme", "--policy", "readwrite")
+    cli("policy", "attach", "aws/IAMFullAccess", "--user", "acme")
+    admin = S3(s3.host, s3.port, tenant["access_key"], tenant["secret_key"])
+    user = call(admin, "iam", Action="CreateUser", UserName="bob", Path="/golden/").value("Arn")
+    key = call(admin, "iam", Action="CreateAccessKey", UserName="bob")
+    admin.close()
+    policy = call(s3, "iam", Action="CreatePolicy", PolicyName="golden", PolicyDocument=statement(Action="s3:*", Resource="*")).value("Arn")
+    call(s3, "iam", Action="CreatePolicyVersion", PolicyArn=policy, SetAsDefault="true",
+         PolicyDocument=statement(Action="s3:GetObject", Resource="*", Condition={"StringEquals": {"aws:ResourceTag/team": "gold"}}))
+    role = call(s3, "iam", Action="CreateRole", RoleName="golden",
+                AssumeRolePolicyDocument=statement(Action="sts:AssumeRole", Principal={"AWS": "000000000000"})).value("Arn")
+    call(s3, "iam", Action="AttachRolePolicy", RoleName="golden", PolicyArn=policy)
+    equal(document(s3, "/golden-documents", "abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>").status, 200, "ABAC")
+    cli("session", "revoke", "--role", "golden")
+    return {"access_key": key.value("AccessKeyId"), "secret_key": key.value("SecretAccessKey"), "user": user, "role": role, "policy": policy}
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -179,6 +203,7 @@ def put_features(s3, cli):
     said["opaque"] = put_level_6(s3, cli)
     said["journal"] = put_level_7(s3, cli)
     said["replicas"] = put_level_8(s3, cli)
+    said["identities"] = put_level_9(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -253,8 +278,32 @@ def level_8_is_there(s3, ids):
           [(b"own", "PENDING", "1"), (b"replica", "REPLICA", None)], "a version that is owed, and a replica")
 
 
+def level_9_is_there(s3, said):
+    bob = S3(s3.host, s3.port, said["access_key"], said["secret_key"])
+    equal(call(bob, "sts", Action="GetCallerIdentity").value("Arn"), said["user"], "a tenant's user")
+    equal(sorted(call(s3, "iam", Action="ListPolicyVersions", PolicyArn=said["policy"]).values("VersionId")), ["v1", "v2"], "versions")
+    keys = call(s3, "sts", Action="AssumeRole", RoleArn=said["role"], RoleSessionName="today")
+    bob.access, bob.secret, token = keys.value("AccessKeyId"), keys.value("SecretAccessKey"), keys.value("SessionToken")
+    equal([bob.get(*place, {"x-amz-security-token": token}).status for place in (("golden-documents", "closed/k"), ("golden-packed", "001"))],
+          [200, 403], "what a new session of the role may")
+    bob.close()
+
+
+def users_go_on(s3, cli, said):
+    """The first change builds the index of an older set; a user of before is found by it."""
+    cli("user", "create", "since", "--account", "root")
+    equal([user["name"] for user in cli("user", "list")["users"] if user["name"] in ("ann", "since")], ["ann", "since"], "users")
+    ann = S3(s3.host, s3.port, said["user"]["access_key"], said["user"]["secret_key"])
+    equal(call(ann, "sts", Action="GetSessionToken").value("AccessKeyId")[:4], "ASIA", "temporary keys of a user of before")
+    ann.close()
+    if "identities" in said:
+        equal([(line["of"], line["name"]) for line in cli("session", "list-revoked")["revocations"]], [("role", "golden")], "revocations")
+
+
 def jobs_go_on(s3, cli, said):
     """cli(*words): a verb's JSON."""
+    if "features" in said:
+        users_go_on(s3, cli, said["features"])
     if "journal" in said.get("features", ()):
         equal([(target["name"], target["buckets"]) for target in cli("target", "list")["targets"]], [("golden", ["golden-journal"])], "targets")
     if "replicas" in said.get("features", ()):
@@ -285,6 +334,8 @@ def features_are_there(s3, said):
         level_7_is_there(s3, said["journal"])
     if "replicas" in said:
         level_8_is_there(s3, said["replicas"])
+    if "identities" in said:
+        level_9_is_there(s3, said["identities"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")

@@ -198,6 +198,7 @@ def both_serve(upgrade, _new_leads):
         equal(other.delete("first", "tagged").status, 204, "delete")
 
 
+ABAC = b"<AbacStatus><Status>%s</Status></AbacStatus>"
 CLASS = (b"<DefaultStorageClassConfiguration><DefaultStorageClass>INTELLIGENT_TIERING</DefaultStorageClass>"
          b"</DefaultStorageClassConfiguration>")
 
@@ -283,7 +284,20 @@ def replication_waits(upgrade, new_leads):
         cluster.shown["admin"] = admins
 
 
+def identities_wait(upgrade, keys):
+    """A user of before signs in at the new gateway and at the old; what older programs could not read is not written."""
+    cluster = upgrade.cluster
+    for number in (0, 1):
+        s3 = cluster.s3(number)
+        s3.access, s3.secret = keys["access_key"], keys["secret_key"]
+        equal(s3.request("GET", "/").status, 200, f"a user at gateway{number + 1}")
+    answers = [cluster.s3(0).request("PUT", "/first", "abac=", ABAC % status).status for status in (b"Enabled", b"Disabled")]
+    equal(answers, [501, 200], "ABAC")
+
+
 def from_previous(cluster, old, level):
+    keys = json.loads(cluster.cli("user", "create", "before", "--policy", "readwrite", "--json")) if level >= 2 else None
+
     def mixed(upgrade, new_leads):
         both_serve(upgrade, new_leads)
         if level < 4:
@@ -295,11 +309,21 @@ def from_previous(cluster, old, level):
             level_6_waits(upgrade, new_leads)
         if level < 7:
             journals_wait(upgrade, new_leads)
-        replication_waits(upgrade, new_leads)
+        if level < 8:
+            replication_waits(upgrade, new_leads)
+        if keys:
+            identities_wait(upgrade, keys)
         equal(level_of(cluster), level, "the cluster's level")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
     equal(cluster.s3(0).request("PUT", "/first", "default-storage-class", CLASS).status, 200, "a default storage class at last")
+    if keys:
+        cluster.cli("user", "disable", "before")  # the first change at this level builds the index
+        s3 = cluster.s3(1)
+        s3.access, s3.secret = keys["access_key"], keys["secret_key"]
+        equal(s3.request("GET", "/").code, "InvalidAccessKeyId", "a disabled user")
+        cluster.cli("user", "enable", "before")
+        equal(s3.request("GET", "/").status, 200, "a user of before, by the index")
 
 
 def previous_to_this(_world):
