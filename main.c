@@ -10,6 +10,7 @@
 #include "tools/bench/bench.h"
 #include "tools/cluster_verb.h"
 #include "tools/identity_verbs.h"
+#include "tools/idp_verb.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
 #include "tools/quota_verb.h"
@@ -76,6 +77,8 @@ static const struct command commands[] = {
     { "account", "make and show tenants", admin_account_run },
     { "session", "revoke temporary keys", admin_session_run },
     { "access", "report who can reach a bucket, idle keys and broad policies", admin_access_run },
+    { "idp", "add, list, test, remove those who vouch for people: OpenID Connect, LDAP, certificates", admin_idp_run },
+    { "login", "get temporary keys from an identity provider", login_run },
     { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },
     { "rate", "say how many requests and bytes a second an account or an access key may have", admin_rate_run },
     { "node", "list the processes of a cluster; drain, keep, remove a storage node", admin_node_run },

@@ -27,6 +27,7 @@ pkg_check_modules(RABBITMQ REQUIRED librabbitmq>=0.11)
 pkg_check_modules(HIREDIS REQUIRED hiredis)
 pkg_check_modules(PQ REQUIRED libpq)
 pkg_check_modules(MOSQUITTO REQUIRED libmosquitto>=2.0)
+pkg_check_modules(LDAP REQUIRED ldap>=2.5) # likewise, when a directory is asked
 add_library(target_headers INTERFACE)
 target_include_directories(target_headers SYSTEM INTERFACE ${PQ_INCLUDE_DIRS})
 # AES-GCM by VAES (common/base/aead.h). It exists for this kind of processor only.

@@ -49,6 +49,7 @@ static void conn_free(struct http_conn *conn)
     if (conn->advance_posted || conn->sock != NULL) {
         return; /* the task frees it, or the socket's end */
     }
+    enc_free(&conn->client_chain);
     mem_free(conn->bad_reply);
     mem_free(conn);
 }

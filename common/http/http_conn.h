@@ -16,6 +16,7 @@
 #ifndef COMMON_HTTP_CONN_H
 #define COMMON_HTTP_CONN_H
 
+#include "common/base/codec.h"
 #include "common/base/env.h"
 #include "common/base/list.h"
 #include "common/http/http_chunk.h"
@@ -92,6 +93,7 @@ struct http_conn {
     uint64_t deadline_ns;       /* 0: none */
     struct task advance;        /* looks for the next request */
     char *bad_reply;            /* sent to what is no request; freed with the connection */
+    struct enc client_chain;    /* http_client_chain.h */
     char peer[HTTP_PEER_TEXT_BYTES];
 };
 
@@ -101,6 +103,7 @@ struct http_exchange {
     unsigned hold;           /* a callback is on the stack: not freed */
     bool is_closed;          /* the connection went before the response was out */
     bool is_released;
+    struct slice client_chain; /* the connection's, in the request's arena */
 
     /* request body */
     bool is_chunked;

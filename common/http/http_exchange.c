@@ -43,6 +43,7 @@ struct http_exchange *exchange_create(struct http_conn *conn, const struct http_
     req->is_tls = conn_options(conn)->tls != NULL;
     req->tls_version = req->is_tls ? h2o_socket_get_ssl_protocol_version(conn->sock) : NULL;
     req->tls_cipher = req->is_tls ? h2o_socket_get_ssl_cipher(conn->sock) : NULL;
+    self->client_chain = conn->client_chain.len > 0 ? arena_copy(&req->arena, enc_slice(&conn->client_chain)) : SLICE_EMPTY;
     req->is_head = slice_equal_str(req->method, "HEAD");
     req->expects_continue = head->expects_continue;
     req->started_ns = env_now_ns(conn->owner->env);

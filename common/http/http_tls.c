@@ -1,6 +1,7 @@
 #include "common/http/http_tls.h"
 
 #include "common/base/mem.h"
+#include "common/http/http_client_chain.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -12,6 +13,7 @@
 struct http_tls {
     char *cert_path;
     char *key_path;
+    bool asks_clients;
     pthread_mutex_t lock; /* guards ctx */
     SSL_CTX *ctx;
 };
@@ -77,6 +79,9 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
         return rc;
     }
     SSL_CTX_set_default_passwd_cb_userdata(ctx, NULL);
+    if (tls->asks_clients) {
+        http_client_chain_ask(ctx);
+    }
     *ret_ctx = ctx;
     return ERRC_OK;
 }
@@ -94,6 +99,12 @@ enum errc http_tls_open(const char *cert_path, const char *key_path, struct http
     }
     *ret_tls = tls;
     return ERRC_OK;
+}
+
+void http_tls_ask_clients(struct http_tls *tls)
+{
+    tls->asks_clients = true;
+    http_client_chain_ask(tls->ctx);
 }
 
 enum errc http_tls_reload(struct http_tls *tls, struct error *e)

@@ -25,7 +25,7 @@ static void escaped_write(struct enc *out, struct slice text, bool keeps_spaces)
 /* By its end: a URL that was copied out of a page has "amp;" before each name. */
 static bool is_secret(struct slice raw_name)
 {
-    static const char *const ends[] = { "Signature", "Security-Token", "encryption-customer-key" };
+    static const char *const ends[] = { "Signature", "Security-Token", "encryption-customer-key", "LDAPPassword", "WebIdentityToken" };
     uint8_t decoded[SECRET_NAME_BYTES_MAX];
     size_t len;
     if (raw_name.len > sizeof(decoded) || !s3_uri_decode(raw_name, true, decoded, &len)) {

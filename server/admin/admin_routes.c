@@ -4,6 +4,7 @@
 #include "server/admin/admin_apply.h"
 #include "server/admin/admin_boundary.h"
 #include "server/admin/admin_identities.h"
+#include "server/admin/admin_idp.h"
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
@@ -94,6 +95,14 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/access/bucket", admin_access_bucket, BY_LEADER, MAY_IDENTITY_READ },
     { "GET", "/admin/v1/access/unused", admin_access_unused, BY_LEADER, MAY_IDENTITY_READ },
     { "GET", "/admin/v1/access/broad", admin_access_broad, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/idps", admin_idps, BY_LEADER, MAY_IDENTITY_READ },
+    { "GET", "/admin/v1/idps/show", admin_idp_show, BY_LEADER, MAY_IDENTITY_READ },
+    { "POST", "/admin/v1/idps", admin_idp_add, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/idps/set", admin_idp_set, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/idps/test", admin_idp_test, BY_EACH, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/idps/remove", admin_idp_remove, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/idps/attach", admin_idp_attach, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "POST", "/admin/v1/idps/detach", admin_idp_detach, BY_LEADER, MAY_IDENTITY_WRITE },
     { "GET", "/admin/v1/quotas", admin_quotas, BY_LEADER, MAY_SETTING_READ },
     { "GET", "/admin/v1/quotas/bucket", admin_quota_of_bucket, BY_LEADER, MAY_SETTING_READ },
     { "GET", "/admin/v1/quotas/account", admin_quota_of_account, BY_LEADER, MAY_SETTING_READ },

@@ -197,6 +197,9 @@ static enum errc options_check(const struct server_options *options, struct erro
     bool listens = (options->command & SERVER_PORTS) != 0;
     bool needs_dirs = (options->command & (SERVER_ALL | SERVER_STORAGE_NODE)) != 0;
     bool takes_dirs = needs_dirs || (options->command == SERVER_CLUSTER_INIT && options->from != NULL);
+    if (options->tls_asks_clients && options->tls_cert == NULL) {
+        return error_set(e, ERRC_INVALID, "--tls-client-certificates needs --tls-cert and --tls-key");
+    }
     if ((options->tls_cert == NULL) != (options->tls_key == NULL)) {
         return error_set(e, ERRC_INVALID, "--tls-cert and --tls-key go together");
     }

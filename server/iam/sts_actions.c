@@ -3,6 +3,7 @@
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_xml_write.h"
 #include "server/iam/sts_session.h"
+#include "server/iam/sts_vouched.h"
 
 #define USERS_SECONDS_USUAL 43200u
 #define USERS_SECONDS_MAX 129600u
@@ -178,9 +179,15 @@ static bool get_caller_identity(struct query_call *call)
 static const struct query_action actions[] = {
     { "AssumeRole", assume_role, "RoleArn RoleSessionName DurationSeconds Policy PolicyArns Tags TransitiveTagKeys ExternalId SourceIdentity",
       QUERY_RECORDED },
+    { "AssumeRoleWithCertificate", sts_certificate, "ProviderId DurationSeconds Policy PolicyArns", QUERY_UNSIGNED | QUERY_RECORDED },
+    { "AssumeRoleWithLDAPIdentity", sts_ldap_identity, "LDAPUsername LDAPPassword ProviderId DurationSeconds Policy PolicyArns",
+      QUERY_UNSIGNED | QUERY_RECORDED },
+    { "AssumeRoleWithWebIdentity", sts_web_identity, "WebIdentityToken RoleArn RoleSessionName DurationSeconds Policy PolicyArns",
+      QUERY_UNSIGNED | QUERY_RECORDED },
     { "GetCallerIdentity", get_caller_identity, "", 0 },
     { "GetFederationToken", get_federation_token, "Name DurationSeconds Policy PolicyArns Tags", QUERY_RECORDED },
     { "GetSessionToken", get_session_token, "DurationSeconds", QUERY_RECORDED },
+    { "ListLoginProviders", sts_login_providers, "ProviderId", QUERY_UNSIGNED },
 };
 
 static const struct query_action *action_find(struct slice name)

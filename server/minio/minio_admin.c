@@ -90,6 +90,7 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
                                    .code = "InvalidRequest", .e = ERROR_INIT };
     struct enc text = ENC_INIT;
     json_t *json = NULL;
+    asked.name = slice_skip(request->path, strlen(ROOT));
     arena_init(&asked.arena, ARENA_BYTES);
     if (!query_read(&asked, request->query)) {
         job->status = server_fail(&asked.e, 400, "the query makes no sense");
@@ -115,7 +116,16 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
 static void job_reply(struct task *task)
 {
     struct minio_job *job = container_of(task, struct minio_job, task);
-    admin_call_reply(job->call, job->status, "application/json", enc_slice(&job->answer));
+    const struct http_header headers[] = { { slice_str("Content-Type"), slice_str("application/json") },
+                                           { slice_str("x-minio-config-applied"), slice_str("true") } }; /* else mc asks for a restart */
+    const struct http_response response = { .status = job->status, .headers = headers, .header_count = job->status == 200 ? 2 : 1 };
+    struct buffer *copy = buffer_new(job->answer.len);
+    if (job->answer.len > 0) {
+        memcpy(copy->data, job->answer.data, job->answer.len);
+    }
+    copy->len = job->answer.len;
+    http_respond_whole(admin_call_take(job->call), &response, (struct http_part){ buffer_slice(copy), copy });
+    buffer_unref(copy);
     enc_free(&job->answer);
     mem_free(job);
 }

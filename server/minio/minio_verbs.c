@@ -5,6 +5,7 @@
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_forward.h"
+#include "server/minio/minio_idp.h"
 #include "server/server.h"
 
 #include <stdlib.h>
@@ -37,12 +38,20 @@ static const struct minio_verb verbs[] = {
     { "GET", "info-service-account", minio_key, false, true, false, MAY_IDENTITY_READ },
     { "GET", "info-access-key", minio_key, false, true, false, MAY_IDENTITY_READ },
     { "DELETE", "delete-service-account", minio_key_remove, false, false, true, MAY_IDENTITY_WRITE },
+    { "GET", MINIO_IDP_CONFIG, minio_idp_get, false, true, false, MAY_IDENTITY_READ },
+    { "PUT", MINIO_IDP_CONFIG, minio_idp_add, true, false, false, MAY_IDENTITY_WRITE },
+    { "POST", MINIO_IDP_CONFIG, minio_idp_update, true, false, false, MAY_IDENTITY_WRITE },
+    { "DELETE", MINIO_IDP_CONFIG, minio_idp_remove, false, false, false, MAY_IDENTITY_WRITE },
+    { "POST", "idp/ldap/policy/attach", minio_ldap_attach, true, true, false, MAY_IDENTITY_WRITE },
+    { "POST", "idp/ldap/policy/detach", minio_ldap_detach, true, true, false, MAY_IDENTITY_WRITE },
+    { "GET", "idp/ldap/policy-entities", minio_ldap_entities, false, true, false, MAY_IDENTITY_READ },
     { "GET", "get-bucket-quota", minio_quota, false, false, false, MAY_SETTING_READ },
     { "PUT", "set-bucket-quota", minio_quota_set, false, false, false, MAY_LIMIT_WRITE },
 };
 
 const struct minio_verb *minio_verb_find(struct slice method, struct slice name)
 {
+    name = slice_starts(name, slice_str(MINIO_IDP_CONFIG)) ? slice_str(MINIO_IDP_CONFIG) : name;
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
         if (slice_equal_str(method, verbs[i].method) && slice_equal_str(name, verbs[i].name)) {
             return &verbs[i];

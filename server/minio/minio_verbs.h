@@ -22,6 +22,7 @@ struct minio_request {
     struct server *server;
     const char *peer;        /* who asks, for the log of changes */
     const struct admin_caller *caller;
+    struct slice name;       /* its path below /minio/admin/v3/ */
     struct s3_param *params; /* of the query */
     size_t param_count;
     struct slice body;       /* opened */

@@ -8,6 +8,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/http/http_client_chain.h"
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
@@ -41,7 +42,11 @@
 enum errc server_step_tls(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
-    return options->tls_cert == NULL ? ERRC_OK : http_tls_open(options->tls_cert, options->tls_key, &server->tls, e);
+    const enum errc rc = options->tls_cert == NULL ? ERRC_OK : http_tls_open(options->tls_cert, options->tls_key, &server->tls, e);
+    if (server->tls != NULL && options->tls_asks_clients) {
+        http_tls_ask_clients(server->tls);
+    }
+    return rc;
 }
 
 static enum errc start_ports(struct server *server, struct error *e)

@@ -1,0 +1,27 @@
+/*
+ * provider_mapping - the records that give policies to somebody whom a provider vouches for, or to a group of his.
+ *
+ * One is called PROVIDER_ID-HASH in the provider's account: a later provider of the same name inherits none. Its subject is
+ * "PROVIDER_ID user WHO" or "PROVIDER_ID group WHO", its description the provider's name. Thread: the set's.
+ */
+#ifndef SERVER_FEDERATION_PROVIDER_MAPPING_H
+#define SERVER_FEDERATION_PROVIDER_MAPPING_H
+
+#include "gateway/access/identity_set.h"
+
+#define MAPPING_WHO_BYTES_MAX 1024
+#define MAPPING_HASH_BYTES 16
+#define MAPPING_NAME_BYTES (IDENTITY_ID_BYTES + 1 + 2 * MAPPING_HASH_BYTES + 1)
+
+void mapping_subject(const struct identity *provider, bool is_group, struct slice who, struct enc *out);
+void mapping_name(struct slice subject, char ret_name[MAPPING_NAME_BYTES]); /* without the account */
+const struct identity *mapping_find(struct identity_set *set, const struct identity *provider, bool is_group, struct slice who);
+/* Whom it is for. */
+struct slice mapping_who(const struct identity *mapping, bool *ret_is_group);
+bool mapping_is_of(const struct identity *mapping, const struct identity *provider);
+void mapping_walk(struct identity_set *set, const struct identity *provider, identity_visit *visit, void *data);
+
+/* A policy that this provider can give: a canned one, or one of his account by its name there. NULL: there is none. */
+const struct identity *mapping_policy_find(struct identity_set *set, struct slice account, struct slice name);
+
+#endif
