@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -87,6 +87,10 @@ watch-test: install build ## dashboards and alerts in a real Prometheus, through
 	@tests/watch/run_watch.py
 	@tests/watch/autoscalers.py
 	@tests/watch/traces.py --real
+
+federation-test: install build ## keys by Keycloak and by a service account of Kubernetes; mc idp (fetches 400 MB)
+	@tools/install.sh federation
+	@tests/iam/real_providers.py
 
 code-test: install build ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)
 	@tools/install.sh code
