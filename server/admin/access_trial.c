@@ -72,6 +72,7 @@ static unsigned bucket_find(struct access_trial *trial)
     trial->documents = bucket_access_create(trial->bucket, &documents);
     trial->question.bucket = trial->documents;
     trial->question.bucket_owner = op->documents.bucket.owner;
+    trial->question.is_versioned = op->documents.bucket.versioning != META_VERSIONING_UNSET;
     return 200;
 }
 

@@ -81,13 +81,11 @@ static bool allows(const struct gate *gate, const struct principal *principal, e
     return access_allows(&request, ret_ground);
 }
 
-/* A user's own keys need no Allow; a Deny counts. */
+/* Of any account. It takes an Allow, unlike at MinIO: a key that he makes has no rate, and outlives the one that he was given. */
 static bool own_keys_may(const struct gate *gate, const struct principal *principal)
 {
-    struct access_ground ground = { .statement = 0 };
     return gate->need.or_own_keys && gate->caller.user[0] != '\0' && gate->http->content_length >= 0 &&
-           gate->http->content_length <= OWN_BODY_BYTES_MAX &&
-           (allows(gate, principal, MAY_OWN_KEY_WRITE, &ground) || ground.statement == 0);
+           gate->http->content_length <= OWN_BODY_BYTES_MAX && allows(gate, principal, MAY_OWN_KEY_WRITE, NULL);
 }
 
 static void principal_judge(struct gate *gate, const struct principal *principal)

@@ -28,7 +28,7 @@ struct admin_caller {
 
 struct admin_need {
     enum operator_action action;
-    bool or_own_keys;       /* any user will do for his own, unless a policy denies him cairn:OwnKeyWrite */
+    bool or_own_keys;       /* a user who has cairn:OwnKeyWrite will do for his own */
     bool wants_secret;
 };
 

@@ -199,6 +199,10 @@ def service_accounts_with_mc(world):
     def rights(who):
         return [outcome(who.s3.list_objects_v2, Bucket="lake"), outcome(who.s3.put_object, Bucket="lake", Key="k", Body=b"")]
 
+    has(mc(bob, "accesskey", "create", "m"), "access denied")
+    verb(up, "policy", "put", "own-keys", file_of(world, policy(allow("cairn:OwnKeyWrite"))))
+    for name in ("ann", "bob"):
+        verb(up, "policy", "attach", "own-keys", "--user", name)
     end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 30 * DAY_S))
     made = mc(ann, "user", "svcacct", "add", "m", "ann", "--policy", file_of(world, policy(allow("s3:ListBucket"))), "--name", "lister",
               "--description", "only lists", "--expiry", end)
