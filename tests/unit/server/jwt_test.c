@@ -112,7 +112,7 @@ static void names_do_not_change_a_filter(void **state)
         char name[9] = "";
         struct enc filter = ENC_INIT;
         for (size_t i = 0; i < round % sizeof(name); i++) {
-            name[i] = rand_r(&seed) % 2 == 0 ? "*()\\%sd"[rand_r(&seed) % 7] : (char)(1 + rand_r(&seed) % 255);
+            name[i] = (char)(rand_r(&seed) % 2 == 0 ? "*()\\%sd"[rand_r(&seed) % 7] : 1 + rand_r(&seed) % 255);
         }
         directory_filter_fill("(uid=%s)", name, "other", &filter);
         const char *at = (const char *)filter.data + strlen("(uid=");
