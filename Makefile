@@ -90,6 +90,7 @@ watch-test: install build ## dashboards and alerts in a real Prometheus, through
 
 federation-test: install build ## keys by Keycloak and by a service account of Kubernetes; mc idp (fetches 400 MB)
 	@tools/install.sh federation
+	@tests/iam/federation.py
 	@tests/iam/real_providers.py
 
 code-test: install build ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)

@@ -87,7 +87,7 @@ clusters() {
     suite overload tests/server/overload.py
     suite identities tests/server/identities.py
     suite sessions tests/iam/sessions.py
-    suite federation tests/iam/federation.py
+    suite federation tests/iam/federation.py --fast
     suite iam tests/iam/iam.py
     suite roles tests/iam/roles.py
     suite operators tests/iam/operators.py --fast

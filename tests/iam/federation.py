@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Keys on the word of others: a mock of an OpenID Connect issuer, a real slapd, client certificates; `cairn idp` and `cairn login`.
 
-    tests/iam/federation.py [CASE...]
+    tests/iam/federation.py [--fast | CASE...]      --fast: without the cases that mostly wait
 """
 import concurrent.futures
 import configparser
@@ -12,17 +12,34 @@ import os
 import socket
 import ssl
 import subprocess
+import sys
 import threading
 import time
 
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from federation_world import (GROUPS, PEOPLE, SERVICE_PASSWORD, Certificate, Slapd, lake, ldap, policy_make, readable, sts, wait_for, web,
-                              written)
-from iam_world import ROOT_ACCOUNT, allow, outcome, policy, user, verb
+from federation_world import (
+    GROUPS,
+    PEOPLE,
+    SERVICE_PASSWORD,
+    Certificate,
+    Slapd,
+    lake,
+    ldap,
+    policy_make,
+    readable,
+    sts,
+    wait_for,
+    web,
+    written,
+)
+from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, user, verb
 from mock_issuer import CLIENT, RSA, MockIssuer, jwk_of, text_of
 from server_world import binary, equal, has, run_cases, true
+
+# isort: split
+from cluster import with_cluster
 
 BAD, AWAY = "InvalidIdentityToken", "IDPCommunicationError"
 
@@ -306,9 +323,26 @@ except OSError:
     equal([provider["name"] for provider in verb(up, "idp", "list")["providers"]], ["mock"], "after all that was refused")
 
 
-CASES = {case.__name__: case for case in (
-    only_what_the_issuer_has_signed_for_us_counts, claims_lead_to_policies_and_roles, issuers_change_keys_and_misbehave,
-    people_of_a_directory_log_in, certificates_become_keys, a_person_logs_in_at_the_terminal)}
+def every_gateway_goes_by_the_provider(_world):
+    def case(cluster):
+        here, there = (int(url.rpartition(":")[2]) for url in cluster.shown["gateways"])
+        issuer = MockIssuer()
+        cluster.cli("idp", "add", "mock", "oidc", issuer.url, f"client-id={CLIENT}")
+        cluster.cli("idp", "attach", "mock", "readwrite", "--user", "ann")
+        has(cluster.cli("idp", "test", "mock") + cluster.cli("idp", "show", "mock"), ["'p256'", "user ann has the policies: readwrite"])
+        for words in (("session", "revoke", "--subject", "ann"), ("idp", "remove", "mock")):
+            ann = Caller(there, sts(here, "AssumeRoleWithWebIdentity", WebIdentityToken=issuer.token()))
+            equal(outcome(ann.s3.list_buckets), "ok", "keys of the other gateway")
+            cluster.cli(*words)
+            true(outcome(ann.s3.list_buckets) != "ok", f"keys after {words}")
+    with_cluster(case, nodes=3, disks=1, gateways=2)
+
+
+FAST = (only_what_the_issuer_has_signed_for_us_counts, claims_lead_to_policies_and_roles, issuers_change_keys_and_misbehave,
+        people_of_a_directory_log_in, certificates_become_keys)
+CASES = {case.__name__: case for case in (*FAST, a_person_logs_in_at_the_terminal, every_gateway_goes_by_the_provider)}
 
 if __name__ == "__main__":
+    if sys.argv[1:] == ["--fast"]:
+        sys.argv[1:] = [case.__name__ for case in FAST]
     run_cases("federation", CASES)

@@ -13,9 +13,11 @@ import urllib.parse
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from iam_world import Caller, allow, outcome, policy, root_of, verb  # first of ours: it says where the next are
+from iam_world import Caller, allow, outcome, policy, root_of, verb
 
+# isort: split
 import debian
+
 from server import free_ports
 
 BASE = "dc=example,dc=org"
@@ -84,7 +86,7 @@ class Certificate:
     """Without `by` it is an authority."""
 
     def __init__(self, world, name, by=None, usage=x509.ExtendedKeyUsageOID.SERVER_AUTH, minutes=600, signs=False):
-        now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0, tzinfo=None)
+        now = datetime.datetime.now(datetime.UTC).replace(microsecond=0, tzinfo=None)
         self.key, self.end = ec.generate_private_key(ec.SECP256R1()), now + datetime.timedelta(minutes=minutes)
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
         made = x509.CertificateBuilder((by or self).name, self.name, self.key.public_key(), x509.random_serial_number(),

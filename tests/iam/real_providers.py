@@ -14,13 +14,27 @@ import sys
 import urllib.parse
 import urllib.request
 
-from federation_world import GROUPS, PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, lake, ldap, readable, wait_for, web, written
+from federation_world import (
+    GROUPS,
+    PEOPLE,
+    SERVICE,
+    SERVICE_PASSWORD,
+    Slapd,
+    lake,
+    ldap,
+    readable,
+    wait_for,
+    web,
+    written,
+)
 from iam_world import allow, policy, verb
 from mock_issuer import CLIENT, MockIssuer
 from server_world import ROOT, binary, equal, has, run_cases, true
 
+# isort: split
 import process
 from conda import programs
+
 from server import free_ports
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "kubernetes"))
