@@ -81,7 +81,11 @@ static struct policy_request request_of(const struct run *run, const char *actio
 
 static enum policy_effect policy_says(const struct run *run, const struct policy *policy, const char *action, struct access_ground *ground)
 {
-    const struct policy_request request = request_of(run, action);
+    struct policy_request request = request_of(run, action);
+    const bool is_no_user = request.principal->kind == PRINCIPAL_ROLE || request.principal->kind == PRINCIPAL_FEDERATED;
+    if (is_no_user && is_account(run, run->question->bucket_owner)) { /* whoever can sign in at a provider is of some account */
+        request.naming = POLICY_NAMES_HIM;
+    }
     const struct policy_decision said = policy_evaluate(policy, &request);
     if (said.effect == POLICY_DENY || (said.effect == POLICY_ALLOW && ground->by == ACCESS_UNDECIDED && action == run->need->action)) {
         *ground = (struct access_ground){ .by = ground == &run->own ? ACCESS_BY_USER_POLICY : ACCESS_BY_BUCKET_POLICY, .action = action,

@@ -202,7 +202,7 @@ def allowed(policies, action, resource, who, context, owner):
     within, own = "N" not in limits, "A" in (said.get("I"), said.get("J"))
     if who["number"] != owner:
         return within and own and (theirs is None or resource_says == "A")
-    if within and (own or (theirs == "B" and resource_says == "A")):
+    if within and (own or (theirs == "B" and says(theirs, ACCOUNT if who["type"] == "User" else HIM) == "A")):
         return True
     shares_arn = who["type"] == "User" and ("K" in said or "S" in said)  # with the user, who has more
     return not shares_arn and says(theirs, HIS_ARN if limits else HIM) == "A"

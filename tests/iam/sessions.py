@@ -84,6 +84,16 @@ def a_policy_of_the_session_only_takes_away(world):
     equal(outcome(root.sts.get_federation_token, Name="guest", Policy=large), "PackedPolicyTooLarge", "more than a token holds")
 
 
+def the_account_in_a_bucket_policy_is_not_every_session(world):
+    _, root, ann = team(world)
+    trust = policy({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": ann.keys["arn"]}})
+    role = root.iam.create_role(RoleName="empty", AssumeRolePolicyDocument=trust)["Role"]["Arn"]
+    session = ann.session(ann.sts.assume_role(RoleArn=role, RoleSessionName="one"))
+    root.s3.put_bucket_policy(Bucket="lake", Policy=policy(allow("s3:GetObject", "arn:aws:s3:::lake/mine/*", Principal={"AWS": role}),
+                                                           allow("s3:GetObject", "arn:aws:s3:::lake/*", Principal={"AWS": ROOT_ACCOUNT})))
+    equal(reads(session), ["ok", "AccessDenied"], "a role without policies")
+
+
 def tokens_are_not_forged(world):
     up, root, ann = team(world)
     one, other = (ann.sts.get_session_token()["Credentials"] for _ in range(2))
@@ -132,7 +142,8 @@ def the_protocol_has_its_own_errors(world):
 
 
 CASES = {case.__name__: case for case in (
-    a_user_is_himself_for_a_while, a_policy_of_the_session_only_takes_away, tokens_are_not_forged, the_protocol_has_its_own_errors)}
+    a_user_is_himself_for_a_while, a_policy_of_the_session_only_takes_away, the_account_in_a_bucket_policy_is_not_every_session,
+    tokens_are_not_forged, the_protocol_has_its_own_errors)}
 
 if __name__ == "__main__":
     run_cases("sessions", CASES)
