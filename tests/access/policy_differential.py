@@ -34,7 +34,8 @@ VARIABLES = ["${aws:username}", "${aws:userid}", "${s3:prefix}", "${*}", "${?}",
 TEXTS = ["a", "ab", "A", "a/b", "", "a*", "\u00f6", "ab/"]
 TYPES = {  # operators, keys, values of policies, values of requests
     "text": (["StringEquals", "StringNotEquals", "StringEqualsIgnoreCase", "StringNotEqualsIgnoreCase", "StringLike", "StringNotLike"],
-             ["s3:prefix", "s3:delimiter", "aws:TagKeys", "aws:username", "aws:PrincipalType", "aws:PrincipalTag/team", "jwt:groups"], None, TEXTS),
+             ["s3:prefix", "s3:delimiter", "aws:TagKeys", "aws:username", "aws:PrincipalType", "aws:PrincipalTag/team", "jwt:groups"],
+             None, TEXTS),
     "number": (["NumericEquals", "NumericNotEquals", "NumericLessThan", "NumericLessThanEquals", "NumericGreaterThan",
                 "NumericGreaterThanEquals"], ["s3:max-keys"], ["1", 2, "3", "-1.5"], ["1", "2", "2.0", "3", "x", "-2"]),
     "date": (["DateEquals", "DateNotEquals", "DateLessThan", "DateLessThanEquals", "DateGreaterThan", "DateGreaterThanEquals"],
@@ -125,7 +126,8 @@ def lines_of(is_whole, policies, requests):
     yield "C"
     yield from (kind + "\t" + json.dumps(policy) for kind, policy in policies.items())
     for action, resource, who, keys in requests:
-        yield "\t".join(["RQ"[is_whole], action, resource, str(who)] + [f"{key}={value}" for key, values in keys.items() for value in values])
+        pairs = [f"{key}={value}" for key, values in keys.items() for value in values]
+        yield "\t".join(["RQ"[is_whole], action, resource, str(who), *pairs])
 
 
 def reference(is_whole, policies, action, resource, who, keys):

@@ -6,10 +6,10 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "server"))
 
-import boto3  # noqa: E402
-import botocore.config  # noqa: E402
-import botocore.exceptions  # noqa: E402
-from server_world import equal  # noqa: E402
+import boto3
+import botocore.config
+import botocore.exceptions
+from server_world import equal
 
 ROOT_ACCOUNT = "000000000000"
 SESSION = boto3.session.Session()  # reads each service's model once

@@ -41,7 +41,8 @@ def writes(world, client, programs, classes=""):
                    allow("s3:ListBucket", "arn:aws:s3:::lake", Condition={"StringLike": {"s3:prefix": "mine/*"}}))
     keys = root.sts.assume_role(RoleArn=role, RoleSessionName=client, Policy=limit)["Credentials"]
     python, folder = os.path.join(programs, "python3"), world.dir("catalog")
-    env = {"PATH": os.environ["PATH"], "HOME": folder, "AWS_ACCESS_KEY_ID": keys["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": keys["SecretAccessKey"],
+    env = {"PATH": os.environ["PATH"], "HOME": folder, "AWS_ACCESS_KEY_ID": keys["AccessKeyId"],
+           "AWS_SECRET_ACCESS_KEY": keys["SecretAccessKey"],
            "AWS_SESSION_TOKEN": keys["SessionToken"], "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true", "PYSPARK_PYTHON": python,
            "SPARK_LOCAL_IP": "127.0.0.1"}
     done = subprocess.run([python, WRITER, client, f"http://127.0.0.1:{up.port}", classes], env=env, cwd=folder, capture_output=True,

@@ -12,7 +12,8 @@ CLIENT, ENDPOINT, JARS = sys.argv[1:]
 def pyiceberg():
     import pyarrow
     from pyiceberg.catalog.sql import SqlCatalog
-    keys = {"s3." + name.lower().replace("_", "-"): os.environ["AWS_" + name] for name in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN")}
+    keys = {"s3." + name.lower().replace("_", "-"): os.environ["AWS_" + name]
+            for name in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN")}
     catalog = SqlCatalog("lake", uri="sqlite:///catalog.db", **{"s3.endpoint": ENDPOINT, "s3.region": "us-east-1", **keys})
     catalog.create_namespace("db")
 
@@ -27,7 +28,8 @@ def pyiceberg():
 def pyspark():
     from pyspark.sql import SparkSession
     builder = SparkSession.builder.master("local[1]").config("spark.driver.extraClassPath", JARS).config("spark.ui.enabled", "false")
-    catalog = {"": "org.apache.iceberg.spark.SparkCatalog", ".type": "jdbc", ".uri": "jdbc:sqlite:catalog.db", ".warehouse": "s3://lake/mine",
+    catalog = {"": "org.apache.iceberg.spark.SparkCatalog", ".type": "jdbc", ".uri": "jdbc:sqlite:catalog.db",
+               ".warehouse": "s3://lake/mine",
                ".io-impl": "org.apache.iceberg.aws.s3.S3FileIO", ".s3.endpoint": ENDPOINT, ".s3.path-style-access": "true"}
     for name, value in catalog.items():
         builder = builder.config("spark.sql.catalog.lake" + name, value)

@@ -13,7 +13,9 @@ import sys
 import time
 
 from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
-from server_world import ROOT, S3, equal, has, run_cases, true  # first: it says where the next two are
+from server_world import ROOT, S3, equal, has, run_cases, true
+
+# isort: split
 from cluster import Cluster
 from conda import programs
 

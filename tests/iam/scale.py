@@ -69,7 +69,8 @@ def main(users=100000, sessions=10000, seconds=float("inf")):
         root.s3.put_bucket_policy(Bucket="lake", Policy=policy(allow("s3:*", "arn:aws:s3:::lake*", Principal="*", Condition=account)))
         trust = policy({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": ROOT_ACCOUNT}})
         role = root.iam.create_role(RoleName="job", AssumeRolePolicyDocument=trust)["Role"]["Arn"]
-        names = many(up, "users", users, lambda link, n: query(link, "iam", Action="CreateUser", UserName=f"u{n}").value("UserName"), seconds)
+        names = many(up, "users", users, lambda link, n: query(link, "iam", Action="CreateUser", UserName=f"u{n}").value("UserName"),
+                     seconds)
         keys = many(up, "keys", len(names) // 50,
                     lambda link, n: keys_of(query(link, "iam", Action="CreateAccessKey", UserName=names[n * 50]), "k"))
         tokens = many(up, "sessions", sessions, lambda link, n: keys_of(query(

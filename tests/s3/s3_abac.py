@@ -1,9 +1,10 @@
 """Tags of buckets in conditions (S3-SURFACE 4.30)."""
 import json
 
-from s3_world import answered, case, equal  # first: it says where the others find theirs
+from s3_world import answered, case, equal
 
-from s3_resource_tags import ask, request, tagged  # isort: skip
+# isort: split
+from s3_resource_tags import ask, request, tagged
 
 PUT, GET = "API_PutBucketAbac", "API_GetBucketAbac"
 GUIDE = "userguide/buckets-tagging-enable-abac"
