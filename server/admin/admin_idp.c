@@ -1,5 +1,6 @@
 #include "server/admin/admin_idp.h"
 
+#include "gateway/access/policy.h"
 #include "server/federation/client_certificate.h"
 #include "server/federation/directory.h"
 #include "server/federation/issuer_fetch.h"
@@ -54,7 +55,8 @@ unsigned admin_idps(const struct admin_query *query, json_t **ret_json, struct e
 static void policies_add(const struct identity *mapping, json_t *list)
 {
     for (uint32_t i = 0; mapping != NULL && i < mapping->attached_count; i++) {
-        (void)json_array_append_new(list, identity_text_json(identity_short_name(mapping->attached[i])));
+        const struct slice name = mapping->attached[i];
+        (void)json_array_append_new(list, identity_text_json(policy_canned(name) != NULL ? name : identity_short_name(name)));
     }
 }
 

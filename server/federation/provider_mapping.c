@@ -77,10 +77,8 @@ void mapping_walk(struct identity_set *set, const struct identity *provider, ide
 
 const struct identity *mapping_policy_find(struct identity_set *set, struct slice account, struct slice name)
 {
-    if (!identity_name_valid(IDENTITY_POLICY, name)) {
-        return NULL;
-    }
-    const struct identity *found = identity_set_get(set, identity_term_in_account(account, IDENTITY_POLICY, name));
+    const bool is_plain = identity_name_valid(IDENTITY_POLICY, name);
+    const struct identity *found = is_plain ? identity_set_get(set, identity_term_in_account(account, IDENTITY_POLICY, name)) : NULL;
     if (found != NULL) {
         return found;
     }

@@ -198,7 +198,11 @@ static bool himself_take(const struct web *web)
                        : query_fail(vouched->call, 403, "IDPRejectedClaim", "The token has no name in the claim that name-claim says");
     }
     for (size_t i = 0; i < value_count(policies); i++) {
-        if (!vouched_grant_policies(vouched, slice_of_json(value_at(policies, i)), "The token's claim")) {
+        const struct slice names = slice_of_json(value_at(policies, i));
+        if (names.len > 0 && memchr(names.data, '/', names.len) != NULL) { /* built-in rights over IAM and the cluster are ours to give */
+            return query_fail(vouched->call, 403, "IDPRejectedClaim", "A claim names no policy with a slash: see 'cairn idp attach'");
+        }
+        if (!vouched_grant_policies(vouched, names, "The token's claim")) {
             return false;
         }
     }

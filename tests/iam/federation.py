@@ -154,7 +154,16 @@ def claims_lead_to_policies_and_roles(world):
     equal(readable(up, web(up, token, RoleArn=theirs["arn"])), [], "a tenant's provider, in root's bucket")
     refused(web(up, token), BAD, "No OpenIDConnect")
     refused(web(up, issuer.token(iss="https://issuer.test", policy="anns"), RoleArn=theirs["arn"]), "IDPRejectedClaim", "anns")
-    refused(himself(theirs["account"] + "/own"), "IDPRejectedClaim", "own")
+    refused(himself(theirs["account"] + "/own"), "IDPRejectedClaim", "slash")
+    has(verb(up, "idp", "attach", "mock", theirs["account"] + "/own", "--user", "ann", code=1), "has no policy")
+
+    refused(himself("anns,cairn/OnCall"), "IDPRejectedClaim", "slash")
+    equal(verb(up, "idp", "attach", "mock", "cairn/OnCall", "--group", "ops")["policies"], ["cairn/OnCall"], "a built-in one with a slash")
+    pat = himself(groups=["ops"])
+    keys = {"CAIRN_ACCESS_KEY": pat["AccessKeyId"], "CAIRN_SECRET_KEY": pat["SecretAccessKey"], "CAIRN_SESSION_TOKEN": pat["SessionToken"]}
+    equal(up.cli("user", "list", env=keys)[2], "", "an operator by his group")
+    verb(up, "idp", "detach", "mock", "cairn/OnCall", "--group", "ops")
+    has(up.cli("user", "list", env=keys)[2], "may not cairn:IdentityRead")
 
     verb(up, "idp", "attach", "mock", "home", "--user", "ann")
     verb(up, "idp", "remove", "mock")
