@@ -25,8 +25,9 @@ BUDGETS = os.path.join(HERE, "budgets.txt")
 LIBRARY = os.path.join(ROOT, "build", "release", "tests", "libbudget_counters.so")
 COLUMNS = [*Memory.WHAT, *Calls.WHAT, *Instructions.WHAT]
 # Bytes; requests; how many objects GETs read in turn: how long a lookup takes is partly luck.
-SIZES = {"4KiB": (4096, 30, 30), "1MiB": (1 << 20, 10, 10), "64MiB": (64 << 20, 4, 1)}
+SIZES = {"4KiB": (4096, 30, 20), "1MiB": (1 << 20, 10, 10), "64MiB": (64 << 20, 4, 1)}
 BUCKET = "budgets"
+READ = "budgetr"  # has too few small objects to be packed, which comes by the clock and makes a GET another thing
 
 
 def budgets():
@@ -46,7 +47,8 @@ class Requests:
     def __init__(self, server):
         self.pid, self.s3, self.turn = server.process.pid, server.s3(), 0
         self.stored = dict.fromkeys(SIZES, 0)
-        equal(self.s3.make_bucket(BUCKET).status, 200, "make bucket")
+        for bucket in (BUCKET, READ):
+            equal(self.s3.make_bucket(bucket).status, 200, "make bucket")
 
     def put(self, size, body):
         answer = self.s3.put(BUCKET, f"{size}-{self.stored[size]:06}", body)
@@ -55,16 +57,18 @@ class Requests:
 
     def get(self, size, keys):
         self.turn += 1
-        answer = self.s3.get(BUCKET, f"{size}-{self.turn % keys:06}")
+        answer = self.s3.get(READ, f"{size}-{self.turn % keys:06}")
         true(answer.status == 200 and len(answer.body) == SIZES[size][0], f"GET: {answer}")
 
     def sender(self, verb, size):
         length, _, keys = SIZES[size]
         body = os.urandom(length)
-        while self.stored[size] < keys:
-            self.put(size, body)
         if verb == "PUT":
+            while self.stored[size] < keys:
+                self.put(size, body)
             return lambda: self.put(size, body)
+        for number in range(keys):
+            equal(self.s3.put(READ, f"{size}-{number:06}", body).status, 200, "PUT")
         for _ in range(keys):
             self.get(size, keys)
         return lambda: self.get(size, keys)
