@@ -26,7 +26,7 @@ static const char help[] =
     "  --role ARN             be this role (not with --ldap or --cert)\n"
     "  --duration SECONDS     how long the keys last (default 3600)\n"
     "  --issuer URL           with --client-id ID, and maybe --scopes 'A B': instead of what the server tells.\n"
-    "                         A client's secret is taken from $CAIRN_CLIENT_SECRET\n"
+    "                         With them, a client's secret is taken from $CAIRN_CLIENT_SECRET\n"
     "  --port N               of 127.0.0.1, that the browser comes back to (default any)\n"
     "  --ca FILE              trust these certificate authorities\n"
     "  --aws-profile NAME     write the keys to this profile of ~/.aws/credentials\n"
@@ -206,6 +206,9 @@ static const char *words_wrong(const struct login *login, const struct admin_opt
     if ((login->oidc.issuer == NULL) != (login->oidc.client_id == NULL) ||
         (!is_web && (login->role != NULL || login->oidc.issuer != NULL))) {
         return "--issuer and --client-id go together; neither they nor --role go with --ldap or --cert";
+    }
+    if (is_web && login->token_file == NULL && login->oidc.client_secret != NULL && login->oidc.issuer == NULL) {
+        return "CAIRN_CLIENT_SECRET goes only to an issuer that you name: --issuer URL --client-id ID";
     }
     if (login->port != NULL && (login->port[strspn(login->port, "0123456789")] != '\0' || strtoul(login->port, NULL, 10) > UINT16_MAX)) {
         return "--port is a number up to 65535";

@@ -34,6 +34,7 @@ struct query_door {
     struct http_handler behind;
     atomic_uint active;         /* calls that have their body and no answer yet */
     atomic_uint in_lane[QUERY_LANES];
+    atomic_bool stops;          /* calls that wait for a thread are not begun */
     pthread_mutex_t lock;
     struct executor *lanes[QUERY_LANES]; /* under it */
 };
@@ -165,7 +166,9 @@ static void on_turn(struct task *task)
     struct door_call *at = call_of(task);
     struct query_call *call = &at->call;
     call->now_ms = env_wall_ms(call->server->env);
-    if (!call->action->run(call)) {
+    if (atomic_load(&at->door->stops)) {
+        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process stops");
+    } else if (!call->action->run(call)) {
         (void)query_fail(call, 500, "ServiceFailure", "The action failed and did not say why");
     }
     if ((call->action->flags & QUERY_RECORDED) != 0) {
@@ -457,7 +460,11 @@ struct http_handler query_door_handler(struct query_door *door)
 /* Whatever a call waits for has a deadline. */
 void query_door_drain(struct query_door *door)
 {
-    while (door != NULL && atomic_load(&door->active) > 0) {
+    if (door == NULL) {
+        return;
+    }
+    atomic_store(&door->stops, true);
+    while (atomic_load(&door->active) > 0) {
         (void)nanosleep(&(struct timespec){ .tv_nsec = DRAIN_STEP_MS * 1000000 }, NULL); /* woken early: it looks sooner */
     }
 }
