@@ -42,16 +42,16 @@ build_release() {
     fi
 }
 
-# For the rest of a row: what needs the processors gives way to the other rows, whose clients have time-outs.
-give_way() {
-    renice -n 10 -p $BASHPID > /dev/null
-}
-
+# Needs the processors; gives way to the others, whose clients have time-outs.
 computing() {
-    give_way
+    renice -n 10 -p $BASHPID > /dev/null
     suite check tools/check/run_checks.sh
     suite unit tests/run_unit.sh asan
     suite s3_asan env CAIRN_BOTOCORE=current tests/s3/run_s3.py --asan
+    suite threads tests/run_unit.sh tsan
+    suite optimized tests/run_unit.sh release
+    suite simulation tests/sim/run_cluster.sh
+    suite linear tests/chaos/linear_test.py
 }
 
 serving() {
@@ -94,9 +94,6 @@ clusters() {
     suite two_clusters tests/events/replication_chaos.py
     suite golden tests/golden/golden_test.py
     suite durability tests/durability/run_durability.py
-    give_way
-    suite optimized tests/run_unit.sh release
-    suite simulation tests/sim/run_cluster.sh
 }
 
 repairing() {
@@ -118,9 +115,6 @@ repairing() {
     suite packages tests/tools/backports_source_test.sh
     suite package tests/tools/package_test.py
     suite image tests/tools/image_test.py
-    give_way
-    suite threads tests/run_unit.sh tsan
-    suite linear tests/chaos/linear_test.py
 }
 
 row() { # name ports...: in the background; ports of its own, so that no two rows draw the same
