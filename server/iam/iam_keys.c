@@ -113,7 +113,11 @@ bool iam_key_last_used(struct iam_call *call)
     if (!iam_authorize(call, user, slice_str(id))) {
         return false;
     }
-    const uint64_t used_ms = key_last_used_ms(call->query->server, slice_str(id));
+    struct error e = ERROR_INIT;
+    uint64_t used_ms = 0;
+    if (key_use_read(call->query->server, identity_term_key(slice_str(id)), &used_ms, &e) != ERRC_OK) {
+        return query_fail_unavailable(call->query, &e); /* "never used" would have the key deleted */
+    }
     s3_xml_element(call->out, "UserName", identity_short_name(user->name));
     s3_xml_raw(call->out, "<AccessKeyLastUsed><ServiceName>N/A</ServiceName><Region>N/A</Region>");
     if (used_ms != 0) {

@@ -66,13 +66,6 @@ enum errc key_use_read(struct server *server, struct identity_term term, uint64_
     return time_read(server, name_of(term, name), ret_ms, e);
 }
 
-uint64_t key_last_used_ms(struct server *server, struct slice access_key)
-{
-    struct error e = ERROR_INIT;
-    uint64_t used_ms = 0;
-    return key_use_read(server, identity_term_key(access_key), &used_ms, &e) == ERRC_OK ? used_ms : 0;
-}
-
 enum errc key_use_since(struct server *server, uint64_t *ret_ms, struct error *e)
 {
     return time_read(server, SINCE, ret_ms, e);

@@ -16,8 +16,6 @@
 struct server;
 struct key_use;
 
-/* 0: never seen, or the metadata do not answer. */
-uint64_t key_last_used_ms(struct server *server, struct slice access_key);
 /* Of identity_term_key(), or of a role's identity_term_name(). *ret_ms 0: never seen. */
 MUST_CHECK enum errc key_use_read(struct server *server, struct identity_term term, uint64_t *ret_ms, struct error *e);
 /* Since when uses are noted at all. *ret_ms 0: not yet. */
