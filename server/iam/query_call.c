@@ -129,6 +129,16 @@ bool query_number(struct query_call *call, const char *name, uint32_t least, uin
     return true;
 }
 
+bool query_tag_find(struct slice pairs, struct slice wanted, struct slice *ret_name, struct slice *ret_value)
+{
+    while (text_pair_next(&pairs, ret_name, ret_value)) {
+        if (s3_names_equal(*ret_name, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool tag_check(struct query_call *call, struct slice before, const char *key, const char *value)
 {
     static const char others[] = " _.:/=+-@";
@@ -140,12 +150,9 @@ static bool tag_check(struct query_call *call, struct slice before, const char *
     if (s3_name_starts(slice_str(key), "aws:")) {
         return query_fail(call, 400, "InvalidInput", "Tag keys beginning with aws: are reserved");
     }
-    for (struct slice name, its; text_pair_next(&before, &name, &its);) {
-        if (s3_names_equal(name, slice_str(key))) {
-            return query_fail(call, 400, "InvalidInput", "Duplicate tag keys found: they count in any case");
-        }
-    }
-    return true;
+    struct slice name, its;
+    return !query_tag_find(before, slice_str(key), &name, &its) ||
+           query_fail(call, 400, "InvalidInput", "Duplicate tag keys found: they count in any case");
 }
 
 bool query_tags(struct query_call *call, struct slice *ret_pairs)

@@ -79,6 +79,8 @@ bool query_text_check(struct query_call *call, const char *name, size_t least, s
 bool query_number(struct query_call *call, const char *name, uint32_t least, uint32_t most, uint32_t *number);
 /* Tags.member.N.Key and .Value as pairs, no two alike but for case. They become aws:RequestTag/KEY and aws:TagKeys as well. */
 bool query_tags(struct query_call *call, struct slice *ret_pairs);
+/* The one of these pairs that is called so, in any case of letters. */
+bool query_tag_find(struct slice pairs, struct slice wanted, struct slice *ret_name, struct slice *ret_value);
 /* A copy in the call's arena, which holds whatever a request and some records can make; the encoder is freed. */
 struct slice query_keep(struct query_call *call, struct enc *bytes);
 

@@ -69,16 +69,6 @@ static bool get_federation_token(struct query_call *call)
 
 /* ---- roles ---- */
 
-static bool pair_find(struct slice pairs, struct slice wanted, struct slice *ret_name, struct slice *ret_value)
-{
-    while (text_pair_next(&pairs, ret_name, ret_value)) {
-        if (s3_names_equal(*ret_name, wanted)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Those that are sent, and the transitive ones of the caller's session, which nothing overrides. */
 static bool tags_read(struct query_call *call, const struct session_token *before, struct session_token *session)
 {
@@ -89,7 +79,7 @@ static bool tags_read(struct query_call *call, const struct session_token *befor
     enc_raw(&tags, sent.data, sent.len);
     for (size_t i = 1; ok && i <= count; i++) {
         const char *text = query_member(call, "TransitiveTagKeys", i, NULL);
-        if (text != NULL && pair_find(sent, slice_str(text), &name, &value)) {
+        if (text != NULL && query_tag_find(sent, slice_str(text), &name, &value)) {
             enc_bytes(&transitive, name);
             query_context_add(call, "sts:TransitiveTagKeys", SLICE_EMPTY, name);
         } else {
@@ -97,9 +87,9 @@ static bool tags_read(struct query_call *call, const struct session_token *befor
         }
     }
     for (struct slice rest = before != NULL ? before->transitive : SLICE_EMPTY; ok && text_list_next(&rest, &key);) {
-        if (pair_find(sent, key, &other, &value)) {
+        if (query_tag_find(sent, key, &other, &value)) {
             ok = query_fail(call, 400, "InvalidParameterValue", "A tag has the key of a transitive tag of the caller's session");
-        } else if (pair_find(before->tags, key, &name, &value)) {
+        } else if (query_tag_find(before->tags, key, &name, &value)) {
             text_pair_add(&tags, name, value);
             enc_bytes(&transitive, name);
         }

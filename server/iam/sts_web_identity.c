@@ -129,12 +129,8 @@ static void context_add(const struct web *web)
 
 static bool tag_is_among(struct slice pairs, struct slice wanted)
 {
-    for (struct slice key, value; text_pair_next(&pairs, &key, &value);) {
-        if (s3_names_equal(key, wanted)) {
-            return true;
-        }
-    }
-    return false;
+    struct slice key, value;
+    return query_tag_find(pairs, wanted, &key, &value);
 }
 
 static bool tags_read(const struct web *web)
