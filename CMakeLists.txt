@@ -1,6 +1,6 @@
 # Cairn. One library target per module; the layers are checked by tools/check/check_layers.py.
 cmake_minimum_required(VERSION 3.25)
-project(cairn VERSION 0.8.0 LANGUAGES C)
+project(cairn VERSION 0.9.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -52,8 +52,9 @@ cairn_module(cairn_s3 FOLDERS gateway/s3 LINK cairn_base LibXml2::LibXml2 PkgCon
 cairn_module(cairn_access FOLDERS gateway/access LINK cairn_s3 cairn_base PkgConfig::JANSSON)
 cairn_module(cairn_auth FOLDERS gateway/auth LINK cairn_access cairn_s3 cairn_base)
 cairn_module(cairn_gateway_data FOLDERS gateway/data LINK cairn_erasure cairn_rpc cairn_cluster)
+cairn_module(cairn_keys FOLDERS gateway/keys LINK cairn_gateway_data cairn_access cairn_s3)
 cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/events gateway/transform
-             LINK cairn_http cairn_gateway_data cairn_auth cairn_s3)
+             LINK cairn_http cairn_keys cairn_gateway_data cairn_auth cairn_s3)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
 cairn_module(cairn_jobs FOLDERS jobs LINK cairn_handlers PkgConfig::JANSSON)
 cairn_module(cairn_journal FOLDERS journal journal/targets journal/logs LINK cairn_jobs PkgConfig::CURL target_headers ${CMAKE_DL_LIBS})

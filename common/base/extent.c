@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 
 #define CLASS_K_PACKED 0x80u /* bit of the encoded class_k: `packed` stands at the end (level 2) */
+#define OFFSET_HAS_KEY (UINT64_C(1) << 27) /* bit of the encoded offset of a reference: a wrapped key stands at its end (level 10) */
 
 bool extent_code_valid(const struct extent_code *code)
 {
@@ -99,15 +100,23 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
 void extent_ref_encode(struct enc *enc, const struct extent_ref *ref)
 {
     enc_raw(enc, ref->extent.bytes, ID_BYTES);
-    enc_uint(enc, ref->offset);
+    enc_uint(enc, ref->offset | (ref->key.given ? OFFSET_HAS_KEY : 0));
     enc_uint(enc, ref->length);
+    if (ref->key.given) {
+        enc_raw(enc, ref->key.bytes, sizeof(ref->key.bytes));
+    }
 }
 
 void extent_ref_decode(struct dec *dec, struct extent_ref *ret_ref)
 {
     dec_copy(dec, ret_ref->extent.bytes, ID_BYTES);
-    ret_ref->offset = dec_uint(dec);
+    uint64_t offset = dec_uint(dec);
+    ret_ref->offset = offset & ~OFFSET_HAS_KEY;
     ret_ref->length = dec_uint(dec);
+    ret_ref->key = (struct wrapped_key){ .given = (offset & OFFSET_HAS_KEY) != 0 };
+    if (ret_ref->key.given) {
+        dec_copy(dec, ret_ref->key.bytes, sizeof(ret_ref->key.bytes));
+    }
     if (ret_ref->offset > EXTENT_BYTES_MAX || ret_ref->length > EXTENT_BYTES_MAX - ret_ref->offset) {
         dec->failed = true;
     }

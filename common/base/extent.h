@@ -30,12 +30,39 @@ struct extent_code {
     uint32_t cell_bytes; /* CELL_BYTES_UNIT..CELL_BYTES_MAX */
 };
 
-/* How stored bytes come from logical bytes. None today; the fields are in every record from the
- * first format on, so that compression and encryption need no new one. */
+/*
+ * A sealed extent is a row of units: ciphertext, then its tag (docs/formats/encryption.md). All but the last have SEALED_UNIT_BYTES, so
+ * that none lies in two stripes.
+ */
+#define SEALED_UNIT_BYTES (64u << 10)
+#define SEALED_TAG_BYTES 16u
+#define SEALED_TEXT_BYTES (SEALED_UNIT_BYTES - SEALED_TAG_BYTES)
+#define SEALED_EXTENT_BYTES_MAX (EXTENT_BYTES_MAX / SEALED_UNIT_BYTES * SEALED_TEXT_BYTES) /* logical */
+
+static inline uint64_t sealed_stored_bytes(uint64_t logical_bytes)
+{
+    return logical_bytes + (logical_bytes + SEALED_TEXT_BYTES - 1) / SEALED_TEXT_BYTES * SEALED_TAG_BYTES;
+}
+/* Of whole units. */
+static inline uint64_t sealed_logical_bytes(uint64_t stored_bytes)
+{
+    return stored_bytes - (stored_bytes + SEALED_UNIT_BYTES - 1) / SEALED_UNIT_BYTES * SEALED_TAG_BYTES;
+}
+
+enum extent_transform_kind { TRANSFORM_NONE, TRANSFORM_SEALED /* from level 10 on */ };
+
+/* How stored bytes come from logical bytes. */
 struct extent_transform {
-    uint8_t kind;          /* 0 = none: stored_bytes == logical_bytes */
-    uint8_t key_ref[16];   /* which data key; zero with kind 0 */
-    uint8_t nonce_base[12];
+    uint8_t kind;           /* enum extent_transform_kind. NONE: stored_bytes == logical_bytes, and the rest is zero */
+    uint8_t key_ref[16];    /* random: names the data key */
+    uint8_t nonce_base[12]; /* of its first unit; the last four bytes count units, big-endian */
+};
+
+/* The data key of a sealed extent that was written for another object, under the key of the one that refers to it. */
+#define WRAPPED_KEY_BYTES 60
+struct wrapped_key {
+    bool given;
+    uint8_t bytes[WRAPPED_KEY_BYTES];
 };
 
 /* The extent as the metadata service knows it (table `extent index`) and as a reader needs it. */
@@ -59,6 +86,7 @@ struct extent_ref {
     struct extent_id extent;
     uint64_t offset;
     uint64_t length;
+    struct wrapped_key key;
 };
 
 /* Who an extent was written for, as far as known when the shard header is written: lets metadata

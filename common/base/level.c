@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 9u
+#define LEVEL_OURS 10u
 
 unsigned level_ours(void)
 {

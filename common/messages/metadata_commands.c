@@ -202,6 +202,14 @@ static FIELDS(version_move,
     FLAG(meta_version_move, sets_class),
     BYTES(meta_version_move, storage_class, 64),
     ARRAY(meta_version_move, extent_count, extents, 1, extent));
+static FIELDS(version_rewrap,
+    UINT(meta_version_rewrap, bucket_id),
+    BYTES(meta_version_rewrap, key, KEY_BYTES_MAX),
+    UINT(meta_version_rewrap, seq),
+    U64(meta_version_rewrap, nonce),
+    BOOL(meta_version_rewrap, keeps_key),
+    BYTES_IN(meta_version_rewrap, before, 1, META_WRAP_BYTES_MAX),
+    BYTES_IN(meta_version_rewrap, after, 1, META_WRAP_BYTES_MAX));
 
 static FIELDS(packed,
     BYTES(meta_packed, key, KEY_BYTES_MAX),
@@ -490,7 +498,7 @@ static const struct {
     [META_CMD_IDENTITY_PUT] = { identity_put_says, &identity_put_more_fields },
 };
 
-/* ---- values that level 4, 6, 7 or 9 was the first to know ---- */
+/* ---- values that level 4, 6, 7, 9 or 10 was the first to know ---- */
 
 static bool lock_is_newer(const struct meta_bucket_lock *lock)
 {
@@ -530,12 +538,24 @@ static bool says_level_7(const struct meta_command *in)
     return says;
 }
 
+/* Parts and moves need an upload or a version that has an envelope already. */
+static bool says_level_10(const struct meta_command *in)
+{
+    switch (in->type) {
+    case META_CMD_UPLOAD_CREATE: return meta_is_envelope(in->upload_create.user_metadata);
+    case META_CMD_OBJECT_PUT:
+    case META_CMD_OBJECT_ADOPT:
+    case META_CMD_VERSION_ADOPT: return meta_is_envelope(in->object_put.body.user_metadata);
+    default: return false;
+    }
+}
+
 /* META_COMMAND_LEVEL_..., META_COMMAND_ORIGIN, META_COMMAND_REPLICA */
 static uint16_t level_bits(const struct meta_command *in)
 {
     return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
            (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0) | (says_level_7(in) ? META_COMMAND_LEVEL_7 : 0) |
-           (has_document(in, META_DOC_ABAC) ? META_COMMAND_LEVEL_9 : 0) |
+           (has_document(in, META_DOC_ABAC) ? META_COMMAND_LEVEL_9 : 0) | (says_level_10(in) ? META_COMMAND_LEVEL_10 : 0) |
            (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
 }
 
@@ -587,7 +607,7 @@ static struct command_head head_decode(struct dec *dec)
     uint16_t type = dec_u16(dec);
     head.more = (type & META_COMMAND_MORE) != 0;
     head.level_bits = type & (META_COMMAND_LEVEL_4 | META_COMMAND_LEVEL_6 | META_COMMAND_LEVEL_7 | META_COMMAND_LEVEL_9 |
-                              META_COMMAND_ORIGIN | META_COMMAND_REPLICA);
+                              META_COMMAND_LEVEL_10 | META_COMMAND_ORIGIN | META_COMMAND_REPLICA);
     head.has_time = head.more || (type & (META_COMMAND_ORIGIN | META_COMMAND_REPLICA)) != 0;
     head.type = type & (uint16_t)~(META_COMMAND_MORE | head.level_bits);
     return head;
@@ -602,6 +622,7 @@ unsigned meta_command_level(struct slice bytes)
     said = (head.level_bits & (META_COMMAND_LEVEL_7 | META_COMMAND_ORIGIN)) != 0 ? META_JOURNAL_LEVEL : said;
     said = (head.level_bits & META_COMMAND_REPLICA) != 0 ? META_REPLICATION_LEVEL : said;
     said = (head.level_bits & META_COMMAND_LEVEL_9) != 0 ? META_IDENTITY_LEVEL : said;
+    said = (head.level_bits & META_COMMAND_LEVEL_10) != 0 ? META_SEAL_LEVEL : said;
     return said > level ? said : level;
 }
 

@@ -16,6 +16,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/messages/metadata_envelope.h"
 #include "common/messages/metadata_identities.h"
 #include "common/messages/metadata_jobs.h"
 #include "common/messages/metadata_journal.h"
@@ -242,7 +243,7 @@ enum meta_data_kind { META_DATA_NONE, META_DATA_INLINE, META_DATA_EXTENTS, META_
 /* The version itself (table `bodies`); the row's fields are not repeated here. */
 struct meta_body {
     struct slice headers;         /* encoded system headers: meta_pairs */
-    struct slice user_metadata;   /* encoded: meta_pairs */
+    struct slice user_metadata;   /* encoded: meta_pairs; of a sealed version its envelope (metadata_envelope.h) */
     struct meta_checksum checksum;
     uint8_t data_kind;            /* enum meta_data_kind */
     struct slice inline_bytes;    /* META_DATA_INLINE: stored in a table of its own */
@@ -313,7 +314,8 @@ struct meta_body {
     X(JOURNAL_TRIM,      45,    7,     meta_journal_trim,      journal_trim)      \
     X(REPLICATION_PUT,   46,    8,     meta_replication_put,   replication_put)   \
     X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)   \
-    X(IDENTITY_SET,      48,    9,     meta_identity_set,      identity_set)
+    X(IDENTITY_SET,      48,    9,     meta_identity_set,      identity_set)      \
+    X(VERSION_REWRAP,    49,    10,    meta_version_rewrap,    version_rewrap)
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -329,6 +331,7 @@ enum meta_command_type {
 #define META_COMMAND_ORIGIN 0x0400  /* likewise: leader_ms follows it, and behind that who asked; of level 7 */
 #define META_COMMAND_REPLICA 0x0200 /* likewise: leader_ms follows it, and behind the origin a meta_replica; of level 8 */
 #define META_COMMAND_LEVEL_9 0x0100 /* like META_COMMAND_LEVEL_4 */
+#define META_COMMAND_LEVEL_10 0x8000 /* likewise: it has an envelope */
 
 /* Objects of these commands that say more than level 1 knew are encoded as a type of their own (META_COMMAND_MORE). */
 struct meta_bucket_create {
@@ -765,6 +768,10 @@ struct meta_data_extent {          /* one reference, joined with its extent */
     uint64_t offset;               /* in the extent, logical */
     uint64_t length;
     uint64_t object_offset;        /* where these bytes stand in the object */
+    /* only of a sealed extent: what its key is bound to, and that key where the reference has one */
+    uint16_t part_number;          /* as it was uploaded; 0: the object has no parts */
+    uint64_t part_offset;          /* where that part begins, counted as object_offset is */
+    struct wrapped_key key;
 };
 struct meta_object_reply {
     uint8_t outcome;
@@ -781,6 +788,7 @@ struct meta_object_reply {
     struct meta_data_extent *extents;
     /* A multipart version may mix parts in extents with inline ones: one answer holds only one kind. The range is
      * one of the object; with part_number it is cut to that part, and offsets stay those of the object. */
+    /* Of a sealed version of up to INLINE_BYTES_MAX the answer has all bytes, whatever range was asked for: they may have one tag. */
     uint64_t extents_until;        /* first object offset not covered: ask EXTENTS from there (META_QRY_EXTENTS is the
                                       same query with version set and want_body false) */
     struct meta_attributes attributes; /* where row.has_attributes; not in an answer to EXTENTS */

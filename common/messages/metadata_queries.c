@@ -80,11 +80,19 @@ static const struct fields meta_result_fields = { .encode = result_encode, .deco
 
 /* ---- replies about objects ---- */
 
+static FIELDS(data_extent_seal,
+    UINT(meta_data_extent, part_number),
+    UINT(meta_data_extent, part_offset),
+    BOOL(meta_data_extent, key.given),
+    WHEN(meta_data_extent, key.given, true, true),
+    RAW(meta_data_extent, key.bytes));
 static FIELDS(meta_data_extent,
     PART(meta_data_extent, extent, extent),
     UINT(meta_data_extent, offset),
     UINT(meta_data_extent, length),
-    UINT(meta_data_extent, object_offset));
+    UINT(meta_data_extent, object_offset),
+    WHEN(meta_data_extent, extent.transform.kind, TRANSFORM_SEALED, TRANSFORM_SEALED),
+    SAME(data_extent_seal));
 static FIELDS(meta_object_reply,
     U8(meta_object_reply, outcome, 0, META_INVALID),
     UINT(meta_object_reply, index),

@@ -37,6 +37,8 @@ struct data_repair_hook {
     void (*suspect)(struct data_repair_hook *hook, const struct extent *extent, unsigned shard, enum errc why);
 };
 
+struct key_service; /* gateway/keys/key_service.h */
+
 struct data_store {
     struct env *env;
     struct data_config config;
@@ -46,6 +48,7 @@ struct data_store {
     struct data_budget write_budget, read_budget;
     struct data_budget small_read_budget; /* of pieces up to SMALL_READ_BYTES: they do not queue behind large downloads */
     struct data_repair_hook *repair; /* may be NULL */
+    struct key_service *keys;        /* NULL in a process without the cluster's secret */
     /* A call to a disk has failed, for the log; on the caller's executor. May be NULL. */
     void (*shard_failed)(void *data, struct disk_id disk, const struct rpc_call *call);
     void *shard_failed_data;

@@ -159,7 +159,7 @@ static void result_fill(struct object_writer *writer)
         for (uint32_t i = 0; i < writer->extent_count; i++) {
             uint64_t revision = extent_writer_map_revision(writer->writers[i]);
             writer->extents[i] = *extent_writer_extent(writer->writers[i]);
-            writer->refs[i] = (struct extent_ref){ writer->extents[i].id, 0, writer->extents[i].logical_bytes };
+            writer->refs[i] = (struct extent_ref){ .extent = writer->extents[i].id, .length = writer->extents[i].logical_bytes };
             result->map_revision = revision < result->map_revision ? revision : result->map_revision;
             if (load_be64(writer->extents[i].id.bytes) != result->session) {
                 result->status = error_set(&result->error, ERRC_UNAVAILABLE, "the session ended during a write");

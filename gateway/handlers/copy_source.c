@@ -145,7 +145,7 @@ static void source_gathered(struct request *r, struct copy_source *source)
     uint64_t total = 0;
     for (uint32_t i = 0; i < source->extent_count; i++) {
         const struct meta_data_extent *extent = &source->extents[i];
-        source->refs[i] = (struct extent_ref){ extent->extent.id, extent->offset, extent->length };
+        source->refs[i] = (struct extent_ref){ .extent = extent->extent.id, .offset = extent->offset, .length = extent->length };
         total += extent->length;
     }
     if (total != source->range.len) {

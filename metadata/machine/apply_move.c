@@ -8,11 +8,11 @@
 
 /*
  * Writes `refs`, which begin at byte `base` of the object, to `moved` with the new extent in the place of the command's offset.
- * STALE: no reference begins there and has the extent's length.
+ * STALE: no reference begins there and has the extent's length. A sealed extent has the whole units that hold the reference's bytes.
  */
 static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd, struct slice refs, uint64_t base, struct enc *moved)
 {
-    const struct extent_ref new_ref = { cmd->extents[0].id, 0, cmd->extents[0].logical_bytes };
+    const struct extent *extent = &cmd->extents[0];
     struct dec dec = dec_of(refs);
     struct extent_ref ref = { .length = 0 };
     size_t at = 0;
@@ -23,7 +23,11 @@ static enum errc refs_move(struct apply *a, const struct meta_version_move *cmd,
     if (dec.failed) {
         return record_error(a->e, ERRC_CORRUPT, "references");
     }
-    if (base - ref.length != cmd->offset || ref.length != new_ref.length || ref.length == 0) {
+    const bool is_sealed = extent->transform.kind == TRANSFORM_SEALED;
+    const struct extent_ref new_ref = { extent->id, is_sealed ? ref.offset % SEALED_TEXT_BYTES : 0, ref.length, ref.key };
+    const uint64_t end = new_ref.offset + new_ref.length;
+    if (base - ref.length != cmd->offset || ref.length == 0 || extent->logical_bytes < end ||
+        extent->logical_bytes - end >= (is_sealed ? SEALED_TEXT_BYTES : 1)) {
         apply_outcome(a, META_STALE);
         return ERRC_OK;
     }

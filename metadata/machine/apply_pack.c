@@ -37,7 +37,7 @@ static enum errc object_pack(struct apply *a, const struct meta_objects_pack *cm
     ASSERT(use->ref_count < cmd->count); /* refs has so many places */
     struct enc encoded = ENC_INIT;
     struct extent_ref *ref = &refs[use->ref_count++];
-    *ref = (struct extent_ref){ cmd->extent.id, object->offset, object->length };
+    *ref = (struct extent_ref){ .extent = cmd->extent.id, .offset = object->offset, .length = object->length };
     use->size += object->length;
     record_refs_encode(&encoded, 1, ref);
     body.data_kind = META_DATA_EXTENTS;

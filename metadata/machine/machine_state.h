@@ -256,6 +256,7 @@ MUST_CHECK enum errc apply_bucket_user(struct apply *a, const struct meta_bucket
 MUST_CHECK enum errc apply_usage_put(struct apply *a, const struct meta_usage_put *cmd);
 MUST_CHECK enum errc apply_version_copy(struct apply *a, const struct meta_version_copy *cmd);
 MUST_CHECK enum errc apply_version_move(struct apply *a, const struct meta_version_move *cmd);
+MUST_CHECK enum errc apply_version_rewrap(struct apply *a, const struct meta_version_rewrap *cmd);
 
 /* ---- apply_expire.c ---- */
 MUST_CHECK enum errc apply_version_expire(struct apply *a, const struct meta_version_expire *cmd);

@@ -126,9 +126,10 @@ static enum errc body_read(struct object_read *o)
     return ERRC_OK;
 }
 
-/* Adds the references of a stretch of the object that begins at `base`; stops when the reply is full. */
-static enum errc refs_read(struct object_read *o, struct slice refs, uint64_t base)
+/* Adds the references of the object, or of its part that begins at `base`; stops when the reply is full. */
+static enum errc refs_read(struct object_read *o, struct slice refs, uint16_t part_number, uint64_t base)
 {
+    const uint64_t part_offset = base;
     struct dec dec = dec_of(refs);
     while (dec_left(&dec) > 0 && base < o->end && o->reply.extent_count < READ_EXTENTS_MAX) {
         struct extent_ref ref;
@@ -154,6 +155,9 @@ static enum errc refs_read(struct object_read *o, struct slice refs, uint64_t ba
             data->offset = ref.offset + skip;
             data->object_offset = base + skip;
             data->length = until - data->object_offset;
+            data->part_number = part_number;
+            data->part_offset = part_offset;
+            data->key = ref.key;
             o->reply.extent_count++;
             o->reply.extents_until = until;
         }
@@ -198,7 +202,7 @@ enum errc read_object_part(struct object_read *o, const struct meta_part_ref *pa
         }
         return ERRC_OK;
     }
-    rc = refs_read(o, manifest.refs, base);
+    rc = refs_read(o, manifest.refs, part->number, base);
     *ret_more = o->reply.extent_count < READ_EXTENTS_MAX;
     return rc;
 }
@@ -328,7 +332,7 @@ static enum errc data_read(struct object_read *o)
         inline_read(o, bytes, 0);
         return ERRC_OK;
     case META_DATA_EXTENTS:
-        return refs_read(o, o->body.refs, 0);
+        return refs_read(o, o->body.refs, 0, 0);
     case META_DATA_PARTS:
         return parts_read(o);
     default:
@@ -349,6 +353,10 @@ static enum errc content_read(struct object_read *o)
     enum errc rc = body_read(o);
     if (rc == ERRC_OK) {
         rc = part_select(o);
+    }
+    if (rc == ERRC_OK && size <= INLINE_BYTES_MAX && meta_is_envelope(o->body.user_metadata)) { /* one tag may cover it all */
+        o->first = 0;
+        o->end = size;
     }
     if (rc == ERRC_OK && o->reply.outcome == META_OK && data) {
         rc = data_read(o);

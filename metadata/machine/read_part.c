@@ -15,6 +15,7 @@
 struct part_found {
     struct meta_part_ref ref;
     uint8_t checksum_algorithm; /* of ref.checksum */
+    struct slice user_metadata; /* of the upload or version */
 };
 
 /* ---- an upload under way ---- */
@@ -39,6 +40,7 @@ static enum errc upload_read(struct object_read *o, struct part_found *ret)
     o->reply.row.etag = SLICE_EMPTY; /* who began it */
     o->reply.row.seq = 0;
     o->reply.attributes = upload.attributes;
+    ret->user_metadata = upload.user_metadata;
     key_of_upload(&key, TABLE_PART, o->reply.bucket.id, r->query->upload_id);
     key_u16(&key, r->query->part_number);
     rc = read_get(r, &key, &r->body);
@@ -54,7 +56,8 @@ static enum errc upload_read(struct object_read *o, struct part_found *ret)
     if (rc != ERRC_OK) {
         return record_error(r->e, rc, "a part");
     }
-    ret->ref = (struct meta_part_ref){ .size = part.part.size, .etag_md5 = part.part.etag_md5, .checksum = part.part.checksum.value };
+    ret->ref = (struct meta_part_ref){ .number = part.part.number, .size = part.part.size, .etag_md5 = part.part.etag_md5,
+                                       .checksum = part.part.checksum.value };
     memcpy(ret->ref.part_id, part.part_id, sizeof(ret->ref.part_id));
     ret->checksum_algorithm = part.part.checksum.algorithm;
     o->reply.row.mtime_ms = part.part.mtime_ms;
@@ -122,6 +125,7 @@ static enum errc listed_part_read(struct object_read *o, struct part_found *ret)
         if (rc == ERRC_OK && ret->ref.number == r->query->part_number) {
             o->reply.outcome = META_OK;
             ret->checksum_algorithm = o->body.checksum.algorithm;
+            ret->user_metadata = o->body.user_metadata;
         }
     }
     return rc == ERRC_CORRUPT ? record_error(r->e, rc, "a part list") : rc;
@@ -169,6 +173,7 @@ static enum errc part_answer(struct object_read *o, const struct part_found *par
     }
     reply->row.size = part->ref.size;
     reply->part_size = part->ref.size;
+    reply->body.user_metadata = meta_is_envelope(part->user_metadata) ? part->user_metadata : SLICE_EMPTY;
     reply->body.checksum.algorithm = CHECKSUM_MD5;
     enum errc rc = copy(r, part->ref.etag_md5, &reply->body.checksum.value);
     if (rc == ERRC_OK && part->ref.checksum.len > 0) {

@@ -71,6 +71,9 @@ struct server_options {
     const char *minio_admin;         /* likewise */
     const char *bucket_defaults;     /* "classic" or "aws" */
     const char *bucket_etag;         /* "md5" or "opaque" */
+    const char *encryption;          /* "on" or "off" */
+    const char *trusted_proxies;     /* ranges; NULL: none */
+    uint32_t key_cache_s;
     const char *metadata_reads;      /* "auto", "leader" or "spread" */
     const char *domains[SERVER_DOMAINS_MAX];
     unsigned domain_count;

@@ -270,7 +270,8 @@ static enum errc object_commit(struct salvage_walk *walk, const struct salvage_o
     for (size_t i = 0; i < object->count; i++) {
         extents[i] = walk->extents[object->first + i].extent;
         uint64_t left = command->object_put.row.size - walk->extents[object->first + i].offset;
-        refs[i] = (struct extent_ref){ extents[i].id, 0, left < extents[i].logical_bytes ? left : extents[i].logical_bytes };
+        refs[i] =
+            (struct extent_ref){ .extent = extents[i].id, .length = left < extents[i].logical_bytes ? left : extents[i].logical_bytes };
     }
     struct meta_object_put *put = &command->object_put;
     put->session = walk->extents[object->first].session;

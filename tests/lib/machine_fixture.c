@@ -265,7 +265,7 @@ struct meta_result fixture_upload_part(struct fixture *f, const struct fixture_u
     struct extent_ref *refs = arena_zalloc(&f->arena, extents * sizeof(*refs));
     for (uint32_t i = 0; i < extents; i++) {
         list[i] = fixture_extent(f, FIXTURE_EXTENT_BYTES);
-        refs[i] = (struct extent_ref){ list[i].id, 0, FIXTURE_EXTENT_BYTES };
+        refs[i] = (struct extent_ref){ .extent = list[i].id, .length = FIXTURE_EXTENT_BYTES };
     }
     cmd.upload_part = (struct meta_upload_part){
         .bucket_id = upload->bucket, .key = slice_str(upload->key), .session = f->session, .number = number,

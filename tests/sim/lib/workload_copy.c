@@ -117,7 +117,8 @@ static void source_take(struct workload_client *c, const struct meta_object_repl
     copy->inline_bytes = (uint8_t *)mem_strndup((const char *)reply->inline_bytes.data, reply->inline_bytes.len);
     for (uint32_t i = 0; i < reply->extent_count; i++) {
         const struct meta_data_extent *extent = &reply->extents[i];
-        copy->refs[copy->ref_count++] = (struct extent_ref){ extent->extent.id, extent->offset, extent->length };
+        copy->refs[copy->ref_count++] =
+            (struct extent_ref){ .extent = extent->extent.id, .offset = extent->offset, .length = extent->length };
     }
 }
 

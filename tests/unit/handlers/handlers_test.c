@@ -668,7 +668,7 @@ static void large_object_make(const char *from, const char *key, uint32_t copies
     assert_int_equal(reply.extent_count, 1);
     struct extent_ref *refs = arena_zalloc(&arena, copies * sizeof(*refs));
     for (uint32_t i = 0; i < copies; i++) {
-        refs[i] = (struct extent_ref){ reply.extents[0].extent.id, 0, reply.row.size };
+        refs[i] = (struct extent_ref){ .extent = reply.extents[0].extent.id, .length = reply.row.size };
     }
     struct meta_command put = { .type = META_CMD_OBJECT_PUT };
     put.object_put = (struct meta_object_put){

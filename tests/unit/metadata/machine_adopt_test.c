@@ -36,7 +36,7 @@ static void lost_open(struct lost *l, enum meta_versioning versioning)
     for (unsigned i = 0; i < LOST; i++) {
         struct meta_command *command = &l->commands[i];
         l->extents[i] = fixture_extent(&l->f, BYTES);
-        l->refs[i] = (struct extent_ref){ l->extents[i].id, 0, BYTES };
+        l->refs[i] = (struct extent_ref){ .extent = l->extents[i].id, .length = BYTES };
         *command = fixture_put_inline(&l->f, l->bucket, slice_str("k"), slice_of(bytes, BYTES));
         command->type = META_CMD_VERSION_ADOPT;
         if (i % 2 == 0) {

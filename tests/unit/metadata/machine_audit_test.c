@@ -77,7 +77,7 @@ static int open_world(void **state)
         char name[8] = { 'k', (char)('a' + i), '\0' };
         w.extents[i] = fixture_extent(&w.f, 1000000);
         w.extents[i].missing = i % 3 == 0 ? 1u << i % 6 : 0;
-        struct extent_ref ref = { w.extents[i].id, 0, 1000000 };
+        struct extent_ref ref = { .extent = w.extents[i].id, .length = 1000000 };
         struct meta_command cmd = fixture_put_inline(&w.f, w.bucket, slice_str(name), SLICE_EMPTY);
         cmd.object_put.row.size = 1000000;
         cmd.object_put.body = (struct meta_body){ .data_kind = META_DATA_EXTENTS, .ref_count = 1, .refs = &ref };

@@ -136,7 +136,7 @@ static struct meta_version_ref put_nonce(struct shared *s, const char *key)
 static struct meta_version_ref put_extent(struct shared *s, uint64_t bytes)
 {
     struct extent extent = fixture_extent(&s->f, bytes);
-    struct extent_ref ref = { extent.id, 0, bytes };
+    struct extent_ref ref = { .extent = extent.id, .length = bytes };
     struct meta_command cmd = fixture_put_inline(&s->f, s->bucket, slice_str("extent"), SLICE_EMPTY);
     cmd.object_put.body = (struct meta_body){ .data_kind = META_DATA_EXTENTS, .ref_count = 1, .refs = &ref };
     cmd.object_put.session = s->f.session;

@@ -36,7 +36,7 @@ static struct meta_command put_extents(struct fixture *f, uint64_t bucket, const
 
 static struct extent_ref whole(const struct extent *extent)
 {
-    return (struct extent_ref){ extent->id, 0, extent->logical_bytes };
+    return (struct extent_ref){ .extent = extent->id, .length = extent->logical_bytes };
 }
 
 static struct meta_extent_reply extent_get(struct fixture *f, struct extent_id id)
@@ -122,7 +122,7 @@ static void copies_share(void **state)
     struct extent_ref ref = whole(&extent);
     struct meta_command cmd = put_extents(&f, b, "a", 1, &extent, 1, &ref);
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_OK);
-    struct extent_ref range = { extent.id, 500, 100 };
+    struct extent_ref range = { .extent = extent.id, .offset = 500, .length = 100 };
     cmd = put_extents(&f, b, "b", 0, NULL, 1, &range);
     cmd.object_put.session = 0;
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_OK);
@@ -158,7 +158,7 @@ static void refused_puts_leave_nothing(void **state)
     cmd = good;
     cmd.object_put.session = f.session + 1;
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_STALE);
-    struct extent_ref beyond = { extent.id, 1, BYTES };
+    struct extent_ref beyond = { .extent = extent.id, .offset = 1, .length = BYTES };
     cmd = put_extents(&f, b, "k", 1, &extent, 1, &beyond);
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_INVALID);
     struct extent two[2] = { extent, fixture_extent(&f, BYTES) };
@@ -256,7 +256,7 @@ static void adopted(void **state)
     assert_int_equal(machine_rebuilt(f.machine, f.index + 100, 0, &e), ERRC_OK);
     f.index += 100;
     struct meta_command older = adopt;
-    struct extent_ref none = { late.id, 0, BYTES };
+    struct extent_ref none = { .extent = late.id, .length = BYTES };
     older.object_put.row.mtime_ms--;
     older.object_put.extents = &late;
     older.object_put.body.refs = &none;
@@ -659,7 +659,7 @@ static void ranges_join_extents(void **state)
     struct extent_ref refs[40];
     for (unsigned i = 0; i < 40; i++) {
         extents[i] = fixture_extent(&f, 1000);
-        refs[i] = (struct extent_ref){ extents[i].id, 100, 100 };
+        refs[i] = (struct extent_ref){ .extent = extents[i].id, .offset = 100, .length = 100 };
     }
     struct meta_command cmd = put_extents(&f, b, "k", 40, extents, 40, refs);
     assert_int_equal(fixture_apply(&f, &cmd).outcome, META_OK);

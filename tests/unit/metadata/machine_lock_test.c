@@ -470,7 +470,7 @@ static void rebuild(struct fixture *f)
 static struct meta_command adopt_command(struct fixture *f, uint64_t bucket, struct extent *extent, struct extent_ref *ref)
 {
     *extent = fixture_extent(f, 100);
-    *ref = (struct extent_ref){ extent->id, 0, 100 };
+    *ref = (struct extent_ref){ .extent = extent->id, .length = 100 };
     struct meta_command adopt = fixture_put_inline(f, bucket, slice_str("k"), SLICE_EMPTY);
     adopt.type = META_CMD_OBJECT_ADOPT;
     adopt.object_put.row.size = 100;

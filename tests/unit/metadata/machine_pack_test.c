@@ -138,7 +138,7 @@ static void refused(void **state)
 
     /* A copy may not share: it would keep the extent from being emptied. */
     const struct meta_object_reply source = read_object(&p, "b");
-    const struct extent_ref ref = { source.extents[0].extent.id, source.extents[0].offset, OBJECT_BYTES };
+    const struct extent_ref ref = { .extent = source.extents[0].extent.id, .offset = source.extents[0].offset, .length = OBJECT_BYTES };
     struct meta_command copy = fixture_put_inline(&p.f, p.bucket, slice_str("copy"), SLICE_EMPTY);
     copy.object_put.row.size = OBJECT_BYTES;
     copy.object_put.body.data_kind = META_DATA_EXTENTS;

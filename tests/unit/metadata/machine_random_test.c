@@ -141,7 +141,7 @@ static void op_put_extent(struct model *m)
     struct extent extent = fixture_extent(&m->f, 1 + below(m, 5000000));
     extent.missing = below(m, 4) == 0 ? 1u << below(m, 6) : 0;
     extent.class_k = (uint8_t)(4 + below(m, 2));
-    struct extent_ref ref = { extent.id, 0, extent.logical_bytes };
+    struct extent_ref ref = { .extent = extent.id, .length = extent.logical_bytes };
     struct meta_command cmd = fixture_put_inline(&m->f, m->bucket, key_at(m, key), SLICE_EMPTY);
     struct meta_object_put *put = &cmd.object_put;
     put->body = (struct meta_body){ .data_kind = META_DATA_EXTENTS, .ref_count = 1, .refs = &ref };
@@ -151,7 +151,7 @@ static void op_put_extent(struct model *m)
     unsigned source = m->count > 0 ? below(m, m->count) : 0;
     const struct version *shared = &m->versions[source];
     if (m->count > 0 && shared->live && !extent_id_is_zero(shared->extent)) {
-        ref = (struct extent_ref){ shared->extent, 0, shared->size };
+        ref = (struct extent_ref){ .extent = shared->extent, .length = shared->size };
         put->extent_count = 0;
     }
     put->row.size = ref.length;

@@ -177,7 +177,7 @@ static void op_put(struct storm *s)
     if (below(s, 2) == 0) {
         for (uint32_t i = 0; i < count; i++) {
             extents[i] = fixture_extent(&s->f, 100);
-            refs[i] = (struct extent_ref){ extents[i].id, 0, 100 };
+            refs[i] = (struct extent_ref){ .extent = extents[i].id, .length = 100 };
             s->extents[below(s, KNOWN)] = extents[i].id;
         }
         put->body = (struct meta_body){ .data_kind = META_DATA_EXTENTS, .ref_count = count, .refs = refs };
@@ -243,7 +243,7 @@ static void op_part(struct storm *s)
     static const uint8_t md5[16] = { 7 };
     const struct known_upload *upload = &s->uploads[below(s, KNOWN)];
     struct extent extent = fixture_extent(&s->f, 100);
-    struct extent_ref ref = { extent.id, 0, 100 };
+    struct extent_ref ref = { .extent = extent.id, .length = 100 };
     struct meta_command cmd = { .type = META_CMD_UPLOAD_PART };
     cmd.upload_part = (struct meta_upload_part){
         .bucket_id = upload->bucket, .key = slice_str(keys[upload->key]), .session = s->f.session, .size = 100,

@@ -45,7 +45,7 @@ static struct meta_result part_put(struct fixture *f, struct upload *upload, uin
     struct extent_ref *refs = arena_zalloc(&f->arena, (extents + 1) * sizeof(*refs));
     for (uint32_t i = 0; i < extents; i++) {
         list[i] = fixture_extent(f, PART_BYTES);
-        refs[i] = (struct extent_ref){ list[i].id, 0, PART_BYTES };
+        refs[i] = (struct extent_ref){ .extent = list[i].id, .length = PART_BYTES };
     }
     cmd.upload_part = (struct meta_upload_part){
         .bucket_id = upload->bucket, .key = slice_str(upload->key), .session = f->session, .number = number,
@@ -361,7 +361,7 @@ static struct meta_result put_streamed(struct fixture *f, uint64_t bucket, const
     struct extent_ref refs[STREAMED];
     for (uint32_t i = 0; i < STREAMED; i++) {
         list[i] = fixture_extent(f, PART_BYTES);
-        refs[i] = (struct extent_ref){ list[i].id, 0, PART_BYTES };
+        refs[i] = (struct extent_ref){ .extent = list[i].id, .length = PART_BYTES };
     }
     struct meta_command cmd = fixture_put_inline(f, bucket, slice_str(key), SLICE_EMPTY);
     cmd.object_put.row.size = (uint64_t)STREAMED * PART_BYTES;

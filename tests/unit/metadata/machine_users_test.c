@@ -49,7 +49,7 @@ static const char *users_of(struct world *w, unsigned first, unsigned count)
 
 static void object_put(struct world *w, const char *name, unsigned extent)
 {
-    struct extent_ref ref = { w->extents[extent].id, 0, BYTES };
+    struct extent_ref ref = { .extent = w->extents[extent].id, .length = BYTES };
     struct meta_command cmd = fixture_put_inline(&w->f, w->bucket, slice_str(name), SLICE_EMPTY);
     cmd.object_put.row.size = BYTES;
     cmd.object_put.body = (struct meta_body){ .data_kind = META_DATA_EXTENTS, .ref_count = 1, .refs = &ref };
@@ -62,7 +62,7 @@ static void object_put(struct world *w, const char *name, unsigned extent)
 /* An upload of one part, completed or not. */
 static void upload_put(struct world *w, const char *name, unsigned extent, bool complete)
 {
-    struct extent_ref ref = { w->extents[extent].id, 0, BYTES };
+    struct extent_ref ref = { .extent = w->extents[extent].id, .length = BYTES };
     const struct slice etag = slice_str("0123456789abcdef");
     struct meta_command create = { .type = META_CMD_UPLOAD_CREATE };
     struct meta_command part = { .type = META_CMD_UPLOAD_PART };
