@@ -64,7 +64,7 @@ cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io ca
 cairn_module(cairn_apply FOLDERS tools/apply LINK cairn_tools PkgConfig::YAML)
 cairn_module(cairn_top FOLDERS tools/top LINK cairn_tools PkgConfig::NCURSES)
 cairn_module(cairn_server FOLDERS server server/files server/users server/replication server/cluster server/proof server/admin server/minio
-                                  server/site server/federation server/iam server/start
+                                  server/site server/federation server/kms server/iam server/start
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 
 # What `cairn support dashboards` writes.

@@ -229,6 +229,7 @@ static enum errc step_init_voter(struct server *server, struct error *e)
     server->class_k = server->options.has_erasure ? server->options.erasure_k : CLASS_K_DEFAULT;
     server->class_m = server->options.has_erasure ? server->options.erasure_m : CLASS_M_DEFAULT;
     enum errc rc = cluster_voter_open(server, true, e);
+    rc = rc == ERRC_OK ? server_level_settle(server, e) : rc; /* a new cluster can encrypt from its first request on */
     rc = rc == ERRC_OK ? server_class_record(server, e) : rc;
     rc = rc == ERRC_OK ? step_voter_register(server, e) : rc;
     return rc == ERRC_OK ? process_identity_write(server->env, server->options.data, &server->cluster->identity, e) : rc;

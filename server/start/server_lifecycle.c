@@ -20,6 +20,7 @@
 #include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/files/first_start.h"
+#include "server/kms/kms.h"
 #include "server/proof/disk_logs.h"
 #include "server/server.h"
 #include "server/site/site_link.h"
@@ -292,6 +293,7 @@ enum errc server_step_session(struct server *server, struct error *e)
     data_store_init(&server->store, server->env, &data, &server->meta, server->session, server->map);
     server->store.shard_failed = on_shard_failed;
     server->store.shard_failed_data = server;
+    kms_start(server);
     struct session_call call = { .session = server->session };
     waiter_init(&call.waiter);
     wait_run(server->completions, session_open_there, &call);
@@ -478,6 +480,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     server_journal_stop(atomic_exchange(&server->journal, NULL));
     stop_watch_step(watch, "repair, collection and scrubs");
     background_stop(background);
+    stop_watch_step(watch, "calls to key services");
+    kms_stop(server);
     server_identities_stop(server);
     stop_watch_step(watch, "the end of the session");
     if (server->session != NULL) {
