@@ -1,0 +1,47 @@
+/*
+ * service_http - JSON over HTTP to one key service, on connections that are kept. No redirect is followed and no proxy is used.
+ *
+ * Thread: any that may wait, several at once.
+ */
+#ifndef SERVER_KMS_SERVICE_HTTP_H
+#define SERVER_KMS_SERVICE_HTTP_H
+
+#include "common/base/codec.h"
+#include "common/base/error.h"
+
+#include <jansson.h>
+#include <stdatomic.h>
+
+#define SERVICE_HEADERS_MAX 4
+
+struct service_http;
+
+/* Texts are copied. */
+struct service_place {
+    const char *url;                     /* http(s)://HOST[:PORT] */
+    const char *ca_file;                 /* NULL: the system's authorities */
+    const char *forbidden;               /* --forbid-targets; NULL: none */
+    const atomic_uint_fast64_t *end_ns;  /* borrowed; once it is not 0 no call goes on for long beyond it. May be NULL */
+};
+
+struct service_ask {
+    const char *path;
+    json_t *body;                        /* taken; NULL: a GET */
+    const char *headers[SERVICE_HEADERS_MAX]; /* "Name: value", or NULL */
+    const char *sigv4, *access_key, *secret_key; /* "aws:amz:REGION:SERVICE"; NULL: not signed */
+    uint64_t deadline_ns;                /* env_now_ns base */
+};
+
+struct service_http *service_http_create(const struct service_place *place);
+void service_http_destroy(struct service_http *http); /* NULL is fine */
+
+/* *ret_json: given; NULL where the answer is none. UNAVAILABLE: no answer came. */
+MUST_CHECK enum errc service_http_ask(struct service_http *http, const struct service_ask *ask, long *ret_status, json_t **ret_json,
+                                      struct error *e);
+
+json_t *base64_json(struct slice bytes);
+bool base64_of_json(const json_t *text, struct enc *out); /* appends; false: it is no such text */
+void secret_json_free(json_t *json); /* wipes its texts, which nobody else has, first; NULL is fine */
+void secret_enc_free(struct enc *bytes);
+
+#endif
