@@ -23,6 +23,7 @@ struct aead {
 #endif
     EVP_CIPHER_CTX *evp; /* NULL: it is intel-ipsec-mb's */
     enum aead_way way;
+    bool is_256;
 };
 
 /* ---- intel-ipsec-mb ---- */
@@ -49,30 +50,26 @@ static bool has_vaes(void)
 
 static void vaes_key(struct aead *aead, const uint8_t *key)
 {
-    IMB_AES128_GCM_PRE(manager, key, &aead->key);
+    (aead->is_256 ? manager->gcm256_pre : manager->gcm128_pre)(key, &aead->key);
 }
 
 static void vaes_begin(struct aead *aead, const uint8_t *nonce, struct slice associated)
 {
-    IMB_AES128_GCM_INIT(manager, &aead->key, &aead->message, nonce, associated.data, associated.len);
+    (aead->is_256 ? manager->gcm256_init : manager->gcm128_init)(&aead->key, &aead->message, nonce, associated.data, associated.len);
 }
 
 static void vaes_update(struct aead *aead, struct slice bytes, uint8_t *target)
 {
-    if (aead->way == AEAD_SEAL) {
-        IMB_AES128_GCM_ENC_UPDATE(manager, &aead->key, &aead->message, target, bytes.data, bytes.len);
-    } else {
-        IMB_AES128_GCM_DEC_UPDATE(manager, &aead->key, &aead->message, target, bytes.data, bytes.len);
-    }
+    aes_gcm_enc_dec_update_t seal = aead->is_256 ? manager->gcm256_enc_update : manager->gcm128_enc_update;
+    aes_gcm_enc_dec_update_t open = aead->is_256 ? manager->gcm256_dec_update : manager->gcm128_dec_update;
+    (aead->way == AEAD_SEAL ? seal : open)(&aead->key, &aead->message, target, bytes.data, bytes.len);
 }
 
 static void vaes_end(struct aead *aead, uint8_t *ret_tag)
 {
-    if (aead->way == AEAD_SEAL) {
-        IMB_AES128_GCM_ENC_FINALIZE(manager, &aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
-    } else {
-        IMB_AES128_GCM_DEC_FINALIZE(manager, &aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
-    }
+    aes_gcm_enc_dec_finalize_t seal = aead->is_256 ? manager->gcm256_enc_finalize : manager->gcm128_enc_finalize;
+    aes_gcm_enc_dec_finalize_t open = aead->is_256 ? manager->gcm256_dec_finalize : manager->gcm128_dec_finalize;
+    (aead->way == AEAD_SEAL ? seal : open)(&aead->key, &aead->message, ret_tag, AEAD_TAG_BYTES);
 }
 #else
 #define has_vaes() false
@@ -112,13 +109,14 @@ struct aead *aead_new(enum aead_kind kind, enum aead_way way, const uint8_t *key
     struct aead *aead = mem_aligned(_Alignof(struct aead), sizeof(*aead));
     aead->way = way;
     aead->evp = NULL;
-    if (kind == AEAD_AES_128_GCM && has_vaes()) {
+    aead->is_256 = kind == AEAD_AES_256_GCM;
+    if (kind != AEAD_CHACHA20_POLY1305 && has_vaes()) {
         vaes_key(aead, key);
         return aead;
     }
     aead->evp = EVP_CIPHER_CTX_new();
     ASSERT(aead->evp != NULL);
-    const EVP_CIPHER *cipher = kind == AEAD_AES_128_GCM ? EVP_aes_128_gcm() : EVP_chacha20_poly1305();
+    const EVP_CIPHER *cipher = kind == AEAD_AES_128_GCM ? EVP_aes_128_gcm() : aead->is_256 ? EVP_aes_256_gcm() : EVP_chacha20_poly1305();
     int done = EVP_CipherInit_ex(aead->evp, cipher, NULL, key, NULL, way == AEAD_SEAL);
     ASSERT(done == 1);
     return aead;
@@ -188,4 +186,28 @@ bool aead_open_end(struct aead *aead, const uint8_t tag[AEAD_TAG_BYTES])
     }
     memcpy(own, tag, AEAD_TAG_BYTES);
     return EVP_CIPHER_CTX_ctrl(aead->evp, EVP_CTRL_AEAD_SET_TAG, AEAD_TAG_BYTES, own) == 1 && EVP_CipherFinal_ex(aead->evp, own, &len) == 1;
+}
+
+void aead_seal_once(const uint8_t *key, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated, struct slice text, uint8_t *target,
+                    uint8_t ret_tag[AEAD_TAG_BYTES])
+{
+    struct aead *aead = aead_new(AEAD_AES_256_GCM, AEAD_SEAL, key);
+    aead_begin(aead, nonce, associated);
+    aead_update(aead, text, target);
+    aead_seal_end(aead, ret_tag);
+    aead_free(aead);
+}
+
+bool aead_open_once(const uint8_t *key, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated, struct slice sealed,
+                    const uint8_t tag[AEAD_TAG_BYTES], uint8_t *target)
+{
+    struct aead *aead = aead_new(AEAD_AES_256_GCM, AEAD_OPEN, key);
+    aead_begin(aead, nonce, associated);
+    aead_update(aead, sealed, target);
+    const bool holds = aead_open_end(aead, tag);
+    aead_free(aead);
+    if (!holds && sealed.len > 0) {
+        mem_wipe(target, sealed.len);
+    }
+    return holds;
 }

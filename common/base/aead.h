@@ -1,5 +1,5 @@
 /*
- * aead - authenticated encryption of one message after the other under one key: AES-128-GCM or ChaCha20-Poly1305.
+ * aead - authenticated encryption of one message after the other under one key: AES-GCM or ChaCha20-Poly1305.
  *
  *   aead_begin -> aead_update ... -> aead_seal_end or aead_open_end
  *
@@ -19,7 +19,7 @@
 #define AEAD_NONCE_BYTES 12
 #define AEAD_TAG_BYTES 16
 
-enum aead_kind { AEAD_AES_128_GCM, AEAD_CHACHA20_POLY1305 };
+enum aead_kind { AEAD_AES_128_GCM, AEAD_CHACHA20_POLY1305, AEAD_AES_256_GCM };
 enum aead_way { AEAD_SEAL, AEAD_OPEN };
 
 struct aead;
@@ -37,5 +37,11 @@ void aead_begin(struct aead *aead, const uint8_t nonce[AEAD_NONCE_BYTES], struct
 void aead_update(struct aead *aead, struct slice bytes, uint8_t *target);
 void aead_seal_end(struct aead *aead, uint8_t ret_tag[AEAD_TAG_BYTES]);
 MUST_CHECK bool aead_open_end(struct aead *aead, const uint8_t tag[AEAD_TAG_BYTES]);
+
+/* One message in AES-256-GCM. What does not open leaves zeros. */
+void aead_seal_once(const uint8_t *key, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated, struct slice text, uint8_t *target,
+                    uint8_t ret_tag[AEAD_TAG_BYTES]);
+MUST_CHECK bool aead_open_once(const uint8_t *key, const uint8_t nonce[AEAD_NONCE_BYTES], struct slice associated, struct slice sealed,
+                               const uint8_t tag[AEAD_TAG_BYTES], uint8_t *target);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * sealed_box - AES-256-GCM (OpenSSL): bytes that only holders of a key can read, and nobody can change unnoticed.
+ * sealed_box - AES-256-GCM: bytes that only holders of a key can read, and nobody can change unnoticed.
  *
  *   nonce (12) | ciphertext, as long as the text | tag (16)
  *
