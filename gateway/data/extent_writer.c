@@ -4,10 +4,12 @@
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/object_seal.h"
 #include "gateway/data/shard_call.h"
 #include "gateway/data/write_batch.h"
 
 #define ATTEMPTS_MAX 3
+#define CLEAR_BYTES_MAX (256u << 10) /* of one buffer of bytes that wait for their MD5 */
 #define AVOID_MAX (ATTEMPTS_MAX * CODE_SHARDS_MAX)
 
 enum shard_state { SHARD_IDLE, SHARD_OPENING, SHARD_OPEN, SHARD_CLOSING, SHARD_DURABLE, SHARD_FAILED };
@@ -36,7 +38,9 @@ struct extent_writer {
     bool by_put;               /* one SHARD_PUT a shard */
     bool keeps_data;           /* one batch holds it all until the end */
     bool dropped;              /* a batch of this attempt is gone: its data are with its shards alone */
-    uint64_t filled;           /* bytes pushed */
+    uint64_t filled;           /* stored bytes so far */
+    struct aead *sealer;       /* NULL: what is pushed is stored as it is */
+    struct buffer *clear;      /* with a sealer and MD5: takes the next bytes for that */
     bool finishing;            /* footer is given */
     struct enc footer;
     unsigned attempts;
@@ -89,6 +93,12 @@ static void batch_drop(struct extent_writer *writer, struct write_batch *batch)
     write_batch_free(batch);
 }
 
+/* Where in the stream that is hashed the unit or byte at this stored offset begins. */
+static uint64_t hashed_offset(const struct extent_writer *writer, uint64_t stored)
+{
+    return writer->params.md5_first + (writer->sealer != NULL ? sealed_logical_bytes(stored) : stored);
+}
+
 /* Copies into the batch that is filling, and hands on what is new in it, also after a second attempt, to MD5. */
 static size_t batch_fill(struct extent_writer *writer, struct slice bytes)
 {
@@ -97,7 +107,7 @@ static size_t batch_fill(struct extent_writer *writer, struct slice bytes)
     size_t taken = 0;
     enum errc rc = write_batch_fill(batch, writer->filled, bytes, writer->store->config.verify_encode, &taken);
     writer->filled += taken;
-    while (md5 != NULL && md5_feed_added(md5) < writer->params.md5_first + writer->filled) {
+    while (md5 != NULL && writer->sealer == NULL && md5_feed_added(md5) < writer->params.md5_first + writer->filled) {
         uint64_t at = md5_feed_added(md5) - writer->params.md5_first;
         struct buffer *buffer;
         struct slice piece = write_batch_peek(batch, at, &buffer);
@@ -109,17 +119,58 @@ static size_t batch_fill(struct extent_writer *writer, struct slice bytes)
     } else if (write_batch_full(batch)) {
         writer->filling = NULL;
         if (md5 != NULL) { /* those before it, so that they are hashed when their nodes have them */
-            (void)md5_feed_want(md5, writer->params.md5_first + write_batch_begin(batch));
+            (void)md5_feed_want(md5, hashed_offset(writer, write_batch_begin(batch)));
         }
     }
     return taken;
+}
+
+/* The batches have only ciphertext to hash. */
+static void clear_keep(struct extent_writer *writer, struct slice bytes)
+{
+    if (writer->clear == NULL || writer->clear->capacity - writer->clear->len < bytes.len) {
+        uint64_t left = writer->params.bytes - writer->filled;
+        buffer_unref(writer->clear);
+        writer->clear = buffer_new(left < CLEAR_BYTES_MAX ? (size_t)left : CLEAR_BYTES_MAX);
+    }
+    uint8_t *target = writer->clear->data + writer->clear->len;
+    memcpy(target, bytes.data, bytes.len);
+    writer->clear->len += bytes.len;
+    md5_feed_add(writer->params.md5, writer->clear, slice_of(target, bytes.len));
+}
+
+/* Seals some of one unit into the batch that is filling, in which all of that unit lies. */
+static size_t batch_seal(struct extent_writer *writer, struct slice bytes)
+{
+    const uint64_t unit = writer->filled / SEALED_UNIT_BYTES, unit_end = (unit + 1) * SEALED_UNIT_BYTES;
+    const uint64_t text_end = (unit_end < writer->params.bytes ? unit_end : writer->params.bytes) - SEALED_TAG_BYTES;
+    if (writer->filled % SEALED_UNIT_BYTES == 0) {
+        uint8_t nonce[AEAD_NONCE_BYTES];
+        sealed_unit_nonce(&writer->params.transform, unit, nonce);
+        aead_begin(writer->sealer, nonce, SLICE_EMPTY);
+    }
+    bytes.len = bytes.len < text_end - writer->filled ? bytes.len : (size_t)(text_end - writer->filled);
+    uint8_t *target = write_batch_place(writer->filling, writer->filled, &bytes.len);
+    if (writer->params.md5 != NULL) {
+        clear_keep(writer, bytes);
+    }
+    aead_update(writer->sealer, bytes, target);
+    size_t taken = batch_fill(writer, slice_of(target, bytes.len));
+    ASSERT(taken == bytes.len);
+    if (writer->filled == text_end) {
+        uint8_t tag[SEALED_TAG_BYTES];
+        aead_seal_end(writer->sealer, tag);
+        taken = batch_fill(writer, slice_of(tag, sizeof(tag)));
+        ASSERT(taken == sizeof(tag));
+    }
+    return bytes.len;
 }
 
 static bool batch_hashed(const struct extent_writer *writer, const struct write_batch *batch)
 {
     uint64_t end = write_batch_end(batch);
     end = end < writer->params.bytes ? end : writer->params.bytes;
-    return writer->params.md5 == NULL || md5_feed_want(writer->params.md5, writer->params.md5_first + end);
+    return writer->params.md5 == NULL || md5_feed_want(writer->params.md5, hashed_offset(writer, end));
 }
 
 static void batch_add(struct extent_writer *writer, uint64_t budget_bytes)
@@ -263,6 +314,7 @@ static struct shard_header header_of(const struct extent_writer *writer, unsigne
         .extent = writer->extent.id,
         .index = (uint8_t)shard,
         .code = writer->extent.code,
+        .transform = writer->extent.transform,
         .logical_bytes = writer->extent.logical_bytes,
         .stored_bytes = writer->extent.stored_bytes,
         .cell_count = writer->geometry.stripe_count,
@@ -343,7 +395,8 @@ static void writer_place(struct extent_writer *writer)
     }
     struct extent *extent = &writer->extent;
     extent->code = geometry_code(p->bytes, placed.k, placed.m);
-    extent->logical_bytes = p->bytes;
+    extent->transform = p->transform;
+    extent->logical_bytes = p->transform.kind == TRANSFORM_SEALED ? sealed_logical_bytes(p->bytes) : p->bytes;
     extent->stored_bytes = p->bytes;
     extent->group = placed.group;
     writer->map_revision = placed.revision;
@@ -677,6 +730,8 @@ struct extent_writer *extent_writer_new(struct data_store *store, const struct e
     struct extent_writer *writer = mem_zalloc(sizeof(*writer));
     writer->store = store;
     writer->params = *params;
+    writer->params.data_key = NULL;
+    writer->sealer = params->data_key != NULL ? aead_new(AEAD_AES_256_GCM, AEAD_SEAL, params->data_key) : NULL;
     list_init(&writer->calls);
     list_init(&writer->batches);
     list_init(&writer->earlier);
@@ -690,8 +745,12 @@ size_t extent_writer_push(struct extent_writer *writer, struct slice bytes)
     bool filled_some = false; /* a batch */
     while (taken < bytes.len && writer->state == EXTENT_FILLING && writer->filled < writer->params.bytes &&
            batch_ready(writer)) {
-        taken += batch_fill(writer, slice_skip(bytes, taken));
+        taken += (writer->sealer != NULL ? batch_seal : batch_fill)(writer, slice_skip(bytes, taken));
         filled_some = filled_some || writer->filling == NULL;
+    }
+    if (writer->filled == writer->params.bytes) { /* the writer lives until the object's end */
+        buffer_unref(writer->clear);
+        writer->clear = NULL;
     }
     if (filled_some) {
         writer_step(writer);
@@ -806,6 +865,8 @@ static void writer_free(struct extent_writer *writer)
         data_budget_give(&writer->store->write_budget, writer->budget_wait.bytes);
     }
     enc_free(&writer->footer);
+    aead_free(writer->sealer);
+    buffer_unref(writer->clear);
     mem_free(writer);
 }
 

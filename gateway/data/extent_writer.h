@@ -10,7 +10,7 @@
  *
  * Thread: its executor. on_change runs there, never inside a call of the owner; the owner then looks at the state.
  * Memory: at most window.limit_bytes of batches, counted in the store's write budget. A batch stays until its nodes have taken
- * it and it is hashed.
+ * it and it is hashed. What is sealed and hashed is kept in clear as long, besides.
  */
 #ifndef GATEWAY_DATA_EXTENT_WRITER_H
 #define GATEWAY_DATA_EXTENT_WRITER_H
@@ -31,7 +31,9 @@ struct extent_writer_params {
     struct executor *executor;
     struct span_context span;      /* of which its calls are parts */
     struct write_window *window;   /* the owner's, outlives the writer */
-    uint64_t bytes;                /* 1..EXTENT_BYTES_MAX */
+    uint64_t bytes;                /* stored: 1..EXTENT_BYTES_MAX */
+    struct extent_transform transform;
+    const uint8_t *data_key;       /* of a sealed one: its logical bytes are pushed, and sealed here. NULL: the stored ones. Not kept */
     uint8_t k, m;                  /* wanted code; a smaller one is taken where disks are missing */
     uint8_t width;                 /* disks of the groups to use: k+m of the bucket's class */
     bool whole_class;              /* UNAVAILABLE rather than a smaller code, or fewer than all shards (rebuild) */

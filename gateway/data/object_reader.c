@@ -18,6 +18,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/data/read_unit.h"
+#include "gateway/data/unit_opener.h"
 
 #define UNIT_BYTES_MAX (2u << 20)     /* data of one unit */
 #define TICK_MS 10
@@ -58,6 +59,8 @@ struct object_reader {
     struct meta_op more_op;
     struct arena more_arena;
     struct list retired;              /* pages of references that units still point into */
+    struct aead *opener;              /* has the data key of the first unit; NULL: not yet */
+    struct buffer *small;             /* gathers all of an object that is one sealed message; NULL: it is none, or has been handed out */
     bool ended;
 };
 
@@ -316,7 +319,7 @@ static const struct meta_data_extent *extent_at_plan(struct object_reader *reade
             break;
         }
         if (reader->planned - here->object_offset < here->length) {
-            if (here->offset > here->extent.stored_bytes || here->length > here->extent.stored_bytes - here->offset) {
+            if (here->offset > here->extent.logical_bytes || here->length > here->extent.logical_bytes - here->offset) {
                 break;
             }
             return here;
@@ -338,16 +341,47 @@ static void unit_plan(struct object_reader *reader, const struct read_unit *unit
     reader->unit_bytes += unit->end - unit->first;
 }
 
+/* What a unit reads of its extent. */
+struct stretch {
+    uint64_t first, length; /* stored */
+    uint64_t logical_bytes; /* of those that were asked for, so many are in it */
+};
+
+/* Sealed bytes are read in whole units, which end where stripes do. */
+static struct stretch stretch_of(const struct extent *extent, uint64_t offset, uint64_t left)
+{
+    if (extent->transform.kind == TRANSFORM_NONE) {
+        uint64_t length = unit_length(&extent->code, offset, left);
+        return (struct stretch){ offset, length, length };
+    }
+    uint64_t first = offset / SEALED_TEXT_BYTES * SEALED_UNIT_BYTES;
+    uint64_t end = (offset + left + SEALED_TEXT_BYTES - 1) / SEALED_TEXT_BYTES * SEALED_UNIT_BYTES;
+    uint64_t length = unit_length(&extent->code, first, (end < extent->stored_bytes ? end : extent->stored_bytes) - first);
+    uint64_t got = sealed_logical_bytes(first + length) - offset;
+    return (struct stretch){ first, length, got < left ? got : left };
+}
+
 /* Whole cells are kept, whatever range was asked for; but not for each of the small objects that share one. */
-static struct unit_cached cached_of(const struct object_reader *reader, const struct meta_data_extent *here, const struct read_unit *unit)
+static struct unit_cached cached_of(const struct object_reader *reader, const struct meta_data_extent *here, const struct stretch *stretch)
 {
     bool is_shared = here->extent.packed > 0;
-    uint64_t first = here->offset + (unit->first - here->object_offset);
     return (struct unit_cached){
         .cache = reader->params.cache, .nonce = reader->params.nonce,
         .kept_first = is_shared ? here->offset : 0, .kept_end = is_shared ? here->offset + here->length : here->extent.stored_bytes,
-        .first = first, .end = first + (unit->end - unit->first),
+        .first = stretch->first, .end = stretch->first + stretch->length,
     };
+}
+
+/* Neither ciphertext leaves for want of a key, nor bytes that no tag covers where there is one. */
+static bool seal_fits(const struct object_reader *reader, const struct extent *extent)
+{
+    const struct object_seal *seal = reader->params.seal;
+    if (extent->transform.kind != TRANSFORM_SEALED) {
+        return seal == NULL || seal->is_small;
+    }
+    bool has_units = extent->code.cell_bytes % SEALED_UNIT_BYTES == 0 ||
+                     extent->stored_bytes <= (uint64_t)extent->code.k * extent->code.cell_bytes;
+    return seal != NULL && !seal->is_small && has_units && extent->stored_bytes == sealed_stored_bytes(extent->logical_bytes);
 }
 
 /* False: nothing more can be planned now. */
@@ -355,6 +389,10 @@ static bool plan_unit(struct object_reader *reader)
 {
     const struct meta_data_extent *here = extent_at_plan(reader);
     if (here == NULL) {
+        return false;
+    }
+    if (!seal_fits(reader, &here->extent)) {
+        reader_fail(reader, ERRC_CORRUPT, "an extent is not sealed as its object is");
         return false;
     }
     struct read_unit *unit = NULL;
@@ -373,12 +411,12 @@ static bool plan_unit(struct object_reader *reader)
     uint64_t in_ref = reader->planned - here->object_offset;
     uint64_t left = here->length - in_ref;
     left = left < reader->end - reader->planned ? left : reader->end - reader->planned;
-    uint64_t length = unit_length(&here->extent.code, here->offset + in_ref, left);
-    read_unit_want_range(unit, here->offset + in_ref, length);
+    const struct stretch stretch = stretch_of(&here->extent, here->offset + in_ref, left);
+    read_unit_want_range(unit, stretch.first, stretch.length);
     unit->first = reader->planned;
-    unit->end = reader->planned + length;
+    unit->end = reader->planned + stretch.logical_bytes;
     if (reader->params.cache != NULL) {
-        unit->cached = cached_of(reader, here, unit);
+        unit->cached = cached_of(reader, here, &stretch);
     }
     unit->budget_bytes = read_unit_bytes(unit);
     struct data_budget *budget = data_store_read_budget(reader->store, unit->budget_bytes);
@@ -461,6 +499,12 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
     reader->params = *params;
     reader->at = reader->planned = params->first;
     reader->end = params->first + params->length;
+    if (params->seal != NULL && params->seal->is_small && params->length > 0) {
+        ASSERT(reader->end <= params->seal->size && params->seal->size <= INLINE_BYTES_MAX);
+        reader->at = reader->planned = 0;
+        reader->end = params->seal->size;
+        reader->small = buffer_new(reader->end);
+    }
     reader->extents_until = params->extents_until;
     list_init(&reader->units);
     list_init(&reader->retired);
@@ -484,20 +528,47 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
     return reader;
 }
 
-/* The stored offset, in its extent, of the byte at reader->at. */
-static uint64_t head_offset(const struct object_reader *reader, const struct read_unit *unit)
-{
-    const struct meta_data_extent *ref = container_of(unit->extent, struct meta_data_extent, extent);
-    return ref->offset + (reader->at - ref->object_offset);
-}
-
 static void head_finish(struct object_reader *reader)
 {
+    aead_free(reader->opener);
+    reader->opener = NULL;
     unit_drop(reader, unit_head(reader));
     reader_plan(reader);
 }
 
-enum errc object_reader_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
+static bool opener_make(struct object_reader *reader, const struct meta_data_extent *ref)
+{
+    uint8_t key[DATA_KEY_BYTES];
+    if (reader->opener == NULL && extent_key_find(&reader->params.seal->key, ref, key)) {
+        reader->opener = aead_new(AEAD_AES_256_GCM, AEAD_OPEN, key);
+        mem_wipe(key, sizeof(key));
+    }
+    return reader->opener != NULL;
+}
+
+/* The next bytes of a unit that is READY. False: they do not open. */
+static bool head_take(struct object_reader *reader, const struct read_unit *head, struct slice *ret_bytes, struct buffer **ret_buffer)
+{
+    const struct meta_data_extent *ref = container_of(head->extent, struct meta_data_extent, extent);
+    const uint64_t offset = ref->offset + (reader->at - ref->object_offset), left = head->end - reader->at;
+    if (ref->extent.transform.kind == TRANSFORM_SEALED) {
+        return opener_make(reader, ref) && unit_open(head, reader->opener, offset, left, ret_bytes, ret_buffer);
+    }
+    struct geometry_piece piece = geometry_piece_at(&head->geometry, offset, left);
+    struct buffer *buffer = NULL;
+    struct slice cell = read_unit_cell(head, piece.cell, piece.stripe, &buffer);
+    *ret_bytes = slice_of(cell.data + piece.offset, piece.length);
+    *ret_buffer = buffer_ref(buffer);
+    return true;
+}
+
+static enum errc seal_fail(struct object_reader *reader)
+{
+    reader_fail(reader, ERRC_CORRUPT, "sealed bytes do not open");
+    return reader->status;
+}
+
+static enum errc piece_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
 {
     ASSERT(!reader->waits || reader->ready_posted);
     reader->waits = false;
@@ -519,17 +590,42 @@ enum errc object_reader_next(struct object_reader *reader, struct slice *ret_byt
         reader->waits = true;
         return ERRC_WOULD_BLOCK;
     }
-    uint64_t left = head->end - reader->at;
-    struct geometry_piece piece = geometry_piece_at(&head->geometry, head_offset(reader, head), left);
-    struct buffer *buffer = NULL;
-    struct slice cell = read_unit_cell(head, piece.cell, piece.stripe, &buffer);
-    *ret_bytes = slice_of(cell.data + piece.offset, piece.length);
-    *ret_buffer = buffer_ref(buffer);
-    reader->at += piece.length;
+    if (!head_take(reader, head, ret_bytes, ret_buffer)) {
+        return seal_fail(reader);
+    }
+    reader->at += ret_bytes->len;
     if (reader->at == head->end) {
         head_finish(reader);
     }
     return ERRC_OK;
+}
+
+static enum errc small_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
+{
+    struct buffer *small = reader->small;
+    while (reader->at < reader->end) {
+        struct slice bytes;
+        struct buffer *buffer;
+        enum errc rc = piece_next(reader, &bytes, &buffer);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        memcpy(small->data + small->len, bytes.data, bytes.len);
+        small->len += bytes.len;
+        buffer_unref(buffer);
+    }
+    if (!small_seal_open(reader->params.seal, buffer_slice(small), small->data)) {
+        return seal_fail(reader);
+    }
+    *ret_bytes = slice_of(small->data + reader->params.first, reader->params.length);
+    *ret_buffer = small;
+    reader->small = NULL;
+    return ERRC_OK;
+}
+
+enum errc object_reader_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
+{
+    return (reader->small != NULL ? small_next : piece_next)(reader, ret_bytes, ret_buffer);
 }
 
 const struct error *object_reader_error(const struct object_reader *reader)
@@ -561,6 +657,8 @@ void object_reader_close(struct object_reader *reader)
     timer_stop(reader->params.executor, &reader->tick_timer);
     timer_stop(reader->params.executor, &reader->pin_timer);
     pin_end(reader);
+    aead_free(reader->opener);
+    buffer_unref(reader->small);
     while (!list_empty(&reader->units)) {
         unit_drop(reader, unit_head(reader));
     }

@@ -9,13 +9,14 @@
  * for some minutes, then UNAVAILABLE, too: nothing else may be freed meanwhile (metadata/README.md, "Sessions").
  *
  * Thread: the executor given at open (serial) calls everything and gets on_ready.
- * Memory: views of the nodes' reply buffers, no copy; counted in the budget.
+ * Memory: views of the nodes' reply buffers, no copy; counted in the budget. What is opened is a copy, of one cell at a time.
  */
 #ifndef GATEWAY_DATA_OBJECT_READER_H
 #define GATEWAY_DATA_OBJECT_READER_H
 
 #include "common/base/span.h"
 #include "gateway/data/data_store.h"
+#include "gateway/data/object_seal.h"
 
 struct edge_cache;
 struct object_reader;
@@ -32,6 +33,7 @@ struct object_reader_params {
     uint64_t extents_until;           /* likewise */
     const struct meta_query *more;    /* how to ask for what lies beyond: type (EXTENTS, PART), bucket_id, key, and what names the version
                                          or part; copied. NULL: the extents cover the range */
+    const struct object_seal *seal;   /* of a sealed version; borrowed. NULL: bytes come as they are stored, and a sealed extent fails */
     struct edge_cache *cache;         /* NULL: none. Only for bytes that go to a client, and are stored nowhere */
     uint64_t nonce;                   /* with a cache: of the version */
     void (*on_ready)(void *data);     /* once after WOULD_BLOCK, never inside a call */

@@ -59,18 +59,23 @@ struct object_writer {
     unsigned slow_seconds;            /* in a row */
 };
 
-static uint64_t open_extent_bytes(uint32_t index)
+static uint64_t extent_bytes_max(const struct object_writer *writer)
+{
+    return writer->params.key != NULL ? SEALED_EXTENT_BYTES_MAX : EXTENT_BYTES_MAX;
+}
+
+static uint64_t open_extent_bytes(const struct object_writer *writer, uint32_t index)
 {
     uint32_t doublings = index / OPEN_EXTENTS_ALIKE;
-    return doublings < 8 ? (uint64_t)OPEN_EXTENT_BYTES_MIN << doublings : EXTENT_BYTES_MAX;
+    return doublings < 8 ? (uint64_t)OPEN_EXTENT_BYTES_MIN << doublings : extent_bytes_max(writer);
 }
 _Static_assert(OPEN_EXTENT_BYTES_MIN << 8 == EXTENT_BYTES_MAX, "they grow up to the size of all others");
 
-static uint64_t open_extent_first(uint32_t index)
+static uint64_t open_extent_first(const struct object_writer *writer, uint32_t index)
 {
     uint64_t first = 0;
     for (uint32_t i = 0; i < index; i++) { /* some hundred at most */
-        first += open_extent_bytes(i);
+        first += open_extent_bytes(writer, i);
     }
     return first;
 }
@@ -78,28 +83,28 @@ static uint64_t open_extent_first(uint32_t index)
 static uint64_t extent_first(const struct object_writer *writer, uint32_t index)
 {
     if (writer->is_open) {
-        return open_extent_first(index);
+        return open_extent_first(writer, index);
     }
-    uint64_t first = (uint64_t)index * EXTENT_BYTES_MAX;
+    uint64_t first = index * extent_bytes_max(writer);
     return first < writer->sure ? first : writer->sure;
 }
 
 static uint64_t extent_bytes_at(const struct object_writer *writer, uint32_t index)
 {
     if (writer->is_open) {
-        return open_extent_bytes(index);
+        return open_extent_bytes(writer, index);
     }
     uint64_t first = extent_first(writer, index);
     uint64_t left = (first < writer->sure ? writer->sure : writer->params.length) - first;
-    return left < EXTENT_BYTES_MAX ? left : EXTENT_BYTES_MAX;
+    return left < extent_bytes_max(writer) ? left : extent_bytes_max(writer);
 }
 
 static uint32_t extent_at(const struct object_writer *writer, uint64_t offset)
 {
     if (writer->is_open) {
-        return offset < open_extent_first(writer->begun) ? writer->begun - 1 : writer->begun;
+        return offset < open_extent_first(writer, writer->begun) ? writer->begun - 1 : writer->begun;
     }
-    return offset < writer->sure ? (uint32_t)(offset / EXTENT_BYTES_MAX) : writer->extent_count - 1;
+    return offset < writer->sure ? (uint32_t)(offset / extent_bytes_max(writer)) : writer->extent_count - 1;
 }
 
 static void writer_wake(struct object_writer *writer)
@@ -263,13 +268,17 @@ uint8_t object_writer_k(const struct data_store *store, uint64_t bytes, uint8_t 
 
 static void extent_begin(struct object_writer *writer)
 {
-    uint32_t index = writer->begun;
+    uint8_t data_key[DATA_KEY_BYTES];
+    const uint32_t index = writer->begun;
+    const uint64_t bytes = extent_bytes_at(writer, index);
+    const uint64_t logical_bytes = writer->params.sealed_as.kind == TRANSFORM_SEALED ? sealed_logical_bytes(bytes) : bytes;
     struct extent_writer_params params = {
         .executor = writer->params.executor,
         .span = writer->params.span,
         .window = &writer->window,
-        .bytes = extent_bytes_at(writer, index),
-        .k = object_writer_k(writer->store, extent_bytes_at(writer, index), writer->params.class_k, writer->params.class_m),
+        .bytes = bytes,
+        .transform = writer->params.sealed_as,
+        .k = object_writer_k(writer->store, logical_bytes, writer->params.class_k, writer->params.class_m),
         .m = writer->params.class_m,
         .width = (uint8_t)(writer->params.class_k + writer->params.class_m),
         .owner = writer->params.owner,
@@ -280,7 +289,15 @@ static void extent_begin(struct object_writer *writer)
     };
     params.owner.session = session_number(writer->store->session);
     params.owner.object_offset += extent_first(writer, index);
+    if (writer->params.key != NULL) {
+        params.bytes = sealed_stored_bytes(bytes);
+        params.transform.kind = TRANSFORM_SEALED;
+        params.data_key = data_key;
+        env_random(writer->store->env, params.transform.key_ref, sizeof(params.transform.key_ref));
+        extent_key_derive(writer->params.key, &params.transform, params.owner.part_number, params.owner.object_offset, data_key);
+    }
     writer->writers[index] = extent_writer_new(writer->store, &params);
+    mem_wipe(data_key, sizeof(data_key));
     writer->begun++;
     if (writer->is_open) { /* the one before is not the last */
         writer->extent_count = writer->begun;
@@ -311,7 +328,7 @@ static void writer_begin(struct object_writer *writer)
         ASSERT(IMPLIES(writer->is_inline, writer->params.md5 == NULL));
         return;
     }
-    uint64_t count = (writer->sure + EXTENT_BYTES_MAX - 1) / EXTENT_BYTES_MAX;
+    uint64_t count = (writer->sure + extent_bytes_max(writer) - 1) / extent_bytes_max(writer);
     if (count + writer->holds > EXTENT_REFS_MAX) {
         writer_fail(writer, ERRC_INVALID, NULL);
         return;
@@ -324,7 +341,7 @@ static void writer_begin(struct object_writer *writer)
 static void open_begin(struct object_writer *writer)
 {
     uint32_t count = 1;
-    while (open_extent_first(count) < writer->params.length) {
+    while (open_extent_first(writer, count) < writer->params.length) {
         count++;
     }
     writer->holds = false;
@@ -341,6 +358,7 @@ struct object_writer *object_writer_open(struct data_store *store, const struct 
     ASSERT(params->class_k >= 1 && params->class_k <= CODE_K_MAX);
     ASSERT(params->class_m <= CODE_M_MAX);
     ASSERT(IMPLIES(params->md5 != NULL, params->slack_bytes == 0));
+    ASSERT(IMPLIES(params->sealed_as.kind != TRANSFORM_NONE, params->key == NULL && params->length <= EXTENT_BYTES_MAX));
     struct object_writer *writer = mem_zalloc(sizeof(*writer));
     writer->store = store;
     writer->params = *params;
@@ -496,7 +514,7 @@ static void open_settle(struct object_writer *writer)
     ASSERT(writer->status != ERRC_OK || writer->held_at == writer->held.len);
     writer->params.length = writer->pushed;
     if (writer->status == ERRC_OK) {
-        writer->filling = open_extent_first(writer->begun) - writer->pushed;
+        writer->filling = open_extent_first(writer, writer->begun) - writer->pushed;
         writer->holds = true; /* there is something to push */
     }
 }

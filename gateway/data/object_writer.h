@@ -19,6 +19,7 @@
 #include "common/base/span.h"
 #include "common/base/md5_feed.h"
 #include "gateway/data/data_store.h"
+#include "gateway/data/object_seal.h"
 
 struct object_writer;
 
@@ -36,6 +37,8 @@ struct object_writer_params {
     uint8_t class_k, class_m;         /* of the bucket, or of the object's storage class */
     struct md5_feed *md5;             /* gets the bytes of a stream without slack that is too large to be inline; NULL: none.
                                          Borrowed; its on_hashed must call object_writer_hashed() */
+    const struct object_key *key;     /* extents are sealed; inline bytes are the caller's to seal. NULL: no. Borrowed */
+    struct extent_transform sealed_as; /* without a key: the bytes are whole units of one sealed extent (sealed_units_of) */
     bool never_inline;                /* parts of uploads: an object then never mixes inline bytes with extents */
     struct extent_owner owner;        /* session and object_offset are filled in; key is copied */
     void (*on_ready)(void *data);     /* after a short push: push again. Also when the stream failed */

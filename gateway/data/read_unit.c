@@ -35,7 +35,7 @@ static enum errc unit_new(struct data_store *store, struct executor *executor, c
     unit->on_change = on_change;
     unit->data = data;
     enum errc rc = geometry_init(&unit->geometry, extent->stored_bytes, &extent->code);
-    if (rc != ERRC_OK || extent->transform.kind != 0) {
+    if (rc != ERRC_OK || extent->transform.kind > TRANSFORM_SEALED) {
         mem_free(unit);
         return rc != ERRC_OK ? ERRC_CORRUPT : ERRC_FORMAT;
     }

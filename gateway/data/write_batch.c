@@ -143,7 +143,10 @@ enum errc write_batch_fill(struct write_batch *batch, uint64_t at, struct slice 
         if (piece.stripe >= batch->first_stripe + batch->stripe_count) {
             break;
         }
-        memcpy(cell_at(batch, piece.cell, piece.stripe) + piece.offset, bytes.data + taken, piece.length);
+        uint8_t *target = cell_at(batch, piece.cell, piece.stripe) + piece.offset;
+        if (target != bytes.data + taken) {
+            memcpy(target, bytes.data + taken, piece.length);
+        }
         taken += piece.length;
         uint64_t in_stripe = (uint64_t)piece.cell * geometry_stripe_cell_bytes(geometry, piece.stripe) + piece.offset +
                              piece.length;
@@ -177,4 +180,12 @@ struct slice write_batch_peek(const struct write_batch *batch, uint64_t at, stru
         *ret_buffer = batch->buffers[piece.cell];
     }
     return slice_of(cell_at(batch, piece.cell, piece.stripe) + piece.offset, piece.length);
+}
+
+uint8_t *write_batch_place(struct write_batch *batch, uint64_t at, size_t *len)
+{
+    struct geometry_piece piece = geometry_piece_at(batch->geometry, at, *len);
+    ASSERT(piece.stripe >= batch->first_stripe && piece.stripe < batch->first_stripe + batch->stripe_count);
+    *len = piece.length;
+    return cell_at(batch, piece.cell, piece.stripe) + piece.offset;
 }

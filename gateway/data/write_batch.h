@@ -39,6 +39,8 @@ void write_batch_free(struct write_batch *batch);
  * Errors  INTERNAL the encoded cells do not decode to themselves (the processor or memory is at fault). */
 MUST_CHECK enum errc write_batch_fill(struct write_batch *batch, uint64_t at, struct slice bytes, bool verify,
                                       size_t *ret_taken);
+/* Where *len bytes from `at` on belong; *len becomes as many as lie together. What is made there is filled without a copy. */
+uint8_t *write_batch_place(struct write_batch *batch, uint64_t at, size_t *len);
 static inline bool write_batch_full(const struct write_batch *batch)
 {
     return batch->stripes_ready == batch->stripe_count;
