@@ -158,6 +158,7 @@ struct bucket_access *bucket_access_create(struct slice bucket, const struct buc
     access->ownership = ownership_of(documents->ownership);
     access->block = public_access_block_parse(documents->public_access);
     arena_init(&access->arena, RULES_KEPT_BYTES);
+    access->has_bad_encryption = !s3_bucket_encryption_parse(documents->encryption, &access->arena, &access->encryption);
     rules_take(access, documents->lifecycle);
     if (documents->tagging.len > 0) {
         tags_take(access, documents->tagging);

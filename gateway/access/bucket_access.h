@@ -1,6 +1,6 @@
 /*
  * bucket_access - what a bucket's documents say about access: policy, ACL, object ownership, public access block, request payment; and
- * which lifecycle rules expire its objects, for answers say so.
+ * which lifecycle rules expire its objects, for answers say so; and how new objects are encrypted.
  *
  * Made once for each revision of a bucket and then only read.
  * Thread: the reference count belongs to one executor.
@@ -11,6 +11,7 @@
 #define GATEWAY_ACCESS_BUCKET_ACCESS_H
 
 #include "gateway/access/policy.h"
+#include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_lifecycle_rules.h"
 
 #include "common/base/codec.h"
@@ -32,7 +33,7 @@ void public_access_block_write(struct enc *out, const struct public_access_block
 struct public_access_block public_access_block_join(const struct public_access_block *a, const struct public_access_block *b);
 
 struct bucket_documents { /* as they are stored; empty: not there */
-    struct slice policy, acl, ownership, public_access, request_payment, lifecycle;
+    struct slice policy, acl, ownership, public_access, request_payment, lifecycle, encryption;
     struct slice tagging; /* only where ABAC is enabled */
 };
 
@@ -47,6 +48,8 @@ struct bucket_access {
     bool requester_pays;
     struct arena arena;          /* of the rules */
     struct lifecycle_rules expiring;
+    struct s3_bucket_encryption encryption;
+    bool has_bad_encryption;     /* a configuration that this program cannot read: nothing is written */
     struct s3_tag *tags;         /* that conditions see; one block with their texts */
     size_t tag_count;
 };

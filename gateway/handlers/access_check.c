@@ -65,6 +65,7 @@ struct bucket_documents access_documents(const struct meta_documents_reply *repl
         case META_DOC_PUBLIC_ACCESS: documents.public_access = document->value; break;
         case META_DOC_REQUEST_PAYMENT: documents.request_payment = document->value; break;
         case META_DOC_LIFECYCLE: documents.lifecycle = document->value; break;
+        case META_DOC_ENCRYPTION: documents.encryption = document->value; break;
         case META_DOC_TAGGING: documents.tagging = has_abac ? document->value : SLICE_EMPTY; break;
         default: break;
         }

@@ -113,7 +113,7 @@ struct slice access_block_setting(struct arena *arena, struct slice canonical_id
 #define ACCESS_DOCUMENTS                                                                                              \
     (META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_ACL) | META_DOC_BIT(META_DOC_OWNERSHIP) |                  \
      META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_REQUEST_PAYMENT) | META_DOC_BIT(META_DOC_LIFECYCLE) | \
-     META_DOC_BIT(META_DOC_TAGGING) | META_DOC_BIT(META_DOC_ABAC))
+     META_DOC_BIT(META_DOC_TAGGING) | META_DOC_BIT(META_DOC_ABAC) | META_DOC_BIT(META_DOC_ENCRYPTION))
 struct bucket_documents access_documents(const struct meta_documents_reply *reply);
 
 /* access_values.c: condition keys of S3-SURFACE 4.17 but those of the principal; data: struct access_check. */

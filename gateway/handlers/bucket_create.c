@@ -16,7 +16,7 @@
 #define LOCK_HEADER "x-amz-bucket-object-lock-enabled"
 #define OWNERSHIP_HEADER "x-amz-object-ownership"
 #define OWNER_HEADER "x-amz-cairn-owner" /* ours; named so that a signature must cover it */
-#define DOCUMENTS_MAX 5
+#define DOCUMENTS_MAX 6
 #define ROOTS_BUCKET "minio" /* its keys are the paths of health checks and of MinIO's admin API (server/minio/minio_door.h) */
 
 struct create_state {
@@ -320,7 +320,10 @@ static enum s3_error documents_make(struct request *r, struct create_state *stat
         ownership_add(r, state, ownership);
     }
     if (request_config(r)->buckets_as_aws) {
+        struct enc text = ENC_INIT;
         block_add(r, state);
+        s3_bucket_encryption_write(&text, true);
+        document_add(r, state, META_DOC_ENCRYPTION, &text);
     }
     return S3_ERROR_NONE;
 }

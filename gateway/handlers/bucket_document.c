@@ -16,6 +16,7 @@
 #include "gateway/events/replication_rules.h"
 #include "gateway/handlers/inventory_check.h"
 #include "gateway/handlers/logging_check.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/write_class.h"
 #include "gateway/s3/s3_documents.h"
 #include "gateway/s3/s3_listing.h"
@@ -269,7 +270,7 @@ static void inventory_checked(struct request *r)
     put_propose(r, s3_param_get(&r->s3, "id")->value);
 }
 
-static void logging_checked(struct request *r)
+static void put_checked(struct request *r)
 {
     put_propose(r, SLICE_EMPTY);
 }
@@ -278,11 +279,22 @@ static void logging_put(struct request *r)
 {
     struct s3_logging logging;
     if (s3_logging_of(r->state, &logging)) {
-        logging_check(r, &logging, logging_checked);
+        logging_check(r, &logging, put_checked);
     } else if (record_is_logged(&r->bucket)) {
-        logging_checked(r);
+        put_checked(r);
     } else {
         put_answer(r); /* at any level */
+    }
+}
+
+/* Gateways of before would store in clear what is to have a key of a KMS. AES256 they have always taken, and it acts once it can. */
+static void encryption_put(struct request *r)
+{
+    struct s3_bucket_encryption wanted;
+    if (s3_bucket_encryption_parse(enc_slice(&r->out), &r->scratch, &wanted) && sse_has_kms(wanted.mode)) {
+        request_seal_probe(r, put_checked);
+    } else {
+        put_checked(r);
     }
 }
 
@@ -299,6 +311,8 @@ static void put_read(struct request *r)
         logging_put(r);
     } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
         write_class_list_ask(r, classes_asked);
+    } else if (row->kind == META_DOC_ENCRYPTION) {
+        encryption_put(r);
     } else if (row->kind == META_DOC_NOTIFICATION) {
         bucket_notification_put(r);
     } else if (row->kind == META_DOC_REPLICATION) {
@@ -324,6 +338,12 @@ void bucket_document_put(struct request *r)
 
 static void absent_answer(struct request *r, const struct document_row *row)
 {
+    if (row->kind == META_DOC_ENCRYPTION &&
+        key_choose(request_store(r)->keys, NULL, &(struct s3_bucket_encryption){ 0 }).mode != SSE_NONE) {
+        s3_bucket_encryption_write(&r->out, false);
+        request_reply_xml(r, 200);
+        return;
+    }
     if (row->absent != S3_ERROR_NONE) {
         (void)s3_fail(&r->err, row->absent, NULL); /* returns the code that was given */
         s3_error_add(&r->err, "BucketName", r->s3.bucket);

@@ -12,7 +12,8 @@
 enum s3_error copy_source_read(struct request *r, struct copy_source *source, bool with_range)
 {
     struct slice text;
-    if (s3_copy_source_read(&r->s3, &source->from, &r->err) != S3_ERROR_NONE) {
+    if (s3_copy_source_read(&r->s3, &source->from, &r->err) != S3_ERROR_NONE ||
+        request_seal_read(r, &source->seal, true) != S3_ERROR_NONE) {
         return r->err.code;
     }
     if (source->from.version_id.len > 0 &&
@@ -208,6 +209,28 @@ static void source_asked_more(struct request *r)
     source_take(r, source, &call->op.object);
 }
 
+static void source_opened(struct request *r)
+{
+    struct copy_source *source = r->state;
+    if (!request_seal_unpack(r, &source->seal, &source->reply)) {
+        return;
+    }
+    if (source->range.len == 0) {
+        source->next(r);
+    } else if (source->reply.inline_bytes.len > 0) {
+        const bool is_all = source->reply.inline_bytes.len == source->reply.row.size; /* of a sealed one, whatever the range */
+        source->inline_bytes = is_all ? slice_of(source->reply.inline_bytes.data + source->range.offset, source->range.len)
+                                      : source->reply.inline_bytes;
+        if (source->inline_bytes.len == source->range.len) {
+            source->next(r);
+        } else {
+            request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's record does not hold its bytes.");
+        }
+    } else {
+        source_take(r, source, &source->reply);
+    }
+}
+
 static void source_decided(struct request *r)
 {
     struct copy_source *source = r->state;
@@ -227,18 +250,7 @@ static void source_decided(struct request *r)
     }
     r->has_written_size = true;
     r->written_size = source->range.len;
-    if (source->range.len == 0) {
-        source->next(r);
-    } else if (source->reply.inline_bytes.len > 0) {
-        source->inline_bytes = source->reply.inline_bytes;
-        if (source->inline_bytes.len == source->range.len) {
-            source->next(r);
-        } else {
-            request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's record does not hold its bytes.");
-        }
-    } else {
-        source_take(r, source, &source->reply);
-    }
+    request_seal_open(r, &source->seal, source->reply.body.user_metadata, SEAL_BYTES, source_opened);
 }
 
 static void source_checked(struct request *r)
@@ -385,10 +397,25 @@ static void rewrite_ready(struct request *r)
     hash_pump(r);
 }
 
-bool copy_source_shareable(const struct request *r, const struct copy_source *source)
+bool copy_source_shareable(const struct request *r, const struct copy_source *source, const struct request_seal *target)
 {
+    const struct object_seal *seal = request_seal_of(&source->seal);
     bool packed = source->extent_count > 0 && source->extents[0].extent.packed > 0; /* with others, which come and go */
-    return source->inline_bytes.len > 0 || (!packed && write_class_fits(r, source->extents, source->extent_count));
+    bool alike = seal == NULL ? target->wrap.mode == SSE_NONE : target->wrap.mode != SSE_NONE && !seal->is_small;
+    return source->inline_bytes.len > 0 || (!packed && alike && write_class_fits(r, source->extents, source->extent_count));
+}
+
+bool copy_source_share(struct request *r, struct copy_source *source, const struct request_seal *target, uint16_t part_number)
+{
+    for (uint32_t i = 0; i < source->extent_count && target->wrap.mode != SSE_NONE; i++) {
+        const struct meta_data_extent *from = &source->extents[i];
+        if (!extent_key_share(request_config(r)->env, request_seal_key(&source->seal), from, request_seal_key(target), part_number,
+                              from->object_offset - source->range.offset, &source->refs[i].key)) {
+            request_seal_fail_damaged(r);
+            return false;
+        }
+    }
+    return true;
 }
 
 void copy_source_rewrite(struct request *r, struct copy_source *source, enum checksum_kind kind, struct object_upload *upload,
@@ -415,6 +442,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         hash_final(r, source, kind);
         return;
     }
+    const struct object_seal *seal = request_seal_of(&source->seal);
     struct object_reader_params params = {
         .session = source->pin.session,
         .executor = r->executor,
@@ -425,9 +453,15 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         .extent_count = source->extent_count,
         .extents = source->extents,
         .extents_until = source->range.offset + source->range.len,
+        .seal = seal,
         .on_ready = hash_pump,
         .data = r,
     };
+    if (seal != NULL && seal->is_small) { /* it is read whole */
+        params.extent_count = source->reply.extent_count;
+        params.extents = source->reply.extents;
+        params.extents_until = source->reply.extents_until;
+    }
     source->reader = object_reader_open(request_store(r), &params);
     hash_pump(r);
 }

@@ -2,7 +2,7 @@
  * copy_source - the object that CopyObject and UploadPartCopy copy from.
  *
  *   copy_source_read     header, conditions, version          (no wait)
- *   copy_source_ask      the record and the references of the range: ASKED -> allowed? -> MORE_ASKED ... -> next
+ *   copy_source_ask      the record and the references of the range: ASKED -> allowed? -> key -> MORE_ASKED ... -> next
  *   copy_source_hash     MD5 and one checksum over the range, read once: READING ... -> next
  *
  * Bytes are shared where they can be: what comes out is a list of references into the source's extents (or the
@@ -30,7 +30,8 @@ struct copy_source {
     struct s3_range range;        /* after ask: what is copied */
 
     struct access_check access;   /* of the source */
-    struct meta_object_reply reply; /* of the first answer: row, body, bucket */
+    struct request_seal seal;
+    struct meta_object_reply reply; /* of the first answer, opened: row, body, bucket */
     struct slice inline_bytes;    /* of the range; data pointer NULL: extents */
     struct meta_data_extent *extents; /* clipped to the range, in order */
     uint32_t extent_count, extent_capacity;
@@ -56,8 +57,11 @@ struct copy_source {
 MUST_CHECK enum s3_error copy_source_read(struct request *r, struct copy_source *source, bool with_range);
 /* Refusals (absent, marker, conditions, range, size) are answered in here; `next` runs otherwise. */
 void copy_source_ask(struct request *r, struct copy_source *source, request_step *next);
-/* Can the copy be made of references into the source's extents? (write_class.h; inline bytes always can.) */
-bool copy_source_shareable(const struct request *r, const struct copy_source *source);
+/* Can the copy be made of references into the source's extents? They are in its code (write_class.h), and sealed if it is to be. Inline
+ * bytes always can. */
+bool copy_source_shareable(const struct request *r, const struct copy_source *source, const struct request_seal *target);
+/* If so: gives source->refs the keys that they need in a part of the copy (0: it has none). False: the request is answered. */
+MUST_CHECK bool copy_source_share(struct request *r, struct copy_source *source, const struct request_seal *target, uint16_t part_number);
 /*
  * r->state must be a struct that begins with the copy_source. Unreadable data are answered in here.
  * `upload`, if not NULL, is opened here, for an object or (upload_id not NULL) for a part, and has got all bytes when `next` runs:

@@ -122,6 +122,7 @@ static const struct handler handlers[] = {
     { S3_OPERATION_LIST_BUCKET_INTELLIGENT_TIERING, bucket_document_list, true, false },
     { S3_OPERATION_PUT_BUCKET_DEFAULT_STORAGE_CLASS, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_DEFAULT_STORAGE_CLASS, bucket_document_get, true, false },
+    { S3_OPERATION_UPDATE_OBJECT_ENCRYPTION, object_encryption_update, true, true },
     { S3_OPERATION_PUT_OBJECT_TAGGING,     object_tagging_put,    true,  true },
     { S3_OPERATION_GET_OBJECT_TAGGING,     object_tagging,        true,  false },
     { S3_OPERATION_DELETE_OBJECT_TAGGING,  object_tagging_delete, true,  false },

@@ -40,6 +40,7 @@
 struct quota_check;
 struct replica_request;
 struct request_accounts;
+struct request_seal;
 struct s3_document;
 struct site;
 struct s3_xml_node;
@@ -96,6 +97,7 @@ struct request {
     request_step *class_next;
 
     struct quota_check *quota;     /* quota_check.c's own */
+    struct request_seal *seals;    /* request_seal.c's own */
     struct replica_request *replica; /* NULL: it brings none */
 
     struct site *site;             /* of the website endpoint (website.h); NULL: S3 */

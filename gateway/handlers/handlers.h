@@ -65,9 +65,10 @@ struct gateway_config {
     struct edge_answers *edge_answers;
     bool any_region;
     bool accepts_signature_v2;
-    bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access blocked */
+    bool buckets_as_aws;                  /* new ones: BucketOwnerEnforced, all public access and SSE-C blocked */
     bool buckets_opaque;                  /* new ones have opaque ETags */
     bool refuse_unsigned_without_tls;
+    struct slice trusted_proxies;         /* ranges of addresses whose X-Forwarded-Proto counts for customers' keys */
     struct slice account;                 /* 12 digits; empty: "000000000000" */
     struct slice display_name;            /* of the owner; empty: "root" */
     uint8_t class_k, class_m;             /* code of buckets that are created here */

@@ -1,13 +1,13 @@
 /*
  * CopyObject.
  *
- *   (class named) ASKED
+ *   (class named, key) ASKED
  *     -> ASKED (source) -> (ETag or checksum must be computed: READING) -> COMMITTING -> answered
  *          ^               (another code: READING and WRITING)                |
  *          +---------- the source changed in between (at most 3 times) -------+
  *
- * Extents are shared where they are in the copy's code. The ETag of a single-part source is its MD5 and carries over; any other
- * source is read once, to know it, unless the copy's bucket has opaque ETags.
+ * Extents are shared where they are in the copy's code, and both or neither are sealed, in whatever modes. The ETag of a single-part
+ * source is its MD5 and carries over; any other source is read once, to know it, unless the copy has an opaque ETag.
  */
 #include "gateway/handlers/copy_source.h"
 #include "gateway/handlers/expiration_header.h"
@@ -61,6 +61,7 @@ static void copy_committed(struct request *r)
     }
     copy_source_header(r, &state->source);
     object_version_header(r, result);
+    request_seal_headers(r, &state->upload.seal);
     const struct meta_object_put *put = &state->command.object_put;
     expiration_header(r, r->s3.key, put->row.size, result->mtime_ms, put->attributes.tags);
     s3_result_copy(&r->out, slice_str(state->etag), result->mtime_ms, &state->checksum);
@@ -94,6 +95,7 @@ static void command_make(struct request *r)
                   .data_kind = META_DATA_NONE },
         .attributes = attributes,
     };
+    request_seal_close(r, &state->upload.seal, &state->command.object_put.body);
 }
 
 static void copy_propose(struct request *r)
@@ -105,11 +107,15 @@ static void copy_propose(struct request *r)
 static void copy_commit(struct request *r)
 {
     struct copy_state *state = r->state;
-    const struct copy_source *source = &state->source;
+    struct copy_source *source = &state->source;
     struct meta_body *body = &state->command.object_put.body;
+    if (!copy_source_share(r, source, &state->upload.seal, 0)) {
+        return;
+    }
     if (source->inline_bytes.len > 0) {
         body->data_kind = META_DATA_INLINE;
         body->inline_bytes = source->inline_bytes;
+        request_seal_close_inline(r, &state->upload.seal, body);
     } else if (source->extent_count > 0) {
         body->data_kind = META_DATA_EXTENTS;
         body->ref_count = source->extent_count;
@@ -130,6 +136,9 @@ static void copy_written(struct request *r)
 static void copy_hashed(struct request *r)
 {
     struct copy_state *state = r->state;
+    if (sse_hides_md5(state->upload.seal.wrap.mode)) {
+        request_opaque_etag(r, state->source.md5);
+    }
     s3_etag_single(state->source.md5, state->etag);
     state->checksum = state->source.checksum;
     command_make(r);
@@ -149,17 +158,17 @@ static void copy_fits(struct request *r)
     enum checksum_kind kind = state->wanted_kind != CHECKSUM_NONE ? state->wanted_kind : stored.kind;
     kind = kind != CHECKSUM_NONE ? kind : CHECKSUM_CRC64NVME;
     bool has_data = state->source.range.len > 0;
-    if (has_data && !copy_source_shareable(r, &state->source)) {
+    if (has_data && !copy_source_shareable(r, &state->source, &state->upload.seal)) {
         copy_source_rewrite(r, &state->source, kind, &state->upload, NULL, 0, copy_hashed);
         return;
     }
-    bool is_md5 = s3_etag_is_md5(reply->row.etag);
-    if (stored.kind != kind || stored.type != CHECKSUM_FULL_OBJECT || !(is_md5 || request_wants_opaque_etag(r))) {
+    bool is_md5 = s3_etag_is_md5(reply->row.etag), hides = sse_hides_md5(state->upload.seal.wrap.mode);
+    if (stored.kind != kind || stored.type != CHECKSUM_FULL_OBJECT || !(is_md5 || hides || request_wants_opaque_etag(r))) {
         copy_source_hash(r, &state->source, kind, copy_hashed);
         return;
     }
     uint8_t etag[MD5_BYTES];
-    if (!s3_etag_single_parse(reply->row.etag, etag)) { /* of parts */
+    if (hides || !s3_etag_single_parse(reply->row.etag, etag)) { /* or of parts */
         request_opaque_etag(r, etag);
     }
     s3_etag_single(etag, state->etag);
@@ -197,6 +206,7 @@ static enum s3_error self_copy_check(struct request *r, const struct copy_state 
     bool itself = slice_equal(from->bucket, r->s3.bucket) && slice_equal(from->key, r->s3.key) &&
                   !state->source.has_version;
     if (!itself || state->replaces || state->wanted_kind != CHECKSUM_NONE ||
+        state->upload.seal.asked.mode != SSE_NONE || state->source.seal.asked.mode != SSE_NONE ||
         s3_value_get(&r->s3, "x-amz-storage-class", &ignored) ||
         s3_value_get(&r->s3, "x-amz-website-redirect-location", &ignored)) {
         return S3_ERROR_NONE;
@@ -210,7 +220,7 @@ static enum s3_error copy_read(struct request *r, struct copy_state *state)
 {
     struct s3_checksum_request wanted;
     bool ignored; /* no object has annotations */
-    if (object_record_read(r, &state->record) != S3_ERROR_NONE ||
+    if (object_record_read(r, &state->record) != S3_ERROR_NONE || request_seal_read(r, &state->upload.seal, false) != S3_ERROR_NONE ||
         directive_read(r, "x-amz-metadata-directive", "REPLACE", &state->replaces) != S3_ERROR_NONE ||
         directive_read(r, "x-amz-tagging-directive", "REPLACE", &state->replaces_tags) != S3_ERROR_NONE ||
         directive_read(r, "x-amz-object-annotation-directive", "EXCLUDE", &ignored) != S3_ERROR_NONE ||
@@ -232,10 +242,16 @@ static void copy_cleanup(struct request *r)
     copy_source_done(r, &state->source);
 }
 
-static void copy_classed(struct request *r)
+static void copy_keyed(struct request *r)
 {
     struct copy_state *state = r->state;
     copy_source_ask(r, &state->source, copy_asked);
+}
+
+static void copy_classed(struct request *r)
+{
+    struct copy_state *state = r->state;
+    request_seal_make(r, &state->upload.seal, copy_keyed);
 }
 
 void object_copy(struct request *r)

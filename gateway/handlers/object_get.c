@@ -1,7 +1,7 @@
 /*
  * GET and HEAD.
  *
- *   ASKED -> allowed? --(suffix range or part: its place is known now)--> ASKED_AGAIN --+
+ *   ASKED -> allowed? key? --(suffix range or part: its place is known)--> ASKED_AGAIN -+
  *               |                                                                        v
  *               +--> conditions -> range -> HEAD or nothing: answered; else object_stream
  *               +--> a transform is named or bound: object_transform
@@ -133,6 +133,7 @@ static void get_headers(struct request *r, const struct get_state *state)
     version_header(r, state);
     object_headers_write(r, &reply->row, &reply->body, &state->overrides);
     object_attributes_headers(r, &reply->attributes);
+    request_seal_headers(r, &state->stream.seal);
     if (!state->has_version) { /* it is the current one */
         expiration_header(r, r->s3.key, reply->row.size, reply->row.mtime_ms, reply->attributes.tags);
     }
@@ -185,7 +186,7 @@ static void get_answer(struct request *r, struct get_state *state)
         .has_version = true,
         .version = { .seq = state->reply.row.seq, .nonce = state->reply.row.nonce },
     };
-    if (state->edge.wants_all && state->reply.inline_bytes.len == state->reply.row.size) {
+    if (state->reply.inline_bytes.len == state->reply.row.size) { /* at an edge, or sealed: more than was asked for */
         state->reply.inline_bytes = slice_of(state->reply.inline_bytes.data + state->range.offset, state->range.len);
     }
     object_stream_send(&state->stream, &state->reply, &more, &state->range, get_start);
@@ -226,7 +227,9 @@ static void get_asked_again(struct request *r)
     state->reply.parts_count = parts_count;
     state->reply.part_checksum = part_checksum;
     object_stream_pin_at(&state->stream, state->reply.index);
-    get_answer(r, state);
+    if (request_seal_unpack(r, &state->stream.seal, &state->reply)) {
+        get_answer(r, state);
+    }
 }
 
 static void get_ask_again(struct request *r, struct get_state *state)
@@ -287,8 +290,12 @@ static bool get_transformed(struct request *r, struct get_state *state)
     return object_transform(r, &source);
 }
 
-static void get_found(struct request *r, struct get_state *state)
+static void get_opened(struct request *r)
 {
+    struct get_state *state = r->state;
+    if (!request_seal_unpack(r, &state->stream.seal, &state->reply)) {
+        return;
+    }
     if (r->site != NULL && website_found(r, &state->reply.body)) {
         return;
     }
@@ -309,6 +316,12 @@ static void get_found(struct request *r, struct get_state *state)
     } else {
         get_ask_again(r, state);
     }
+}
+
+static void get_found(struct request *r, struct get_state *state)
+{
+    const enum seal_use use = state->wants_data || state->checksum_mode ? SEAL_BYTES : SEAL_RECORD;
+    request_seal_open(r, &state->stream.seal, state->reply.body.user_metadata, use, get_opened);
 }
 
 static void get_tags_known(struct request *r)
@@ -387,7 +400,7 @@ static bool has_overrides(const struct s3_overrides *overrides)
 
 static enum s3_error get_read_head(struct request *r, struct get_state *state)
 {
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->stream.seal, false) != S3_ERROR_NONE ||
         object_version_read(r, &state->has_version, &state->version) != S3_ERROR_NONE ||
         s3_overrides_read(&r->s3, &state->overrides, &r->err) != S3_ERROR_NONE) {
         return r->err.code;

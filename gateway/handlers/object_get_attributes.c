@@ -8,6 +8,7 @@
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
 
+#include "gateway/handlers/request_seal.h"
 #include "gateway/s3/s3_attributes.h"
 
 #define TRIES_MAX 3 /* after that a 503: the client's retry starts over */
@@ -19,6 +20,7 @@ struct attributes_state {
     struct s3_conditions conditions;
     struct meta_object_reply reply;  /* its slices live as long as the request */
     struct checksum_value checksum;
+    struct request_seal seal;
     unsigned tries;
 };
 
@@ -130,14 +132,10 @@ static void parts_ask(struct request *r)
     (void)request_query(r, &query, parts_asked); /* found again as r->calls */
 }
 
-static void attributes_allowed(struct request *r)
+static void attributes_opened(struct request *r)
 {
     struct attributes_state *state = r->state;
-    if (state->reply.outcome != META_OK || state->reply.row.delete_marker) {
-        attributes_absent(r, state);
-        return;
-    }
-    if (!attributes_conditions_hold(r, state)) {
+    if (!request_seal_unpack(r, &state->seal, &state->reply) || !attributes_conditions_hold(r, state)) {
         return;
     }
     checksum_from_meta(&state->reply.body.checksum, &state->checksum);
@@ -148,6 +146,17 @@ static void attributes_allowed(struct request *r)
     } else {
         attributes_answer(r, NULL, 0, false);
     }
+}
+
+static void attributes_allowed(struct request *r)
+{
+    struct attributes_state *state = r->state;
+    if (state->reply.outcome != META_OK || state->reply.row.delete_marker) {
+        attributes_absent(r, state);
+        return;
+    }
+    const enum seal_use use = (state->wanted.wanted & S3_ATTRIBUTE_CHECKSUM) != 0 ? SEAL_BYTES : SEAL_RECORD;
+    request_seal_open(r, &state->seal, state->reply.body.user_metadata, use, attributes_opened);
 }
 
 static void attributes_asked(struct request *r)
@@ -179,7 +188,7 @@ void object_get_attributes(struct request *r)
 {
     struct attributes_state *state = request_zalloc(r, sizeof(*state));
     r->state = state;
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
         s3_attributes_request_read(&r->s3, &state->wanted, &r->err) != S3_ERROR_NONE ||
         object_version_read(r, &state->has_version, &state->version) != S3_ERROR_NONE) {
         request_fail(r);

@@ -1,7 +1,7 @@
 /*
  * PutObject.
  *
- *   (class, conditions given) ASKED ->  READING -> FINISHING -> COMMITTING -> answered
+ *   (class, key, conditions) ASKED  ->  READING -> FINISHING -> COMMITTING -> answered
  *          |                        |           |            |
  *          +---- refused -----------+-----------+------------+--> extents discarded, nothing visible
  *
@@ -45,6 +45,7 @@ static void put_committed(struct request *r)
     request_header_etag(r, slice_str(state->etag));
     request_header_checksum(r, &r->body.checksum);
     object_version_header_new(r, result);
+    request_seal_headers(r, &state->upload.seal);
     expiration_header(r, r->s3.key, state->command.object_put.row.size, result->mtime_ms, state->attributes.tags);
     if (r->body.form != NULL) {
         object_post_answer(r, state->etag);
@@ -69,6 +70,7 @@ static void command_make(struct request *r, struct put_state *state)
                   .checksum = checksum_to_meta(&r->body.checksum) },
         .attributes = state->attributes,
     };
+    request_seal_close(r, &state->upload.seal, &state->command.object_put.body);
 }
 
 static void put_commit(struct request *r)
@@ -131,7 +133,7 @@ static void put_asked(struct request *r)
     }
 }
 
-static void put_classed(struct request *r)
+static void put_keyed(struct request *r)
 {
     struct put_state *state = r->state;
     if (!object_conditions_any(&state->conditions)) {
@@ -140,6 +142,12 @@ static void put_classed(struct request *r)
     }
     struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = r->bucket.id, .key = r->s3.key };
     (void)request_query(r, &query, put_asked); /* found again as r->calls */
+}
+
+static void put_classed(struct request *r)
+{
+    struct put_state *state = r->state;
+    request_seal_make(r, &state->upload.seal, put_keyed);
 }
 
 static void put_cleanup(struct request *r)
@@ -154,6 +162,7 @@ void object_put(struct request *r)
     r->state = state;
     r->cleanup = put_cleanup;
     if (object_record_read(r, &state->record) != S3_ERROR_NONE || replica_request_read(r) != S3_ERROR_NONE ||
+        request_seal_read(r, &state->upload.seal, false) != S3_ERROR_NONE ||
         object_attributes_read(r, &state->attributes) != S3_ERROR_NONE ||
         object_lock_integrity(r, &state->attributes) != S3_ERROR_NONE ||
         object_conditions_read(r, &state->conditions) != S3_ERROR_NONE ||

@@ -199,6 +199,7 @@ void object_stream_open(struct object_stream *stream, const struct meta_object_r
         .extents = reply->extents,
         .extents_until = reply->extents_until,
         .more = more,
+        .seal = request_seal_of(&stream->seal),
         .cache = request_config(r)->edge_cache,
         .nonce = reply->row.nonce,
         .on_ready = on_ready,

@@ -13,12 +13,14 @@
 
 #include "gateway/data/object_reader.h"
 #include "gateway/handlers/handler_request.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/s3/s3_range.h"
 
 #define OBJECT_STREAM_CHECK_MS 1000 /* of somebody who takes bytes slowly */
 
 struct object_stream {
     struct request *request;     /* set by the caller, the rest zero */
+    struct request_seal seal;    /* read, opened and unpacked by the caller */
 
     struct session_read pin;
     bool pinned;

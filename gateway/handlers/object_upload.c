@@ -37,6 +37,9 @@ static void upload_ready(void *data)
 void object_upload_open(struct request *r, struct object_upload *upload, const uint8_t *upload_id,
                         uint16_t part_number)
 {
+    if (sse_hides_md5(upload->seal.wrap.mode)) {
+        upload_body_hide_md5(&r->body);
+    }
     struct object_writer_params params = {
         .executor = r->executor,
         .span = r->span,
@@ -49,6 +52,7 @@ void object_upload_open(struct request *r, struct object_upload *upload, const u
                    .part_number = part_number,
                    .proposer_wall_ms = r->wall_ms },
         .md5 = r->body.md5_feed,
+        .key = request_seal_key(&upload->seal),
         .on_ready = upload_ready,
         .data = upload,
     };
@@ -92,6 +96,7 @@ void object_upload_into(const struct object_upload *upload, struct meta_object_p
     put->body.refs = data->refs;
     put->extent_count = data->extent_count;
     put->extents = data->extents;
+    request_seal_close_inline(upload->request, &upload->seal, &put->body);
 }
 
 void object_upload_into_part(const struct object_upload *upload, struct meta_upload_part *part)

@@ -8,8 +8,10 @@
 #define GATEWAY_HANDLERS_OBJECT_UPLOAD_H
 
 #include "gateway/handlers/handler_request.h"
+#include "gateway/handlers/request_seal.h"
 
 struct object_upload {
+    struct request_seal seal;     /* of what is written; made or opened by the handler before open */
     struct object_writer *writer; /* NULL before open and after keep or discard */
     const struct object_writer_result *result; /* after finish; the writer's memory */
     struct request *request;
@@ -28,7 +30,7 @@ void object_upload_finish(struct request *r, struct object_upload *upload, const
 /* The same with the data in hand: `bytes` (all of them, borrowed until `next`) are pushed first. */
 void object_upload_write(struct request *r, struct object_upload *upload, struct slice bytes,
                          const struct meta_command *record, request_step *next);
-/* After finish: the data's part of the command. */
+/* After finish: the data's part of the command, whose body request_seal_close() has seen. */
 void object_upload_into(const struct object_upload *upload, struct meta_object_put *put);
 void object_upload_into_part(const struct object_upload *upload, struct meta_upload_part *part);
 /* After finish: true, and the request is answered, when the data could not be made durable. */

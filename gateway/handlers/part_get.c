@@ -1,7 +1,7 @@
 /*
  * GetPart: one part of an upload, before and after the upload has become an object.
  *
- *   ASKED -> allowed? -> range -> object_stream
+ *   ASKED -> allowed? -> range -> key -> object_stream
  */
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/object_stream.h"
@@ -53,6 +53,7 @@ static void part_start(struct request *r)
     request_header_str(r, "Accept-Ranges", "bytes");
     request_header_str(r, "x-amz-multipart-upload-status", reply->row.seq == 0 ? "IN_PROGRESS" : "COMPLETED");
     object_headers_write(r, &reply->row, &nothing, NULL); /* type and storage class */
+    request_seal_headers(r, &state->stream.seal);
     if (reply->row.seq != 0 && reply->bucket.versioning != META_VERSIONING_UNSET) {
         request_header_version(r, "x-amz-version-id", &reply->row);
     }
@@ -67,8 +68,9 @@ static void part_start(struct request *r)
     request_reply_start(r, state->is_partial ? 206 : 200, state->range.len);
 }
 
-static void part_send(struct request *r, struct part_state *state)
+static void part_send(struct request *r)
 {
+    struct part_state *state = r->state;
     if (state->range.len == 0) {
         part_start(r);
         request_finish(r);
@@ -109,7 +111,7 @@ static void part_allowed(struct request *r)
         return;
     }
     state->is_partial = outcome == S3_RANGE_PART;
-    part_send(r, state);
+    request_seal_open(r, &state->stream.seal, state->reply.body.user_metadata, SEAL_BYTES, part_send);
 }
 
 static void part_asked(struct request *r)
@@ -131,7 +133,7 @@ void part_get(struct request *r)
     r->cleanup = part_cleanup;
     state->stream.request = r;
     upload_target_read(r, state->upload_id);
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->stream.seal, false) != S3_ERROR_NONE ||
         s3_part_number_read(&r->s3, &state->number, &r->err) != S3_ERROR_NONE ||
         request_checksum_mode_read(r, &state->checksum_mode) != S3_ERROR_NONE) {
         request_fail(r);

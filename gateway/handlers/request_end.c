@@ -6,6 +6,7 @@
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/request_accounts.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/request_span.h"
 #include "gateway/handlers/website.h"
 #include "gateway/s3/s3_router.h"
@@ -131,6 +132,7 @@ static void request_dispose(struct request *r, uint64_t sent_bytes)
     }
     request_rate_done(r);
     upload_body_done(&r->body);
+    request_seals_done(r);
     access_done(r);
     request_accounts_done(r);
     request_log(r, sent_bytes);

@@ -136,6 +136,16 @@ enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_max, enum ch
     return code;
 }
 
+void upload_body_hide_md5(struct upload_body *body)
+{
+    body->hides_md5 = true;
+    body->is_opaque = !body->has_md5;
+    if (body->is_opaque) {
+        md5_feed_end(body->md5_feed);
+        body->md5_feed = NULL;
+    }
+}
+
 enum s3_error upload_body_prepare_document(struct request *r, uint64_t bytes_max, bool needs_integrity)
 {
     struct upload_body *body = &r->body;
@@ -311,7 +321,11 @@ static enum s3_error body_compare(struct request *r)
     if (code == S3_ERROR_NONE) {
         code = trailer_take(r);
     }
-    return code == S3_ERROR_NONE ? compare_checksum(r) : code;
+    code = code == S3_ERROR_NONE ? compare_checksum(r) : code;
+    if (body->hides_md5 && !body->is_opaque) {
+        request_opaque_etag(r, body->md5);
+    }
+    return code;
 }
 
 /* ---- the stream ---- */

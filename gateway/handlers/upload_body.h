@@ -45,6 +45,7 @@ struct upload_body {
     bool is_document;                   /* collected in memory */
     bool has_md5;
     bool is_opaque;                     /* no MD5 is made for its ETag */
+    bool hides_md5;                     /* its ETag is opaque, though an MD5 may be made to be compared */
     bool has_body;
     uint8_t wanted_md5[MD5_BYTES];
     struct s3_checksum_request wanted;
@@ -85,6 +86,8 @@ MUST_CHECK enum s3_error upload_body_prepare(struct request *r, uint64_t bytes_m
 /* A document of at most `bytes_max` bytes. Also MaxMessageLengthExceeded; InvalidRequest where
  * `needs_integrity` and neither Content-MD5 nor a checksum is there. */
 MUST_CHECK enum s3_error upload_body_prepare_document(struct request *r, uint64_t bytes_max, bool needs_integrity);
+/* After prepare: the ETag is to tell nothing about the bytes. */
+void upload_body_hide_md5(struct upload_body *body);
 /* After prepare: so many bytes will come, or more. */
 static inline uint64_t upload_body_least_bytes(const struct upload_body *body)
 {

@@ -13,6 +13,7 @@
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/replica_request.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/upload_expect.h"
 #include "gateway/handlers/upload_target.h"
 
@@ -29,6 +30,7 @@ struct complete_state {
     struct upload_expect expect;
     struct s3_complete_request wanted;
     struct s3_multipart_rules rules;
+    struct request_seal seal;
     struct s3_stored_part *stored;
     size_t stored_count, stored_capacity;
     uint32_t marker;
@@ -60,15 +62,21 @@ static void complete_answer(struct request *r, const struct checksum_value *chec
 {
     const struct complete_state *state = r->state;
     object_version_header_new(r, state->result);
+    request_seal_headers(r, &state->seal);
     expiration_header_unsized(r, r->s3.key, state->result->mtime_ms);
     s3_result_complete(&r->out, location_make(r), r->s3.bucket, r->s3.key, state->result->etag, checksum);
     request_reply_xml(r, 200);
 }
 
+static void repeated_answer(struct request *r)
+{
+    complete_answer(r, &(const struct checksum_value){ .kind = CHECKSUM_NONE }); /* as AWS answers then */
+}
+
 static void object_asked(struct request *r)
 {
+    struct complete_state *state = r->state;
     const struct request_call *call = r->calls;
-    const struct checksum_value none = { .kind = CHECKSUM_NONE }; /* as AWS answers then */
     if (request_call_failed(r, call)) {
         return;
     }
@@ -76,7 +84,7 @@ static void object_asked(struct request *r)
         request_fail_outcome(r, META_NO_UPLOAD);
         return;
     }
-    complete_answer(r, &none);
+    request_seal_open(r, &state->seal, call->op.object.body.user_metadata, SEAL_UPLOAD, repeated_answer);
 }
 
 /* The same Complete once more is a success only while its object is there (S3-SURFACE A10): a client that has lost the first answer
@@ -89,6 +97,7 @@ static void object_ask(struct request *r, const struct meta_result *result)
         .key = r->s3.key,
         .has_version = true,
         .version = { .seq = result->seq, .nonce = result->nonce },
+        .want_body = true,
     };
     (void)request_query(r, &query, object_asked); /* found again as r->calls */
 }
@@ -305,13 +314,15 @@ static void parts_answered(struct request *r)
     state->rules = upload_target_rules(r, &reply->upload.row);
     stored_append(r, state, reply);
     bool more = reply->truncated && reply->count > 0;
+    const struct slice user_metadata = arena_copy(&r->scratch, reply->upload.user_metadata); /* some KiB */
+    ASSERT(IMPLIES(user_metadata.len > 0, user_metadata.data != NULL));
     request_call_release(r, call); /* everything that is needed has been copied */
     if (more && state->stored_count < PARTS_MAX) {
         state->marker = state->stored[state->stored_count - 1].number;
         parts_ask(r);
         return;
     }
-    complete_check(r);
+    request_seal_open(r, &state->seal, user_metadata, SEAL_UPLOAD, complete_check);
 }
 
 static void parts_ask(struct request *r)
@@ -348,6 +359,7 @@ void upload_complete(struct request *r)
     r->state = state;
     upload_target_read(r, state->upload_id);
     if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || replica_request_read(r) != S3_ERROR_NONE ||
+        request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
         object_conditions_read(r, &state->conditions) != S3_ERROR_NONE ||
         upload_body_prepare_document(r, S3_XML_COMPLETE_BYTES_MAX, false) != S3_ERROR_NONE ||
         upload_expect_read(r, &state->expect) != S3_ERROR_NONE) {

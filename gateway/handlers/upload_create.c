@@ -1,12 +1,13 @@
 /*
  * CreateMultipartUpload.
  *
- * (class named) ASKED -> PROPOSED -> answered. All properties of the object to be are fixed here.
+ * (class named, key) ASKED -> PROPOSED -> answered. All properties of the object to be are fixed here.
  */
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/replica_request.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/upload_target.h"
 #include "gateway/handlers/write_class.h"
 
@@ -14,6 +15,7 @@ struct create_state {
     struct s3_multipart_rules rules;
     struct object_record record;
     struct meta_attributes attributes;
+    struct request_seal seal;
 };
 
 static void create_decided(struct request *r)
@@ -30,11 +32,12 @@ static void create_decided(struct request *r)
         request_header_str(r, "x-amz-checksum-algorithm", checksum_name(rules->checksum_kind));
         request_header_str(r, "x-amz-checksum-type", checksum_type_name(rules->checksum_type));
     }
+    request_seal_headers(r, &state->seal);
     s3_result_initiate(&r->out, r->s3.bucket, r->s3.key, slice_str(id));
     request_reply_xml(r, 200);
 }
 
-static void create_classed(struct request *r)
+static void create_keyed(struct request *r)
 {
     const struct create_state *state = r->state;
     const struct s3_multipart_rules *rules = &state->rules;
@@ -42,18 +45,26 @@ static void create_classed(struct request *r)
     bool asked = !rules->kind_is_default && rules->checksum_kind != CHECKSUM_NONE;
     struct checksum_value promised = { .kind = asked ? rules->checksum_kind : CHECKSUM_NONE,
                                        .type = rules->checksum_type };
+    struct meta_body body = { .headers = state->record.headers, .user_metadata = state->record.user_metadata };
+    request_seal_close(r, &state->seal, &body);
     struct meta_command command = { .type = META_CMD_UPLOAD_CREATE };
     command.upload_create = (struct meta_upload_create){
         .bucket_id = r->bucket.id,
         .key = r->s3.key,
         .initiated_ms = env_wall_ms(env),
         .row = object_row(r, &state->record, principal_owner_id(r->auth.principal), 0, &promised),
-        .headers = state->record.headers,
-        .user_metadata = state->record.user_metadata,
+        .headers = body.headers,
+        .user_metadata = body.user_metadata,
         .attributes = state->attributes,
     };
     env_random(env, command.upload_create.nonce, sizeof(command.upload_create.nonce));
     (void)request_propose(r, &command, create_decided); /* found again as r->calls */
+}
+
+static void create_classed(struct request *r)
+{
+    struct create_state *state = r->state;
+    request_seal_make(r, &state->seal, create_keyed);
 }
 
 void upload_create(struct request *r)
@@ -62,7 +73,7 @@ void upload_create(struct request *r)
     struct s3_checksum_request wanted;
     r->state = state;
     (void)replica_request_mirror_mark(r); /* any other one goes unmarked */
-    if (object_record_read(r, &state->record) != S3_ERROR_NONE ||
+    if (object_record_read(r, &state->record) != S3_ERROR_NONE || request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
         object_attributes_read(r, &state->attributes) != S3_ERROR_NONE ||
         s3_checksum_request_read(&r->s3, &wanted, &r->err) != S3_ERROR_NONE ||
         s3_multipart_rules_make(&wanted, &state->rules, &r->err) != S3_ERROR_NONE) {

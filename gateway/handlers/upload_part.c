@@ -1,7 +1,7 @@
 /*
  * UploadPart.
  *
- *   ASKED (the upload, its class, quotas) -> READING -> FINISHING -> COMMITTING -> answered
+ *   ASKED (the upload, its class, its key, quotas) -> READING -> FINISHING -> COMMITTING -> answered
  *
  * The upload is looked up before the body is asked for: a part of nothing is refused without reading it.
  * The part keeps the checksum of the upload's algorithm, or CRC64NVME, besides the one that came with it.
@@ -16,6 +16,7 @@ struct part_state {
     uint8_t upload_id[UPLOAD_ID_BYTES];
     uint32_t number;
     struct s3_multipart_rules rules;
+    const struct meta_upload *target;
     struct object_upload upload;
     struct meta_command command; /* made once: what the footer holds is what is committed */
     char etag[S3_ETAG_BYTES];
@@ -34,6 +35,7 @@ static void part_committed(struct request *r)
         return;
     }
     request_header_etag(r, slice_str(state->etag));
+    request_seal_headers(r, &state->upload.seal);
     if (r->body.checksum.kind != CHECKSUM_NONE) {
         char text[CHECKSUM_TEXT_BYTES];
         (void)checksum_format(&r->body.checksum, text); /* the length is not needed */
@@ -93,10 +95,16 @@ static void part_fits(struct request *r)
     }
 }
 
-static void part_classed(struct request *r)
+static void part_keyed(struct request *r)
 {
     const struct part_state *state = r->state;
     quota_check(r, (struct quota_write){ upload_body_least_bytes(&r->body), state->upload_id, (uint16_t)state->number }, part_fits);
+}
+
+static void part_classed(struct request *r)
+{
+    struct part_state *state = r->state;
+    request_seal_open(r, &state->upload.seal, state->target->user_metadata, SEAL_PART, part_keyed);
 }
 
 static void part_asked(struct request *r)
@@ -111,6 +119,7 @@ static void part_asked(struct request *r)
         request_fail_outcome(r, reply->outcome != META_OK ? (enum meta_outcome)reply->outcome : META_NO_UPLOAD);
         return;
     }
+    state->target = &reply->uploads[0];
     state->rules = upload_target_rules(r, &reply->uploads[0].row);
     if (upload_target_part_check(r, &state->rules) != S3_ERROR_NONE) {
         request_fail(r);
@@ -135,7 +144,7 @@ void upload_part(struct request *r)
     r->state = state;
     r->cleanup = part_cleanup;
     upload_target_read(r, state->upload_id);
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->upload.seal, false) != S3_ERROR_NONE ||
         s3_part_number_read(&r->s3, &state->number, &r->err) != S3_ERROR_NONE ||
         upload_body_prepare(r, S3_PART_BYTES_MAX, CHECKSUM_CRC64NVME) != S3_ERROR_NONE) {
         request_fail(r);

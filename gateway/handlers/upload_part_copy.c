@@ -1,7 +1,7 @@
 /*
  * UploadPartCopy.
  *
- *   ASKED (upload, its class) -> ASKED (source) -> READING (MD5 and checksum of the range) -> COMMITTING -> answered
+ *   ASKED (upload, class, key) -> ASKED (source) -> READING (MD5 and checksum of the range) -> COMMITTING -> answered
  *                                   ^              (another code, or inline: WRITING too)      |
  *                                   +------- the source changed in between (at most 3 times) --+
  */
@@ -19,6 +19,7 @@ struct part_copy_state {
     uint8_t upload_id[UPLOAD_ID_BYTES];
     uint32_t number;
     struct s3_multipart_rules rules;
+    const struct meta_upload *target;
     struct object_upload upload; /* for a source whose bytes are inline, or in another code than the upload's */
     struct meta_command command;
     unsigned tries;
@@ -50,6 +51,7 @@ static void part_copy_committed(struct request *r)
     const struct checksum_value none = { .kind = CHECKSUM_NONE }; /* nobody asked for ours: S3-SURFACE E25 */
     s3_etag_single(state->source.md5, etag);
     copy_source_header(r, &state->source);
+    request_seal_headers(r, &state->upload.seal);
     s3_result_copy_part(&r->out, slice_str(etag), result->mtime_ms > 0 ? result->mtime_ms : r->wall_ms,
                         state->rules.kind_is_default ? &none : &state->source.checksum);
     request_reply_xml(r, 200);
@@ -89,7 +91,10 @@ static void part_copy_written(struct request *r)
 static void part_copy_hashed(struct request *r)
 {
     struct part_copy_state *state = r->state;
-    const struct copy_source *source = &state->source;
+    struct copy_source *source = &state->source;
+    if (sse_hides_md5(state->upload.seal.wrap.mode)) {
+        request_opaque_etag(r, source->md5);
+    }
     command_make(r);
     if (state->upload.writer != NULL) { /* has got all bytes */
         object_upload_finish(r, &state->upload, &state->command, part_copy_written);
@@ -97,7 +102,7 @@ static void part_copy_hashed(struct request *r)
         r->body.length = source->inline_bytes.len;
         object_upload_open(r, &state->upload, state->upload_id, (uint16_t)state->number);
         object_upload_write(r, &state->upload, source->inline_bytes, &state->command, part_copy_written);
-    } else {
+    } else if (copy_source_share(r, source, &state->upload.seal, (uint16_t)state->number)) {
         state->command.upload_part.ref_count = source->extent_count;
         state->command.upload_part.refs = source->refs;
         (void)request_propose(r, &state->command, part_copy_committed); /* found again as r->calls */
@@ -109,7 +114,7 @@ static void part_copy_fits(struct request *r)
     struct part_copy_state *state = r->state;
     struct copy_source *source = &state->source;
     enum checksum_kind kind = state->rules.checksum_kind;
-    if (source->range.len > 0 && !copy_source_shareable(r, source)) {
+    if (source->range.len > 0 && !copy_source_shareable(r, source, &state->upload.seal)) {
         copy_source_rewrite(r, source, kind, &state->upload, state->upload_id, (uint16_t)state->number, part_copy_hashed);
     } else {
         copy_source_hash(r, source, kind, part_copy_hashed);
@@ -122,10 +127,16 @@ static void part_copy_asked(struct request *r)
     quota_check(r, (struct quota_write){ state->source.range.len, state->upload_id, (uint16_t)state->number }, part_copy_fits);
 }
 
-static void part_copy_classed(struct request *r)
+static void part_copy_keyed(struct request *r)
 {
     struct part_copy_state *state = r->state;
     copy_source_ask(r, &state->source, part_copy_asked);
+}
+
+static void part_copy_classed(struct request *r)
+{
+    struct part_copy_state *state = r->state;
+    request_seal_open(r, &state->upload.seal, state->target->user_metadata, SEAL_PART, part_copy_keyed);
 }
 
 static void part_copy_upload_asked(struct request *r)
@@ -140,6 +151,7 @@ static void part_copy_upload_asked(struct request *r)
         request_fail_outcome(r, reply->outcome != META_OK ? (enum meta_outcome)reply->outcome : META_NO_UPLOAD);
         return;
     }
+    state->target = &reply->uploads[0];
     state->rules = upload_target_rules(r, &reply->uploads[0].row);
     write_class_ask(r, reply->uploads[0].row.storage_class, false, part_copy_classed);
 }
@@ -157,7 +169,7 @@ void upload_part_copy(struct request *r)
     r->state = state;
     r->cleanup = part_copy_cleanup;
     upload_target_read(r, state->upload_id);
-    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->upload.seal, false) != S3_ERROR_NONE ||
         s3_part_number_read(&r->s3, &state->number, &r->err) != S3_ERROR_NONE ||
         copy_source_read(r, &state->source, true) != S3_ERROR_NONE) {
         request_fail(r);

@@ -2,6 +2,7 @@
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/request_accounts.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/upload_target.h"
 
 #include "common/base/assert.h"
@@ -11,6 +12,8 @@ struct parts_state {
     uint32_t marker;
     uint32_t max;
     bool url_encoding;
+    struct request_seal seal;
+    const struct meta_parts_reply *reply;
 };
 
 static void part_entry(struct request *r, const struct meta_part *part, bool show_checksum, struct s3_part_entry *ret)
@@ -29,24 +32,12 @@ static void part_entry(struct request *r, const struct meta_part *part, bool sho
     }
 }
 
-static void parts_answered(struct request *r)
+static void parts_answer(struct request *r)
 {
     const struct parts_state *state = r->state;
-    const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
-        return;
-    }
-    const struct meta_parts_reply *reply = &call->op.parts;
-    if (reply->outcome == META_NO_UPLOAD && r->auth.principal->kind == PRINCIPAL_ANONYMOUS) { /* S3-SURFACE B25 */
-        request_fail_with(r, S3_ERROR_ACCESS_DENIED, NULL);
-        return;
-    }
-    if (reply->outcome != META_OK) {
-        request_fail_outcome(r, (enum meta_outcome)reply->outcome);
-        return;
-    }
+    const struct meta_parts_reply *reply = state->reply;
     const struct s3_owner initiator = request_initiator(r, upload_initiator(&reply->upload.row));
-    if (request_accounts_await(r, parts_answered)) {
+    if (request_accounts_await(r, parts_answer)) {
         return;
     }
     struct s3_multipart_rules rules = upload_target_rules(r, &reply->upload.row);
@@ -76,6 +67,26 @@ static void parts_answered(struct request *r)
     request_reply_xml(r, 200);
 }
 
+static void parts_answered(struct request *r)
+{
+    struct parts_state *state = r->state;
+    const struct request_call *call = r->calls;
+    if (request_call_failed(r, call)) {
+        return;
+    }
+    const struct meta_parts_reply *reply = &call->op.parts;
+    if (reply->outcome == META_NO_UPLOAD && r->auth.principal->kind == PRINCIPAL_ANONYMOUS) { /* S3-SURFACE B25 */
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, NULL);
+        return;
+    }
+    if (reply->outcome != META_OK) {
+        request_fail_outcome(r, (enum meta_outcome)reply->outcome);
+        return;
+    }
+    state->reply = reply;
+    request_seal_open(r, &state->seal, reply->upload.user_metadata, SEAL_UPLOAD, parts_answer);
+}
+
 static enum s3_error marker_read(struct request *r, uint32_t *ret_marker)
 {
     const struct s3_param *param = s3_param_get(&r->s3, "part-number-marker");
@@ -102,6 +113,7 @@ void upload_parts_list(struct request *r)
     const struct s3_param *encoding = s3_param_get(&r->s3, "encoding-type");
     upload_target_read(r, state->upload_id);
     if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || marker_read(r, &state->marker) != S3_ERROR_NONE ||
+        request_seal_read(r, &state->seal, false) != S3_ERROR_NONE ||
         s3_count_param_read(&r->s3, "max-parts", &state->max, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
         return;

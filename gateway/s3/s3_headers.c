@@ -1,6 +1,7 @@
 #include "gateway/s3/s3_headers.h"
 
 #include "common/base/base64.h"
+#include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_meta.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_uri.h"
@@ -295,21 +296,20 @@ enum s3_error s3_overrides_read(const struct s3_request *request, struct s3_over
     return S3_ERROR_NONE;
 }
 
-/* Reads tell no kind of encryption, and keys only for what was stored with one. */
-static enum s3_error headers_encryption_read(struct slice name, struct s3_error_info *err)
+/* Whether the operation acts on this header, if it is one of encryption (s3_encryption.h). */
+static bool takes_encryption(enum s3_operation operation, struct slice name)
 {
-    bool has_key = s3_name_starts(name, "x-amz-server-side-encryption-customer");
-    return s3_fail(err, S3_ERROR_INVALID_REQUEST, has_key ? "The encryption parameters are not applicable to this object."
-                                                          : "Encryption cannot be asked for where an object is read.");
-}
-
-/* A value that the header can never have is told from one that is not offered. */
-static bool headers_algorithm_known(struct slice name, struct slice value)
-{
-    bool is_customer = s3_name_equal(name, "x-amz-server-side-encryption-customer-algorithm");
-    bool is_own = s3_name_equal(name, "x-amz-server-side-encryption");
-    return (!is_customer && !is_own) || slice_equal_str(value, "AES256") ||
-           (is_own && (slice_equal_str(value, "aws:kms") || slice_equal_str(value, "aws:kms:dsse")));
+    const bool is_own = s3_name_starts(name, SSE_HEADER);
+    switch (operation) {
+    case S3_OPERATION_COPY_OBJECT:
+    case S3_OPERATION_UPLOAD_PART_COPY: return is_own || s3_name_starts(name, SSE_SOURCE_HEADER "-customer-");
+    case S3_OPERATION_PUT_OBJECT:
+    case S3_OPERATION_POST_OBJECT:
+    case S3_OPERATION_CREATE_MULTIPART_UPLOAD:
+    case S3_OPERATION_UPLOAD_PART:
+    case S3_OPERATION_COMPLETE_MULTIPART_UPLOAD: return is_own;
+    default: return false;
+    }
 }
 
 enum s3_error s3_headers_unsupported(const struct s3_request *request, struct s3_error_info *err)
@@ -321,8 +321,8 @@ enum s3_error s3_headers_unsupported(const struct s3_request *request, struct s3
         const char *prefix;
         enum s3_operation taker; /* the one that it acts on */
     } rows[] = {
-        { "x-amz-server-side-encryption", S3_OPERATION_NONE },
-        { "x-amz-copy-source-server-side-encryption", S3_OPERATION_NONE },
+        { SSE_HEADER, S3_OPERATION_NONE },
+        { SSE_SOURCE_HEADER, S3_OPERATION_NONE },
         { "x-amz-write-offset-bytes", S3_OPERATION_NONE },
         { "x-amz-rename-source", S3_OPERATION_RENAME_OBJECT },
         { "x-amz-copy-source-range", S3_OPERATION_UPLOAD_PART_COPY },
@@ -332,16 +332,16 @@ enum s3_error s3_headers_unsupported(const struct s3_request *request, struct s3
     struct slice value;
     for (size_t cursor = 0; s3_value_next(request, &cursor, &name, &value);) {
         bool is_unsupported = false;
-        if (is_read && s3_name_starts(name, "x-amz-server-side-encryption")) {
-            return headers_encryption_read(name, err);
+        if (is_read && s3_name_starts(name, SSE_HEADER)) {
+            if (s3_name_starts(name, SSE_HEADER "-customer-")) {
+                continue;
+            }
+            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Encryption cannot be asked for where an object is read.");
         }
         for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]) && !is_unsupported; i++) {
             is_unsupported = request->operation != rows[i].taker && s3_name_starts(name, rows[i].prefix);
         }
-        if (!headers_algorithm_known(name, value)) {
-            return s3_fail(err, S3_ERROR_INVALID_ENCRYPTION_ALGORITHM, NULL);
-        }
-        if (is_unsupported) {
+        if (is_unsupported && !takes_encryption(request->operation, name)) {
             enum s3_error code = s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, NULL);
             s3_error_add(err, "Header", name);
             return code;

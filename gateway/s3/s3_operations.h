@@ -140,7 +140,7 @@ enum s3_resource {
     X(GET_OBJECT_ANNOTATION, "GetObjectAnnotation", "GET", OBJECT, "annotation", "annotationName", "", 5, false, "s3:GetObjectAnnotation") \
     X(LIST_OBJECT_ANNOTATIONS, "ListObjectAnnotations", "GET", OBJECT, "annotation", "", "", 5, false, "s3:ListObjectAnnotations") \
     X(DELETE_OBJECT_ANNOTATION, "DeleteObjectAnnotation", "DELETE", OBJECT, "annotation", "annotationName", "", 5, false, "s3:DeleteObjectAnnotation") \
-    X(UPDATE_OBJECT_ENCRYPTION, "UpdateObjectEncryption", "PUT", OBJECT, "encryption", "", "", 5, false, "s3:UpdateObjectEncryption") \
+    X(UPDATE_OBJECT_ENCRYPTION, "UpdateObjectEncryption", "PUT", OBJECT, "encryption", "", "", 5, true, "s3:UpdateObjectEncryption") \
     X(PUT_BUCKET_ABAC, "PutBucketAbac", "PUT", BUCKET, "abac", "", "", 5, true, "s3:PutBucketAbac") \
     X(GET_BUCKET_ABAC, "GetBucketAbac", "GET", BUCKET, "abac", "", "", 5, true, "s3:GetBucketAbac") \
     X(CREATE_BUCKET_METADATA_CONFIGURATION, "CreateBucketMetadataConfiguration", "POST", BUCKET, "metadataConfiguration", "", "", 5, false, "s3:CreateBucketMetadataTableConfiguration") \

@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#define DOCUMENTS_MAX 2
+#define DOCUMENTS_MAX 3
 
 /* ---- buckets ---- */
 
@@ -55,7 +55,9 @@ static uint32_t documents_make(const struct server *server, const char *policy, 
     public_access_block_write(&texts[1], &(struct public_access_block){ true, true, true, true });
     documents[0] = (struct meta_document){ META_DOC_OWNERSHIP, SLICE_EMPTY, enc_slice(&texts[0]) };
     documents[1] = (struct meta_document){ META_DOC_PUBLIC_ACCESS, SLICE_EMPTY, enc_slice(&texts[1]) };
-    return 2;
+    s3_bucket_encryption_write(&texts[2], true);
+    documents[2] = (struct meta_document){ META_DOC_ENCRYPTION, SLICE_EMPTY, enc_slice(&texts[2]) };
+    return 3;
 }
 
 static enum errc bucket_propose(struct server *server, const struct default_bucket *bucket, const struct meta_document *documents,
@@ -85,7 +87,7 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
 
 static enum errc bucket_make(struct server *server, const struct default_bucket *bucket, struct error *e)
 {
-    struct enc texts[DOCUMENTS_MAX] = { ENC_INIT, ENC_INIT };
+    struct enc texts[DOCUMENTS_MAX] = { ENC_INIT, ENC_INIT, ENC_INIT };
     struct meta_document documents[DOCUMENTS_MAX + 1];
     char *policy = policy_make(bucket);
     uint32_t count = documents_make(server, policy, texts, documents);

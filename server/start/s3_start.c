@@ -120,6 +120,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .any_region = options->any_region, .accepts_signature_v2 = strcmp(options->signature_v2, "on") == 0,
         .buckets_as_aws = strcmp(options->bucket_defaults, "aws") == 0,
         .buckets_opaque = strcmp(options->bucket_etag, "opaque") == 0,
+        .trusted_proxies = slice_str(options->trusted_proxies != NULL ? options->trusted_proxies : ""),
         .site = { server->s3.website_domains, options->website_domain_count, slice_str(options->region) },
         .class_k = server->class_k, .class_m = server->class_m, .loop_count = server->s3.loop_count,
         .lifecycle_day_ms = options->lifecycle_day_s * UINT64_C(1000),
