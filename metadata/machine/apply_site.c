@@ -40,6 +40,7 @@ static bool changes_mirrored(const struct meta_command *cmd)
     case META_CMD_UPLOAD_CREATE:
     case META_CMD_UPLOAD_COMPLETE:
     case META_CMD_VERSION_SET:
+    case META_CMD_VERSION_REWRAP:
     case META_CMD_VERSION_EXPIRE:
     case META_CMD_VERSION_COPY:
     case META_CMD_IDENTITY_PUT: return true;

@@ -227,6 +227,9 @@ static enum reason upload_send(struct run *run)
 enum reason transfer_run(struct lane *lane, struct transfer *transfer)
 {
     const struct meta_object_reply *version = lane_version(lane);
+    if (meta_is_envelope(version->body.user_metadata)) {
+        return lane_fail(lane, REASON_REFUSED, "it is encrypted, and such versions are not copied");
+    }
     enum reason (*send)(struct run *run) = version->body.data_kind == META_DATA_PARTS ? upload_send : whole_send;
     struct run run = { lane, transfer,
                        .storage_class = transfer->storage_class.len > 0 ? transfer->storage_class : version->row.storage_class };
