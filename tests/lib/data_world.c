@@ -97,8 +97,8 @@ static void writer_result(void *data, const struct object_writer_result *result)
     ASSERT(result->extent_count <= 32);
     uint64_t at = 0;
     for (uint32_t i = 0; i < result->extent_count; i++) {
-        out->extents[i] = (struct meta_data_extent){ result->extents[i], result->refs[i].offset, result->refs[i].length,
-                                                     at };
+        out->extents[i] = (struct meta_data_extent){ .extent = result->extents[i], .offset = result->refs[i].offset,
+                                                     .length = result->refs[i].length, .object_offset = at };
         at += result->refs[i].length;
     }
     if (result->status == ERRC_OK && result->data_kind == META_DATA_INLINE) {

@@ -636,6 +636,16 @@ static void version_copy_draw(struct meta_version_copy *to)
     to->token = text(META_TOKEN_BYTES);
 }
 
+static void version_rewrap_draw(struct meta_version_rewrap *to)
+{
+    *to = (struct meta_version_rewrap){ .before = slice_str("before"), .after = slice_str("after") };
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    to->seq = number();
+    to->nonce = draw();
+    to->keeps_key = flag();
+}
+
 static void version_move_draw(struct meta_version_move *to)
 {
     to->bucket_id = number();

@@ -1140,7 +1140,8 @@ static void references_that_were_read_are_let_go(void **state)
     data_world_open(&world, 6, &config);
     world_write(&world, 4, 2, FAKE_MORE * 1000, 6, &object);
     for (unsigned i = 0; i < FAKE_MORE; i++) {
-        world.meta_service.more[i] = (struct meta_data_extent){ object.extents[0].extent, i * 1000, 1000, i * 1000 };
+        world.meta_service.more[i] = (struct meta_data_extent){ .extent = object.extents[0].extent, .offset = i * 1000, .length = 1000,
+                                                                .object_offset = i * 1000 };
     }
     world.meta_service.more_count = FAKE_MORE;
     const struct meta_query more = { .bucket_id = 3, .key = slice_str("key") };

@@ -198,7 +198,7 @@ static void on_written(void *data, const struct object_writer_result *result)
     w.extent_count = result->extent_count;
     uint64_t at = 0;
     for (uint32_t i = 0; i < result->extent_count; i++) {
-        w.extents[i] = (struct meta_data_extent){ result->extents[i], 0, result->refs[i].length, at };
+        w.extents[i] = (struct meta_data_extent){ .extent = result->extents[i], .length = result->refs[i].length, .object_offset = at };
         at += result->refs[i].length;
     }
     if (result->status == ERRC_OK) {
