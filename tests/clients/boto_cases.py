@@ -584,8 +584,6 @@ def wrong_keys():
 @case
 def what_is_not_offered_says_so():
     refused("NotImplemented", 501, C.get_object_torrent, Bucket=B, Key="cond")
-    refused("NotImplemented", 501, C.put_object, Bucket=B, Key="cond", Body=b"", ServerSideEncryption="AES256")
-    equal(read("cond"), b"abc", "object after a refused encryption")
 
 
 @case

@@ -85,13 +85,13 @@ CRYPT.lives("BucketEncryption", "API_GetBucketEncryption", "ServerSideEncryption
 CRYPT.returns(
     "PutBucketEncryption", ENCRYPTION,
     ("AES256 with a bucket key", encryption(by_default("AES256") + "<BucketKeyEnabled>false</BucketKeyEnabled>")),
+    ("aws:kms with a key, which is not looked up", encryption(by_default("aws:kms", "<KMSMasterKeyID>k</KMSMasterKeyID>"))),
+    ("aws:kms:dsse", encryption(by_default("aws:kms:dsse"))),
     ("blocked encryption types", encryption(by_default("AES256") + "<BlockedEncryptionTypes><EncryptionType>SSE-C</EncryptionType>"
                                             "</BlockedEncryptionTypes>")),
 )
 CRYPT.refuses(
     "PutBucketEncryption", ENCRYPTION,
-    ("aws:kms is not offered", encryption(by_default("aws:kms", "<KMSMasterKeyID>k</KMSMasterKeyID>")), "NotImplemented", 501),
-    ("aws:kms:dsse is not offered", encryption(by_default("aws:kms:dsse")), "NotImplemented", 501),
     ("an unknown algorithm is MalformedXML", encryption(by_default("AES128")), "MalformedXML"),
     ("a key goes with aws:kms only", encryption(by_default("AES256", "<KMSMasterKeyID>k</KMSMasterKeyID>")), "InvalidArgument"),
     ("a second rule is MalformedXML", encryption(by_default("AES256") + "</Rule><Rule>"), "MalformedXML"),

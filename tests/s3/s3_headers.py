@@ -206,17 +206,11 @@ def override_injection(world):
 
 
 SSE = "x-amz-server-side-encryption"
-KEY = {f"{SSE}-customer-algorithm": "AES256", f"{SSE}-customer-key": "QUFB" * 10 + "QUE=",
-       f"{SSE}-customer-key-md5": "QUFBQUFBQUFBQUFBQUFBQQ=="}
 for OPERATION, METHOD in (("GetObject", "GET"), ("HeadObject", "HEAD")):
     @case(OPERATION, "a header that asks for encryption is 400 InvalidRequest", f"API_{OPERATION}")
     def read_encryption(world, method=METHOD):
         for value in ("AES256", "aws:kms"):
             answered(world.raw.request(method, put(world), headers={SSE: value}), 400, "" if method == "HEAD" else "InvalidRequest")
-
-    @case(OPERATION, "a customer's key for an object without one is 400 InvalidRequest", f"API_{OPERATION}")
-    def read_with_key(world, method=METHOD):
-        answered(world.raw.request(method, put(world), headers=KEY), 400, "" if method == "HEAD" else "InvalidRequest")
 
 
 @case("GetObject", "an object with Content-Encoding: gzip comes as it was stored, whatever the client accepts", "userguide/UsingMetadata")

@@ -41,9 +41,11 @@ BODIES = {  # of what is refused without one before its parameters are looked at
     "CompleteMultipartUpload": b"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>a</ETag></Part></CompleteMultipartUpload>",
     "PutObjectLegalHold": b"<LegalHold><Status>OFF</Status></LegalHold>", "PutObjectRetention": b"<Retention/>",
     "PutObjectTagging": b"<Tagging><TagSet/></Tagging>",
+    "UpdateObjectEncryption": b"<ObjectEncryption><SSE-KMS><KMSKeyArn>arn:aws:kms:r:0:key/k</KMSKeyArn></SSE-KMS></ObjectEncryption>",
 }
 
 UPLOADS = {"CompleteMultipartUpload": {"ChecksumAlgorithm": "CRC32"}}  # without one it takes no checksums (A6)
+OBJECTS = {"UpdateObjectEncryption": {"ServerSideEncryption": "AES256"}}  # a plain one is refused as a bad header is
 
 
 def model():
@@ -89,7 +91,7 @@ def nothing_ignored(world):
     for name, operation in found["operations"].items():
         places, required = inputs(found, operation)
         bucket = world.bucket(ObjectLockEnabledForBucket=True)
-        world.s3.put_object(Bucket=bucket, Key="k", Body=b"x")
+        world.s3.put_object(Bucket=bucket, Key="k", Body=b"x", **OBJECTS.get(name, {}))
         world.s3.put_object(Bucket=bucket, Key="source", Body=b"x")
         upload = world.s3.create_multipart_upload(Bucket=bucket, Key="k", **UPLOADS.get(name, {}))["UploadId"]
         usual = {"partNumber": "1", "uploadId": upload, "x-amz-copy-source": f"{bucket}/source", "x-amz-object-attributes": "ETag"}

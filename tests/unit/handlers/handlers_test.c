@@ -74,7 +74,7 @@ static void what_is_not_offered_is_501(void **state)
     expect("PUT", "/bucket", NULL, NULL, 200, NULL);
     expect("PUT", "/bucket?metadataInventoryTable", NULL, "<x/>", 501, "<Code>NotImplemented</Code>");
     expect("GET", "/bucket/k?torrent", NULL, NULL, 501, "<Code>NotImplemented</Code>");
-    expect("PUT", "/bucket/k", "x-amz-server-side-encryption: AES256\n", "x", 501, "<Code>NotImplemented</Code>");
+    expect("PUT", "/bucket/k", "x-amz-write-offset-bytes: 0\n", "x", 501, "<Code>NotImplemented</Code>");
     expect("GET", "/bucket/k", NULL, NULL, 404, "<Code>NoSuchKey</Code>");
 }
 
