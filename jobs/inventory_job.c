@@ -129,7 +129,12 @@ static void inventory_row(struct job_run *run, const struct job_row *row)
     struct meta_list_entry entry = *row->entry;
     struct lifecycle_above above = { run->memo[0], run->memo[1], (uint32_t)run->memo[2] };
     entry.latest = entry.latest || !run->head.versions;
-    inventory_row_fill(&inventory->row, &inventory->source, &entry, row->attributes, &above, row->is_last);
+    struct meta_attributes attributes = *row->attributes;
+    struct arena arena;
+    arena_init(&arena, JOB_TAGS_BYTES_MAX);
+    attributes.tags = job_row_tags(run, row, &arena);
+    inventory_row_fill(&inventory->row, &inventory->source, &entry, &attributes, &above, row->is_last);
+    arena_done(&arena);
     inventory_file_add(&inventory->file, inventory->row.values);
     lifecycle_walk_pass(&above, &entry, LIFECYCLE_KEEP);
     run->memo[0] = above.seq;

@@ -84,6 +84,9 @@ struct job_run {
 
 /* That place of the tally, which grows as need be; 6,000 places at most. Valid until the next call. */
 uint64_t *job_tally(struct job_run *run, size_t place);
+/* The row's tags as pairs, in the arena where they are sealed. Those that do not open are none: no rule for tags takes the row. */
+struct slice job_row_tags(const struct job_run *run, const struct job_row *row, struct arena *arena);
+#define JOB_TAGS_BYTES_MAX (64u << 10)
 /* Memory that lives as long as the page, for a row: 4 KiB at most. */
 void *job_page_alloc(struct job_run *run, size_t bytes);
 /* The whole job ends as FAILED, for this reason (copied). A closing goes on, and the job ends so. */

@@ -4,6 +4,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "gateway/keys/tag_seal.h"
 #include "jobs/job_run.h"
 
 #define PAGE_ROWS 1000
@@ -271,4 +272,10 @@ bool page_work(struct run *run)
         atomic_fetch_add(&run->job.shop->metrics.seen[run->job.head.kind], 1);
     }
     return true;
+}
+
+struct slice job_row_tags(const struct job_run *run, const struct job_row *row, struct arena *arena)
+{
+    struct slice tags = row->attributes->tags;
+    return tags_open(run->shop->store->keys, arena, &tags) == ERRC_OK ? tags : SLICE_EMPTY;
 }

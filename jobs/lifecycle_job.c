@@ -158,8 +158,11 @@ static void pass_row(struct job_run *run, const struct job_row *row)
     struct s3_tag tags[S3_OBJECT_TAGS_MAX];
     struct lifecycle_above above = { run->memo[0], run->memo[1], (uint32_t)run->memo[2] };
     struct lifecycle_version version = lifecycle_walk_look(&above, row->entry, row->is_last);
-    lifecycle_walk_tags(&version, row->attributes->tags, tags);
+    struct arena arena;
+    arena_init(&arena, JOB_TAGS_BYTES_MAX);
+    lifecycle_walk_tags(&version, job_row_tags(run, row, &arena), tags);
     struct lifecycle_end end = lifecycle_due(&pass->rules, &version, run->head.rules_ms, run->head.day_ms);
+    arena_done(&arena);
     if (end.act == LIFECYCLE_MOVE) {
         version_move(run, row, &end);
     } else if (end.act != LIFECYCLE_KEEP) {

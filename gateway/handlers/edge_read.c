@@ -2,6 +2,7 @@
 
 #include "gateway/handlers/document_load.h"
 #include "gateway/handlers/edge_answers.h"
+#include "gateway/keys/tag_seal.h"
 #include "gateway/s3/s3_router.h"
 
 static struct edge_answers *answers_of(const struct request *r)
@@ -26,7 +27,8 @@ void edge_read_begin(struct request *r, struct edge_read *read, struct object_st
         return;
     }
     stream->pinned = true;
-    read->is_found = meta_object_reply_decode(answer.reply, &r->scratch, ret_reply) == ERRC_OK;
+    read->is_found = meta_object_reply_decode(answer.reply, &r->scratch, ret_reply) == ERRC_OK &&
+                     tags_open(request_store(r)->keys, &r->scratch, &ret_reply->attributes.tags) == ERRC_OK;
     if (!read->is_found) {
         object_stream_unpin(stream);
         return;

@@ -9,6 +9,7 @@
 #include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/request_end.h"
+#include "gateway/keys/tag_seal.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_range.h"
 #include "gateway/s3/s3_time.h"
@@ -76,6 +77,18 @@ static void call_measure(struct request *r, const struct request_call *call)
     }
 }
 
+/* No handler sees sealed tags: one that took them for none would miss a Deny. */
+static void call_tags_open(struct request *r, struct meta_op *op)
+{
+    struct slice *tags = op->kind == META_QRY_OBJECT || op->kind == META_QRY_PART  ? &op->object.attributes.tags
+                         : op->kind == META_QRY_UPLOAD && op->uploads.count == 1 ? &op->uploads.uploads[0].attributes.tags
+                                                                                   : NULL;
+    enum errc rc = tags != NULL ? tags_open(request_store(r)->keys, &r->scratch, tags) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        op->status = error_set(&op->error, rc, "the sealed tags of an object do not open");
+    }
+}
+
 static void call_done(struct meta_op *op)
 {
     struct request_call *call = op->data;
@@ -84,6 +97,8 @@ static void call_done(struct meta_op *op)
     call_measure(r, call);
     if (op->kind == 0) {
         edge_read_changed(r);
+    } else if (op->status == ERRC_OK) {
+        call_tags_open(r, op);
     }
     request_resume(r);
     call->next(r);

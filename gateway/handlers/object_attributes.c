@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/object_record.h"
+#include "gateway/handlers/request_seal.h"
 #include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_time.h"
 
@@ -230,6 +231,30 @@ static void attributes_propose(struct request *r)
     (void)request_propose(r, &state->command, attributes_decided); /* found again as r->calls */
 }
 
+static void seal_asked(struct request *r)
+{
+    struct meta_attributes *attributes = &((struct attributes_state *)r->state)->command.version_set.attributes;
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    if (meta_is_envelope(r->calls->op.object.body.user_metadata)) {
+        attributes->tags = request_tags_close(r, attributes->tags);
+    }
+    attributes_propose(r);
+}
+
+static void attributes_allowed(struct request *r)
+{
+    const struct meta_version_set *set = &((const struct attributes_state *)r->state)->command.version_set;
+    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = set->bucket_id, .key = set->key,
+                                      .has_version = set->has_version, .version = set->version, .want_body = true };
+    if (set->attributes.tags.len > 0) {
+        (void)request_query(r, &query, seal_asked); /* found again as r->calls */
+    } else {
+        attributes_propose(r);
+    }
+}
+
 void object_attributes_set(struct request *r, unsigned parts, const struct meta_attributes *attributes, const struct meta_row *row,
                            unsigned status)
 {
@@ -254,8 +279,8 @@ void object_attributes_set(struct request *r, unsigned parts, const struct meta_
     if (row != NULL) {
         set->has_version = true;
         set->version = (struct meta_version_ref){ .seq = row->seq, .nonce = row->nonce };
-        attributes_propose(r);
+        attributes_allowed(r);
     } else {
-        access_document(r, &state->document, attributes_propose);
+        access_document(r, &state->document, attributes_allowed);
     }
 }

@@ -34,8 +34,8 @@ size_t object_tags_decode(struct slice pairs, struct s3_tag tags[S3_OBJECT_TAGS_
 /* `next` runs when there is such a version, with the answer in r->calls; x-amz-version-id is set where it is to be.
  * Uses r->state. */
 void object_attributes_ask(struct request *r, request_step *next);
-/* Changes `parts` (enum meta_version_part) and answers with `status`. row: the version to change, about which
- * it has been decided; NULL: the one that the request means. */
+/* Changes `parts` (enum meta_version_part) and answers with `status`; tags are sealed if the version is. row: the version to change, about
+ * which it has been decided; NULL: the one that the request means. */
 void object_attributes_set(struct request *r, unsigned parts, const struct meta_attributes *attributes, const struct meta_row *row,
                            unsigned status);
 

@@ -62,8 +62,8 @@ static void copy_committed(struct request *r)
     copy_source_header(r, &state->source);
     object_version_header(r, result);
     request_seal_headers(r, &state->upload.seal);
-    const struct meta_object_put *put = &state->command.object_put;
-    expiration_header(r, r->s3.key, put->row.size, result->mtime_ms, put->attributes.tags);
+    expiration_header(r, r->s3.key, state->source.range.len, result->mtime_ms,
+                      state->replaces_tags ? state->attributes.tags : state->source.reply.attributes.tags);
     s3_result_copy(&r->out, slice_str(state->etag), result->mtime_ms, &state->checksum);
     request_reply_xml(r, 200);
 }
@@ -95,7 +95,7 @@ static void command_make(struct request *r)
                   .data_kind = META_DATA_NONE },
         .attributes = attributes,
     };
-    request_seal_close(r, &state->upload.seal, &state->command.object_put.body);
+    request_seal_close(r, &state->upload.seal, &state->command.object_put.body, &state->command.object_put.attributes);
 }
 
 static void copy_propose(struct request *r)

@@ -70,7 +70,7 @@ static void command_make(struct request *r, struct put_state *state)
                   .checksum = checksum_to_meta(&r->body.checksum) },
         .attributes = state->attributes,
     };
-    request_seal_close(r, &state->upload.seal, &state->command.object_put.body);
+    request_seal_close(r, &state->upload.seal, &state->command.object_put.body, &state->command.object_put.attributes);
 }
 
 static void put_commit(struct request *r)

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/access/policy_value.h"
 #include "gateway/keys/envelope.h"
+#include "gateway/keys/tag_seal.h"
 
 struct seal_work {
     struct key_task task;
@@ -221,11 +222,22 @@ bool request_seal_unpack(struct request *r, struct request_seal *seal, struct me
     return opens;
 }
 
-void request_seal_close(struct request *r, const struct request_seal *seal, struct meta_body *body)
+/* The metadata service matches tags with the rules of replication, and compares those of replicas. */
+struct slice request_tags_close(struct request *r, struct slice tags)
+{
+    if ((r->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) == 0 && r->replica == NULL) {
+        enum errc rc = tags_close(request_store(r)->keys, request_config(r)->env, &r->scratch, &tags);
+        ASSERT(rc != ERRC_LIMIT); /* some KiB; and without keys they stay as they are */
+    }
+    return tags;
+}
+
+void request_seal_close(struct request *r, const struct request_seal *seal, struct meta_body *body, struct meta_attributes *attributes)
 {
     if (seal->wrap.mode != SSE_NONE) {
         enum errc rc = envelope_close(request_config(r)->env, request_seal_key(seal), seal->wrap.bytes, &r->scratch, body);
         ASSERT(rc == ERRC_OK); /* some KiB: bounded by the head */
+        attributes->tags = request_tags_close(r, attributes->tags);
     }
 }
 

@@ -46,9 +46,11 @@ static inline const struct object_key *request_seal_key(const struct request_sea
 }
 /* After open, of an answer about the same version (envelope_open). False: the request is answered. */
 MUST_CHECK bool request_seal_unpack(struct request *r, struct request_seal *seal, struct meta_object_reply *reply);
-/* After make, as envelope_close() and envelope_close_inline(). */
-void request_seal_close(struct request *r, const struct request_seal *seal, struct meta_body *body);
+/* After make, as envelope_close(), with the tags, and envelope_close_inline(). */
+void request_seal_close(struct request *r, const struct request_seal *seal, struct meta_body *body, struct meta_attributes *attributes);
 void request_seal_close_inline(struct request *r, const struct request_seal *seal, struct meta_body *body);
+/* Tags as they are to be stored with a version of r->bucket that is sealed. */
+struct slice request_tags_close(struct request *r, struct slice tags);
 
 void request_seal_headers(struct request *r, const struct request_seal *seal);
 /* Answers 500: a key or a tag of the object does not hold. */

@@ -46,7 +46,8 @@ static void create_keyed(struct request *r)
     struct checksum_value promised = { .kind = asked ? rules->checksum_kind : CHECKSUM_NONE,
                                        .type = rules->checksum_type };
     struct meta_body body = { .headers = state->record.headers, .user_metadata = state->record.user_metadata };
-    request_seal_close(r, &state->seal, &body);
+    struct meta_attributes attributes = state->attributes;
+    request_seal_close(r, &state->seal, &body, &attributes);
     struct meta_command command = { .type = META_CMD_UPLOAD_CREATE };
     command.upload_create = (struct meta_upload_create){
         .bucket_id = r->bucket.id,
@@ -55,7 +56,7 @@ static void create_keyed(struct request *r)
         .row = object_row(r, &state->record, principal_owner_id(r->auth.principal), 0, &promised),
         .headers = body.headers,
         .user_metadata = body.user_metadata,
-        .attributes = state->attributes,
+        .attributes = attributes,
     };
     env_random(env, command.upload_create.nonce, sizeof(command.upload_create.nonce));
     (void)request_propose(r, &command, create_decided); /* found again as r->calls */

@@ -25,7 +25,7 @@ struct key_asker {
 
 enum key_step {
     KEY_CLUSTER_MAKE, /* the cluster's key for objects, of the generation in force; the blob names that */
-    KEY_CLUSTER_OPEN, /* the one that a blob names */
+    KEY_CLUSTER_OPEN, /* the one that a blob names; always answered at once */
     KEY_KMS_MAKE,     /* as kms:GenerateDataKey */
     KEY_KMS_OPEN,     /* as kms:Decrypt */
     KEY_KMS_FIND,     /* only the ARN that MAKE would answer; no right is needed, and a disabled key has one too */

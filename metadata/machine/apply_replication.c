@@ -89,7 +89,8 @@ enum errc apply_replication_new(struct apply *a, struct slice key, struct slice 
     bool is_clients = a->replica == NULL && !row->replication.by_rule;
     enum errc rc = plan_get(a, &plan);
     for (unsigned slot = is_clients ? 0 : META_SLOT_MIRROR; rc == ERRC_OK && slot < META_SLOTS; slot++) {
-        bool wants = meta_replication_rule_find(plan.slots[slot].rules, key, &tags, &rule) && (!row->delete_marker || rule.markers);
+        const struct slice *known = meta_is_envelope(tags) ? NULL : &tags; /* sealed before there were rules: the sender judges */
+        bool wants = meta_replication_rule_find(plan.slots[slot].rules, key, known, &rule) && (!row->delete_marker || rule.markers);
         pending |= wants ? 1u << slot : 0;
     }
     bits_set(a, row, pending, 0);

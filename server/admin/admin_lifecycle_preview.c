@@ -7,6 +7,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "gateway/handlers/version_id.h"
+#include "gateway/keys/tag_seal.h"
 #include "jobs/lifecycle_walk.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/bucket_rules.h"
@@ -57,7 +58,7 @@ static enum errc extras_ask(struct preview *preview, const struct meta_list_entr
     const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = preview->bucket_id, .key = entry->key, .has_version = true,
                                       .version = { .seq = entry->row.seq, .nonce = entry->row.nonce } };
     enum errc rc = wait_query(&preview->server->meta, preview->server->completions, &extras->arena, &extras->op, &query, e);
-    if (rc == ERRC_OK) {
+    if (rc == ERRC_OK && tags_open(preview->server->store.keys, &extras->arena, &extras->op.object.attributes.tags) == ERRC_OK) {
         lifecycle_walk_tags(version, extras->op.object.attributes.tags, extras->tags);
     }
     return rc;

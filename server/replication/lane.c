@@ -1,5 +1,6 @@
 #include "server/replication/lane.h"
 
+#include "gateway/keys/tag_seal.h"
 #include "gateway/s3/s3_operations.h"
 #include "journal/duty_record.h"
 #include "server/wait.h"
@@ -40,7 +41,13 @@ enum reason lane_look(struct lane *lane, const struct meta_version_ref *version)
     struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = lane->errand->bucket_id, .key = lane->key,
                                 .has_version = version != NULL, .want_body = true };
     query.version = version != NULL ? *version : query.version;
-    return lane_ask(lane, &lane->version, &query);
+    struct slice *tags = &lane->version.op.object.attributes.tags;
+    const enum reason reason = lane_ask(lane, &lane->version, &query);
+    lane->had_sealed_tags = reason == REASON_NONE && meta_is_envelope(*tags);
+    if (lane->had_sealed_tags && tags_open(lane->partner->shop->store->keys, &lane->version.arena, tags) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "the sealed tags of a version do not open");
+    }
+    return reason;
 }
 
 /* ---- there ---- */
@@ -157,14 +164,16 @@ static bool has_slot(const struct lane *lane, unsigned bits)
     return (bits >> lane->errand->slot & 1u) != 0;
 }
 
-/* Sets sending->rule unless no rule has the key. What is owed was judged by the tags that it had when it was written. */
+/* Sets sending->rule unless no rule has the key. What is owed was judged by the tags that it had when it was written, if they
+ * could be read. */
 static void sending_plan(const struct lane *lane, struct meta_replication_rule *rule, struct sending *sending)
 {
     const struct meta_object_reply *version = lane_version(lane);
     const struct meta_row *row = &version->row;
     bool fits = meta_replication_rule_find(lane->errand->rules, lane->key, &version->attributes.tags, rule);
     bool is_named = fits || meta_replication_rule_find(lane->errand->rules, lane->key, NULL, rule);
-    bool was_judged = has_slot(lane, row->replication.pending | row->replication.failed) && row->seq >= lane->errand->since;
+    bool was_judged = has_slot(lane, row->replication.pending | row->replication.failed) && row->seq >= lane->errand->since &&
+                      !lane->had_sealed_tags;
     bool is_clients = row->replication.alias == 0 && !row->replication.by_rule;
     sending->may_make = is_named && (fits || was_judged) && (!row->delete_marker || rule->markers) &&
                         (is_clients || lane->errand->slot == META_SLOT_MIRROR);

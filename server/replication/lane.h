@@ -66,6 +66,7 @@ struct lane {
     struct s3_link *link;
     struct slice key;
     struct job_call version;        /* of lane_look() */
+    bool had_sealed_tags;           /* that version; they are open now */
     struct far_versions *far;       /* plain_partner.c's, of this key */
     bool has_made;                  /* the last version that it worked on is a new one there */
     bool has_found_top;             /* or it was the current one there when the key was listed */

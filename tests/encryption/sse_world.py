@@ -2,6 +2,7 @@
 import base64
 import hashlib
 import os
+import random
 import sys
 
 sys.dont_write_bytecode = True
@@ -52,6 +53,18 @@ S3_MODE = Mode("SSE-S3", "AES256")
 
 def customer_mode(seed):
     return Mode(f"SSE-C {seed}", key=hashlib.sha256(seed.encode()).digest())
+
+
+def key_create(up):
+    """The ARN of a new key of the built-in KMS."""
+    code, key, err = up.cli("kms", "key", "create")
+    equal(code, 0, f"a key: {err}")
+    return key["arn"]
+
+
+def bytes_of(name, size):
+    """Without any period: bytes from a wrong place are other bytes."""
+    return random.Random(name).randbytes(size)
 
 
 def kms_modes(arn):
@@ -110,7 +123,8 @@ def document_put(s3, path, query, text):
 def default_put(s3, bucket, algorithm="AES256", key=None, more=""):
     named = f"<KMSMasterKeyID>{key}</KMSMasterKeyID>" if key else ""
     rule = f"<ApplyServerSideEncryptionByDefault><SSEAlgorithm>{algorithm}</SSEAlgorithm>{named}</ApplyServerSideEncryptionByDefault>{more}"
-    return document_put(s3, bucket, "encryption=", f"<ServerSideEncryptionConfiguration><Rule>{rule}</Rule></ServerSideEncryptionConfiguration>")
+    root = "ServerSideEncryptionConfiguration"
+    return document_put(s3, bucket, "encryption=", f"<{root}><Rule>{rule}</Rule></{root}>")
 
 
 def update(s3, path, arn, bucket_key=False, query=""):
