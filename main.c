@@ -13,6 +13,7 @@
 #include "tools/idp_verb.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
+#include "tools/kms_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
 #include "tools/site_verb.h"
@@ -79,6 +80,7 @@ static const struct command commands[] = {
     { "access", "report who can reach a bucket, idle keys and broad policies", admin_access_run },
     { "idp", "add, list, test, remove those who vouch for people: OpenID Connect, LDAP, certificates", admin_idp_run },
     { "login", "get temporary keys from an identity provider", login_run },
+    { "kms", "make, rotate, disable, delete the keys that objects are encrypted under; add Vault or AWS KMS", admin_kms_run },
     { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },
     { "rate", "say how many requests and bytes a second an account or an access key may have", admin_rate_run },
     { "node", "list the processes of a cluster; drain, keep, remove a storage node", admin_node_run },

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "tools/journal_verb.h"
+#include "tools/kms_verb.h"
 #include "tools/limit_format.h"
 #include "tools/site_verb.h"
 
@@ -212,6 +213,7 @@ void format_status(const json_t *json)
     format_lifecycle(json);
     format_quota_warnings(json);
     format_journal_status(json);
+    format_kms_status(json);
     format_replication_status(json);
     format_site_status(json);
     (void)printf("Disks\n");

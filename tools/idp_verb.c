@@ -1,16 +1,14 @@
 #include "tools/idp_verb.h"
 
-#include "common/base/mem.h"
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
+#include "tools/setting_words.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_BYTES_MAX (64u << 10)
 #define SHOWN_BYTES_MAX 200
 
 static const char help[] =
@@ -130,45 +128,6 @@ static void format_tested(const json_t *json)
 
 /* ---- requests ---- */
 
-/* Without the end of its last line. */
-static enum errc file_read(const char *path, json_t **ret_text, struct error *e)
-{
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (file == NULL) {
-        return error_set_sys(e, errno, "'%s' (a value that begins with @ names a file)", path);
-    }
-    char *text = mem_alloc(FILE_BYTES_MAX + 1);
-    size_t len = fread(text, 1, FILE_BYTES_MAX + 1, file);
-    const bool fits = len <= FILE_BYTES_MAX;
-    (void)fclose(file); /* read only */
-    while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r')) {
-        len--;
-    }
-    *ret_text = fits && len > 0 ? json_stringn(text, len) : NULL;
-    mem_wipe(text, len);
-    mem_free(text);
-    return *ret_text != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is no text of 1 byte to %u KiB", path, FILE_BYTES_MAX >> 10);
-}
-
-/* SETTING=VALUE, from this argument on. */
-static enum errc settings_read(const struct admin_options *options, unsigned first, json_t *settings, struct error *e)
-{
-    for (unsigned i = first; i < options->argument_count; i++) {
-        const char *word = options->arguments[i], *equals = strchr(word, '=');
-        json_t *value = NULL;
-        if (equals == NULL || json_object_getn(settings, word, (size_t)(equals - word)) != NULL) {
-            return error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE, or that setting is given twice", i + 1);
-        }
-        if (equals[1] == '@' && file_read(equals + 2, &value, e) != ERRC_OK) {
-            return e->code;
-        }
-        if (json_object_setn_new(settings, word, (size_t)(equals - word), value != NULL ? value : json_string(equals + 1)) != 0) {
-            return error_set(e, ERRC_INVALID, "argument %u is not UTF-8", i + 1);
-        }
-    }
-    return ERRC_OK;
-}
-
 static json_t *name_body(const struct admin_options *options)
 {
     return admin_body_text(json_object(), "name", options->arguments[1]);
@@ -179,7 +138,7 @@ static int settings_run(const struct admin_options *options, bool adds)
     struct error e = ERROR_INIT;
     const bool has_url = adds && strcmp(options->arguments[2], "certificate") != 0;
     json_t *settings = admin_body_text(json_object(), "url", has_url ? options->arguments[3] : NULL);
-    if (settings_read(options, has_url ? 4 : adds ? 3 : 2, settings, &e) != ERRC_OK) {
+    if (setting_words_read(options, has_url ? 4 : adds ? 3 : 2, settings, &e) != ERRC_OK) {
         json_decref(settings);
         return admin_fail(&e);
     }

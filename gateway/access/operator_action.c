@@ -31,6 +31,8 @@ static const char *const texts[MAY_END] = {
     [MAY_TOKEN_CREATE] = SERVICE "TokenCreate",
     [MAY_METADATA_BACKUP] = SERVICE "MetadataBackup",
     [MAY_METADATA_WRITE] = SERVICE "MetadataWrite",
+    [MAY_KMS_READ] = SERVICE "KmsRead",
+    [MAY_KMS_WRITE] = SERVICE "KmsWrite",
 };
 
 const char *operator_action_text(enum operator_action action)

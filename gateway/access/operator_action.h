@@ -34,6 +34,8 @@ enum operator_action {
     MAY_TOKEN_CREATE,
     MAY_METADATA_BACKUP,
     MAY_METADATA_WRITE,
+    MAY_KMS_READ,
+    MAY_KMS_WRITE,
     MAY_END
 };
 

@@ -24,6 +24,7 @@ enum policy_kind {
     POLICY_BUCKET,   /* names principals; every resource lies in the bucket */
     POLICY_IDENTITY, /* belongs to its principal and names none */
     POLICY_TRUST,    /* of a role: names principals, and no resources */
+    POLICY_KEY,      /* of a key of the KMS: names principals, and actions of kms: */
 };
 
 struct policy_scope {
@@ -38,8 +39,8 @@ struct policy_scope {
     /* A bucket's policy that is to be stored, and is held to today's rules for conditions (S3-SURFACE B22). One read back from the store
      * may have been taken before there were any, and goes on as it did. A new identity policy names no unknown cairn: action. */
     bool is_new;
-    /* An identity policy that was given through IAM, where "*" and NotAction allow iam: actions as well. In others they mean S3 and STS,
-     * as they did before there was any IAM. cairn: actions are allowed only by what names them. */
+    /* An identity policy that was given through IAM, where "*" and NotAction allow iam: and kms: actions as well. In others they mean S3
+     * and STS, as they did before there was any IAM. cairn: actions are allowed only by what names them. */
     bool star_is_iam;
 };
 

@@ -21,7 +21,7 @@ static const struct {
     { "writeonly", STATEMENT("\"s3:PutObject\"", EVERYTHING) },
     { "consoleAdmin", STATEMENT("\"s3:*\"", EVERYTHING) },
     { "diagnostics", STATEMENT("\"s3:GetBucket*\",\"s3:Get*Configuration\",\"s3:ListAllMyBuckets\"", EVERYTHING) },
-    { "aws/AdministratorAccess", STATEMENT("\"s3:*\",\"iam:*\",\"sts:*\"", "\"*\"") },
+    { "aws/AdministratorAccess", STATEMENT("\"s3:*\",\"iam:*\",\"sts:*\",\"kms:*\"", "\"*\"") },
     { "aws/AmazonS3FullAccess", STATEMENT("\"s3:*\"", "\"*\"") },
     { "aws/AmazonS3ReadOnlyAccess", STATEMENT("\"s3:Get*\",\"s3:List*\"", "\"*\"") },
     { "aws/IAMFullAccess", STATEMENT("\"iam:*\"", "\"*\"") },

@@ -22,8 +22,9 @@ static enum errc compile(struct policy_parser *parser, struct slice text, struct
 static bool action_known(const struct policy_parser *parser, struct slice text, struct slice pattern)
 {
     unsigned kinds = 0;
-    if (parser->scope->kind == POLICY_TRUST) {
-        return slice_equal_str(text, "*") || (text.len > 4 && strncasecmp((const char *)text.data, "sts:", 4) == 0);
+    if (parser->scope->kind == POLICY_TRUST || parser->scope->kind == POLICY_KEY) {
+        const char *service = parser->scope->kind == POLICY_TRUST ? "sts:" : "kms:";
+        return slice_equal_str(text, "*") || (text.len > 4 && strncasecmp((const char *)text.data, service, 4) == 0);
     }
     bool is_foreign = text.len > 0 && memchr(text.data, ':', text.len) != NULL && text.data[0] != ':'
                       && strncasecmp((const char *)text.data, "s3:", 3) != 0;

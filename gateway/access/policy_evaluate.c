@@ -84,7 +84,10 @@ static const char *service_to_name(const struct policy *policy, const struct pol
     if (request->is_limit || slice_starts(request->action, slice_str("s3:"))) {
         return NULL;
     }
-    return key_starts(request->action, "cairn:") ? "cairn:" : !policy->star_is_iam && key_starts(request->action, "iam:") ? "iam:" : NULL;
+    if (key_starts(request->action, "cairn:")) {
+        return "cairn:";
+    }
+    return policy->star_is_iam ? NULL : key_starts(request->action, "iam:") ? "iam:" : key_starts(request->action, "kms:") ? "kms:" : NULL;
 }
 
 static bool action_is_named(const struct policy_patterns *actions, struct policy_view *view, const char *service)

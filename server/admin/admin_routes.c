@@ -8,6 +8,7 @@
 #include "server/admin/admin_inventory.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
+#include "server/admin/admin_kms.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/admin_replication.h"
@@ -139,6 +140,17 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/site", admin_site_add, BY_LEADER, MAY_SITE_WRITE },
     { "POST", "/admin/v1/site/promote", admin_site_promote, BY_LEADER, MAY_SITE_WRITE },
     { "POST", "/admin/v1/site/remove", admin_site_remove, BY_LEADER, MAY_SITE_WRITE },
+    { "GET", "/admin/v1/kms", admin_kms_status, BY_LEADER, MAY_KMS_READ },
+    { "POST", "/admin/v1/kms/cluster-key/rotate", admin_kms_cluster_key_rotate, BY_LEADER, MAY_KMS_WRITE },
+    { "GET", "/admin/v1/kms/keys", admin_kms_keys, BY_LEADER, MAY_KMS_READ },
+    { "GET", "/admin/v1/kms/keys/show", admin_kms_key_show, BY_LEADER, MAY_KMS_READ },
+    { "POST", "/admin/v1/kms/keys", admin_kms_key_create, BY_LEADER, MAY_KMS_WRITE },
+    { "POST", "/admin/v1/kms/keys/change", admin_kms_key_change, BY_LEADER, MAY_KMS_WRITE },
+    { "POST", "/admin/v1/kms/aliases", admin_kms_alias_set, BY_LEADER, MAY_KMS_WRITE },
+    { "POST", "/admin/v1/kms/aliases/remove", admin_kms_alias_remove, BY_LEADER, MAY_KMS_WRITE },
+    { "POST", "/admin/v1/kms/services", admin_kms_service_add, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/kms/services/remove", admin_kms_service_remove, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/kms/services/test", admin_kms_service_test, BY_LEADER, MAY_KMS_WRITE },
     { "GET", "/admin/v1/explain", admin_explain, BY_LEADER, MAY_OBJECT_INSPECT },
     { "POST", "/admin/v1/disks/replace", admin_disk_replace, BY_LEADER, MAY_DISK_REPLACE },
     { "POST", "/admin/v1/disks/add", admin_disk_add, BY_LEADER, MAY_DISK_REPLACE },

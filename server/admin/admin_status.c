@@ -3,6 +3,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_journal.h"
+#include "server/admin/admin_kms.h"
 #include "server/admin/admin_replication.h"
 #include "server/admin/admin_site.h"
 #include "server/admin/quota_rows.h"
@@ -251,6 +252,7 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
         (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
         (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
+        (void)json_object_set_new(json, "key_services_failing", admin_kms_services_failing(server));
         (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
         (void)json_object_set_new(json, "site", admin_site_json(server));
     }

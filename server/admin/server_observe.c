@@ -12,6 +12,7 @@
 #include "server/cluster/server_journal.h"
 #include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
+#include "server/kms/kms.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
 #include "server/users/users_directory.h"
@@ -267,6 +268,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
     }
     server_jobs_metrics_write(atomic_load(&server->jobs), text);
+    kms_metrics_write(server, text);
     server_journal_metrics_write(atomic_load(&server->journal), text);
     server_logs_metrics_write(server->logs, text);
     data_write(server, text);

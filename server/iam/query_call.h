@@ -19,12 +19,13 @@ struct query_values;
 struct server;
 
 /* Each has threads of its own: who waits for a provider holds up nobody who needs none. */
-enum query_lane { QUERY_LANE_IAM, QUERY_LANE_STS, QUERY_LANE_PROVIDERS, QUERY_LANES };
+enum query_lane { QUERY_LANE_IAM, QUERY_LANE_STS, QUERY_LANE_PROVIDERS, QUERY_LANE_KMS, QUERY_LANES };
 
 enum query_flag {
     QUERY_UNSIGNED = 1,  /* it brings its own proof, and has no principal */
     QUERY_NO_RESULT = 2, /* its answer has no Result element */
     QUERY_RECORDED = 4,  /* it changes something, or gives keys: a line in the log and the audit */
+    QUERY_ENDS_ITSELF = 8, /* it calls `end`, before it returns or later and from any thread */
 };
 
 struct query_action {
@@ -37,6 +38,9 @@ struct query_action {
 struct query_service {
     const char *name, *version, *xmlns;
     const struct query_action *(*find)(struct slice action); /* NULL: there is none */
+    /* Of one that does not answer in XML; else NULL. */
+    const char *content_type;
+    void (*answer_write)(const struct query_call *call, const char *id, struct enc *out);
 };
 
 struct query_call {
@@ -52,6 +56,7 @@ struct query_call {
     uint64_t now_ms;
     struct enc context;               /* condition keys, as pairs of text_list.h */
     const struct query_values *values; /* those of them that policies have asked for */
+    void (*end)(struct query_call *call);
 
     struct enc out;
     uint64_t wait_ms;                 /* before the answer leaves: a change is in force at every gateway by then */

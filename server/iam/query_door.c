@@ -8,6 +8,7 @@
 #include "gateway/s3/s3_xml_write.h"
 #include "server/admin/admin_api.h"
 #include "server/iam/iam_actions.h"
+#include "server/iam/kms_door.h"
 #include "server/iam/sts_actions.h"
 #include "server/server.h"
 #include "server/users/users_directory.h"
@@ -27,7 +28,7 @@
 static const struct {
     const char *name;
     unsigned threads, calls_max;
-} lanes[QUERY_LANES] = { { "iam", 4, 256 }, { "sts", 4, 1024 }, { "providers", 32, 256 } };
+} lanes[QUERY_LANES] = { { "iam", 4, 256 }, { "sts", 4, 1024 }, { "providers", 32, 256 }, { "kms", 4, 1024 } };
 
 struct query_door {
     struct server *server;
@@ -52,6 +53,7 @@ static enum query_lane lane_of(const struct query_call *call)
 {
     return (call->action->flags & QUERY_UNSIGNED) != 0 ? QUERY_LANE_PROVIDERS
            : call->service == &sts_service             ? QUERY_LANE_STS
+           : call->service == &kms_service             ? QUERY_LANE_KMS
                                                        : QUERY_LANE_IAM;
 }
 
@@ -93,11 +95,12 @@ static void answer(struct door_call *at)
     char id[2 * REQUEST_ID_RANDOM_BYTES + 1];
     env_random(call->server->env, random, sizeof(random));
     hex_encode(random, sizeof(random), id);
-    answer_write(call, id, &text);
+    const bool is_xml = call->service == NULL || call->service->answer_write == NULL;
+    (is_xml ? answer_write : call->service->answer_write)(call, id, &text);
     struct buffer *copy = buffer_new(text.len);
     memcpy(copy->data, text.data, text.len);
     copy->len = text.len;
-    const struct http_header headers[] = { { slice_str("Content-Type"), slice_str("text/xml") },
+    const struct http_header headers[] = { { slice_str("Content-Type"), slice_str(is_xml ? "text/xml" : call->service->content_type) },
                                            { slice_str("x-amzn-RequestId"), slice_str(id) } };
     const struct http_response response = { .status = call->code != NULL ? call->status : 200, .headers = headers, .header_count = 2 };
     http_respond_whole(admin_call_take(at->received), &response, (struct http_part){ buffer_slice(copy), copy });
@@ -160,23 +163,34 @@ static void record_write(struct query_call *call)
     json_decref(json);
 }
 
-/* On a thread of its lane. */
+static void action_end(struct query_call *call)
+{
+    struct door_call *at = container_of(call, struct door_call, call);
+    if ((call->action->flags & QUERY_RECORDED) != 0) {
+        record_write(call);
+    }
+    at->timer.task.run = on_ran;
+    executor_post(call->http->executor, &at->timer.task);
+}
+
+/* On a thread of its lane. What goes on without that thread does not count for the lane. */
 static void on_turn(struct task *task)
 {
     struct door_call *at = call_of(task);
     struct query_call *call = &at->call;
+    atomic_uint *in_lane = &at->door->in_lane[lane_of(call)];
+    const bool stops = atomic_load(&at->door->stops), ends_itself = !stops && (call->action->flags & QUERY_ENDS_ITSELF) != 0;
     call->now_ms = env_wall_ms(call->server->env);
-    if (atomic_load(&at->door->stops)) {
+    call->end = action_end;
+    if (stops) {
         (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process stops");
     } else if (!call->action->run(call)) {
         (void)query_fail(call, 500, "ServiceFailure", "The action failed and did not say why");
     }
-    if ((call->action->flags & QUERY_RECORDED) != 0) {
-        record_write(call);
+    (void)atomic_fetch_sub(in_lane, 1);
+    if (!ends_itself) {
+        action_end(call);
     }
-    (void)atomic_fetch_sub(&at->door->in_lane[lane_of(call)], 1);
-    at->timer.task.run = on_ran;
-    executor_post(call->http->executor, &at->timer.task);
 }
 
 static void context_begin(struct query_call *call)
@@ -374,6 +388,17 @@ static bool action_find(struct query_call *call)
     return true;
 }
 
+static bool is_of_kms(const struct http_request *http)
+{
+    return slice_starts(http_header_find(http, KMS_TARGET_HEADER), slice_str(KMS_TARGET_PREFIX));
+}
+
+static bool form_read(struct query_call *call, const struct admin_request *request)
+{
+    call->params = arena_alloc(&call->arena, PARAMS_MAX * sizeof(*call->params));
+    return params_add(call, request->query) && params_add(call, request->body) && action_find(call);
+}
+
 static struct door_call *call_begin(struct query_door *door, struct admin_call *received)
 {
     struct door_call *at = mem_zalloc(sizeof(*at));
@@ -388,8 +413,7 @@ static void on_body(void *data, struct admin_call *received)
 {
     struct door_call *at = call_begin(data, received);
     struct query_call *call = &at->call;
-    call->params = arena_alloc(&call->arena, PARAMS_MAX * sizeof(*call->params));
-    if (!params_add(call, received->request.query) || !params_add(call, received->request.body) || !action_find(call)) {
+    if (is_of_kms(call->http) ? !kms_call_begin(call, received->request.body) : !form_read(call, &received->request)) {
         answer(at);
     } else if ((call->action->flags & QUERY_UNSIGNED) != 0) {
         lane_enter(at);
@@ -401,6 +425,7 @@ static void on_body(void *data, struct admin_call *received)
 static void on_refused(void *data, struct admin_call *received)
 {
     struct door_call *at = call_begin(data, received);
+    at->call.service = is_of_kms(received->http) ? &kms_service : NULL;
     (void)query_fail(&at->call, 413, "ValidationError", "The body says its length, which is %u KiB at most", BODY_BYTES_MAX >> 10);
     answer(at);
 }
@@ -420,7 +445,7 @@ static bool is_ours(const struct query_door *door, struct http_request *http)
     const bool posts = slice_equal_str(http->method, "POST");
     const bool has_form = posts && http->content_length != 0 && s3_name_starts(http_header_find(http, "Content-Type"), FORM_TYPE);
     const bool has_query = (posts || slice_equal_str(http->method, "GET")) && query_has(target, "Action=") && query_has(target, "Version=");
-    return (has_form || has_query) && !admin_host_is_bucket(door->server, http);
+    return (has_form || has_query || (posts && is_of_kms(http))) && !admin_host_is_bucket(door->server, http);
 }
 
 static void on_request(void *data, struct http_request *http)

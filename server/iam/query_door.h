@@ -1,5 +1,5 @@
 /*
- * query_door - IAM and STS on the S3 port: `POST /` with a form, or any request of `/` whose query has Action and Version.
+ * query_door - IAM, STS and KMS on the S3 port: `POST /` with a form or a target, or any request of `/` whose query has Action and Version.
  *
  *   request -> whole body -> which action? -> [signed by whom? <-> the directory reads] -> [a lane's thread: run] -> [wait] -> answered
  *

@@ -76,16 +76,14 @@ static uint64_t number_of(const struct meta_setting_reply *reply)
     return number > 0 ? number : 1;
 }
 
-static void look_end(struct cluster_key *keys, enum key_status status)
+static void look_end(struct cluster_key *keys, const struct kms_fault *fault)
 {
     for (struct key_call *call = keys->served, *next; call != NULL; call = next) {
         next = call->own;
-        if (status == KEY_OK) {
+        if (fault->trouble == KMS_FINE) {
             made_give(keys, call);
-        } else if (status == KEY_TOO_EARLY) {
-            key_refuse_early(call);
         } else {
-            key_refuse(call, status, "The metadata service does not answer, which says what key new objects get.");
+            key_refuse(call, fault);
         }
         key_answer_post(call);
     }
@@ -106,21 +104,23 @@ static void setting_ask(struct cluster_key *keys);
 static void on_setting(struct meta_op *op)
 {
     struct cluster_key *keys = op->data;
+    struct kms_fault fault = { .trouble = KMS_FINE };
     const uint64_t number = op->status == ERRC_OK ? number_of(&op->setting) : 0;
     meta_op_release(op);
     arena_done(&keys->arena);
     if (number == 0) {
-        look_end(keys, KEY_UNAVAILABLE);
+        (void)kms_fail(&fault, KMS_UNAVAILABLE, "The metadata service does not answer, which says what key new objects get.");
     } else if (keys->has_level) {
         atomic_store(&keys->generation, number);
         atomic_store(&keys->until_ns, keys->begun_ns + LEASE_NS);
-        look_end(keys, KEY_OK);
     } else if (number < META_SEAL_LEVEL) {
-        look_end(keys, KEY_TOO_EARLY);
+        (void)kms_fail_early(&fault);
     } else {
         keys->has_level = true;
         setting_ask(keys);
+        return;
     }
+    look_end(keys, &fault);
 }
 
 static void setting_ask(struct cluster_key *keys)
@@ -179,7 +179,7 @@ void cluster_key_open(const struct cluster_key *keys, struct key_call *call)
     if (dec_done(&dec) && generation > 0) {
         key_give(keys, generation, call);
     } else {
-        key_refuse(call, KEY_DAMAGED, "The object names no generation of the cluster key.");
+        key_refuse(call, &(struct kms_fault){ KMS_DAMAGED, "The object names no generation of the cluster key." });
     }
 }
 

@@ -2,21 +2,12 @@
 
 #include "common/base/list.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
-void key_refuse(struct key_call *call, enum key_status status, const char *format, ...)
+void key_refuse(struct key_call *call, const struct kms_fault *fault)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(call->message, sizeof(call->message), format, arguments);
-    va_end(arguments);
-    call->status = status;
-}
-
-void key_refuse_early(struct key_call *call)
-{
-    key_refuse(call, KEY_TOO_EARLY, "Encryption begins when every process of the cluster runs 0.9.0 or later: see 'cairn status'.");
+    (void)snprintf(call->message, sizeof(call->message), "%.*s", (int)sizeof(call->message) - 1, fault->message);
+    call->status = kms_trouble_names(fault->trouble)->key_status;
 }
 
 static void done_run(struct task *task)

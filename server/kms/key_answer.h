@@ -2,10 +2,9 @@
 #ifndef SERVER_KMS_KEY_ANSWER_H
 #define SERVER_KMS_KEY_ANSWER_H
 
-#include "gateway/keys/key_service.h"
+#include "server/kms/kms_fault.h"
 
-void key_refuse(struct key_call *call, enum key_status status, const char *format, ...) __attribute__((format(printf, 3, 4)));
-void key_refuse_early(struct key_call *call); /* KEY_TOO_EARLY */
+void key_refuse(struct key_call *call, const struct kms_fault *fault);
 /* `done` runs on the call's executor; the call is not the service's any more. */
 void key_answer_post(struct key_call *call);
 

@@ -13,7 +13,7 @@
 
 struct service_http {
     char *url, *ca_file, *forbidden;
-    const atomic_uint_fast64_t *end_ns;
+    const atomic_bool *hurries;
     pthread_mutex_t lock;
     CURL *idle[IDLE_MAX];
     unsigned idle_count;
@@ -21,6 +21,7 @@ struct service_http {
 
 struct exchange {
     const struct service_http *http;
+    uint64_t begun_ns;
     char *answer;        /* never moved, so that it is wiped where it was */
     size_t answer_len;
     const char *refusal; /* why we have ended it ourselves */
@@ -98,9 +99,9 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *data)
 static int on_progress(void *data, curl_off_t to_get, curl_off_t got, curl_off_t to_send, curl_off_t sent)
 {
     struct exchange *exchange = data;
-    const uint64_t end_ns = exchange->http->end_ns != NULL ? atomic_load(exchange->http->end_ns) : 0;
+    const bool hurries = exchange->http->hurries != NULL && atomic_load(exchange->http->hurries);
     (void)to_get, (void)got, (void)to_send, (void)sent;
-    if (end_ns == 0 || env_now_ns(env_real()) < end_ns) {
+    if (!hurries || env_now_ns(env_real()) - exchange->begun_ns < SERVICE_HURRIED_NS) {
         return 0;
     }
     exchange->refusal = "this process stops";
@@ -160,7 +161,7 @@ static void options_set(CURL *curl, struct exchange *exchange, const struct serv
 enum errc service_http_ask(struct service_http *http, const struct service_ask *ask, long *ret_status, json_t **ret_json, struct error *e)
 {
     char problem[CURL_ERROR_SIZE] = "";
-    struct exchange exchange = { .http = http, .answer = mem_alloc(ANSWER_BYTES_MAX) };
+    struct exchange exchange = { .http = http, .begun_ns = env_now_ns(env_real()), .answer = mem_alloc(ANSWER_BYTES_MAX) };
     struct enc body = ENC_INIT;
     struct curl_slist *headers = NULL;
     char *url = mem_format("%s%s", http->url, ask->path);
@@ -211,7 +212,7 @@ struct service_http *service_http_create(const struct service_place *place)
     http->url = mem_strndup(place->url, len);
     http->ca_file = place->ca_file != NULL ? mem_strdup(place->ca_file) : NULL;
     http->forbidden = place->forbidden != NULL ? mem_strdup(place->forbidden) : NULL;
-    http->end_ns = place->end_ns;
+    http->hurries = place->hurries;
     (void)pthread_mutex_init(&http->lock, NULL);
     return http;
 }

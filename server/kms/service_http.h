@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 
 #define SERVICE_HEADERS_MAX 4
+#define SERVICE_HURRIED_NS UINT64_C(1000000000)
 
 struct service_http;
 
@@ -21,7 +22,7 @@ struct service_place {
     const char *url;                     /* http(s)://HOST[:PORT] */
     const char *ca_file;                 /* NULL: the system's authorities */
     const char *forbidden;               /* --forbid-targets; NULL: none */
-    const atomic_uint_fast64_t *end_ns;  /* borrowed; once it is not 0 no call goes on for long beyond it. May be NULL */
+    const atomic_bool *hurries;          /* borrowed; while it is set a call gets about a second. May be NULL */
 };
 
 struct service_ask {

@@ -528,6 +528,7 @@ static void jobs_end_there(void *data)
 enum errc server_stop(struct server *server, struct stop_watch *watch)
 {
     atomic_store(&server->ready, false);
+    kms_hurry(server);
     stop_watch_step(watch, "requests under way");
     server_s3_drain(server);
     stop_watch_step(watch, "access logs");

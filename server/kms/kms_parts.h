@@ -1,0 +1,22 @@
+/* kms_parts - what the KMS of a process consists of, for its own files and its doors. Set at the start, and the same until the stop. */
+#ifndef SERVER_KMS_KMS_PARTS_H
+#define SERVER_KMS_KMS_PARTS_H
+
+#include "server/kms/kms_store.h"
+#include "server/kms/service_links.h"
+
+struct kms {
+    struct key_service service;
+    struct server *server;
+    const char *region;
+    uint64_t day_ms;
+    struct cluster_key *cluster_key;
+    struct kms_store *store;
+    struct service_links *links;
+    struct kms_keeper *keeper;
+    atomic_uint waiting; /* calls of S3 that wait for a record */
+};
+
+struct kms *kms_of(const struct server *server); /* NULL in a storage node */
+
+#endif

@@ -1,0 +1,21 @@
+/* kms_rights - the condition keys of a call to the KMS, and what its refusal says (gateway/access/key_access.h decides). Thread: any. */
+#ifndef SERVER_KMS_KMS_RIGHTS_H
+#define SERVER_KMS_KMS_RIGHTS_H
+
+#include "server/kms/kms_parts.h"
+
+struct kms_asker {
+    struct key_asker who;
+    bool is_via_s3;
+    struct slice context; /* as in struct key_call */
+    struct slice alias;   /* by which he has named the key, without "alias/"; may be empty */
+    json_t *tags;         /* that he gives, as an object; may be NULL */
+};
+
+/* action: "kms:Decrypt". The key's policy counts, and his own. */
+bool kms_may_use(struct kms *kms, const struct kms_asker *asker, const char *action, const json_t *key, const struct policy *policy,
+                 struct kms_fault *fault);
+/* Of what is no key: only his own policies count. */
+bool kms_may(struct kms *kms, const struct kms_asker *asker, const char *action, const char *resource, struct kms_fault *fault);
+
+#endif
