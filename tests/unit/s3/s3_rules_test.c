@@ -307,7 +307,7 @@ static void unsupported_headers_are_named(void **state)
     } rows[] = {
         { { { "x-amz-server-side-encryption", "AES256" } }, false },
         { { { "X-Amz-Server-Side-Encryption-Customer-Algorithm", "AES256" } }, false },
-        { { { "x-amz-copy-source-server-side-encryption-customer-key", "a" } }, false }, { { { "x-amz-write-offset-bytes", "0" } }, true },
+        { { { "x-amz-copy-source-server-side-encryption-customer-key", "a" } }, true }, { { { "x-amz-write-offset-bytes", "0" } }, true },
         { { { "x-amz-tagging", "a=b" } }, false }, { { { "x-amz-object-lock-mode", "GOVERNANCE" } }, false },
         { { { "x-amz-mfa", "serial 123456" } }, false }, { { { "x-amz-acl", "public-read" } }, false },
         { { { "x-amz-bucket-namespace", "global" } }, false }, { { { "x-amz-grant-read", "id=1" } }, false },
