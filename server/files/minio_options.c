@@ -37,7 +37,7 @@ static bool is_same(const struct option_row *row, const struct server_options *a
     if (row->kind == OPTION_CODE) {
         return a->erasure_k == b->erasure_k && a->erasure_m == b->erasure_m;
     }
-    return strcmp(a->region, b->region) == 0;
+    return strcmp(a->region, b->region) == 0 && strcmp(a->encryption, b->encryption) == 0; /* they differ in one at most */
 }
 
 /* `next` is what the options would be with it. Whoever has spoken first wins. */
@@ -219,15 +219,34 @@ static enum errc parity_take(struct server_options *options, const char *name, c
     return value_take(options, "erasure", name, code, e);
 }
 
-/* Data that should be encrypted and is not, would be found out too late. */
 static enum errc encryption_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
-    (void)options;
-    return strcasecmp(value, "on") != 0 ? ERRC_OK
-                                        : error_set(e, ERRC_INVALID,
-                                                    "%s=%s: Cairn does not encrypt what it stores yet; take the variable away "
-                                                    "if your disks do",
-                                                    name, value);
+    const char *word = strcasecmp(value, "on") == 0 ? "on" : strcasecmp(value, "off") == 0 ? "off" : value;
+    return value_take(options, "encryption", name, word, e);
+}
+
+/* Who believes that his data depends on a key that he holds, and is wrong, would find it out too late. No value is repeated: a secret. */
+static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)value;
+    return error_set(e, ERRC_INVALID, "%s: Cairn has a master key of its own and would not use this one. Take the variable away; to keep "
+                     "the key apart from the data, see --master-key-file", name);
+}
+
+/* MinIO's image names this file whether it is there or not. */
+static enum errc master_key_file_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    const bool is_idle =
+        strcmp(value, "kms_master_key") == 0 && access(value, F_OK) != 0 && access("/run/secrets/kms_master_key", F_OK) != 0;
+    return is_idle ? ERRC_OK : master_key_take(options, name, value, e);
+}
+
+/* The other MINIO_KMS_* say how to speak to that server, and nothing without it. */
+static enum errc key_server_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)value;
+    return error_set(e, ERRC_INVALID, "%s: Cairn does not speak to KES or MinIO's KMS. Take the MINIO_KMS_* variables of that server away; "
+                     "'cairn kms --help' tells of its own keys, Vault and AWS KMS", name);
 }
 
 /* default_things.c reads it, unless ours is there. */
@@ -260,6 +279,10 @@ static const struct variable variables[] = {
     { "MINIO_PROMETHEUS_AUTH_TYPE", SERVER_FRONT, metrics_take },
     { "MINIO_STORAGE_CLASS_STANDARD", SERVER_ALL, parity_take },
     { "MINIO_KMS_AUTO_ENCRYPTION", SERVER_FRONT, encryption_take },
+    { "MINIO_KMS_SECRET_KEY", SERVER_FRONT, master_key_take },
+    { "MINIO_KMS_SECRET_KEY_FILE", SERVER_FRONT, master_key_file_take },
+    { "MINIO_KMS_KES_ENDPOINT", SERVER_FRONT, key_server_take },
+    { "MINIO_KMS_SERVER", SERVER_FRONT, key_server_take },
     { "MINIO_DEFAULT_BUCKETS", SERVER_FRONT, buckets_take },
     { "MINIO_ADDRESS", SERVER_ALL, nothing_take },
     { "MINIO_VOLUMES", SERVER_ALL, nothing_take },

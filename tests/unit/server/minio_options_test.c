@@ -158,6 +158,17 @@ static void certificates_are_found(void **state)
     server_options_close(&options);
 }
 
+static void auto_encryption_is_encryption(void **state)
+{
+    (void)state;
+    assert_int_equal(start("MINIO_KMS_AUTO_ENCRYPTION=ON", "MINIO_KMS_SECRET_KEY_FILE=kms_master_key", "--", "/a", NULL), ERRC_OK);
+    assert_string_equal(options.encryption, "on");
+    server_options_close(&options);
+    assert_int_equal(start("MINIO_KMS_AUTO_ENCRYPTION=off", "--", "--encryption=on", "/a", NULL), ERRC_OK);
+    assert_string_equal(options.encryption, "on");
+    server_options_close(&options);
+}
+
 static void what_cannot_be_is_refused(void **state)
 {
     static const char *const wrong[][2] = {
@@ -165,7 +176,9 @@ static void what_cannot_be_is_refused(void **state)
         { "MINIO_SERVER_URL=s3.a.org", "MINIO_SERVER_URL" }, { "MINIO_SERVER_URL=http://a.org/b", "MINIO_SERVER_URL" },
         { "MINIO_BROWSER=perhaps", "MINIO_BROWSER" },        { "MINIO_STORAGE_CLASS_STANDARD=EC:2", "MINIO_STORAGE_CLASS_STANDARD" },
         { "MINIO_STORAGE_CLASS_STANDARD=2", "EC:M" },        { "MINIO_PROMETHEUS_AUTH_TYPE=none", "MINIO_PROMETHEUS_AUTH_TYPE" },
-        { "MINIO_KMS_AUTO_ENCRYPTION=on", "encrypt" },
+        { "MINIO_KMS_AUTO_ENCRYPTION=perhaps", "on|off" },   { "MINIO_KMS_SECRET_KEY=name:AAAA", "--master-key-file" },
+        { "MINIO_KMS_SECRET_KEY_FILE=/k", "--master-key-file" }, { "MINIO_KMS_KES_ENDPOINT=https://kes.example.org", "cairn kms" },
+        { "MINIO_KMS_SERVER=https://kms.example.org", "cairn kms" },
     };
     (void)state;
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
@@ -314,6 +327,7 @@ int main(void)
         cmocka_unit_test(keys_of_minio_bring_its_defaults),
         cmocka_unit_test(so_does_an_option_of_its_console),
         cmocka_unit_test(certificates_are_found),
+        cmocka_unit_test(auto_encryption_is_encryption),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(there_are_at_most_64_directories),
         cmocka_unit_test(machines_become_commands),
