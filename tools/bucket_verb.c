@@ -89,8 +89,26 @@ static void defaults_print(const json_t *bucket)
     const char *defaults = json_string_value(json_object_get(bucket, "bucket_defaults"));
     (void)printf("\nNew buckets: %s\n",
                  defaults == NULL                ? "as --bucket-defaults of the gateway that makes them says (classic unless given)."
-                 : strcmp(defaults, "aws") == 0 ? "aws (no ACLs, all public access blocked)."
+                 : strcmp(defaults, "aws") == 0 ? "aws (no ACLs, SSE-S3, all public access and SSE-C blocked)."
                                                  : "classic (private, with ACLs that may be changed).");
+}
+
+static void encryption_print(const json_t *bucket)
+{
+    const json_t *own = json_object_get(bucket, "default_encryption"), *server = json_object_get(bucket, "server_encrypts");
+    const char *algorithm = format_text(own, "algorithm"), *key = json_string_value(json_object_get(own, "kms_key"));
+    (void)printf("%-20s  ", "encryption");
+    if (strncmp(algorithm, "aws:kms", strlen("aws:kms")) == 0) {
+        (void)printf("%s with %s%s", algorithm, key != NULL ? key : "the account's default key",
+                     format_flag(own, "bucket_key") ? ", through a bucket key" : "");
+    } else if (strcmp(algorithm, "none") == 0) {
+        (void)printf("%s", json_is_true(server)    ? "AES256, the server's default"
+                           : json_is_false(server) ? "only of uploads that ask for it"
+                                                   : "as --encryption and --bucket-defaults of each gateway say");
+    } else {
+        (void)printf("%s", algorithm);
+    }
+    (void)printf("%s\n", format_flag(own, "block_customer_keys") ? "; customers' keys (SSE-C) are blocked" : "");
 }
 
 static void rules_print(const json_t *lifecycle)
@@ -141,6 +159,7 @@ static void format_bucket(const json_t *json)
     format_quota_lines("quotas", 20, json_object_get(json, "quotas"));
     (void)printf("%-20s  %s\n", "counts for the user", format_text(json, "quota_user"));
     lock_print(json);
+    encryption_print(json);
     (void)printf("%-20s  %s\n", "public", yes_of(json, "public"));
     (void)printf("%-20s  %s\n", "policy", format_text(json, "policy"));
     (void)printf("%-20s  %s\n", "object ownership", format_text(json, "ownership"));

@@ -7,6 +7,7 @@
 #include "gateway/access/acl.h"
 #include "gateway/access/bucket_access.h"
 #include "gateway/handlers/access_check.h"
+#include "gateway/keys/key_task.h"
 #include "gateway/s3/s3_documents.h"
 #include "gateway/s3/s3_lock.h"
 #include "gateway/s3/s3_time.h"
@@ -206,6 +207,15 @@ static void doors_set(json_t *json, const struct bucket_doors *doors)
     (void)json_object_set_new(json, "account_public_access_block", block_json(&doors->account_block));
 }
 
+static json_t *encryption_json(const struct bucket_access *access)
+{
+    const struct s3_bucket_encryption *own = &access->encryption;
+    const char *algorithm = access->has_bad_encryption ? "unreadable" : own->mode == SSE_NONE ? "none" : sse_algorithm(own->mode);
+    return json_pack("{s:s,s:o,s:b,s:b}", "algorithm", algorithm, "kms_key",
+                     own->key_id.len > 0 ? identity_text_json(own->key_id) : json_null(), "bucket_key", own->bucket_key,
+                     "block_customer_keys", own->blocks_customer);
+}
+
 static enum errc tags_set(struct server *server, const struct meta_bucket *bucket, json_t *json, struct error *e)
 {
     struct arena arena;
@@ -270,6 +280,7 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     bool is_opaque = (bucket->documents & META_DOC_BIT(META_DOC_OPAQUE_ETAGS)) != 0;
     (void)json_object_set_new(json, "etag", json_string(is_opaque ? "opaque" : "md5"));
     doors_set(json, &doors);
+    (void)json_object_set_new(json, "default_encryption", encryption_json(doors.access));
     bucket_access_unref(doors.access);
     documents_set(json, bucket->documents);
     rc = tags_set(server, bucket, json, e);
@@ -277,6 +288,8 @@ static enum errc bucket_describe(struct server *server, const struct meta_bucket
     rc = rc == ERRC_OK ? quota_rows_of_bucket(server, bucket->id, set, json, e) : rc;
     const char *defaults = server_bucket_defaults(&server->options); /* NULL in a cluster: an option of each gateway, not of voters */
     (void)json_object_set_new(json, "bucket_defaults", defaults != NULL ? json_string(defaults) : json_null());
+    const bool encrypts = key_choose(server->store.keys, NULL, &(const struct s3_bucket_encryption){ .mode = SSE_NONE }).mode != SSE_NONE;
+    (void)json_object_set_new(json, "server_encrypts", defaults != NULL ? json_boolean(encrypts) : json_null());
     *ret_json = json;
     return rc;
 }

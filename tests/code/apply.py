@@ -139,6 +139,22 @@ def a_new_secret_keeps_the_keys_end(place):
     true(abs(moved.total_seconds()) < 600, f"its end has moved by {moved}")
 
 
+def encryption_acts_and_what_is_not_named_stays(place):
+    def apply(text):
+        place.apply(f"buckets: {{sealed: {{encryption: {text}}}}}", "--yes")
+        true("Nothing to do" in place.apply(f"buckets: {{sealed: {{encryption: {text}}}}}"), f"the second run of {text}")
+        answer = place.root.request("GET", "/sealed", "encryption=")
+        return [answer.value(name) for name in ("SSEAlgorithm", "KMSMasterKeyID", "BucketKeyEnabled", "EncryptionType")] + [answer.status]
+
+    equal(apply("{algorithm: 'aws:kms', kms_key: alias/a, bucket_key: true}"), ["aws:kms", "alias/a", "true", "", 200])
+    equal(apply("{block_customer_keys: true}"), ["aws:kms", "alias/a", "true", "SSE-C", 200])
+    equal(apply("{algorithm: AES256, bucket_key: false}"), ["AES256", "", "", "SSE-C", 200])
+    equal(place.root.put("sealed", "a", b"a").headers.get("x-amz-server-side-encryption"), "AES256")
+    equal(apply("{algorithm: none, block_customer_keys: false}"), ["", "", "", "", 404])
+    for text, words in (("{algorithm: AES128}", "AES256, aws:kms"), ("{kms_key: alias/a}", "kms_key needs the algorithm")):
+        true(words in place.apply(f"buckets: {{sealed: {{encryption: {text}}}}}", "--yes", status=2), text)
+
+
 def refuses_bad_files(place):
     """What needs no cluster to be seen is in tests/unit/tools/apply_file_test.c."""
     before = place.users()
@@ -231,7 +247,7 @@ def main():
         place = Place(server)
         for case in (makes_all_once, changes_what_differs, a_new_secret_keeps_the_keys_end, refuses_bad_files, reads_what_editors_save,
                      one_at_a_time, asks_at_a_terminal, only_root_names_an_owner, revokes_before_it_grants,
-                     refuses_the_port_of_another_cluster):
+                     encryption_acts_and_what_is_not_named_stays, refuses_the_port_of_another_cluster):
             counter.case(case.__name__, case, place)
     counter.finish()
 

@@ -285,7 +285,8 @@ def buckets_check(s3, verb, defaults):
            "grants": [{"grantee": "owner", "permission": "FULL_CONTROL"}],
            "policy": "none", "public_access_block": NO_BLOCK, "account_public_access_block": NO_BLOCK, "encryption": False,
            "lifecycle": False, "lifecycle_rules": None, "cors": False, "website": False, "tags": [], "bucket_defaults": defaults,
-           "quotas": [], "quota_user": None, "etag": "md5"},
+           "quotas": [], "quota_user": None, "etag": "md5", "server_encrypts": None if defaults is None else False,
+           "default_encryption": {"algorithm": "none", "kms_key": None, "bucket_key": False, "block_customer_keys": False}},
           "a new bucket")
     equal((shown["objects"], shown["bytes"]), (1, 5), "counters")
     shown = verb("bucket", "show", "locked")
@@ -345,13 +346,16 @@ def buckets_are_shown(world):
     status, out, _ = up.cli("bucket", "list", json_wanted=False)
     equal((status, len(out.splitlines())), (0, 1 + 5 + len(names)), "lines for a person")
     status, out, _ = up.cli("bucket", "show", "by-acl", json_wanted=False)
-    has(out, ["owner FULL_CONTROL, AllUsers READ", "ignore_public_acls", "New buckets: classic"], "bucket show for a person")
+    has(out, ["owner FULL_CONTROL, AllUsers READ", "ignore_public_acls", "only of uploads that ask for it", "New buckets: classic"],
+        "bucket show for a person")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1), "--bucket-defaults", "aws")
     equal(up.s3().make_bucket("as-aws").status, 200, "a bucket as AWS makes them")
     shown = ask(up, "bucket", "show", "as-aws")
     equal((shown["bucket_defaults"], shown["ownership"], shown["public_access_block"]),
           ("aws", "BucketOwnerEnforced", {name: True for name in NO_BLOCK}), "with --bucket-defaults aws")
+    equal((shown["default_encryption"]["algorithm"], shown["default_encryption"]["block_customer_keys"]), ("AES256", True), "its encryption")
+    has(up.cli("bucket", "show", "plain", json_wanted=False)[1], "AES256, the server's default", "a bucket from before")
 
 
 class Trace:

@@ -4,6 +4,7 @@
 #include "common/base/storage_class.h"
 #include "gateway/access/identity_record.h"
 #include "gateway/access/policy.h"
+#include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_tags.h"
 #include "tools/apply/apply_yaml.h"
@@ -77,6 +78,16 @@ static bool is_class(const char *text)
 static bool is_own_class(const char *text)
 {
     return is_class(text) && strcmp(text, "STANDARD") != 0;
+}
+
+static bool is_algorithm(const char *text)
+{
+    return strcmp(text, "none") == 0 || strcmp(text, "AES256") == 0 || strcmp(text, "aws:kms") == 0 || strcmp(text, "aws:kms:dsse") == 0;
+}
+
+static bool is_kms_key(const char *text)
+{
+    return text[0] != '\0' && strlen(text) <= SSE_KEY_ID_BYTES_MAX && strspn(text, ALPHANUMERIC ":/_-.") == strlen(text);
 }
 
 static bool is_code(const char *text)
@@ -167,10 +178,19 @@ static const struct shape group_keys[] = {
     { .key = NULL },
 };
 
+static const struct shape encryption_keys[] = {
+    { "algorithm", SHAPE_TEXT, NULL, is_algorithm, "AES256, aws:kms, aws:kms:dsse or none" },
+    { "kms_key", SHAPE_TEXT, NULL, is_kms_key, "the id or ARN of a key, or alias/NAME" },
+    { .key = "bucket_key", .kind = SHAPE_FLAG },
+    { .key = "block_customer_keys", .kind = SHAPE_FLAG },
+    { .key = NULL },
+};
+
 static const struct shape bucket_keys[] = {
     { "owner", SHAPE_TEXT, NULL, is_account, "the name of a user, or root" },
     { .key = "versioning", .kind = SHAPE_FLAG },
     { .key = "object_lock", .kind = SHAPE_FLAG },
+    { .key = "encryption", .kind = SHAPE_RECORD, .inner = encryption_keys },
     { "class", SHAPE_TEXT, NULL, is_class, "the name of a storage class" },
     { .key = "quota", .kind = SHAPE_RECORD, .inner = quota_keys },
     { .key = "policy", .kind = SHAPE_DOCUMENT },
@@ -345,6 +365,11 @@ static enum errc bucket_check(const struct apply_file *file, const char *name, j
     const struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = slice_str(name), .is_new = true };
     if (json_is_true(json_object_get(bucket, "object_lock")) && json_is_false(json_object_get(bucket, "versioning"))) {
         return apply_file_fail(file, bucket, e, "%s: object_lock needs versioning", name);
+    }
+    const json_t *encryption = json_object_get(bucket, "encryption");
+    const char *algorithm = apply_text(encryption, "algorithm");
+    if (apply_text(encryption, "kms_key") != NULL && !apply_same(algorithm, "aws:kms") && !apply_same(algorithm, "aws:kms:dsse")) {
+        return apply_file_fail(file, encryption, e, "%s: kms_key needs the algorithm aws:kms or aws:kms:dsse", name);
     }
     enum errc rc = json_is_object(policy) ? document_check(file, policy, &scope, e) : ERRC_OK;
     rc = rc == ERRC_OK ? tags_check(file, json_object_get(bucket, "tags"), e) : rc;

@@ -186,6 +186,76 @@ static void tags_plan(struct bucket *bucket)
     json_decref(there);
 }
 
+/* Gives. What the bucket has, as buckets/show tells it (NULL: nothing), with what the file names in its place. */
+static json_t *encryption_merged(const json_t *bucket, json_t *wanted)
+{
+    json_t *merged = json_pack("{s:s,s:n,s:b,s:b}", "algorithm", "none", "kms_key", "bucket_key", false, "block_customer_keys", false);
+    (void)json_object_update(merged, json_object_get(bucket, "default_encryption")); /* fails where there is none */
+    (void)json_object_update(merged, wanted);
+    if (strncmp(apply_text(merged, "algorithm"), "aws:kms", strlen("aws:kms")) != 0) {
+        (void)json_object_set_new(merged, "kms_key", json_null());
+    }
+    return merged;
+}
+
+/* Gives; NULL where nothing is left to say. */
+static char *encryption_write(const json_t *wanted)
+{
+    struct enc out = ENC_INIT;
+    s3_xml_raw(&out, "<ServerSideEncryptionConfiguration><Rule>");
+    const size_t empty_len = out.len;
+    if (!apply_same(apply_text(wanted, "algorithm"), "none")) {
+        s3_xml_open(&out, "ApplyServerSideEncryptionByDefault");
+        s3_xml_element_str(&out, "SSEAlgorithm", apply_text(wanted, "algorithm"));
+        if (apply_text(wanted, "kms_key") != NULL) {
+            s3_xml_element_str(&out, "KMSMasterKeyID", apply_text(wanted, "kms_key"));
+        }
+        s3_xml_close(&out, "ApplyServerSideEncryptionByDefault");
+    }
+    if (json_is_true(json_object_get(wanted, "bucket_key"))) {
+        s3_xml_element_str(&out, "BucketKeyEnabled", "true");
+    }
+    if (json_is_true(json_object_get(wanted, "block_customer_keys"))) {
+        s3_xml_raw(&out, "<BlockedEncryptionTypes><EncryptionType>SSE-C</EncryptionType></BlockedEncryptionTypes>");
+    }
+    const bool is_empty = out.len == empty_len;
+    s3_xml_raw(&out, "</Rule></ServerSideEncryptionConfiguration>");
+    char *text = is_empty ? NULL : mem_strndup((const char *)out.data, out.len);
+    enc_free(&out);
+    return text;
+}
+
+/* The bucket is looked at again: what a new one begins with is the gateway's to say, and stays where the file is silent. */
+static enum errc encryption_put(struct apply *apply, const json_t *data, struct error *e)
+{
+    json_t *there = NULL;
+    enum errc rc = apply_ask(apply, "buckets/show", apply_text(data, "bucket"), &there, e);
+    if (rc == ERRC_OK && json_object_get(there, "default_encryption") == NULL) {
+        rc = error_set(e, ERRC_INVALID, "encryption needs a cluster that runs 0.9.0 or later");
+    }
+    json_t *merged = encryption_merged(there, json_object_get(data, "wanted"));
+    char *body = encryption_write(merged);
+    json_t *document = json_pack("{s:o,s:s*}", "target", json_sprintf("/%s?encryption", apply_text(data, "bucket")), "body", body);
+    rc = rc == ERRC_OK ? document_put(apply, document, e) : rc;
+    json_decref(document);
+    mem_free(body);
+    json_decref(merged);
+    json_decref(there);
+    return rc;
+}
+
+static void encryption_plan(struct bucket *bucket)
+{
+    json_t *wanted = json_object_get(bucket->wanted, "encryption"), *merged = encryption_merged(bucket->there, wanted);
+    if (json_object_size(wanted) > 0 && !json_equal(merged, json_object_get(bucket->there, "default_encryption"))) {
+        char *text = json_dumps(wanted, JSON_SORT_KEYS);
+        apply_plan_add(bucket->plan, json_is_true(json_object_get(bucket->there, "encryption")) ? APPLY_CHANGE : APPLY_ADD, encryption_put,
+                       json_pack("{s:s,s:O}", "bucket", bucket->plan->name, "wanted", wanted), "encryption of new objects %s", text);
+        free(text);
+    }
+    json_decref(merged);
+}
+
 static enum errc bucket_plan(struct apply_plan *plan, const char *name, const json_t *wanted, struct error *e)
 {
     struct bucket bucket = { .plan = plan, .file = &plan->apply->file, .wanted = wanted };
@@ -200,6 +270,7 @@ static enum errc bucket_plan(struct apply_plan *plan, const char *name, const js
     rc = rc == ERRC_OK ? class_plan(&bucket, e) : rc;
     apply_quota_plan(plan, json_object_get(wanted, "quota"), bucket.there);
     tags_plan(&bucket);
+    encryption_plan(&bucket);
     rc = rc == ERRC_OK ? policy_plan(&bucket, e) : rc;
     json_decref(bucket.there);
     return rc;
