@@ -72,6 +72,21 @@ def second_reads_and_their_ranges_stay_near(site):
     equal(missed(site), before, "bytes from the nodes")
 
 
+def sealed_objects_lie_there_as_ciphertext(site):
+    bucket, plain_body = warm(site, 300000)
+    body, chance = noise("sealed", MIB + 17), random.Random(2)
+    ok(site.home.put(bucket, "sealed", body, {"x-amz-server-side-encryption": "AES256"}))
+    true(fetched(site, bucket, body, "sealed") >= len(body), "bytes from the nodes")
+    before = missed(site)
+    for first, last in [(65519, 65520), (len(body) - 1, len(body) - 1)] + [sorted(chance.sample(range(len(body)), 2)) for _ in range(20)]:
+        same(site.edge.get(bucket, "sealed", {"range": f"bytes={first}-{last}"}), body[first:last + 1], f"{first}-{last}")
+    equal(missed(site), before, "bytes from the nodes")
+    with open(site.file, "rb") as file:
+        held = file.read()
+    true(plain_body[1000:1032] in held, "a plain object is not found there either")
+    true(not any(body[at:at + 32] in held for at in range(1000, len(body), 100000)), "plain bytes of a sealed object")
+
+
 def changes_elsewhere_are_seen_at_once(site):
     bucket, body = warm(site, 200000)
     open_to_all(site.home, bucket)
@@ -325,7 +340,8 @@ def reads_while_objects_change(site):
 
 
 FAST = [second_reads_and_their_ranges_stay_near, changes_elsewhere_are_seen_at_once, a_bucket_may_allow_stale_reads,
-        own_writes_are_seen_at_once, stale_ends_when_the_bucket_says, a_tag_that_cannot_act_is_refused, damage_costs_a_miss]
+        own_writes_are_seen_at_once, stale_ends_when_the_bucket_says, a_tag_that_cannot_act_is_refused,
+        sealed_objects_lie_there_as_ciphertext, damage_costs_a_miss]
 SLOW = [wrong_options_are_refused, own_changes_of_permissions_are_seen_at_once, the_cache_outlives_its_process,
         the_size_holds_and_what_is_read_stays, a_full_disk_costs_misses, the_cache_of_another_cluster_is_refused,
         versions_parts_and_packed_objects, a_stale_answer_holds_its_extents, reads_while_objects_change,

@@ -316,6 +316,23 @@ def a_bound_path_gives_no_stored_byte(world):
     end(up)
 
 
+def a_sealed_object_is_opened_for_the_function(world):
+    up, s3 = begin(world, "--trusted-proxies", "127.0.0.1")
+    function, key, sse = add(up, "upper", upper), os.urandom(32), "x-amz-server-side-encryption"
+    customer = {f"{sse}-customer-algorithm": "AES256", f"{sse}-customer-key": base64.b64encode(key).decode(),
+                f"{sse}-customer-key-md5": md5_base64(key), "x-forwarded-proto": "https"}
+    for write, read in ({sse: "AES256"}, {}), (customer, customer):
+        for body in b"stored", b"stored" * 50000:
+            ok(s3.put("bucket", "key", body, {**write, "content-type": "text/x-sealed"}))
+            true(ok(get(s3, "upper", headers=read)).body == body.upper(), f"{len(body)} bytes")
+            equal(function.calls[-1].headers["content-type"], "text/x-sealed", "type")
+    told = [str(call.headers) + repr(call.context) for call in function.calls]
+    true(not any(customer[f"{sse}-customer-key"] in text for text in told), "the function is told the customer's key")
+    refused(get(s3, "upper"), 400, "InvalidRequest", "without the key")
+    equal(len(function.calls), 4, "calls")
+    end(up)
+
+
 def bad_answers_are_errors(world):
     up, s3 = begin(world)
     elsewhere, invalid = Function(upper), (400, "LambdaInvalidResponse")
@@ -514,7 +531,7 @@ def every_gateway_goes_by_a_path_at_once(_world):
 CASES = {case.__name__: case for case in (
     the_manuals_function_serves_boto3, what_function_and_client_are_told, a_bound_path_gives_no_stored_byte, bad_answers_are_errors,
     a_silent_function_holds_up_its_own_requests_alone, large_objects_pass_in_flat_memory, a_stop_lets_an_answer_end,
-    addresses_and_settings_are_checked, every_gateway_goes_by_a_path_at_once)}
+    addresses_and_settings_are_checked, a_sealed_object_is_opened_for_the_function, every_gateway_goes_by_a_path_at_once)}
 
 if __name__ == "__main__":
     run_cases("transforms", CASES)
