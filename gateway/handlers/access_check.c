@@ -9,6 +9,7 @@
 #include "gateway/handlers/request_accounts.h"
 #include "gateway/handlers/request_end.h"
 #include "gateway/handlers/upload_target.h"
+#include "gateway/keys/key_wrap.h"
 
 #define VALUES_BYTES_MAX (1u << 20)
 #define VALUE_BYTES_MAX (64u << 10) /* no block of one value is longer: it comes from a head */
@@ -187,6 +188,60 @@ static void object_ask(struct request *r, struct access_check *check)
     (void)request_query(r, &query, object_asked); /* found again as r->calls */
 }
 
+static void upload_seal_found(struct request *r, struct slice user_metadata)
+{
+    struct key_wrap wrap;
+    if (key_wrap_find(user_metadata, &wrap)) { /* else the handler says that it is damaged */
+        r->checking->upload_mode = wrap.mode;
+        r->checking->upload_key_arn = wrap.arn;
+    }
+    check_decide(r);
+}
+
+static void completed_seal_asked(struct request *r)
+{
+    if (!request_call_failed(r, r->calls)) {
+        const struct meta_object_reply *reply = &r->calls->op.object;
+        upload_seal_found(r, reply->outcome == META_OK ? reply->body.user_metadata : SLICE_EMPTY);
+    }
+}
+
+static void upload_seal_asked(struct request *r)
+{
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    const struct meta_uploads_reply *reply = &r->calls->op.uploads;
+    if (reply->outcome == META_OK && reply->count == 1) {
+        upload_seal_found(r, reply->uploads[0].user_metadata);
+        return;
+    }
+    /* Nothing can be written any more; but a complete that is sent again is to get its answer, so the object stands in. */
+    const struct meta_query query = {
+        .type = META_QRY_OBJECT, .bucket_id = r->checking->bucket.id, .key = r->checking->key, .want_body = true
+    };
+    (void)request_query(r, &query, completed_seal_asked); /* found again as r->calls */
+}
+
+/* Only CreateMultipartUpload names the encryption: a policy that denies uploads without it would deny every part. True: it is asked for. */
+static bool upload_seal_awaits(struct request *r, struct access_check *check)
+{
+    const enum s3_operation operation = r->s3.operation;
+    if ((operation != S3_OPERATION_UPLOAD_PART && operation != S3_OPERATION_UPLOAD_PART_COPY &&
+         operation != S3_OPERATION_COMPLETE_MULTIPART_UPLOAD) ||
+        check != &r->access || check->has_upload_seal || !access_wants(r->auth.principal, check->documents, "s3:" SSE_HEADER)) {
+        return false;
+    }
+    struct meta_query query = { .type = META_QRY_UPLOAD, .bucket_id = check->bucket.id, .key = check->key };
+    const struct s3_param *upload = s3_param_get(&r->s3, "uploadId");
+    check->has_upload_seal = true;
+    if (upload == NULL || !upload_id_decode(upload->value, query.upload_id)) {
+        return false;
+    }
+    (void)request_query(r, &query, upload_seal_asked); /* found again as r->calls */
+    return true;
+}
+
 /* ---- the account's public access block ---- */
 
 struct slice access_block_setting(struct arena *arena, struct slice canonical_id)
@@ -355,6 +410,9 @@ static void check_decide(struct request *r)
     if (awaits_document(r, check)) {
         check->allowed = true; /* so far: r->authorized is not set */
         check->next(r);
+        return;
+    }
+    if (upload_seal_awaits(r, check)) {
         return;
     }
     while (check->at < check->need_count) {

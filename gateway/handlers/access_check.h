@@ -37,6 +37,9 @@ struct access_check {
     const struct bucket_access *documents; /* stay until the request ends; NULL without a bucket */
     bool has_account_block;
     struct public_access_block account_block;
+    bool has_upload_seal;           /* of a part or a complete, where a condition asks for encryption: what its upload has */
+    enum sse_mode upload_mode;
+    struct slice upload_key_arn;
 
     bool is_one_of_many;            /* set by the caller: where metadata fail, the request goes on, with the reason in `failed` */
     enum s3_error failed;

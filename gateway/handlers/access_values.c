@@ -318,6 +318,17 @@ static bool is_absence(const struct access_check *check)
     return check->key.len > 0 && check->deciding != NULL && strcmp(check->deciding->action, access_action_list().action) == 0;
 }
 
+/* The header that would have asked for what the upload has. */
+static bool upload_seal_value(struct access_check *check, struct slice header, struct policy_values *ret)
+{
+    const enum sse_mode mode = check->upload_mode;
+    if (s3_name_equal(header, SSE_HEADER "-aws-kms-key-id")) {
+        return sse_has_kms(mode) && one(check->request, check->upload_key_arn, ret);
+    }
+    return mode != SSE_NONE && s3_name_equal(header, mode == SSE_CUSTOMER ? SSE_HEADER "-customer-algorithm" : SSE_HEADER) &&
+           one(check->request, slice_str(sse_algorithm(mode)), ret);
+}
+
 static bool s3_value(struct access_check *check, struct slice key, struct policy_values *ret)
 {
     struct request *r = check->request;
@@ -351,6 +362,9 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     }
     if (s3_name_equal(key, "x-amz-copy-source")) {
         return copy_source_value(r, ret);
+    }
+    if (check->has_upload_seal && s3_name_starts(key, SSE_HEADER)) { /* whatever the request says: the part is sealed as its upload is */
+        return upload_seal_value(check, key, ret);
     }
     if (s3_name_starts(key, "x-amz-")) {
         char *name = arena_strndup(&r->values, key.data, key.len);

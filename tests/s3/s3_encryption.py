@@ -1,10 +1,11 @@
 """Server-side encryption, as far as it goes over http. Customers' keys need TLS: tests/clients/client_encryption.py."""
 import base64
 import hashlib
+import json
 import os
 
 from s3_website import fetch, site
-from s3_world import answered, case, equal, true
+from s3_world import answered, case, equal, refused, true
 from s3http import md5_base64
 
 SSE = "x-amz-server-side-encryption"
@@ -18,7 +19,8 @@ NO_KEY = "arn:aws:kms:us-east-1:000000000000:key/00000000-0000-4000-8000-0000000
 
 
 def by_default(world, bucket, **named):
-    world.s3.put_bucket_encryption(Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [{"ApplyServerSideEncryptionByDefault": named}]})
+    rule = {"ApplyServerSideEncryptionByDefault": named}
+    world.s3.put_bucket_encryption(Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [rule]})
 
 
 def update(world, path, arn):
@@ -63,7 +65,8 @@ for OPERATION, METHOD in (("PutObject", "PUT"), ("GetObject", "GET"), ("HeadObje
             true(method == "HEAD" or b"secure connection" in answer.body, answer.body)
 
 
-@case("PutBucketEncryption", "the default holds for uploads, parts and copies that come later, and for nothing else", "API_PutBucketEncryption")
+@case("PutBucketEncryption", "the default holds for uploads, parts and copies that come later, and for nothing else",
+      "API_PutBucketEncryption")
 def default_acts(world):
     bucket, s3 = world.bucket(), world.s3
     s3.put_object(Bucket=bucket, Key="before", Body=b"x")
@@ -78,6 +81,26 @@ def default_acts(world):
     got = {key: world.raw.get(bucket, key) for key in world.raw.list_all(bucket)}
     equal({key: (one.body, one.headers.get(SSE)) for key, one in got.items()},
           {"before": (b"x", None), "after": (b"x", None), **{key: (b"x", "AES256") for key in ("put", "copy", "parts")}})
+
+
+@case("UploadPart", "to a policy, parts and the complete have the encryption of their upload", "userguide/UsingServerSideEncryption")
+def policy_sees_the_upload(world):
+    bucket, s3 = world.bucket(), world.s3
+    s3.put_object(Bucket=bucket, Key="source", Body=b"x")
+    plain, sealed = ({"Bucket": bucket, "Key": "k", "UploadId": s3.create_multipart_upload(Bucket=bucket, Key="k", **named)["UploadId"]}
+                     for named in ({}, {"ServerSideEncryption": "AES256"}))
+    early = {"Parts": [{"PartNumber": 1, "ETag": s3.upload_part(**plain, PartNumber=1, Body=b"x")["ETag"]}]}
+    deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+    s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Version": "2012-10-17", "Statement": [
+        {**deny, "Condition": {"StringNotEquals": {f"s3:{SSE}": "AES256"}}}, {**deny, "Condition": {"Null": {f"s3:{SSE}": "true"}}}]}))
+    refused("AccessDenied", 403, s3.create_multipart_upload, Bucket=bucket, Key="k")
+    s3.upload_part(**sealed, PartNumber=1, Body=b"y")
+    copied = s3.upload_part_copy(**sealed, PartNumber=1, CopySource=f"{bucket}/source")["CopyPartResult"]
+    for _ in range(2):  # as after a lost answer
+        s3.complete_multipart_upload(**sealed, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": copied["ETag"]}]})
+    equal(world.raw.get(bucket, "k").body, b"x", "object")
+    refused("AccessDenied", 403, s3.upload_part, **plain, PartNumber=1, Body=b"x")
+    refused("AccessDenied", 403, s3.complete_multipart_upload, **plain, MultipartUpload=early)
 
 
 @case("CopyObject", "a copy is encrypted as its own request says, not as its source is; onto itself too", "API_CopyObject")
