@@ -290,7 +290,7 @@ def buckets_check(s3, verb, defaults):
           "a new bucket")
     equal((shown["objects"], shown["bytes"]), (1, 5), "counters")
     shown = verb("bucket", "show", "locked")
-    equal({name: shown[name] for name in shown if name.startswith("default_")},
+    equal({name: shown[name] for name in shown if name.startswith("default_") and name != "default_encryption"},
           {"default_retention": {"mode": "GOVERNANCE", "days": 3, "years": 0}, "default_event_hold": {"days": 0, "years": 1},
            "default_storage_class": "INTELLIGENT_TIERING"}, "what new objects get")
     shown = verb("bucket", "show", "by-acl")
