@@ -107,6 +107,8 @@ repairing() {
     suite classes tests/server/classes.py
     suite quotas tests/server/quotas.py
     suite sites tests/events/sites.py
+    suite encryption tests/encryption/modes.py
+    suite encryption_model tests/encryption/model.py
     suite runbooks tests/server/runbooks.py
     suite backup tests/server/backup.py
     suite convert tests/server/convert.py
