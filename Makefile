@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -145,6 +145,9 @@ bench-tail: build ## p99 with a slow disk, and rates under overload: the section
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
 	@tools/bench/jobs.py
+
+bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO: the section "Encryption" of docs/PERFORMANCE.md (5 minutes)
+	@tools/bench/encryption.py
 
 bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it: the section "Measured" of docs/SCALING.md (13 minutes)
 	@tools/bench/scaling.py

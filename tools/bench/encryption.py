@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""What encryption costs, beside MinIO: the section "Encryption" of docs/PERFORMANCE.md.
+
+    tools/bench/encryption.py [--rounds N] [--seconds N] [--alone] [--dry]
+
+Each server has a bucket without encryption and one whose default is SSE-S3; they take turns. --alone: without MinIO. --dry: prints only.
+"""
+import argparse
+import base64
+import hashlib
+import os
+import statistics
+import sys
+import tempfile
+from typing import Any
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.dont_write_bytecode = True
+sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
+
+import conda
+import document
+from local_cluster import bench
+from peers import Cairn, Minio
+from s3http import S3
+
+LOADS = (("10MiB", 8, 24, 0.85), ("4KiB", 32, 1000, 0.95))  # size, connections, objects, the share that is to be kept
+BUCKETS = ("plain", "sealed")
+SSE_S3 = (b"<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
+          b"</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
+
+
+class MinioWithKey(Minio):
+    """conda-forge's build, with the static key that SSE-S3 needs there."""
+
+    def command(self, folder: str) -> tuple[list[str], dict[str, str]]:
+        self.program = os.path.join(conda.programs("minio-server"), "minio")
+        words, environment = super().command(folder)
+        return words, {**environment, "MINIO_KMS_SECRET_KEY": "bench:" + base64.b64encode(os.urandom(32)).decode()}
+
+
+def buckets_make(server: Any) -> None:
+    s3 = S3("127.0.0.1", server.port, server.access, server.secret)
+    for bucket in BUCKETS:
+        s3.make_bucket(bucket)
+    s3.request("PUT", "/sealed", "encryption=", SSE_S3, {"content-md5": base64.b64encode(hashlib.md5(SSE_S3).digest()).decode()})
+    if ["x-amz-server-side-encryption" in s3.put(bucket, "probe", b"x").headers for bucket in BUCKETS] != [False, True]:
+        raise SystemExit(f"{server.name} does not encrypt in just one of its buckets")
+
+
+def rate(server: Any, bucket: str, *words: str) -> float:
+    environment = dict(os.environ, CAIRN_ACCESS_KEY=server.access, CAIRN_SECRET_KEY=server.secret)
+    result = bench(f"http://127.0.0.1:{server.port}", environment, *words, "--bucket", bucket, "--sign", "unsigned", "--keep")
+    if result["failed"]:
+        raise SystemExit(f"{server.name}: {result['failed']} requests failed: {result['failure']}")
+    return float(result["requests_per_second"])
+
+
+def row(server: Any, rounds: int, *words: str) -> tuple[str, float]:
+    """Who goes first changes from round to round."""
+    pairs = [{bucket: rate(server, bucket, *words) for bucket in BUCKETS[::1 if number % 2 else -1]} for number in range(rounds)]
+    ratios = [pair["sealed"] / pair["plain"] for pair in pairs]
+    rates = " | ".join(f"{statistics.median(pair[bucket] for pair in pairs):,.0f}" for bucket in BUCKETS)
+    return f"{rates} | {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})", statistics.median(ratios)
+
+
+def rows(server: Any, rounds: int, seconds: float) -> list[str]:
+    lines = []
+    with tempfile.TemporaryDirectory() as folder:
+        server.start(folder)
+        try:
+            buckets_make(server)
+            for size, connections, objects, goal in LOADS:
+                load = ("--size", size, "--concurrency", str(connections), "--objects", str(objects), "--prefix", f"{size}/")
+                for bucket in BUCKETS:
+                    rate(server, bucket, "put", *load)
+                for operation, *more in (("get", "--prepared"), ("put",)):
+                    figures, kept = row(server, rounds, operation, *more, *load, "--duration", f"{seconds * 1000:.0f}ms")
+                    verdict = f"{goal:.2f}: {'yes' if kept >= goal else '**no**'}" if server.name == "cairn" else ""
+                    lines.append(f"| {server.name} | {operation.upper()} {size}, {connections} connections | {figures} | {verdict} |")
+                    print(lines[-1], file=sys.stderr, flush=True)
+        finally:
+            server.stop()
+    return lines
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--seconds", type=float, default=2)
+    parser.add_argument("--alone", action="store_true")
+    parser.add_argument("--dry", action="store_true")
+    options = parser.parse_args()
+    lines = ["## Encryption", "", document.source("make bench-encryption", tempfile.gettempdir()), "",
+             f"SSE-S3 by a bucket's default, beside a bucket without; six directories, 4+2, plain http, bodies not signed. {options.rounds} "
+             f"rounds of {options.seconds:g} s in turns: requests a second as the median, and the ratio round by round.", "",
+             "| server | load | plain | encrypted | ratio | goal |", "|---|---|---|---|---|---|"]
+    for server in [Cairn()] + ([] if options.alone else [MinioWithKey()]):
+        lines += rows(server, options.rounds, options.seconds)
+    print("\n".join(lines))
+    if not options.dry:
+        document.replace(lines)
+
+
+if __name__ == "__main__":
+    main()
