@@ -7,6 +7,7 @@ static uint64_t chance;
 static struct arena *arena;
 static uint8_t pool[4096]; /* what texts are cut from */
 static bool newer;         /* what level 2 added to commands of level 1 is drawn too */
+static bool sealed;        /* envelopes and wrapped keys are, which level 10 added */
 
 static uint64_t draw(void)
 {
@@ -105,6 +106,26 @@ static const struct extent *extents_draw(uint32_t *ret_count)
     return extents;
 }
 
+static void wrapped_key_draw(struct wrapped_key *to)
+{
+    to->given = sealed && flag();
+    raw(to->bytes, to->given ? sizeof(to->bytes) : 0);
+}
+
+static struct slice user_metadata_draw(void)
+{
+    struct meta_envelope envelope = { .contents = text(300) };
+    struct enc bytes = ENC_INIT;
+    if (!sealed) {
+        return envelope.contents;
+    }
+    envelope.wrap = text(300);
+    meta_envelope_append(&bytes, &envelope);
+    const struct slice kept = arena_copy(arena, enc_slice(&bytes));
+    enc_free(&bytes);
+    return kept;
+}
+
 static const struct extent_ref *refs_draw(uint32_t *ret_count)
 {
     struct extent_ref *refs = array(ret_count, sizeof(*refs));
@@ -112,6 +133,7 @@ static const struct extent_ref *refs_draw(uint32_t *ret_count)
         raw(refs[i].extent.bytes, ID_BYTES);
         refs[i].offset = below(EXTENT_BYTES_MAX + 1);
         refs[i].length = below((unsigned)(EXTENT_BYTES_MAX - refs[i].offset) + 1);
+        wrapped_key_draw(&refs[i].key);
     }
     return refs;
 }
@@ -182,7 +204,7 @@ static void part_ref_draw(struct meta_part_ref *to)
 static void body_draw(struct meta_body *to)
 {
     to->headers = text(300);
-    to->user_metadata = text(300);
+    to->user_metadata = user_metadata_draw();
     checksum_draw(&to->checksum);
     to->data_kind = small(0, META_DATA_PARTS);
     if (to->data_kind == META_DATA_INLINE) {
@@ -288,7 +310,7 @@ static void upload_draw(struct meta_upload *to)
     to->initiated_ms = number();
     row_draw(&to->row);
     to->headers = text(300);
-    to->user_metadata = text(300);
+    to->user_metadata = user_metadata_draw();
     if (to->row.has_attributes) {
         attributes_draw(&to->attributes);
     }
@@ -412,7 +434,7 @@ static void upload_create_draw(struct meta_upload_create *to)
     to->initiated_ms = number();
     row_draw(&to->row);
     to->headers = text(300);
-    to->user_metadata = text(300);
+    to->user_metadata = user_metadata_draw();
     if (newer && flag()) {
         attributes_draw(&to->attributes);
     }
@@ -636,16 +658,6 @@ static void version_copy_draw(struct meta_version_copy *to)
     to->token = text(META_TOKEN_BYTES);
 }
 
-static void version_rewrap_draw(struct meta_version_rewrap *to)
-{
-    *to = (struct meta_version_rewrap){ .before = slice_str("before"), .after = slice_str("after") };
-    to->bucket_id = number();
-    to->key = text(KEY_BYTES_MAX);
-    to->seq = number();
-    to->nonce = draw();
-    to->keeps_key = flag();
-}
-
 static void version_move_draw(struct meta_version_move *to)
 {
     to->bucket_id = number();
@@ -667,6 +679,17 @@ static struct slice some_text(unsigned most)
 {
     struct slice name = text(most);
     return slice_of(name.data, name.len > 0 ? name.len : 1);
+}
+
+static void version_rewrap_draw(struct meta_version_rewrap *to)
+{
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    to->seq = number();
+    to->nonce = draw();
+    to->keeps_key = flag();
+    to->before = some_text(META_WRAP_BYTES_MAX);
+    to->after = some_text(META_WRAP_BYTES_MAX);
 }
 
 static void amount_draw(struct meta_amount *to)
@@ -909,6 +932,14 @@ void random_meta_object_reply(struct meta_object_reply *to)
         to->extents[i].offset = number();
         to->extents[i].length = number();
         to->extents[i].object_offset = number();
+        if (!sealed) {
+            to->extents[i].extent.transform = (struct extent_transform){ .kind = TRANSFORM_NONE }; /* no level before 10 wrote another */
+            to->extents[i].extent.stored_bytes = to->extents[i].extent.logical_bytes;
+        } else if (to->extents[i].extent.transform.kind == TRANSFORM_SEALED) {
+            to->extents[i].part_number = (uint16_t)number();
+            to->extents[i].part_offset = number();
+            wrapped_key_draw(&to->extents[i].key);
+        }
     }
     to->extents_until = number();
     if (to->row.has_attributes) {
@@ -1427,6 +1458,12 @@ void random_begin(struct arena *memory, uint64_t seed)
 {
     arena = memory;
     chance = seed;
+    sealed = false;
     newer = true;
     raw(pool, sizeof(pool));
+}
+
+void random_sealed(void)
+{
+    sealed = true;
 }

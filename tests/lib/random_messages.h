@@ -13,6 +13,8 @@
 
 /* From here on arrays are in this arena, and values come from this seed. */
 void random_begin(struct arena *memory, uint64_t seed);
+/* Until the next seed: versions and uploads have envelopes, and references may have wrapped keys. */
+void random_sealed(void);
 
 void random_command(struct meta_command *to, uint16_t type);
 void random_origin(struct meta_origin *to);

@@ -43,8 +43,9 @@ static const struct {
     { "REPLICATION_ACK", 0xc158813c },
     { "OBJECT_PUT of a replica", 0xae4d0db2 },
     { "IDENTITY_SET", 0x3a877b4d }, { "meta_identity_find_reply", 0x5e418656 },
+    { "VERSION_REWRAP", 0x61e5fe5f }, { "sealed commands", 0x2244bbdc }, { "sealed meta_object_reply", 0x5fc496a4 },
     { "meta_result", 0x92ff00d7 }, { "meta_query", 0x893ba641 },
-    { "meta_object_reply", 0x2321e387 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
+    { "meta_object_reply", 0x8f9986f4 }, { "meta_list_reply", 0x3d4ab933 }, { "meta_uploads_reply", 0xd13dc95e },
     { "meta_parts_reply", 0xd9d9e319 }, { "meta_buckets_reply", 0xc9ef6e75 }, { "meta_extent_reply", 0xcc4cba0d },
     { "meta_exist_reply", 0x4ffaeb07 }, { "meta_gc_reply", 0x81f85413 }, { "meta_repair_reply", 0x7997bce4 },
     { "meta_sessions_reply", 0xef75702d }, { "meta_cluster_reply", 0xd52d3116 }, { "meta_identities_reply", 0x5c2733ae },
@@ -155,11 +156,56 @@ static void requests_and_answers(void **state)
 #undef X
 }
 
+static unsigned level_of(const struct meta_command *command)
+{
+    struct enc enc = ENC_INIT;
+    meta_command_encode(&enc, command);
+    const unsigned level = meta_command_level(enc_slice(&enc));
+    enc_free(&enc);
+    return level;
+}
+
+/* Whatever brings an envelope into the state is of level 10. Parts need an upload that has one. */
+static void sealed_commands(void **state)
+{
+    static const uint16_t types[] = { META_CMD_OBJECT_PUT, META_CMD_OBJECT_ADOPT, META_CMD_VERSION_ADOPT, META_CMD_UPLOAD_CREATE,
+                                      META_CMD_VERSION_REWRAP, META_CMD_UPLOAD_PART };
+    uint32_t crc = 0;
+    (void)state;
+    random_begin(&arena, SEED);
+    random_sealed();
+    for (unsigned i = 0; i < ROUNDS * sizeof(types) / sizeof(types[0]); i++) {
+        struct meta_command in = { 0 };
+        random_command(&in, types[i / ROUNDS]);
+        crc = meta_command_check(crc, &in);
+        assert_true(in.type == META_CMD_UPLOAD_PART || level_of(&in) == META_SEAL_LEVEL);
+    }
+    bytes_check("sealed commands", crc);
+    arena_done(&arena);
+}
+
+static void sealed_answers(void **state)
+{
+    uint32_t crc = 0;
+    (void)state;
+    random_begin(&arena, SEED);
+    random_sealed();
+    for (unsigned i = 0; i < ROUNDS; i++) {
+        struct meta_object_reply in = { .outcome = META_OK };
+        random_meta_object_reply(&in);
+        crc = meta_object_reply_check(crc, &in);
+    }
+    bytes_check("sealed meta_object_reply", crc);
+    arena_done(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(commands),
         cmocka_unit_test(requests_and_answers),
+        cmocka_unit_test(sealed_commands),
+        cmocka_unit_test(sealed_answers),
     };
     arena_init(&arena, 1u << 30);
     return cmocka_run_group_tests(tests, NULL, NULL);
