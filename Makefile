@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -118,6 +118,10 @@ iam-scale: build ## what a decision costs with policies at their limits; 100,000
 	@tools/build.sh release bench_decide
 	@build/release/tests/bench_decide
 	@tests/iam/scale.py
+
+encryption-jobs: build ## jobs on sealed objects that lie in packs; kill -9 in a rotation; salvage; keys wrapped a second (five minutes)
+	@CAIRN_PACKED=1 tests/encryption/jobs.py
+	@tests/encryption/jobs_long.py
 
 lake-test: install build ## PyIceberg and Spark write tables with temporary keys that are limited to a prefix (fetches 1 GB)
 	@tools/install.sh lake

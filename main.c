@@ -58,7 +58,7 @@ static const struct command commands[] = {
     { "bucket", "list and show buckets; give one another code or opaque ETags; clone one, take a snapshot", admin_bucket_run },
     { "class", "list, make, remove storage classes with an erasure code of their own", admin_class_run },
     { "lifecycle", "show what lifecycle rules have done and will do; wake those that sleep", admin_lifecycle_run },
-    { "batch", "delete, copy, tag, rename, verify or bring back many objects at once", admin_batch_run },
+    { "batch", "delete, copy, tag, rename, verify, reencrypt or bring back many objects at once", admin_batch_run },
     { "inventory", "list the inventory configurations of buckets, and how their jobs went", admin_inventory_run },
     { "usage", "show what buckets, accounts and prefixes have stored over time, and what it costs", admin_usage_run },
     { "job", "list, show, pause, resume, cancel, wait for long work", admin_job_run },

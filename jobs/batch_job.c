@@ -1,5 +1,7 @@
 #include "jobs/batch_job.h"
 
+#include "gateway/keys/key_wrap.h"
+#include "gateway/keys/tag_seal.h"
 #include "jobs/class_move.h"
 
 bool batch_row_is_new(struct job_run *run, const struct job_row *row)
@@ -61,22 +63,37 @@ bool batch_row_is_object(struct job_run *run, const struct job_row *row)
     return !row->entry->row.delete_marker && !batch_row_is_new(run, row);
 }
 
+static void tag_open(struct job_run *run)
+{
+    run->wants_wraps = run->head.text.len > 0;
+}
+
+/* A sealed version gets them sealed. */
 static void tag_row(struct job_run *run, const struct job_row *row)
 {
     struct meta_command command = { .type = META_CMD_VERSION_SET };
     command.version_set = (struct meta_version_set){ .bucket_id = run->head.source.bucket_id, .key = row->entry->key, .has_version = true,
                                                      .version = version_of(row), .parts = META_SET_TAGS,
                                                      .attributes.tags = run->head.text };
-    if (batch_row_is_object(run, row)) {
-        row_propose(run, row, &command);
+    if (!batch_row_is_object(run, row)) {
+        return;
     }
+    struct arena arena;
+    arena_init(&arena, JOB_TAGS_BYTES_MAX);
+    const bool is_plain = row->wrap != NULL && row->wrap->mode == SSE_NONE;
+    if (is_plain || tags_close(run->shop->store->keys, run->shop->caller.env, &arena, &command.version_set.attributes.tags) == ERRC_OK) {
+        row_propose(run, row, &command);
+    } else {
+        job_row_count(run, row, ROW_ERROR);
+    }
+    arena_done(&arena);
 }
 
-const struct job_kind tag_job = { .name = "tag", .row = tag_row };
+const struct job_kind tag_job = { .name = "tag", .open = tag_open, .row = tag_row };
 
 static void class_open(struct job_run *run)
 {
-    class_codes_load(run, run->state);
+    class_codes_load(run, run->head.source.bucket_id, run->state);
 }
 
 /* Also where the row names the class already: the class may have another code by now. */

@@ -30,9 +30,9 @@ static void bucket_answered(struct job_act *act)
     job_act_query(act, &query, setting_answered);
 }
 
-void class_codes_load(struct job_run *run, struct class_codes *codes)
+void class_codes_load(struct job_run *run, uint64_t bucket_id, struct class_codes *codes)
 {
-    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = run->head.source.bucket_id };
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = bucket_id };
     struct job_act *act = job_act_begin(run, NULL, sizeof(codes), 0);
     *(struct class_codes **)act->state = codes;
     job_act_query(act, &query, bucket_answered);
@@ -81,13 +81,13 @@ static void rewritten(struct job_act *act)
         job_act_end(act, ROW_ERROR);
         return;
     }
-    struct meta_command command = command_of(act, data->refs[0].length);
+    struct meta_command command = command_of(act, move->length);
     command.version_move.tags = move->tags;
     command.version_move.session = data->session;
     command.version_move.map_revision = data->map_revision;
     command.version_move.extent_count = 1;
     command.version_move.extents = data->extents;
-    move->offset += data->refs[0].length;
+    move->offset += move->length;
     job_act_propose(act, &command, moved);
 }
 
@@ -97,15 +97,16 @@ static bool is_in_code(const struct job_act *act, const struct extent *extent)
     return extent->class_m == move->m && extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
 }
 
-/* Inline bytes have no code. */
+/* Inline bytes have no code. Of a small sealed version the answer has what is done, too. */
 static void asked(struct job_act *act)
 {
     struct class_move *move = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
     for (uint32_t i = 0; i < reply->extent_count; i++) {
         const struct meta_data_extent *from = &reply->extents[i];
-        if (!is_in_code(act, &from->extent)) {
+        if (from->object_offset >= move->offset && !is_in_code(act, &from->extent)) {
             move->offset = from->object_offset;
+            move->length = from->length;
             const struct meta_command record = command_of(act, from->length);
             job_bytes_rewrite(act, from, move->k, move->m, &record, rewritten);
             return;

@@ -1,6 +1,6 @@
 /*
  * class_move - an act that takes a version to another storage class: each reference that is in another code is read and written anew,
- * then its row names the class. One that is broken off goes on behind what is done.
+ * then its row names the class. One that is broken off goes on behind what is done. Sealed bytes move as they are, and need no key.
  *
  *   ASKED (from an offset on) -> REWRITTEN -> MOVED -> ASKED ... -> NAMED
  *
@@ -12,13 +12,13 @@
 #include "common/base/storage_class.h"
 #include "jobs/job_kind.h"
 
-/* Which code a name stands for in the job's bucket. */
+/* Which code a name stands for in a bucket. */
 struct class_codes {
     struct storage_classes own;
     uint8_t bucket_k, bucket_m;
 };
 /* In a kind's `open`. */
-void class_codes_load(struct job_run *run, struct class_codes *codes);
+void class_codes_load(struct job_run *run, uint64_t bucket_id, struct class_codes *codes);
 
 /* STANDARD: what has none. */
 struct slice class_of_row(const struct meta_row *row);
@@ -28,7 +28,7 @@ struct class_move {
     struct slice tags;  /* that the version must have when the move begins; empty: any */
     size_t place;       /* the caller's */
     uint8_t k, m;       /* class_move's own, like the next */
-    uint64_t offset;
+    uint64_t offset, length; /* of the reference that moves */
 };
 /* The act, whose state is a copy of `move`; NULL: there is none, and the row is counted. */
 struct job_act *class_move_begin(struct job_run *run, const struct job_row *row, const struct class_codes *codes, struct class_move move);

@@ -2,14 +2,88 @@
 
 #include "jobs/batch_job.h"
 #include "jobs/job_bytes.h"
+#include "jobs/sealing_copy.h"
 
-/* ---- one version: PROPOSED -> (it lies in a packed extent) ASKED -> READ -> PROPOSED ---- */
+/* ---- the bucket that is written to ---- */
+
+static const struct job_place *target_of(const struct job_head *head)
+{
+    return head->target.bucket_id != 0 ? &head->target : &head->source;
+}
+
+static const struct key_choice *choice_of(const struct job_run *run)
+{
+    return &((const struct sealing_target *)run->state)->wrapping.choice;
+}
+
+/* Only `copy` uses the bucket's key. The others just learn whether the cluster seals at all, so that they may say what is plain. */
+static void target_loaded(struct job_act *act)
+{
+    struct job_run *run = act->run;
+    if (choice_of(run)->mode == SSE_NONE) {
+        job_act_end(act, ROW_DONE);
+    } else if (run->head.kind != JOB_COPY) {
+        job_wrapping_try(act, (struct key_choice){ .mode = SSE_S3, .may_stay_plain = true });
+    } else {
+        run->wants_wraps = true;
+        class_codes_load(run, run->head.target.bucket_id, &((struct sealing_target *)run->state)->codes);
+        job_wrapping_try(act, *choice_of(run));
+    }
+}
+
+static void copy_open(struct job_run *run)
+{
+    job_wrapping_load(run, target_of(&run->head)->bucket_id, &((struct sealing_target *)run->state)->wrapping, target_loaded);
+}
+
+/*
+ * ---- one version: PROPOSED -> (it lies in a packed extent) ASKED -> READ -> PROPOSED
+ *                                                        -> (the bucket encrypts) ASKED (the copy) -> (of `copy`) REWRAPPED ----
+ */
 
 struct copy {
     struct meta_command command;
     struct enc key, bytes;
 };
 
+/* LOCKED: by the bucket's default retention. Else it may have been deleted or wrapped by somebody else, which is his business. */
+static void rewrapped(struct job_act *act)
+{
+    job_act_end(act, act->call.op.result.outcome == META_LOCKED ? ROW_AS_IS : ROW_DONE);
+}
+
+static void copy_asked(struct job_act *act)
+{
+    const struct meta_version_copy *how = &((struct copy *)act->state)->command.version_copy;
+    const struct meta_object_reply *reply = &act->call.op.object;
+    const bool is_current = reply->outcome == META_OK && reply->row.nonce == how->nonce, rewraps = act->run->head.kind == JOB_COPY;
+    struct key_choice choice = *choice_of(act->run);
+    struct key_wrap wrap;
+    choice.key = how->key;
+    if (!is_current || !key_wrap_find(reply->body.user_metadata, &wrap)) {
+        job_act_end(act, is_current ? ROW_DAMAGED : ROW_DONE);
+    } else if (wrap.mode == SSE_NONE || (rewraps && wrap.mode == SSE_CUSTOMER)) {
+        job_act_end(act, ROW_AS_IS);
+    } else if (!rewraps || (wrap.mode == SSE_S3 && choice.mode == SSE_S3)) {
+        job_act_end(act, ROW_DONE);
+    } else {
+        job_key_rewrap(act, how->bucket_id, &reply->row, &wrap, &choice, rewrapped);
+    }
+}
+
+static void copied(struct job_act *act)
+{
+    const struct meta_version_copy *how = &((struct copy *)act->state)->command.version_copy;
+    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = how->bucket_id, .key = how->key, .want_body = true };
+    const uint8_t outcome = act->call.op.result.outcome;
+    if ((outcome == META_OK || outcome == META_EXISTS) && choice_of(act->run)->mode != SSE_NONE) {
+        job_act_query(act, &query, copy_asked);
+    } else {
+        job_act_conclude(act);
+    }
+}
+
+/* Of a sealed version these are ciphertext, which its envelope opens in the copy as well. */
 static void bytes_take(struct job_act *act, struct slice bytes)
 {
     enc_raw(&((struct copy *)act->state)->bytes, bytes.data, bytes.len);
@@ -19,7 +93,7 @@ static void bytes_read(struct job_act *act)
 {
     struct copy *copy = act->state;
     copy->command.version_copy.bytes = enc_slice(&copy->bytes);
-    job_act_propose(act, &copy->command, job_act_conclude);
+    job_act_propose(act, &copy->command, copied);
 }
 
 static void asked(struct job_act *act)
@@ -32,7 +106,7 @@ static void proposed(struct job_act *act)
     if (act->call.op.result.outcome == META_STALE && act->row.entry->row.size <= INLINE_BYTES_MAX) {
         job_bytes_ask(act, 0, asked);
     } else {
-        job_act_conclude(act);
+        copied(act);
     }
 }
 
@@ -44,14 +118,28 @@ static void ended(struct job_act *act, enum job_result result)
     enc_free(&copy->bytes);
 }
 
+static bool is_to_be_sealed(const struct job_run *run, const struct job_row *row)
+{
+    return choice_of(run)->mode != SSE_NONE && row->wrap != NULL && row->wrap->mode == SSE_NONE &&
+           row->entry->row.size <= SEALING_COPY_BYTES_MAX;
+}
+
 /* `how` has the flags. Without a target: onto its own key. */
 static void copy_begin(struct job_run *run, const struct job_row *row, struct meta_version_copy how)
 {
     const struct job_head *head = &run->head;
-    const struct job_place *target = head->target.bucket_id != 0 ? &head->target : &head->source;
+    const struct job_place *target = target_of(head);
     struct slice rest = slice_skip(row->entry->key, head->source.prefix.len);
     if (target->prefix.len + rest.len > KEY_BYTES_MAX || target->prefix.len + rest.len == 0) {
         job_row_count(run, row, ROW_BAD_KEY);
+        return;
+    }
+    if (is_to_be_sealed(run, row)) {
+        struct enc key = ENC_INIT;
+        enc_raw(&key, target->prefix.data, target->prefix.len);
+        enc_raw(&key, rest.data, rest.len);
+        sealing_copy_begin(run, row, run->state, enc_slice(&key));
+        enc_free(&key);
         return;
     }
     struct job_act *act = job_act_begin(run, row, sizeof(struct copy), 0);
@@ -86,7 +174,8 @@ static void copy_row(struct job_run *run, const struct job_row *row)
     }
 }
 
-const struct job_kind copy_job = { .name = "copy", .row = copy_row };
+const struct job_kind copy_job = { .name = "copy", .state_bytes = sizeof(struct sealing_target), .open = copy_open,
+                                   .row = copy_row };
 
 static void rename_row(struct job_run *run, const struct job_row *row)
 {
@@ -95,7 +184,8 @@ static void rename_row(struct job_run *run, const struct job_row *row)
     }
 }
 
-const struct job_kind rename_job = { .name = "rename", .consumes = true, .row = rename_row };
+const struct job_kind rename_job = { .name = "rename", .consumes = true, .state_bytes = sizeof(struct sealing_target), .open = copy_open,
+                                     .row = rename_row };
 
 /* ---- jobs that look for one version of each key ---- */
 
@@ -127,7 +217,8 @@ static void clone_row(struct job_run *run, const struct job_row *row)
     }
 }
 
-const struct job_kind clone_job = { .name = "clone", .row = clone_row };
+const struct job_kind clone_job = { .name = "clone", .state_bytes = sizeof(struct sealing_target), .open = copy_open,
+                                    .row = clone_row };
 
 /* The current version is no longer in the page, perhaps: the act has a row of its own, and the report names that version. */
 static void undo_by_deleting(struct job_run *run, const struct job_row *row)
@@ -158,7 +249,8 @@ static void undo_row(struct job_run *run, const struct job_row *row)
     }
 }
 
-const struct job_kind undo_job = { .name = "undo", .consumes = true, .row = undo_row };
+const struct job_kind undo_job = { .name = "undo", .consumes = true, .state_bytes = sizeof(struct sealing_target), .open = copy_open,
+                                   .row = undo_row };
 
 static void restore_row(struct job_run *run, const struct job_row *row)
 {
@@ -174,4 +266,5 @@ static void restore_row(struct job_run *run, const struct job_row *row)
     }
 }
 
-const struct job_kind restore_job = { .name = "restore-version", .row = restore_row };
+const struct job_kind restore_job = { .name = "restore-version", .state_bytes = sizeof(struct sealing_target), .open = copy_open,
+                                      .row = restore_row };

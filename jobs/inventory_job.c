@@ -94,9 +94,11 @@ static void target_answered(struct job_act *act)
 static void file_put(struct job_act *act, struct slice bytes, const char *content_type, job_step *next)
 {
     struct inventory *inventory = act->run->state;
+    const struct job_order *order = &inventory->scheduled.order;
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = act->run->head.target.bucket,
                                       .from = META_DOC_BIT(META_DOC_POLICY) };
-    inventory->put = (struct job_file){ .content_type = content_type, .bytes = bytes };
+    inventory->put = (struct job_file){ .content_type = content_type, .bytes = bytes, .mode = (enum sse_mode)order->mode,
+                                        .key_id = order->key_id, .key_user = inventory->source.owner };
     inventory->put_next = next;
     job_act_query(act, &query, target_answered);
 }
@@ -118,6 +120,7 @@ static void range_begin(struct job_act *act)
         return;
     }
     run->wants_attributes = inventory_wants_attributes(&inventory->source);
+    run->wants_wraps = inventory_wants_wraps(&inventory->source);
     inventory_file_init(&inventory->file, inventory->scheduled.order.is_parquet, inventory->source.columns);
     inventory->file_ns = env_now_ns(run->shop->caller.env);
     job_act_end(act, ROW_DONE);
@@ -133,7 +136,7 @@ static void inventory_row(struct job_run *run, const struct job_row *row)
     struct arena arena;
     arena_init(&arena, JOB_TAGS_BYTES_MAX);
     attributes.tags = job_row_tags(run, row, &arena);
-    inventory_row_fill(&inventory->row, &inventory->source, &entry, &attributes, &above, row->is_last);
+    inventory_row_fill(&inventory->row, &inventory->source, &entry, &attributes, row->wrap, &above, row->is_last);
     arena_done(&arena);
     inventory_file_add(&inventory->file, inventory->row.values);
     lifecycle_walk_pass(&above, &entry, LIFECYCLE_KEEP);

@@ -20,6 +20,11 @@ bool inventory_wants_attributes(const struct inventory_source *source)
            has(source, INVENTORY_ACL) || (has(source, INVENTORY_EXPIRES) && source->rules.ask_tags);
 }
 
+bool inventory_wants_wraps(const struct inventory_source *source)
+{
+    return has(source, INVENTORY_ENCRYPTION) || has(source, INVENTORY_BUCKET_KEY);
+}
+
 static struct parquet_value text_of(struct slice text)
 {
     return (struct parquet_value){ .is_there = text.len > 0, .text = text };
@@ -78,7 +83,6 @@ static struct parquet_value expiry_of(const struct inventory_source *source, str
     return (struct parquet_value){ .is_there = goes && end.due_ms <= TIME_MS_MAX, .number = end.due_ms };
 }
 
-/* Nothing is encrypted. */
 static void object_fill(struct inventory_row *row, const struct inventory_source *source, const struct meta_row *version,
                         const struct meta_attributes *attributes)
 {
@@ -91,8 +95,6 @@ static void object_fill(struct inventory_row *row, const struct inventory_source
     if (meta_row_replication_status(version) != NULL) {
         values[INVENTORY_REPLICATION] = word_of(meta_row_replication_status(version));
     }
-    values[INVENTORY_ENCRYPTION] = word_of("NOT-SSE");
-    values[INVENTORY_BUCKET_KEY] = word_of("DISABLED");
     values[INVENTORY_OWNER] = text_of(owner);
     lock_fill(values, attributes, source->now_ms);
     if (version->checksum_algorithm != CHECKSUM_NONE && version->checksum_algorithm < CHECKSUM_KIND_COUNT) {
@@ -104,7 +106,8 @@ static void object_fill(struct inventory_row *row, const struct inventory_source
 }
 
 void inventory_row_fill(struct inventory_row *row, const struct inventory_source *source, const struct meta_list_entry *entry,
-                        const struct meta_attributes *attributes, const struct lifecycle_above *above, bool is_last)
+                        const struct meta_attributes *attributes, const struct key_wrap *wrap, const struct lifecycle_above *above,
+                        bool is_last)
 {
     struct parquet_value *values = row->values;
     memset(row->values, 0, sizeof(row->values));
@@ -119,6 +122,10 @@ void inventory_row_fill(struct inventory_row *row, const struct inventory_source
     }
     if (!entry->row.delete_marker) {
         object_fill(row, source, &entry->row, attributes);
+    }
+    if (!entry->row.delete_marker && wrap != NULL) {
+        values[INVENTORY_ENCRYPTION] = word_of(sse_name(wrap->mode));
+        values[INVENTORY_BUCKET_KEY] = word_of(wrap->bucket_key ? "ENABLED" : "DISABLED");
     }
     if (!entry->row.delete_marker && has(source, INVENTORY_EXPIRES)) {
         values[INVENTORY_EXPIRES] = expiry_of(source, lifecycle_walk_look(above, entry, is_last), attributes->tags);

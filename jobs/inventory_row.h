@@ -7,6 +7,7 @@
 #define JOBS_INVENTORY_ROW_H
 
 #include "gateway/handlers/version_id.h"
+#include "gateway/keys/key_wrap.h"
 #include "gateway/s3/s3_inventory.h"
 #include "jobs/lifecycle_walk.h"
 #include "jobs/parquet_file.h"
@@ -28,9 +29,11 @@ struct inventory_row { /* zeroed at first; its values borrow the entry, and last
 
 /* Do these columns need more than a listing has? */
 bool inventory_wants_attributes(const struct inventory_source *source);
-/* above, is_last: as lifecycle_walk_look() has them. */
+bool inventory_wants_wraps(const struct inventory_source *source);
+/* wrap: NULL where it is not known. above, is_last: as lifecycle_walk_look() has them. */
 void inventory_row_fill(struct inventory_row *row, const struct inventory_source *source, const struct meta_list_entry *entry,
-                        const struct meta_attributes *attributes, const struct lifecycle_above *above, bool is_last);
+                        const struct meta_attributes *attributes, const struct key_wrap *wrap, const struct lifecycle_above *above,
+                        bool is_last);
 void inventory_row_done(struct inventory_row *row);
 
 #endif

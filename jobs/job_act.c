@@ -7,15 +7,22 @@
 
 #define WEIGHT_BYTES (256u << 10) /* count as one more row */
 
+static bool is_done(enum job_result result)
+{
+    return result == ROW_DONE || result == ROW_AS_IS;
+}
+
 void job_row_count(struct job_run *job, const struct job_row *row, enum job_result result)
 {
     struct run *run = run_of(job);
     struct job_metrics *metrics = &job->shop->metrics;
-    uint64_t bytes = result == ROW_DONE ? row->entry->row.size : 0;
+    uint64_t bytes = is_done(result) ? row->entry->row.size : 0;
     run->range.counts.results[result]++;
+    run->range.counts.results[ROW_DONE] += result == ROW_AS_IS;
     run->range.counts.bytes += bytes;
     if (!job->head.dry_run) {
         atomic_fetch_add(&metrics->results[job->head.kind][result], 1);
+        atomic_fetch_add(&metrics->results[job->head.kind][ROW_DONE], result == ROW_AS_IS);
         atomic_fetch_add(&metrics->bytes[job->head.kind], bytes);
     }
     report_line(run, row, result);
@@ -52,13 +59,14 @@ struct job_act *job_act_begin(struct job_run *job, const struct job_row *row, si
 void job_act_end(struct job_act *act, enum job_result result)
 {
     struct run *run = run_of(act->run);
-    if (act->row.entry != NULL && (result == ROW_DONE || !job_is_over(act->run))) {
+    if (act->row.entry != NULL && (is_done(result) || !job_is_over(act->run))) {
         job_row_count(act->run, &act->row, result);
     }
     if (act->ended != NULL) {
         act->ended(act, result);
     }
     job_bytes_free(act);
+    job_key_free(act);
     job_call_end(&act->call);
     run->pending--;
     run->weight -= act->weight;

@@ -2,10 +2,14 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/messages/node_messages.h"
 #include "gateway/data/object_reader.h"
+#include "jobs/job_key.h"
 #include "jobs/job_run.h"
 
 #include <stdio.h>
+
+#define WHY_BYTES (KEY_BYTES_MAX + ERROR_TEXT_BYTES + 100)
 
 struct job_bytes {
     job_step *next;
@@ -13,6 +17,8 @@ struct job_bytes {
     bool pinned;
     struct object_reader *reader;
     void (*take)(struct job_act *act, struct slice bytes); /* NULL: the writer does */
+    void (*see)(struct job_act *act, struct slice bytes);  /* of a copy, like the next; else NULL */
+    const struct meta_command *(*record)(struct job_act *act);
     struct slice held;                  /* what the writer has not taken yet */
     struct buffer *held_buffer;
     struct object_writer *writer;
@@ -113,8 +119,11 @@ static void bytes_end(struct job_act *act)
     if (bytes->take != NULL) {
         bytes->next(act);
     } else {
+        if (bytes->record != NULL) {
+            meta_command_encode(&bytes->footer, bytes->record(act));
+        }
         bytes->finishes = true;
-        object_writer_finish(bytes->writer, enc_slice(&bytes->footer), finished);
+        object_writer_finish(bytes->writer, bytes->footer.len <= SHARD_FOOTER_BYTES_MAX ? enc_slice(&bytes->footer) : SLICE_EMPTY, finished);
     }
 }
 
@@ -126,7 +135,11 @@ static bool held_pass(struct job_act *act)
         bytes->take(act, bytes->held);
         bytes->held = SLICE_EMPTY;
     } else if (bytes->held.len > 0) {
-        bytes->held = slice_skip(bytes->held, object_writer_push(bytes->writer, bytes->held));
+        const size_t taken = object_writer_push(bytes->writer, bytes->held);
+        if (bytes->see != NULL) {
+            bytes->see(act, slice_of(bytes->held.data, taken));
+        }
+        bytes->held = slice_skip(bytes->held, taken);
     }
     if (bytes->held.len == 0 && bytes->held_buffer != NULL) {
         buffer_unref(bytes->held_buffer);
@@ -176,7 +189,9 @@ static void writer_open(struct job_act *act, struct object_writer_params params,
     params.on_ready = pump;
     params.data = act;
     enc_reset(&bytes->footer);
-    meta_command_encode(&bytes->footer, record);
+    if (record != NULL) {
+        meta_command_encode(&bytes->footer, record);
+    }
     bytes->take = NULL;
     bytes->finishes = false;
     bytes->writer = object_writer_open(act->run->shop->store, &params);
@@ -213,31 +228,52 @@ void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next)
     job_act_query(act, &query, asked);
 }
 
+static void whole_open(struct job_act *act)
+{
+    const struct meta_object_reply *reply = &act->call.op.object;
+    const struct meta_query more = version_query(act, META_QRY_EXTENTS, 0);
+    act->bytes->held = reply->inline_bytes;
+    if (reply->extent_count > 0) {
+        reader_open(act, (struct object_reader_params){ .length = reply->row.size, .extent_count = reply->extent_count,
+                                                        .extents = reply->extents, .extents_until = reply->extents_until, .more = &more,
+                                                        .seal = job_key_seal(act) });
+    }
+}
+
 void job_bytes_read(struct job_act *act, void (*take)(struct job_act *act, struct slice bytes), job_step *next)
 {
     struct job_bytes *bytes = bytes_of(act, next);
-    const struct meta_object_reply *reply = &act->call.op.object;
-    const struct meta_query more = version_query(act, META_QRY_EXTENTS, 0);
     bytes->take = take;
     bytes->finishes = false;
-    bytes->held = reply->inline_bytes;
-    if (reply->extent_count > 0) {
-        reader_open(act, (struct object_reader_params){ .length = reply->row.size, .extent_count = reply->extent_count,
-                                                        .extents = reply->extents, .extents_until = reply->extents_until, .more = &more });
-    }
+    whole_open(act);
+    pump(act);
+}
+
+void job_bytes_copy(struct job_act *act, struct object_writer_params params, void (*see)(struct job_act *act, struct slice bytes),
+                    const struct meta_command *(*record)(struct job_act *act), job_step *next)
+{
+    struct job_bytes *bytes = bytes_of(act, next);
+    bytes->see = see;
+    bytes->record = record;
+    whole_open(act);
+    writer_open(act, params, NULL);
     pump(act);
 }
 
 void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
                        const struct meta_command *record, job_step *next)
 {
-    const struct extent_owner owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key,
-                                        .object_offset = from->object_offset };
+    struct object_writer_params params = {
+        .class_k = class_k, .class_m = class_m, .never_inline = true,
+        .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
+    };
+    const struct meta_data_extent stored =
+        from->extent.transform.kind == TRANSFORM_SEALED ? sealed_units_of(from, &params.sealed_as) : *from;
+    params.length = stored.length;
     (void)bytes_of(act, next);
-    reader_open(act, (struct object_reader_params){ .first = from->object_offset, .length = from->length, .extent_count = 1,
-                                                    .extents = from, .extents_until = from->object_offset + from->length });
-    writer_open(act, (struct object_writer_params){ .length = from->length, .class_k = class_k, .class_m = class_m, .never_inline = true,
-                                                    .owner = owner }, record);
+    reader_open(act, (struct object_reader_params){ .first = stored.object_offset, .length = stored.length, .extent_count = 1,
+                                                    .extents = &stored, .extents_until = stored.object_offset + stored.length });
+    writer_open(act, params, record);
     pump(act);
 }
 
@@ -247,14 +283,19 @@ const struct object_writer_result *job_bytes_written(const struct job_act *act)
     return act->bytes->written;
 }
 
-/* ---- a file: ASKED (its bucket) -> WRITTEN -> COMMITTED ---- */
+/* ---- a file: ASKED (its bucket) -> SEALED -> WRITTEN -> COMMITTED ---- */
+
+static void file_why(const struct job_act *act, const char *reason, char ret_why[WHY_BYTES])
+{
+    const struct slice key = enc_slice(&act->bytes->file.key);
+    (void)snprintf(ret_why, WHY_BYTES, "cannot write %.*s: %s", (int)key.len, (const char *)key.data, reason);
+}
 
 static void file_refused(struct job_act *act, enum meta_outcome outcome)
 {
-    char why[KEY_BYTES_MAX + 100];
-    const char *reason = outcome == META_NO_BUCKET ? "the bucket for it is gone"
-                         : outcome == META_QUOTA   ? "a quota is used up" : "it was refused";
-    (void)snprintf(why, sizeof(why), "cannot write %.*s: %s", (int)act->bytes->file.key.len, (const char *)act->bytes->file.key.data, reason);
+    char why[WHY_BYTES];
+    file_why(act, outcome == META_NO_BUCKET ? "the bucket for it is gone" : outcome == META_QUOTA ? "a quota is used up" : "it was refused",
+             why);
     if (outcome == META_STALE) {
         run_lose(run_of(act->run));
     } else {
@@ -278,24 +319,43 @@ static void file_written(struct job_act *act)
     job_act_propose(act, &act->bytes->file.put, file_committed);
 }
 
-static void file_bucket_asked(struct job_act *act)
+static void file_sealed(void *data)
 {
-    const struct meta_buckets_reply *reply = &act->call.op.buckets;
-    const struct meta_object_put *put = &act->bytes->file.put.object_put;
-    if (reply->count == 0) {
-        file_refused(act, META_NO_BUCKET);
+    struct job_act *act = data;
+    const struct meta_bucket *bucket = &act->call.op.documents.bucket;
+    const struct own_object *file = &act->bytes->file;
+    const struct meta_object_put *put = &file->put.object_put;
+    if (file->status != KEY_OK) {
+        char why[WHY_BYTES];
+        file_why(act, file->message, why);
+        job_key_refuse(act, file->status, why);
         return;
     }
-    writer_open(act, (struct object_writer_params){ .length = put->row.size, .class_k = reply->buckets[0].class_k,
-                                                    .class_m = reply->buckets[0].class_m,
-                                                    .owner = { .bucket_id = put->bucket_id, .key = put->key } }, &act->bytes->file.put);
+    writer_open(act,
+                (struct object_writer_params){ .length = put->row.size,
+                                               .class_k = bucket->class_k,
+                                               .class_m = bucket->class_m,
+                                               .key = own_object_key(file),
+                                               .owner = { .bucket_id = put->bucket_id, .key = put->key } },
+                &file->put);
     pump(act);
+}
+
+static void file_bucket_asked(struct job_act *act)
+{
+    const struct job_shop *shop = act->run->shop;
+    const struct own_keys keys = { shop->store->keys, shop->accounts, shop->caller.env, shop->caller.executor };
+    if (act->call.op.documents.outcome == META_OK) {
+        own_object_seal(&act->bytes->file, &keys, &act->call.op.documents, file_sealed, act);
+    } else {
+        file_refused(act, META_NO_BUCKET);
+    }
 }
 
 void job_bytes_put(struct job_act *act, const struct job_file *file, job_step *next)
 {
     struct job_bytes *bytes = bytes_of(act, file_written);
-    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = file->bucket_id };
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = file->bucket_id, .from = META_DOC_BIT(META_DOC_ENCRYPTION) };
     own_object_prepare(&bytes->file, act->run->shop->caller.env, file);
     bytes->held = file->bytes;
     bytes->file_next = next;

@@ -14,14 +14,19 @@
 
 /* Asks for the act's version, and where its bytes are from `offset` on: act->call.op.object. One that is gone ends the act, CHANGED. */
 void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next);
-/* After job_bytes_ask(act, 0): all of its bytes, in order. */
+/* After job_bytes_ask(act, 0): all of its bytes, in order. Unless job_key_unpack() came between, those of a small sealed version
+ * are ciphertext, and any other sealed one fails. */
 void job_bytes_read(struct job_act *act, void (*take)(struct job_act *act, struct slice bytes), job_step *next);
 /*
  * After job_bytes_ask(): the bytes of one reference of the answer are written again, as one extent in this code; `record` goes with its
- * shards. `next` has job_bytes_written().
+ * shards. Of a sealed extent the whole units that hold them are. `next` has job_bytes_written().
  */
 void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
                        const struct meta_command *record, job_step *next);
+/* After job_bytes_ask(act, 0) of a plain version: all of its bytes are shown to `see`, and written as `params` say; behind the last one
+ * `record` gives what goes with their shards. `next` as above. */
+void job_bytes_copy(struct job_act *act, struct object_writer_params params, void (*see)(struct job_act *act, struct slice bytes),
+                    const struct meta_command *(*record)(struct job_act *act), job_step *next);
 const struct object_writer_result *job_bytes_written(const struct job_act *act);
 
 /* An object of the job's own, as a PUT would store it. `next` runs once it is there; else the job fails, and says why.

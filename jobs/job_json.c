@@ -2,6 +2,7 @@
 
 #include "gateway/s3/s3_time.h"
 #include "jobs/job_kind.h"
+#include "jobs/reencrypt_job.h"
 
 #include <jansson.h>
 
@@ -56,6 +57,17 @@ static void counts_set(json_t *json, const struct job_counts *counts)
     (void)json_object_update_new(json, json_pack("{s:I,s:I,s:I,s:I,s:I,s:o}", "seen", (json_int_t)counts->seen, "done",
                                                  (json_int_t)counts->results[ROW_DONE], "bytes", (json_int_t)counts->bytes, "changed",
                                                  (json_int_t)counts->results[ROW_CHANGED], "failed", (json_int_t)failed, "failures", results));
+    (void)json_object_set_new(json, "customer_key", json_integer((json_int_t)counts->results[ROW_CUSTOMER_KEY]));
+    (void)json_object_set_new(json, "as_is", json_integer((json_int_t)counts->results[ROW_AS_IS]));
+}
+
+static void encryption_set(json_t *json, const struct job_head *head)
+{
+    struct reencrypt_order order;
+    if (head->kind == JOB_REENCRYPT && reencrypt_order_decode(head->text, &order)) {
+        (void)json_object_set_new(json, "encryption", json_pack("{s:s,s:o,s:b,s:b}", "mode", reencrypt_mode_word(order.mode), "key",
+                                                                text_json(order.key_id), "bucket_key", order.bucket_key, "seal", order.seals));
+    }
 }
 
 /* Since it began, pauses and all. */
@@ -84,6 +96,7 @@ json_t *job_json(uint64_t number, const struct job_head *head, uint64_t now_ms)
                              "report", place_json(&head->report, enc_slice(&report)),
                              "began", time_json(head->created_ms), "ended", time_json(head->ended_ms));
     enc_free(&report);
+    encryption_set(json, head);
     counts_set(json, &head->counts);
     speed_set(json, head, now_ms);
     (void)json_object_set_new(json, "samples", samples_json(head->samples));

@@ -5,6 +5,7 @@
 #include "jobs/copy_job.h"
 #include "jobs/inventory_job.h"
 #include "jobs/lifecycle_job.h"
+#include "jobs/reencrypt_job.h"
 #include "jobs/usage_job.h"
 #include "jobs/verify_job.h"
 
@@ -23,6 +24,7 @@ const struct job_kind *job_kind_of(enum job_kind_number number)
         [JOB_RENAME] = &rename_job,
         [JOB_INVENTORY] = &inventory_job,
         [JOB_USAGE] = &usage_job,
+        [JOB_REENCRYPT] = &reencrypt_job,
     };
     ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
     return kinds[number];

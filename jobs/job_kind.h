@@ -13,6 +13,7 @@
 #ifndef JOBS_JOB_KIND_H
 #define JOBS_JOB_KIND_H
 
+#include "gateway/access/principal.h"
 #include "gateway/data/data_store.h"
 #include "jobs/job_call.h"
 #include "jobs/job_pace.h"
@@ -23,6 +24,7 @@
 struct block_cipher;
 struct job_act;
 struct job_run;
+struct key_wrap;
 typedef void job_step(struct job_act *act);
 
 struct job_row {
@@ -30,6 +32,7 @@ struct job_row {
     const struct meta_attributes *attributes; /* all zero unless the run wants_attributes */
     bool is_first;                       /* of its key: the memo is zero */
     bool is_last;                        /* of its key, as far as the job looks at versions */
+    const struct key_wrap *wrap;         /* if the run wants_wraps, of an object: mode NONE where it is plain; NULL: damaged */
 };
 
 struct job_kind {
@@ -55,6 +58,7 @@ struct job_metrics { /* of one process, since its start */
 struct job_shop {
     struct job_caller caller;
     struct data_store *store;
+    struct account_source accounts;
     const struct block_cipher *cipher;   /* of version ids */
     const char *name;
     bool splits;                         /* there may be other workers */
@@ -72,6 +76,7 @@ struct job_run {
 
     /* the kind's to set */
     bool wants_attributes, wants_uploads; /* in `open` */
+    bool wants_wraps;                    /* likewise */
     struct meta_job rules;               /* in `open`: the job fails once this row has another generation; id 0: none */
     bool holds;                          /* in `page_end`: nothing is saved, for it has not written what it made of this page */
     struct meta_job_change closing;      /* in `close`: done together with the job's end; job.id 0: nothing */
@@ -98,7 +103,7 @@ void job_row_count(struct job_run *run, const struct job_row *row, enum job_resu
 /* The same for each time that this job makes a version of this row. */
 uint64_t job_nonce(const struct job_run *run, const struct job_row *row);
 
-/* ---- acts: chains of steps, of which each asks, proposes, reads or writes (job_bytes.h), or ends the act ---- */
+/* ---- acts: chains of steps, of which each asks, proposes, reads or writes (job_bytes.h, job_key.h), or ends the act ---- */
 
 struct job_act {
     struct job_run *run;
@@ -113,6 +118,7 @@ struct job_act {
     unsigned weight;
     uint64_t asked_ns;
     struct job_bytes *bytes;
+    struct job_key *key;
 };
 
 /* row may be NULL. bytes: that it will read or write. NULL: a dry run, in which the row was counted as done. */

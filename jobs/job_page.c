@@ -4,11 +4,12 @@
  */
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "gateway/keys/key_wrap.h"
 #include "gateway/keys/tag_seal.h"
 #include "jobs/job_run.h"
 
 #define PAGE_ROWS 1000
-#define ARENA_BYTES (64u << 20) /* with the largest tags and ACLs for every row */
+#define ARENA_BYTES (64u << 20) /* with the largest tags, ACLs and wraps for every row */
 #define SLOW_ROWS_MIN 10
 #define PAGE_BYTES (1u << 30)   /* read or written: then a page ends early, for only behind one is a range saved, or given back */
 
@@ -48,6 +49,7 @@ static uint32_t page_rows(const struct job_head *head)
 static void rows_make(struct job_page *page, uint32_t count)
 {
     page->attributes = arena_zalloc(&page->arena, (count + 1) * sizeof(*page->attributes));
+    page->wraps = arena_zalloc(&page->arena, (count + 1) * sizeof(*page->wraps));
     page->absent = arena_zalloc(&page->arena, (count + 1) * sizeof(*page->absent));
 }
 
@@ -173,6 +175,13 @@ static struct slice kept(struct job_run *job, struct slice bytes)
     return copy;
 }
 
+static const struct key_wrap *wrap_kept(struct job_run *job, struct slice user_metadata)
+{
+    struct key_wrap *wrap = job_page_alloc(job, sizeof(*wrap));
+    bool is_read = key_wrap_find(user_metadata, wrap) && (wrap->mode == SSE_NONE || key_wrap_parse(kept(job, wrap->bytes), wrap));
+    return is_read ? wrap : NULL;
+}
+
 /* Of a list, a key whose current version is a delete marker is that marker. */
 static void looked_up(struct job_act *act)
 {
@@ -186,6 +195,7 @@ static void looked_up(struct job_act *act)
     page->attributes[at] = reply->attributes;
     page->attributes[at].tags = kept(act->run, reply->attributes.tags);
     page->attributes[at].acl = kept(act->run, reply->attributes.acl);
+    page->wraps[at] = act->run->wants_wraps ? wrap_kept(act->run, reply->body.user_metadata) : NULL;
     if (page->listed != NULL && !page->absent[at]) {
         struct meta_row *row = &page->entries[at].row;
         *row = reply->row;
@@ -201,14 +211,16 @@ bool page_look_up(struct run *run)
     struct job_page *page = &run->page;
     for (; page->entries != NULL && page->look_at < page->count; page->look_at++) {
         const struct meta_list_entry *entry = &page->entries[page->look_at];
-        if (page->listed == NULL && !(run->job.wants_attributes && entry->row.has_attributes)) {
+        const bool wants_wrap = run->job.wants_wraps && !entry->row.delete_marker;
+        if (page->listed == NULL && !wants_wrap && !(run->job.wants_attributes && entry->row.has_attributes)) {
             continue;
         }
         if (run->weight >= run->job.shop->pace.window) {
             return false;
         }
         struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = run->job.head.source.bucket_id, .key = entry->key,
-                                    .has_version = true, .version = { .seq = entry->row.seq, .nonce = entry->row.nonce } };
+                                    .has_version = true, .version = { .seq = entry->row.seq, .nonce = entry->row.nonce },
+                                    .want_body = wants_wrap };
         if (page->listed != NULL) {
             query.has_version = page->listed[page->look_at].has_version;
             query.version = page->listed[page->look_at].version;
@@ -227,7 +239,7 @@ static void version_work(struct run *run, uint32_t at)
 {
     const struct job_page *page = &run->page;
     const struct meta_list_entry *entry = &page->entries[at];
-    struct job_row row = { entry, &page->attributes[at], true, true };
+    struct job_row row = { entry, &page->attributes[at], true, true, page->wraps[at] };
     if (page->listed == NULL) {
         row.is_first = entry->latest || !slice_equal(entry->key, run->range.key);
         row.is_last = at + 1 == page->known || !slice_equal(entry[1].key, entry->key);

@@ -39,8 +39,12 @@ static void counts_encode(struct enc *enc, const void *part)
     const struct job_counts *in = part;
     enc_uint(enc, in->seen);
     enc_uint(enc, in->bytes);
-    enc_u8(enc, ROW_RESULT_COUNT);
-    for (unsigned i = 0; i < ROW_RESULT_COUNT; i++) {
+    unsigned count = ROW_RESULT_COUNT;
+    while (count > ROW_NO_KEY && in->results[count - 1] == 0) { /* programs before level 10 refuse more than they know */
+        count--;
+    }
+    enc_u8(enc, (uint8_t)count);
+    for (unsigned i = 0; i < count; i++) {
         enc_uint(enc, in->results[i]);
     }
 }

@@ -29,26 +29,31 @@ enum job_kind_number {
     JOB_RENAME,
     JOB_INVENTORY,
     JOB_USAGE,
+    JOB_REENCRYPT, /* from level 10 on */
     JOB_KIND_END,
 };
 
 /* Likewise. From JOB_DONE on nothing more is worked on; the job has ended when its head has ended_ms. */
 enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, JOB_CANCELED };
 
-/* What came of one row; likewise. */
-/*    name          word           is a failure */
+/* What came of one row; likewise. From NO_KEY on they are of level 10. A row that is AS_IS is counted as DONE, too. */
+/*    name          word            is a failure */
 #define JOB_RESULTS(X)                     \
-    X(DONE,         "done",        false)  \
-    X(CHANGED,      "changed",     false)  \
-    X(LOCKED,       "locked",      true)   \
-    X(MISSING,      "missing",     true)   \
-    X(NO_CLASS,     "no_class",    true)   \
-    X(QUOTA,        "quota",       true)   \
-    X(TOO_LARGE,    "too_large",   true)   \
-    X(BAD_KEY,      "bad_key",     true)   \
-    X(UNAVAILABLE,  "unavailable", true)   \
-    X(DAMAGED,      "damaged",     true)   \
-    X(ERROR,        "error",       true)
+    X(DONE,         "done",         false) \
+    X(CHANGED,      "changed",      false) \
+    X(LOCKED,       "locked",       true)  \
+    X(MISSING,      "missing",      true)  \
+    X(NO_CLASS,     "no_class",     true)  \
+    X(QUOTA,        "quota",        true)  \
+    X(TOO_LARGE,    "too_large",    true)  \
+    X(BAD_KEY,      "bad_key",      true)  \
+    X(UNAVAILABLE,  "unavailable",  true)  \
+    X(DAMAGED,      "damaged",      true)  \
+    X(ERROR,        "error",        true)  \
+    X(NO_KEY,       "no_key",       true)  \
+    X(PLAIN,        "plain",        true)  \
+    X(CUSTOMER_KEY, "customer_key", false) \
+    X(AS_IS,        "as_is",        false)
 enum job_result {
 #define X(name, word, fails) ROW_##name,
     JOB_RESULTS(X)

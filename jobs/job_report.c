@@ -55,7 +55,8 @@ static void written(struct job_act *act)
 /* Takes the key. */
 static void report_put(struct run *run, struct enc *key, const char *content_type)
 {
-    const struct job_file file = { run->job.head.report.bucket_id, enc_slice(key), content_type, enc_slice(&run->report) };
+    const struct job_file file = { .bucket_id = run->job.head.report.bucket_id, .key = enc_slice(key), .content_type = content_type,
+                                   .bytes = enc_slice(&run->report) };
     job_bytes_put(job_act_begin(&run->job, NULL, 0, 0), &file, written);
     enc_free(key);
 }

@@ -19,6 +19,8 @@
 #define JOB_LEASE_MS 6000 /* a range whose beat has stood still for so long is taken */
 #define JOB_FENCES_MAX 3
 
+struct object_seal;
+
 enum run_state {
     RUN_TAKING, RUN_OPENING, RUN_READING, RUN_SPLITTING, RUN_LOOKING_UP, RUN_WORKING, RUN_ENDING_PAGE, RUN_REPORTING, RUN_SAVING,
     RUN_RESTING, RUN_CLOSING, RUN_SUMMING_UP, RUN_ENDING_JOB, RUN_FAILING, RUN_TELLING, RUN_OVER,
@@ -30,6 +32,7 @@ struct job_page {
     struct arena arena;
     struct meta_list_entry *entries;
     struct meta_attributes *attributes;  /* one for each entry */
+    const struct key_wrap **wraps;       /* likewise */
     struct job_entry *listed;            /* likewise, of a list */
     bool *absent;                        /* likewise: it was looked up, and is not there */
     const struct meta_upload *uploads;   /* in the place of entries */
@@ -60,6 +63,7 @@ struct run {
     bool lost;                           /* nothing more is begun */
     bool yields;                         /* the process ends, or the job's head has changed */
     const char *why;                     /* the job fails; in job.arena */
+    bool has_told_key;                   /* the log says why one was refused */
     void (*over)(struct run *run, void *data);
     void *data;
 
@@ -117,5 +121,9 @@ void report_summary(struct run *run);
 /* ---- job_bytes.c ---- */
 void job_bytes_settle(struct job_act *act); /* its command is answered, or not */
 void job_bytes_free(struct job_act *act);
+
+/* ---- job_key.c ---- */
+const struct object_seal *job_key_seal(const struct job_act *act); /* NULL: nothing is unpacked */
+void job_key_free(struct job_act *act);
 
 #endif

@@ -1,5 +1,7 @@
 #include "jobs/job_schedule.h"
 
+#include "gateway/s3/s3_encryption.h"
+
 #define VERSION 1
 #define FIRST_SUNDAY 3 /* 4 January 1970 */
 #define REST_TIMES 9
@@ -69,6 +71,10 @@ void job_order_encode(struct enc *enc, const struct job_order *in)
     enc_u8(enc, in->is_parquet);
     enc_uint(enc, in->columns);
     enc_bytes(enc, in->account);
+    if (in->mode != SSE_NONE) {
+        enc_u8(enc, in->mode);
+        enc_bytes(enc, in->key_id);
+    }
 }
 
 bool job_order_decode(struct slice bytes, struct job_order *ret)
@@ -78,5 +84,8 @@ bool job_order_decode(struct slice bytes, struct job_order *ret)
     ret->is_parquet = dec_u8(&dec) != 0;
     ret->columns = dec_uint32(&dec);
     ret->account = dec_bytes(&dec);
-    return dec_done(&dec) && ret->row_id != 0;
+    const bool has_mode = dec_left(&dec) > 0;
+    ret->mode = has_mode ? dec_u8(&dec) : SSE_NONE;
+    ret->key_id = has_mode ? dec_bytes(&dec) : SLICE_EMPTY;
+    return dec_done(&dec) && ret->row_id != 0 && (!has_mode || ret->mode == SSE_S3 || ret->mode == SSE_KMS);
 }

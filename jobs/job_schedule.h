@@ -52,6 +52,8 @@ struct job_order { /* the `text` of such a job's head, whose `number` is the row
     bool is_parquet;      /* this and the next ones: of an inventory (s3_inventory.h) */
     uint32_t columns;
     struct slice account;
+    uint8_t mode;         /* enum sse_mode. Not NONE: from level 10 on */
+    struct slice key_id;
 };
 void job_order_encode(struct enc *enc, const struct job_order *in);
 bool job_order_decode(struct slice bytes, struct job_order *ret);

@@ -55,7 +55,7 @@ static void generation_answered(struct job_act *act)
     run->wants_uploads = true;
     pass->rules.moves = pass->rules.moves && pass->progress.moves;
     if (pass->rules.moves) {
-        class_codes_load(run, &pass->codes);
+        class_codes_load(run, run->head.source.bucket_id, &pass->codes);
     }
     job_act_end(act, ROW_DONE);
 }

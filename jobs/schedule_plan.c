@@ -76,7 +76,8 @@ static void inventory_begin(struct job_round *round, const struct meta_documents
     const struct job_head head = { .kind = JOB_INVENTORY, .versions = (inventory.columns & INVENTORY_BIT(INVENTORY_VERSION)) != 0,
                                    .source = { reply->bucket.id, reply->bucket.name, inventory.prefix },
                                    .target = { 0, inventory.bucket, inventory.folder } };
-    job_begin(round, head, (struct job_order){ 0, inventory.is_parquet, inventory.columns, inventory.account },
+    job_begin(round, head, (struct job_order){ 0, inventory.is_parquet, inventory.columns, inventory.account, (uint8_t)inventory.mode,
+                                               inventory.key_id },
               inventory.is_weekly ? SCHEDULE_WEEKLY : SCHEDULE_DAILY);
 }
 

@@ -4,6 +4,7 @@
 #include "common/base/hex.h"
 #include "jobs/batch_job.h"
 #include "jobs/job_bytes.h"
+#include "jobs/job_key.h"
 
 struct sums {
     uint64_t bytes;
@@ -42,7 +43,7 @@ static void all_read(struct job_act *act)
     job_act_end(act, agree ? ROW_DONE : ROW_DAMAGED);
 }
 
-static void asked(struct job_act *act)
+static void unpacked(struct job_act *act)
 {
     struct sums *sums = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
@@ -54,6 +55,11 @@ static void asked(struct job_act *act)
         checksum_init(&sums->stored, (enum checksum_kind)stored->algorithm);
     }
     job_bytes_read(act, bytes_take, all_read);
+}
+
+static void asked(struct job_act *act)
+{
+    job_key_unpack(act, unpacked);
 }
 
 static void ended(struct job_act *act, enum job_result result)

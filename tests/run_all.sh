@@ -87,6 +87,7 @@ clusters() {
     suite overload tests/server/overload.py
     suite identities tests/server/identities.py
     suite sessions tests/iam/sessions.py
+    suite encryption-jobs tests/encryption/jobs.py
     suite federation tests/iam/federation.py --fast
     suite iam tests/iam/iam.py
     suite roles tests/iam/roles.py

@@ -277,6 +277,18 @@ static void format_extent(const json_t *extent)
     }
 }
 
+static void format_encryption(const json_t *json)
+{
+    (void)printf("Encryption    %s", strcmp(format_text(json, "mode"), "NOT-SSE") == 0 ? "none" : format_text(json, "mode"));
+    if (json_is_string(json_object_get(json, "key"))) {
+        (void)printf(", key %s%s", format_text(json, "key"), format_flag(json, "bucket_key") ? ", with a bucket key" : "");
+    }
+    if (json_is_integer(json_object_get(json, "generation"))) {
+        (void)printf(", cluster key of generation %lld", format_number(json, "generation"));
+    }
+    (void)printf("\n");
+}
+
 void format_explain(const json_t *json)
 {
     size_t index;
@@ -288,7 +300,9 @@ void format_explain(const json_t *json)
     (void)printf("ETag          %s\n", format_text(json, "etag"));
     (void)printf("Modified      %s\n", format_text(json, "last_modified"));
     (void)printf("Class         %s\n", format_text(json, "storage_class"));
-    (void)printf("Checksum      %s %s\n", format_text(json, "checksum_algorithm"), format_text(json, "checksum"));
+    (void)printf("Checksum      %s %s\n", format_text(json, "checksum_algorithm"),
+                 json_is_null(json_object_get(json, "checksum")) ? "(sealed)" : format_text(json, "checksum"));
+    format_encryption(json_object_get(json, "encryption"));
     (void)printf("Data          %s\n", format_text(json, "data"));
     json_array_foreach(json_object_get(json, "extents"), index, item) {
         format_extent(item);

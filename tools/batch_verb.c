@@ -16,8 +16,8 @@
 
 struct batch {
     struct admin_options options;
-    const char *from, *to, *bucket, *report, *tags, *class, *time, *rate;
-    bool all_versions, dry_run, waits;
+    const char *from, *to, *bucket, *report, *tags, *class, *time, *rate, *mode, *key;
+    bool all_versions, dry_run, waits, bucket_key, no_bucket_key, seals;
     bool is_prefix;    /* whatever its name ends with */
     json_t *body;
     const char *wrong; /* the first thing that is, of the command line */
@@ -30,15 +30,20 @@ static const char help[] =
     "   or: cairn batch restore-version --from SOURCE [OPTION]...\n"
     "   or: cairn batch change-class    --from SOURCE --class CLASS [--all-versions] [OPTION]...\n"
     "   or: cairn batch verify          --from SOURCE [--all-versions] [OPTION]...\n"
+    "   or: cairn batch reencrypt BUCKET[/PREFIX] [--mode MODE] [--key ID] [--[no-]bucket-key] [--seal] [OPTION]...\n"
     "   or: cairn batch undo --since TIME s3://BUCKET/PREFIX [OPTION]...\n"
     "   or: cairn batch rename s3://BUCKET/OLD s3://BUCKET/NEW [OPTION]...\n"
     "Begin a job ('cairn job') on many objects. What is written after it began is left alone; object lock always wins.\n"
     "delete           as a DELETE does; with --all-versions, or a version's id in a list, versions go for good\n"
-    "copy             by reference: no byte is moved. PREFIX takes the place of the source's\n"
+    "copy             by reference: no byte is moved. PREFIX takes the place of the source's. Where the target encrypts, copies\n"
+    "                 get its default, and plain objects are written once for that\n"
     "tag              these tags take the place of those that there are; '' takes all away\n"
     "restore-version  the versions of a list become current again; of a prefix, what was deleted comes back\n"
     "change-class     write the bytes anew in the code of that class ('cairn class list')\n"
     "verify           read every byte, and compare it with size, ETag and checksum\n"
+    "reencrypt        wrap the keys of all versions anew, as the bucket's default says; no byte is moved. After a rotation: under the\n"
+    "                 newest key. MODE is sse-s3, sse-kms, dsse, or keep: each its own, as where there is no default. --seal writes\n"
+    "                 sealed copies over current versions that are plain. --from SOURCE may stand for the bucket\n"
     "undo             bring a bucket with versions, or a prefix, back to TIME: 2026-12-24T18:00:00Z, 2026-12-24, or so long ago:\n"
     "                 90s, 15m, 2h, 3d. No version is destroyed\n"
     "rename           every key below OLD; each one at once, not all of them\n"
@@ -94,6 +99,23 @@ static void tags_set(struct batch *b)
     member_set(b, "tags", tags);
 }
 
+static void encryption_set(struct batch *b)
+{
+    if (b->mode != NULL) {
+        member_set(b, "mode", json_string(b->mode));
+    }
+    if (b->key != NULL) {
+        member_set(b, "key", json_string(b->key));
+    }
+    if (b->bucket_key || b->no_bucket_key) {
+        member_set(b, "bucket_key", json_boolean(b->bucket_key));
+        b->wrong = b->bucket_key && b->no_bucket_key ? "either --bucket-key or --no-bucket-key" : b->wrong;
+    }
+    if (b->seals) {
+        member_set(b, "seal", json_true());
+    }
+}
+
 static void body_make(struct batch *b, const char *kind)
 {
     char *end = NULL;
@@ -108,6 +130,7 @@ static void body_make(struct batch *b, const char *kind)
     if (b->class != NULL) {
         member_set(b, "class", json_string(b->class));
     }
+    encryption_set(b);
     if (b->time != NULL) {
         member_set(b, "time", json_string(b->time));
     }
@@ -221,7 +244,8 @@ int admin_batch_run(int argc, char **argv)
         { "--from", &b.from, NULL }, { "--to", &b.to, NULL }, { "--bucket", &b.bucket, NULL }, { "--report", &b.report, NULL },
         { "--tags", &b.tags, NULL }, { "--class", &b.class, NULL }, { "--since", &b.time, NULL }, { "--rate", &b.rate, NULL },
         { "--all-versions", NULL, &b.all_versions }, { "--dry-run", NULL, &b.dry_run }, { "--wait", NULL, &b.waits },
-        { "--prefix", NULL, &b.is_prefix }, { NULL, NULL, NULL },
+        { "--prefix", NULL, &b.is_prefix }, { "--mode", &b.mode, NULL }, { "--key", &b.key, NULL }, { "--seal", NULL, &b.seals },
+        { "--bucket-key", NULL, &b.bucket_key }, { "--no-bucket-key", NULL, &b.no_bucket_key }, { NULL, NULL, NULL },
     };
     if (admin_options_parse_own(argc, argv, own, &b.options, &e) != ERRC_OK) {
         return admin_fail(&e);
@@ -231,13 +255,18 @@ int admin_batch_run(int argc, char **argv)
         return 0;
     }
     unsigned at = 1, count = b.options.argument_count;
+    const bool names_bucket = b.from == NULL && count == 2 && strcmp(b.options.arguments[0], "reencrypt") == 0;
     b.from = b.from == NULL && at < count ? b.options.arguments[at++] : b.from;
     b.to = b.to == NULL && at < count ? b.options.arguments[at++] : b.to;
     if (b.from == NULL || at != count) {
-        return admin_usage_fail("usage: cairn batch delete|copy|tag|restore-version|change-class|verify|undo|rename --from SOURCE ...: "
-                                "see 'cairn batch --help'");
+        return admin_usage_fail("usage: cairn batch delete|copy|tag|restore-version|change-class|verify|reencrypt|undo|rename "
+                                "--from SOURCE ...: see 'cairn batch --help'");
     }
-    return batch_run(&b, b.options.arguments[0]);
+    char *place = names_bucket && !is_place(b.from) ? mem_format(SCHEME "%s", b.from) : NULL;
+    b.from = place != NULL ? place : b.from;
+    int status = batch_run(&b, b.options.arguments[0]);
+    mem_free(place);
+    return status;
 }
 
 int batch_clone(const struct admin_options *options, const struct clone_options *clone)

@@ -77,6 +77,30 @@ static void failures_print(const json_t *job)
     (void)printf("\n");
 }
 
+static void encryption_print(const json_t *wanted)
+{
+    const char *mode = text_or(wanted, "mode", NULL), *key = text_or(wanted, "key", NULL);
+    if (mode != NULL) {
+        label_print("to");
+        (void)printf("%s%s%s%s\n", strcmp(mode, "keep") == 0 ? "the newest of each one's own key" : mode, key != NULL ? ", key " : "",
+                     key != NULL ? key : "", format_flag(wanted, "bucket_key") ? ", with a bucket key" : "");
+    }
+}
+
+static void advice_print(const json_t *job)
+{
+    const json_t *failures = json_object_get(job, "failures");
+    if (json_object_get(failures, "plain") != NULL) {
+        (void)printf("%-10s  %s\n", "plain",
+                     format_flag(json_object_get(job, "encryption"), "seal")
+                         ? "older versions cannot be sealed: delete them ('cairn batch delete' takes these lines of a --report)"
+                         : "these are not sealed, and have no key to wrap: --seal writes current versions once more, sealed");
+    }
+    if (json_object_get(failures, "no_key") != NULL) {
+        (void)printf("%-10s  a key is disabled or gone: see 'cairn kms key list', and job_key_refused in the log\n", "no_key");
+    }
+}
+
 static void ranges_print(const json_t *job)
 {
     size_t index;
@@ -100,6 +124,7 @@ static void job_print(const json_t *job)
     label_print("state");
     (void)printf("%s%s%s\n", format_text(job, "state"), json_is_string(json_object_get(job, "why")) ? ": " : "", text_or(job, "why", ""));
     places_print(job);
+    encryption_print(json_object_get(job, "encryption"));
     (void)printf("%-10s  %s\n%-10s  %s\n", "began", format_text(job, "began"), "ended", format_text(job, "ended"));
     label_print("looked at");
     progress_print(stdout, job);
@@ -107,7 +132,15 @@ static void job_print(const json_t *job)
     if (format_number(job, "changed") > 0) {
         (void)printf("%-10s  %lld that changed after the job began\n", "left alone", format_number(job, "changed"));
     }
+    if (format_number(job, "customer_key") > 0) {
+        (void)printf("%-10s  %lld of SSE-C: only their clients have the keys\n", "left alone", format_number(job, "customer_key"));
+    }
+    if (format_number(job, "as_is") > 0) {
+        (void)printf("%-10s  %lld of those done are not encrypted as their bucket's default says: see 'cairn batch reencrypt'\n", "as is",
+                     format_number(job, "as_is"));
+    }
     failures_print(job);
+    advice_print(job);
     ranges_print(job);
     json_array_foreach(json_object_get(job, "samples"), index, line) {
         (void)printf("%-10s  %s\n", index == 0 ? "the first" : "", json_string_value(line));

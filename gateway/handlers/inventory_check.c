@@ -1,6 +1,9 @@
 #include "gateway/handlers/inventory_check.h"
 
+#include "common/base/list.h"
 #include "gateway/access/delivery.h"
+#include "gateway/handlers/request_seal.h"
+#include "gateway/keys/key_task.h"
 #include "gateway/s3/s3_inventory.h"
 
 #define FILE_KINDS 4
@@ -13,6 +16,8 @@ struct state {
     const struct meta_documents_reply *target;
     unsigned file_at;
     struct access_check check;
+    struct request *request;
+    struct key_task task;
 };
 
 static void file_next(struct request *r);
@@ -85,7 +90,7 @@ static void target_asked(struct request *r)
     }
 }
 
-static void fields_allowed(struct request *r)
+static void key_allowed(struct request *r)
 {
     const struct state *state = r->state;
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = state->inventory.bucket, .from = META_DOC_BIT(META_DOC_POLICY),
@@ -94,6 +99,46 @@ static void fields_allowed(struct request *r)
         (void)request_query(r, &query, target_asked); /* found again as r->calls */
     } else {
         state->next(r);
+    }
+}
+
+static void key_tried(struct request *r)
+{
+    struct state *state = r->state;
+    const enum key_status status = state->task.status;
+    const char *message = status != KEY_OK ? arena_format(&r->scratch, "%s", state->task.message) : NULL;
+    key_task_end(&state->task);
+    if (status == KEY_OK) {
+        key_allowed(r);
+    } else {
+        request_fail_with(r, request_seal_error(status), message);
+    }
+}
+
+static void on_key_tried(struct key_task *task)
+{
+    struct request *r = container_of(task, struct state, task)->request;
+    request_resume(r);
+    key_tried(r);
+}
+
+/* The caller must be able to write a file so himself: a key is made as for that, and thrown away. */
+static void fields_allowed(struct request *r)
+{
+    struct state *state = r->state;
+    if (state->inventory.mode == SSE_NONE) {
+        key_allowed(r);
+        return;
+    }
+    const struct key_choice choice = { .mode = state->inventory.mode, .key_id = state->inventory.key_id, .owner = r->bucket.owner,
+                                       .bucket = state->inventory.bucket, .key = file_key(r, state) };
+    state->request = r;
+    state->task = (struct key_task){ .service = request_store(r)->keys, .env = request_config(r)->env, .executor = r->executor,
+                                     .asker = { r->auth.principal, http_peer_address(r->http), r->http->is_tls }, .done = on_key_tried };
+    if (key_task_make(&state->task, &choice)) {
+        key_tried(r);
+    } else {
+        request_hold(r);
     }
 }
 

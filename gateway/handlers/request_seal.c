@@ -69,7 +69,7 @@ void request_seal_fail_damaged(struct request *r)
     request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The object's keys or sealed bytes are damaged.");
 }
 
-static void task_refuse(struct request *r, const struct seal_work *work)
+enum s3_error request_seal_error(enum key_status status)
 {
     static const enum s3_error codes[] = {
         [KEY_NOT_FOUND] = S3_ERROR_KMS_NOT_FOUND,           [KEY_DISABLED] = S3_ERROR_KMS_DISABLED,
@@ -77,6 +77,11 @@ static void task_refuse(struct request *r, const struct seal_work *work)
         [KEY_DENIED] = S3_ERROR_ACCESS_DENIED,              [KEY_DAMAGED] = S3_ERROR_INTERNAL_ERROR,
         [KEY_UNAVAILABLE] = S3_ERROR_SERVICE_UNAVAILABLE,   [KEY_TOO_EARLY] = S3_ERROR_NOT_IMPLEMENTED,
     };
+    return codes[status];
+}
+
+static void task_refuse(struct request *r, const struct seal_work *work)
+{
     const struct key_task *task = &work->task;
     if (task->status == KEY_DENIED && task->wrap.mode == SSE_CUSTOMER && work->is_of_upload) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST, "The provided encryption parameters did not match the ones used originally.");
@@ -85,7 +90,7 @@ static void task_refuse(struct request *r, const struct seal_work *work)
     if (task->status == KEY_DAMAGED || task->status == KEY_UNAVAILABLE) {
         request_cause(r, task->message);
     }
-    request_fail_with(r, codes[task->status], task->message[0] != '\0' ? task->message : NULL);
+    request_fail_with(r, request_seal_error(task->status), task->message[0] != '\0' ? task->message : NULL);
 }
 
 static void task_ended(struct seal_work *work)

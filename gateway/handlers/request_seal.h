@@ -55,6 +55,7 @@ struct slice request_tags_close(struct request *r, struct slice tags);
 void request_seal_headers(struct request *r, const struct request_seal *seal);
 /* Answers 500: a key or a tag of the object does not hold. */
 void request_seal_fail_damaged(struct request *r);
+enum s3_error request_seal_error(enum key_status status); /* not OK */
 void request_seals_done(struct request *r); /* with the request */
 
 #endif

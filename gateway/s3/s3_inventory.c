@@ -36,6 +36,14 @@ static bool columns_read(const struct s3_xml_node *root, uint32_t *ret_columns)
     return true;
 }
 
+static bool encryption_read(const struct s3_xml_node *encryption, struct s3_inventory *ret)
+{
+    const struct s3_xml_node *s3 = s3_xml_child(encryption, "SSE-S3"), *kms = s3_xml_child(encryption, "SSE-KMS");
+    ret->mode = s3 != NULL ? SSE_S3 : kms != NULL ? SSE_KMS : SSE_NONE;
+    ret->key_id = s3_xml_child_text(kms, "KeyId");
+    return kms == NULL || (s3 == NULL && ret->key_id.len > 0 && ret->key_id.len <= SSE_KEY_ID_BYTES_MAX);
+}
+
 /* One slash behind the prefix, whether it came with one or not: Hadoop cannot name a key with two. */
 static struct slice folder_of(struct arena *arena, struct slice prefix, struct slice source, struct slice id)
 {
@@ -61,8 +69,9 @@ enum s3_error s3_inventory_of(struct arena *arena, const struct s3_xml_node *roo
     if (slice_equal_str(s3_xml_child_text(destination, "Format"), "ORC")) {
         return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Inventories in ORC are not offered: take CSV or Parquet.");
     }
-    if (s3_xml_child(destination, "Encryption") != NULL) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Encryption of an inventory's files is not offered: leave out Encryption.");
+    if (!encryption_read(s3_xml_child(destination, "Encryption"), ret)) {
+        return s3_fail_argument(err, "Encryption has either SSE-S3, or SSE-KMS with a KeyId of up to 2048 bytes", "Encryption",
+                                SLICE_EMPTY);
     }
     if (!columns_read(root, &ret->columns)) {
         return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED,

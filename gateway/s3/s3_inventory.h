@@ -6,6 +6,7 @@
 #ifndef GATEWAY_S3_INVENTORY_H
 #define GATEWAY_S3_INVENTORY_H
 
+#include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_xml_tree.h"
 
 /* In the order of AWS's files, whatever that of the request was. Stored as bits while a job lives. */
@@ -49,6 +50,8 @@ struct s3_inventory {
     struct slice prefix;              /* of the keys that it lists */
     struct slice bucket, account;     /* that it is written to, and whose that has to be: a number, or empty */
     struct slice folder;              /* PREFIX/SOURCE/ID/ */
+    enum sse_mode mode;               /* of its files; NONE: as the destination wants it */
+    struct slice key_id;
 };
 
 /* Of a checked document of the bucket `source`. NotImplemented, with what is not offered; InvalidS3DestinationBucket; InvalidArgument. */

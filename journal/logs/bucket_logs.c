@@ -89,6 +89,7 @@ static void batch_end(struct bucket_logs *logs, struct batch *batch, const char 
 static void turn_end(struct bucket_logs *logs, const char *dropped_because)
 {
     batch_end(logs, logs->batch, dropped_because);
+    own_object_free(&logs->file);
     logs->batch = NULL;
     next_take(logs);
 }
@@ -157,6 +158,25 @@ static void pump(void *data)
     }
 }
 
+static void sealed(void *data)
+{
+    struct bucket_logs *logs = data;
+    const struct meta_bucket *target = &logs->call.op.documents.bucket;
+    if (logs->file.status == KEY_UNAVAILABLE) {
+        struct error story = ERROR_INIT;
+        turn_fail(logs, error_set(&story, ERRC_UNAVAILABLE, "%s", logs->file.message), &story);
+    } else if (logs->file.status != KEY_OK) {
+        turn_end(logs, logs->file.message);
+    } else {
+        logs->writer = object_writer_open(logs->config.store, &(struct object_writer_params){
+            .executor = logs->config.caller.executor, .length = logs->unwritten.len, .class_k = target->class_k, .class_m = target->class_m,
+            .key = own_object_key(&logs->file), .on_ready = pump, .data = logs,
+            .owner = { .bucket_id = target->id, .key = logs->file.put.object_put.key,
+                       .proposer_wall_ms = env_wall_ms(logs->config.caller.env) } });
+        pump(logs);
+    }
+}
+
 static void target_asked(struct meta_op *op)
 {
     struct bucket_logs *logs = op->data;
@@ -174,11 +194,10 @@ static void target_asked(struct meta_op *op)
         return;
     }
     logs->unwritten = enc_slice(&batch->lines);
-    own_object_prepare(&logs->file, env, &(struct job_file){ target->id, key, "text/plain", logs->unwritten });
-    logs->writer = object_writer_open(logs->config.store, &(struct object_writer_params){
-        .executor = logs->config.caller.executor, .length = logs->unwritten.len, .class_k = target->class_k, .class_m = target->class_m,
-        .owner = { .bucket_id = target->id, .key = key, .proposer_wall_ms = env_wall_ms(env) }, .on_ready = pump, .data = logs });
-    pump(logs);
+    const struct own_keys keys = { logs->config.store->keys, logs->config.accounts, env, logs->config.caller.executor };
+    own_object_prepare(&logs->file, env, &(struct job_file){ .bucket_id = target->id, .key = key, .content_type = "text/plain",
+                                                             .bytes = logs->unwritten });
+    own_object_seal(&logs->file, &keys, &op->documents, sealed, logs);
 }
 
 static void delivery_begin(struct bucket_logs *logs, struct batch *batch);

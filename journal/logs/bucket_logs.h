@@ -1,7 +1,7 @@
 /*
  * bucket_logs - S3 access logs: the lines of each bucket gather, and become an object in its target.
  *
- *   a batch: ASKED (its bucket's configuration) -> waits until it is due or full -> ASKED (the target) -> WRITTEN -> COMMITTED
+ *   a batch: ASKED (its bucket's configuration) -> waits until it is due or full -> ASKED (the target) -> SEALED -> WRITTEN -> COMMITTED
  *
  * A batch is of one revision of its bucket and of one day: a new configuration begins another. What may do later is tried again under the
  * same key; what is refused is dropped, logged and counted, as are lines for which there is no room.

@@ -9,6 +9,9 @@
 #include "gateway/s3/s3_tags.h"
 #include "gateway/s3/s3_time.h"
 #include "jobs/job_submit.h"
+#include "jobs/own_object.h"
+#include "jobs/reencrypt_job.h"
+#include "metadata/voter/voter.h"
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_site.h"
 #include "server/admin/bucket_clone.h"
@@ -35,19 +38,21 @@ static const struct batch_kind {
     { "restore-version", JOB_RESTORE, true, "", " list " },
     { "change-class", JOB_CHANGE_CLASS, false, " class ", " list all_versions " },
     { "verify", JOB_VERIFY, false, "", " list all_versions " },
+    { "reencrypt", JOB_REENCRYPT, true, "", " list all_versions mode key bucket_key seal " },
     { "undo", JOB_UNDO, true, " time ", "" },
     { "rename", JOB_RENAME, false, " target ", "" },
     { "clone", JOB_CLONE, true, " target ", " time " },
     { "snapshot", JOB_CLONE, true, " target ", " time " },
 };
 static const char common[] = " kind source report dry_run rate ";
-static const char booleans[] = " dry_run list all_versions ";
+static const char booleans[] = " dry_run list all_versions bucket_key seal ";
 
 /* As the command line has them. */
 static const struct {
     const char *member, *option;
 } options[] = { { "list", "a list of keys" }, { "all_versions", "--all-versions" }, { "target", "--to" }, { "tags", "--tags" },
-                { "class", "--class" }, { "time", "a time" } };
+                { "class", "--class" }, { "time", "a time" }, { "mode", "--mode" }, { "key", "--key" },
+                { "bucket_key", "--bucket-key" }, { "seal", "--seal" } };
 
 struct batch {
     struct server *server;
@@ -194,6 +199,54 @@ static unsigned class_read(struct batch *b)
                ? 200 : server_fail(b->e, 404, "there is no such class: see 'cairn class list'");
 }
 
+/* What is not named is as the bucket's default has it. */
+static unsigned order_make(struct batch *b, const struct s3_bucket_encryption *bucket)
+{
+    const json_t *mode = json_object_get(b->body, "mode"), *key = json_object_get(b->body, "key");
+    const json_t *bucket_key = json_object_get(b->body, "bucket_key");
+    struct reencrypt_order order = { .mode = key != NULL && !sse_has_kms(bucket->mode) ? SSE_KMS : bucket->mode,
+                                     .seals = json_is_true(json_object_get(b->body, "seal")), .key_id = member_text(b->body, "key") };
+    if (mode != NULL) {
+        for (order.mode = SSE_NONE; order.mode < SSE_CUSTOMER; order.mode++) {
+            if (slice_equal_str(member_text(b->body, "mode"), reencrypt_mode_word(order.mode))) {
+                break;
+            }
+        }
+    }
+    if (order.mode == SSE_CUSTOMER) {
+        return server_fail(b->e, 400, "--mode is sse-s3, sse-kms, dsse or keep");
+    }
+    if (key != NULL && (!sse_has_kms(order.mode) || order.key_id.len == 0 || order.key_id.len > SSE_KEY_ID_BYTES_MAX)) {
+        return server_fail(b->e, 400, "--key is the id, ARN or alias of a key ('cairn kms key list'), and goes with sse-kms or dsse");
+    }
+    if (bucket_key != NULL && order.mode != SSE_KMS) {
+        return server_fail(b->e, 400, "only sse-kms has bucket keys: add --key, or --mode sse-kms");
+    }
+    order.key_id = key == NULL && sse_has_kms(order.mode) ? bucket->key_id : order.key_id;
+    order.bucket_key = order.mode == SSE_KMS && (bucket_key != NULL ? json_is_true(bucket_key) : bucket->bucket_key);
+    reencrypt_order_encode(&b->text, &order);
+    b->head.text = enc_slice(&b->text);
+    return 200;
+}
+
+static unsigned encryption_read(struct batch *b)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = b->source.id, .from = META_DOC_BIT(META_DOC_ENCRYPTION) };
+    struct s3_bucket_encryption bucket;
+    struct arena arena;
+    struct meta_op op;
+    if (voter_level(b->server->voter) < META_SEAL_LEVEL) {
+        return server_fail(b->e, 409, "encryption needs level 10: upgrade every process of the cluster, and see 'cairn status'");
+    }
+    arena_init(&arena, ARENA_BYTES);
+    unsigned status = wait_query(&b->server->meta, b->server->completions, &arena, &op, &query, b->e) != ERRC_OK ? 503
+                      : !own_bucket_encryption(&op.documents, &arena, &bucket) ? server_fail(b->e, 409, OWN_ENCRYPTION_UNREADABLE)
+                                                                               : order_make(b, &bucket);
+    meta_op_release(&op);
+    arena_done(&arena);
+    return status;
+}
+
 /* A time, a day's beginning in UTC, or so long ago: 90s, 15m, 2h, 3d. */
 static bool time_parse(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 {
@@ -246,6 +299,7 @@ static unsigned batch_read(struct batch *b)
     status = status == 200 && has_time ? time_read(b) : status;
     status = status == 200 && head->kind == JOB_TAG ? tags_read(b) : status;
     status = status == 200 && head->kind == JOB_CHANGE_CLASS ? class_read(b) : status;
+    status = status == 200 && head->kind == JOB_REENCRYPT ? encryption_read(b) : status;
     status = status == 200 && json_object_get(b->body, "target") != NULL ? target_read(b) : status;
     status = status == 200 && json_object_get(b->body, "report") != NULL ? place_find(b, "report", &head->report, &bucket) : status;
     head->total = !head->versions && !head->from_list && head->source.prefix.len == 0 ? b->source.objects : 0;

@@ -3,6 +3,7 @@
 #include "common/base/checksum.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/handlers/version_id.h"
+#include "gateway/keys/key_wrap.h"
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/server_node.h"
@@ -138,6 +139,19 @@ static enum errc explain_extents(struct server *server, const struct meta_cluste
     return ERRC_OK;
 }
 
+/* No key is asked for: this is said also while that is disabled or away. */
+static json_t *explain_encryption(struct slice user_metadata)
+{
+    struct key_wrap wrap;
+    if (!key_wrap_find(user_metadata, &wrap)) {
+        return json_pack("{s:s}", "mode", "damaged");
+    }
+    struct dec generation = dec_of(wrap.cluster_blob);
+    return json_pack("{s:s,s:o,s:b,s:o}", "mode", sse_name(wrap.mode), "key", sse_has_kms(wrap.mode) ? json_slice(wrap.arn) : json_null(),
+                     "bucket_key", wrap.bucket_key, "generation",
+                     sse_has_cluster_key(wrap.mode) ? json_integer((json_int_t)dec_uint(&generation)) : json_null());
+}
+
 static void explain_row(struct server *server, const struct meta_object_reply *object, json_t *json)
 {
     char version[VERSION_ID_TEXT_BYTES];
@@ -157,8 +171,9 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
     if (sum->algorithm != CHECKSUM_NONE && sum->algorithm < CHECKSUM_KIND_COUNT && sum->value.len <= CHECKSUM_BYTES_MAX) {
         base64_encode(sum->value.data, sum->value.len, checksum);
         (void)json_object_set_new(json, "checksum_algorithm", json_string(checksum_name((enum checksum_kind)sum->algorithm)));
-        (void)json_object_set_new(json, "checksum", json_string(checksum));
+        (void)json_object_set_new(json, "checksum", sum->value.len > 0 ? json_string(checksum) : json_null()); /* null: it is sealed */
     }
+    (void)json_object_set_new(json, "encryption", explain_encryption(object->body.user_metadata));
     (void)json_object_set_new(json, "data", json_string(object->body.data_kind < 4 ? kinds[object->body.data_kind] : "-"));
 }
 

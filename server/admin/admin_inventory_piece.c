@@ -1,12 +1,15 @@
 /*
  * Bytes of an inventory's file, so that `cairn batch` needs no address but the admin port's. Other objects are not given out: there
- * no bucket policy is asked.
+ * no bucket policy is asked, nor that of a key.
  *
- *   pinned -> ASKED (the object, from the offset on) -> READING (as far as that answer goes) -> the verb is woken
+ *   pinned -> ASKED (the object, from the offset on) -> (sealed: OPENED) -> READING (as far as that answer goes) -> the verb is woken
  */
 #include "common/base/base64.h"
+#include "common/base/list.h"
 #include "common/base/mem.h"
 #include "gateway/data/object_reader.h"
+#include "gateway/keys/envelope.h"
+#include "gateway/keys/key_task.h"
 #include "gateway/s3/s3_name.h"
 #include "jobs/job_call.h"
 #include "server/admin/admin_inventory.h"
@@ -22,6 +25,8 @@ struct piece { /* the verb's; while it waits, of server->completions */
     struct meta_query query;
     struct job_call call;
     struct session_read pin;
+    struct key_task task;
+    bool is_refused; /* for its key, as `e` says */
     struct object_reader *reader;
     struct enc bytes;
     struct waiter waiter;
@@ -45,27 +50,67 @@ static void piece_read(void *data)
     }
 }
 
+static void piece_end(struct piece *piece, enum errc status)
+{
+    session_read_end(piece->server->store.session, &piece->pin);
+    waiter_wake(&piece->waiter, status);
+}
+
+/* Of a small sealed object the answer has all bytes, whatever was asked for. */
+static void piece_open(struct piece *piece, const struct object_seal *seal)
+{
+    struct data_store *store = &piece->server->store;
+    const struct meta_object_reply *reply = &piece->call.op.object;
+    const uint64_t first = piece->query.range_first, covered = reply->extents_until > first ? reply->extents_until - first : 0;
+    if (reply->extent_count == 0 || covered == 0) {
+        const struct slice bytes =
+            slice_skip(reply->inline_bytes, covered < reply->inline_bytes.len ? reply->inline_bytes.len - covered : 0);
+        enc_raw(&piece->bytes, bytes.data, bytes.len);
+        piece_end(piece, ERRC_OK);
+        return;
+    }
+    piece->reader = object_reader_open(store, &(const struct object_reader_params){
+        .executor = piece->server->completions, .first = first, .length = covered < PIECE_BYTES ? covered : PIECE_BYTES,
+        .session = piece->pin.session, .index = reply->index, .extent_count = reply->extent_count, .extents = reply->extents,
+        .extents_until = reply->extents_until, .seal = seal, .on_ready = piece_read, .data = piece });
+    session_read_end(store->session, &piece->pin);
+    piece_read(piece);
+}
+
+static void piece_refuse(struct piece *piece, bool is_passing, const char *why)
+{
+    piece->is_refused = !is_passing;
+    piece_end(piece, error_set(piece->e, ERRC_UNAVAILABLE, "that file is sealed, and cannot be opened: %s", why));
+}
+
+static void key_opened(struct key_task *task)
+{
+    struct piece *piece = container_of(task, struct piece, task);
+    if (task->status != KEY_OK) {
+        piece_refuse(piece, task->status == KEY_UNAVAILABLE, task->message);
+    } else if (envelope_open(&task->seal, &piece->call.arena, &piece->call.op.object) != ERRC_OK) {
+        piece_refuse(piece, false, "it is damaged");
+    } else {
+        piece_open(piece, &task->seal);
+    }
+}
+
 static void piece_answered(struct meta_op *op)
 {
     struct piece *piece = op->data;
-    struct data_store *store = &piece->server->store;
-    const struct meta_object_reply *reply = &op->object;
-    bool is_there = op->status == ERRC_OK && reply->outcome == META_OK;
-    if (is_there && reply->extent_count > 0) {
-        uint64_t first = piece->query.range_first, covered = reply->extents_until - first;
-        piece->reader = object_reader_open(store, &(const struct object_reader_params){
-            .executor = piece->server->completions, .first = first, .length = covered < PIECE_BYTES ? covered : PIECE_BYTES,
-            .session = piece->pin.session, .index = reply->index, .extent_count = reply->extent_count, .extents = reply->extents,
-            .extents_until = reply->extents_until, .on_ready = piece_read, .data = piece });
-    } else if (is_there) {
-        enc_raw(&piece->bytes, reply->inline_bytes.data, reply->inline_bytes.len);
-    }
-    session_read_end(store->session, &piece->pin);
-    if (piece->reader != NULL) {
-        piece_read(piece);
-    } else {
+    struct server *server = piece->server;
+    struct key_wrap wrap;
+    piece->task =
+        (struct key_task){ .service = server->store.keys, .env = server->env, .executor = server->completions, .done = key_opened };
+    if (op->status != ERRC_OK || op->object.outcome != META_OK) {
         *piece->e = op->error;
-        waiter_wake(&piece->waiter, op->status);
+        piece_end(piece, op->status);
+    } else if (!key_wrap_find(op->object.body.user_metadata, &wrap) || wrap.mode == SSE_CUSTOMER) {
+        piece_refuse(piece, false, wrap.mode == SSE_CUSTOMER ? "only its client has the key (SSE-C)" : "it is damaged");
+    } else if (wrap.mode == SSE_NONE) {
+        piece_open(piece, NULL);
+    } else if (key_task_open(&piece->task, &wrap, NULL)) {
+        key_opened(&piece->task);
     }
 }
 
@@ -114,7 +159,8 @@ unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_jso
     }
     waiter_init(&piece.waiter);
     wait_run(query->server->completions, piece_ask, &piece);
-    unsigned status = waiter_wait(&piece.waiter) == ERRC_OK ? piece_answer(&piece, ret_json) : 503;
+    unsigned status = waiter_wait(&piece.waiter) == ERRC_OK ? piece_answer(&piece, ret_json) : piece.is_refused ? 409 : 503;
+    key_task_end(&piece.task);
     job_call_end(&piece.call);
     enc_free(&piece.bytes);
     return status;

@@ -59,7 +59,7 @@ unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct sli
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = source_id,
                                       .from = META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) |
-                                              META_DOC_BIT(META_DOC_OPAQUE_ETAGS) };
+                                              META_DOC_BIT(META_DOC_OPAQUE_ETAGS) | META_DOC_BIT(META_DOC_ENCRYPTION) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);

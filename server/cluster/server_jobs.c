@@ -9,6 +9,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
+#include "server/users/users_directory.h"
 
 struct server_jobs {
     struct server *server;
@@ -57,6 +58,23 @@ static void planner_start(struct server_jobs *jobs)
     jobs->planner = job_planner_start(&config);
 }
 
+/* Workers begin before the directory of users does, which happens on their executor. */
+static bool account_find(void *data, enum account_question question, struct slice text, struct principal **ret_found)
+{
+    struct users_directory *directory = ((struct server *)data)->identities;
+    return directory != NULL && users_directory_accounts(directory).find(directory, question, text, ret_found);
+}
+
+static void accounts_refresh(void *data, void (*done)(void *data, enum errc status), void *done_data)
+{
+    struct users_directory *directory = ((struct server *)data)->identities;
+    if (directory != NULL) {
+        users_directory_accounts(directory).refresh(directory, done, done_data);
+    } else {
+        done(done_data, ERRC_UNAVAILABLE);
+    }
+}
+
 static void start_there(void *data)
 {
     struct server_jobs *jobs = data;
@@ -69,6 +87,7 @@ static void start_there(void *data)
         jobs->cipher = server_version_cipher(server);
         jobs->worker = job_worker_start(&(const struct job_worker_config){ .store = &server->store, .executor = server->completions,
                                                                            .cipher = jobs->cipher, .alone = alone,
+                                                                           .accounts = { account_find, accounts_refresh, server },
                                                                            .name = alone ? "server" : server->cluster->identity.name });
     }
 }

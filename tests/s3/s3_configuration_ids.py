@@ -138,12 +138,15 @@ one("PutBucketInventoryConfiguration", "inventory_unknown_versions", "versions a
     inventory("x", versions="Some"), 400, "MalformedXML")
 for name, behaviour, body in (
     ("orc", "ORC", inventory("x", BUCKET + "<Format>ORC</Format>")),
-    ("sse_s3", "SSE-S3", inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-S3/></Encryption>")),
-    ("sse_kms", "SSE-KMS", inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-KMS><KeyId>k</KeyId></SSE-KMS></Encryption>")),
     ("access_tier", "the field IntelligentTieringAccessTier", inventory("x", more=FIELDS.replace("ETag", "IntelligentTieringAccessTier"))),
 ):
     one("PutBucketInventoryConfiguration", f"inventory_{name}", f"{behaviour} is 501", "inventory", body, 501, "NotImplemented",
         differs="AWS offers it")
+one("PutBucketInventoryConfiguration", "inventory_sse_s3", "Encryption with SSE-S3 comes back", "inventory",
+    inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-S3/></Encryption>"), 204)
+one("PutBucketInventoryConfiguration", "inventory_sse_kms", "SSE-KMS needs a key that the caller may use", "inventory",
+    inventory("x", BUCKET + "<Format>CSV</Format><Encryption><SSE-KMS><KeyId>alias/none</KeyId></SSE-KMS></Encryption>"), 400,
+    "KMS.NotFoundException", differs="AWS fails only when it delivers")
 one("PutBucketIntelligentTieringConfiguration", "tiering_all_elements", "every element comes back", "intelligent-tiering",
     tiering("x", 180, "DEEP_ARCHIVE_ACCESS", FILTER), 204)
 one("PutBucketIntelligentTieringConfiguration", "tiering_too_early", "the archive tier takes objects after 90 days", "intelligent-tiering",

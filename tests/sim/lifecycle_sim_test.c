@@ -133,8 +133,8 @@ static void begin(struct crew *crew, unsigned who)
         return;
     }
     struct data_sim *gateway = crew->c->gateways[who];
-    crew->workers[who] = job_worker_start(&(struct job_worker_config){ &gateway->store, gateway->process.home, crew->cipher, "gateway",
-                                                                       false });
+    crew->workers[who] = job_worker_start(&(struct job_worker_config){ .store = &gateway->store, .executor = gateway->process.home,
+                                                                       .cipher = crew->cipher, .name = "gateway" });
 }
 
 static void on_end(void *data)

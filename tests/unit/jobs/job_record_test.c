@@ -4,6 +4,8 @@
  */
 #include "jobs/job_record.h"
 
+#include "jobs/job_schedule.h"
+#include "jobs/reencrypt_job.h"
 #include "tests/lib/machine_fixture.h"
 
 #include <setjmp.h>
@@ -51,6 +53,33 @@ static void bytes_are_as_documented(void **state)
     job_head_encode(&out, &head);
     assert_true(slice_equal(enc_slice(&out), slice_of(head_bytes, sizeof(head_bytes))));
     enc_free(&out);
+}
+
+/* Counts grow only by what has come to pass: the bytes above stay those that programs before level 10 read. */
+static void what_level_10_adds_comes_back(void **state)
+{
+    (void)state;
+    struct job_range range = { .counts.results[ROW_PLAIN] = 7 };
+    struct enc out = ENC_INIT;
+    job_range_encode(&out, &range);
+    assert_int_equal(job_range_decode(enc_slice(&out), &range), ERRC_OK);
+    assert_int_equal(range.counts.results[ROW_PLAIN], 7);
+    enc_reset(&out);
+
+    struct reencrypt_order order = { .mode = SSE_KMS, .seals = true, .key_id = slice_str("k") };
+    reencrypt_order_encode(&out, &order);
+    assert_true(slice_equal_str(enc_slice(&out), "\x02\x02\x01k"));
+    assert_true(reencrypt_order_decode(enc_slice(&out), &order) && order.seals && !order.bucket_key && order.mode == SSE_KMS);
+    static const char *const wrong[] = { "", "\x02\x02\x01", "\x02\x02\x01kk", "\x04\x02\x01k", "\x02\x04\x01k" };
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_false(reencrypt_order_decode(slice_str(wrong[i]), &order));
+    }
+    enc_free(&out);
+
+    struct job_order inventory;
+    assert_true(job_order_decode(slice_str("\x01\x01\x03\x01n"), &inventory) && inventory.mode == SSE_NONE);
+    assert_true(job_order_decode(slice_str("\x01\x01\x03\x01n\x02\x01k"), &inventory) && slice_equal_str(inventory.key_id, "k"));
+    assert_false(job_order_decode(slice_str("\x01\x01\x03\x01n\x04\x01k"), &inventory));
 }
 
 static void a_lease_is_replaced_alone(void **state)
@@ -131,6 +160,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_are_as_documented),
+        cmocka_unit_test(what_level_10_adds_comes_back),
         cmocka_unit_test(a_lease_is_replaced_alone),
         cmocka_unit_test(damage_is_refused_or_harmless),
         cmocka_unit_test(a_job_is_shown_whole_or_not),

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Jobs on sealed objects, the cases that wait: kill -9 in the midst of a rotation, salvage after a rebuild, and how fast keys are wrapped.
+
+    tests/encryption/jobs_long.py [CASE...]
+
+CAIRN_OBJECTS: of the case `speed`, 20,000 unless it is set. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
+"""
+# ruff: noqa: I001 (sse_world puts the other modules on the path)
+import json
+import os
+import time
+
+from jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
+from sse_world import MIB, S3_MODE, default_put, kms_modes, ok
+
+from backup import Site, fsck_clean, metric, packed, salvaged
+from cluster import fill, pattern
+from jobs import ask, batch, counts
+from server_world import equal, run_cases, true
+from upkeep import until
+
+
+def killed_in_a_rotation(world):
+    """Each object has the old key or the new one, and reads; the job goes on; in the end the old key is needed no more."""
+    dirs = world.dirs(3)
+    up, s3 = begin(world, dirs, "bucket")
+    old, new = kms_modes(key_make(up))[0], kms_modes(key_make(up))[0]
+    wanted = shapes(s3, "bucket/", old) | smalls(s3, "bucket/", old, 600)
+    number, seen = str(ask(up, "batch", "reencrypt", "bucket", "--key", new.arn, "--rate", "60")["id"]), 0
+    for _ in range(2):
+        seen = until("it goes on", lambda up=up, seen=seen: (now := ask(up, "job", "show", number)["seen"]) > seen and now)
+        up.kill_group()
+        up, s3 = begin(world, dirs)
+        answers = {path: s3.request("GET", f"/{path}") for path in wanted}
+        equal([path for path, got in answers.items() if got.body != wanted[path]], [], "what does not read")
+        keys = {got.headers["x-amz-server-side-encryption-aws-kms-key-id"] for got in answers.values()}
+        true(new.arn in keys and keys <= {old.arn, new.arn}, f"keys after the kill: {keys}")
+    equal(counts(ask(up, "job", "wait", number)), ("done", len(wanted), {}), "the job")
+    ask(up, "kms", "key", "disable", old.arn)
+    same(s3, wanted, new)
+    equal(up.stop(), 0, "end")
+
+
+def salvage(world):
+    """What was written, packed or moved after the backup comes back sealed."""
+    with Site(world, nodes=3, disks=2, gateways=1) as site:
+        fill(site.cluster, "a")
+        s3 = site.cluster.s3()
+        moved = {path: body for path, body in shapes(s3, "bucket/m/", S3_MODE).items() if len(body) > MIB}
+        site.cairn("class", "set", "COPIES", "1+2")
+        site.backup()
+        newer = {"bucket/n/large": pattern("large", 65 * MIB), "bucket/n/middle": pattern("middle", 200000)}
+        for path, body in newer.items():
+            put(s3, path, body, S3_MODE)
+        small = smalls(s3, "bucket/p/", S3_MODE, 70)
+        site.cairn("batch", "change-class", "--from", "s3://bucket/m/", "--class", "COPIES", "--wait")
+        until("the old extents are freed", lambda: metric(site, "cairn_gc_extents_freed_total") >= 3)
+        names = until("some are packed", lambda: packed(site, [path.removeprefix("bucket/") for path in small]))
+        voter = site.lose_voters()
+        site.rebuild(voter, "--i-accept-data-loss")
+        site.begin_again(voter)
+        s3 = site.cluster.s3()
+        true(s3.get("bucket", "m/large").status != 200 and s3.get("bucket", "n/middle").status == 404, "nothing is lost")
+        salvaged(site)
+        site.cairn("metadata", "salvage", "--discard")
+        same(s3, moved | newer | {f"bucket/{name}": small[f"bucket/{name}"] for name in names}, S3_MODE)
+        equal(json.loads(site.cairn("explain", "bucket", "m/parts", "--json"))["storage_class"], "COPIES", "the class")
+        until("fsck is clean", lambda: fsck_clean(site))
+
+
+def speed(world):
+    """Objects of 64 KiB that share their extents: copies by reference are the fastest way to have many."""
+    dirs, count = world.dirs(3), int(os.environ.get("CAIRN_OBJECTS", "20000"))
+    up, s3 = begin(world, dirs, "seed", "bucket")
+    arn, body = key_make(up), pattern("body", 70000)
+    for number in range(100):
+        put(s3, f"bucket/0/{number:02}", body, S3_MODE)
+    for fold, (source, target) in enumerate([("bucket/0/", "seed/")] * 20 + [("seed/", "bucket/")] * (count // 2000)):
+        batch(up, "copy", "--from", f"s3://{source}", "--to", f"s3://{target}{fold + 1}/")
+    ok(default_put(s3, "bucket"), "default")
+    ask(up, "kms", "cluster-key", "rotate")
+    before = segment_bytes(dirs)
+    for words in ((), ("--key", arn), ("--key", arn, "--bucket-key")):
+        began = time.monotonic()
+        job = batch(up, "reencrypt", "bucket", *words)
+        equal(counts(job), ("done", count // 2000 * 2000 + 100, {}), "reencrypt")
+        print(f"  {' '.join(words[::2]) or 'the cluster key'}: {job['done'] / (time.monotonic() - began):,.0f} objects a second")
+    equal(segment_bytes(dirs), before, "bytes of segments")
+    equal(up.stop(), 0, "end")
+
+
+if __name__ == "__main__":
+    run_cases("encryption-jobs-long", {case.__name__: case for case in (killed_in_a_rotation, salvage, speed)})
