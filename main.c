@@ -4,6 +4,7 @@
  *
  * Exit status: 0 only when what was asked is done; 1 when it failed; 2 for a command line that cannot be right.
  */
+#include "server/files/core_files.h"
 #include "server/start/server_command.h"
 #include "tools/admin.h"
 #include "tools/apply/apply_verb.h"
@@ -178,6 +179,7 @@ static int help_run(int argc, char **argv)
 int main(int argc, char **argv)
 {
     (void)mallopt(M_ARENA_MAX, HEAPS_MAX); /* refused: more memory, no harm */
+    core_files_forbid();
     if (argc < 2) {
         usage_print(stderr);
         return 2;

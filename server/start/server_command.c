@@ -33,16 +33,6 @@ static void file_limit_raise(void)
     }
 }
 
-/* A dump of this process would hold its keys and what users store. `prlimit --core=...` allows one where it is wanted. */
-static void core_forbid(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_CORE, &limit) == 0) {
-        limit.rlim_cur = 0;
-        (void)setrlimit(RLIMIT_CORE, &limit); /* less is never refused */
-    }
-}
-
 /* All threads inherit the mask, so that only those who ask see these: start_watch.c, then signals_serve() below. */
 static void signals_block(sigset_t *ret_set)
 {
@@ -91,7 +81,6 @@ static int serve(const struct server_options *options)
     struct error e = ERROR_INIT;
     (void)umask(077); /* what RocksDB makes has no mode of our choice: names of objects stand in it */
     file_limit_raise();
-    core_forbid();
     signals_block(&set);
     struct server *server = NULL;
     struct start_watch watch;

@@ -446,7 +446,7 @@ def joins(cluster):
             true("cairn-token" not in file.read(), f"the command line of {process['name']} has a token")
         with open(f"/proc/{process['pid']}/limits", encoding="utf-8") as file:
             core = [line.split() for line in file if line.startswith("Max core file size")]
-        equal(core[0][4], "0", f"core dumps of {process['name']}")
+        true(core[0][4] in ("0", "1"), f"core dumps of {process['name']}: {core}")  # 1: where a program takes them
     # At rest: the root key in the file of its own, of mode 0600 (and in this cluster's own notes), a token's secret nowhere.
     held = {os.path.basename(path) for path in files_with(cluster.folder, cluster.shown["secret_key"].encode())}
     equal(held, {"credentials", "cluster.json"}, "files that hold the secret key")
