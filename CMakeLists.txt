@@ -66,6 +66,7 @@ cairn_module(cairn_top FOLDERS tools/top LINK cairn_tools PkgConfig::NCURSES)
 cairn_module(cairn_server FOLDERS server server/files server/users server/replication server/cluster server/proof server/admin server/minio
                                   server/site server/federation server/kms server/iam server/start
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
+cairn_module(cairn_key_tools FOLDERS tools/keys LINK cairn_tools cairn_server)
 
 # What `cairn support dashboards` writes.
 file(GLOB monitoring_sources CONFIGURE_DEPENDS deploy/monitoring/*.py deploy/monitoring/*.yml)
@@ -77,7 +78,7 @@ target_sources(cairn_tools PRIVATE ${monitoring_made}.c)
 if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
     target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(cairn PRIVATE cairn_server cairn_apply cairn_top cairn_tools)
+    target_link_libraries(cairn PRIVATE cairn_key_tools cairn_server cairn_apply cairn_top cairn_tools)
 endif()
 
 enable_testing()

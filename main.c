@@ -14,6 +14,7 @@
 #include "tools/idp_verb.h"
 #include "tools/inventory_verb.h"
 #include "tools/journal_verb.h"
+#include "tools/keys/key_verbs.h"
 #include "tools/kms_verb.h"
 #include "tools/quota_verb.h"
 #include "tools/rate_verb.h"
@@ -82,6 +83,8 @@ static const struct command commands[] = {
     { "idp", "add, list, test, remove those who vouch for people: OpenID Connect, LDAP, certificates", admin_idp_run },
     { "login", "get temporary keys from an identity provider", login_run },
     { "kms", "make, rotate, disable, delete the keys that objects are encrypted under; add Vault or AWS KMS", admin_kms_run },
+    { "master-key", "show where the key rests that seals root keys and cluster secret; rotate it; make a key file", admin_master_key_run },
+    { "credentials", "print the root keys that rest in directories; export a recovery file", credentials_run },
     { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },
     { "rate", "say how many requests and bytes a second an account or an access key may have", admin_rate_run },
     { "node", "list the processes of a cluster; drain, keep, remove a storage node", admin_node_run },

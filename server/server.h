@@ -30,6 +30,7 @@
 #define SERVER_AGAIN_SIGNAL SIGUSR2 /* to the process: stop in order, and begin anew */
 #define SERVER_SCRUB_BYTES_PER_SECOND (8u << 20) /* by disk: 1 TB in a day and a half */
 
+struct key_keeper;
 struct minio_door;
 struct query_door;
 struct users_directory;
@@ -88,6 +89,7 @@ struct server {
     pthread_mutex_t dirs_lock;         /* paths and ids of dirs, once requests are served */
     struct data_dirs dirs;
     struct credentials credentials;
+    struct key_keeper *keeper;         /* how they rest (cluster/key_keeper.h) */
     bool first_start;                  /* no DIR was known: a new data set */
     bool failed;                       /* the start did not succeed */
     bool print_keys;                   /* they were generated just now */

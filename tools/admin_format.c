@@ -181,6 +181,27 @@ void format_key(const char *text, size_t len)
     }
 }
 
+void format_master_key(const json_t *json)
+{
+    const char *kept = json_string_value(json_object_get(json, "kept"));
+    const char *advice = json_string_value(json_object_get(json, "advice"));
+    if (kept == NULL) {
+        return; /* an older server */
+    }
+    if (strcmp(kept, "shares") == 0) {
+        (void)printf("Master key    %s, in shares: any %lld of %lld %s open it\n", format_text(json, "id"), format_number(json, "threshold"),
+                     format_number(json, "holders"), format_text(json, "held_by"));
+    } else if (strcmp(kept, "file") == 0 || strcmp(kept, "service") == 0) {
+        (void)printf("Master key    %s, %s %s\n", format_text(json, "id"), kept[0] == 'f' ? "in the file" : "with the key service of",
+                     format_text(json, "file"));
+    } else {
+        (void)printf("Master key    %s\n", strcmp(kept, "clear") == 0 ? "none" : "with the voters");
+    }
+    if (advice != NULL) {
+        (void)printf("              %s\n", advice);
+    }
+}
+
 void format_status(const json_t *json)
 {
     char amount[AMOUNT_BYTES];
@@ -202,6 +223,7 @@ void format_status(const json_t *json)
     (void)printf("%s\n", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, amount));
     (void)printf("Metadata      %lld mirrors, %lld behind\n", format_number(json, "metadata_replicas"),
                  format_number(json, "metadata_replicas_behind"));
+    format_master_key(json_object_get(json, "master_key"));
     format_links(json_object_get(json, "links"));
     size_t index;
     json_t *clock;

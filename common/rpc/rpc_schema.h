@@ -67,6 +67,9 @@
     X(CLUSTER_CLOCK,        0x0306, ROLES_DATA,     SAFE, SMALL) /* head and reply: u64 wall clock in ms, of who speaks */   \
     X(REPAIR_ASK,           0x0307, ROLES_BEAT,     ONCE, SMALL) /* a worker has room; reply: an order, or none */      \
     X(REPAIR_REPORT,        0x0308, ROLES_BEAT,     SAME, SMALL) /* an order is under way, or has ended */              \
+    X(CREDENTIALS_GET,      0x0309, ROLES_DATA,     SAFE, SMALL) /* reply: the credentials of a voter that has them open */ \
+    X(SHARES_GET,           0x030a, ROLES_VOTER,    SAFE, SMALL) /* reply: a voter's file of shares */                  \
+    X(SHARES_PUT,           0x030b, ROLES_VOTER,    ONCE, SMALL) /* head: the hash of that file, and a new one */       \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 
 enum rpc_method {

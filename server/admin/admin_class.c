@@ -10,6 +10,7 @@
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_layout.h"
+#include "server/cluster/dir_keys.h"
 #include "server/server.h"
 #include "server/wait.h"
 
@@ -107,6 +108,8 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
     }
     if (server->cluster != NULL) {
         cluster_topology_changed(server); /* disks that were silent just now belong into its groups when they are back */
+    } else if (dir_keys_settle(server, e) != ERRC_OK) { /* more DIRs may be lost now */
+        return 503;
     }
     if (server_map_await(server, e) != ERRC_OK) { /* gateways see in the list that they need a new one */
         return 503;

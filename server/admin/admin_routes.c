@@ -9,6 +9,7 @@
 #include "server/admin/admin_job.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/admin_kms.h"
+#include "server/admin/admin_master_key.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 #include "server/admin/admin_replication.h"
@@ -30,6 +31,10 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/repair", admin_repair_change, BY_LEADER, MAY_REPAIR_RUN },
     { "GET", "/admin/v1/rebalance", admin_rebalance_show, BY_LEADER, MAY_STATUS_READ },
     { "POST", "/admin/v1/rebalance", admin_rebalance_change, BY_LEADER, MAY_REPAIR_RUN },
+    { "GET", "/admin/v1/master-key", admin_master_key, BY_VOTER, MAY_STATUS_READ },
+    { "POST", "/admin/v1/master-key/rotate", admin_master_key_rotate, BY_VOTER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/master-key/deal", admin_master_key_deal, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/master-key/split", admin_master_key_split, BY_LEADER, MAY_ROOT_ONLY },
     { "GET", "/admin/v1/disks", admin_disks, BY_LEADER, MAY_STATUS_READ },
     { "GET", "/admin/v1/scrub", admin_scrub_show, BY_LEADER, MAY_STATUS_READ },
     { "POST", "/admin/v1/scrub", admin_scrub_start, BY_LEADER, MAY_REPAIR_RUN },

@@ -4,6 +4,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/admin_kms.h"
+#include "server/admin/admin_master_key.h"
 #include "server/admin/admin_replication.h"
 #include "server/admin/admin_site.h"
 #include "server/admin/quota_rows.h"
@@ -255,6 +256,7 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         (void)json_object_set_new(json, "key_services_failing", admin_kms_services_failing(server));
         (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
         (void)json_object_set_new(json, "site", admin_site_json(server));
+        (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
     }
     rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
     return rc == ERRC_OK ? 200 : 503;

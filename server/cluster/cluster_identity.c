@@ -13,6 +13,8 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_renew.h"
+#include "server/cluster/key_keeper.h"
+#include "server/cluster/process_keys.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -250,24 +252,6 @@ static enum errc file_need(struct server *server, const char *name, char **ret_t
                          : error_set(e, rc, "'%s/%s' cannot be read: %s", server->options.data, name, errc_text(rc));
 }
 
-/* Root keys of the environment take the place of those in --data. Only for this process: no other hears of them. */
-static enum errc root_keys_read(struct server *server, struct error *e)
-{
-    bool rotated = false;
-    enum errc rc = credentials_read(server->env, server->options.data, &server->credentials, e);
-    rc = rc == ERRC_OK ? credentials_from_environment(&server->credentials, &rotated, e) : rc;
-    if (rc != ERRC_OK || !rotated) {
-        return rc;
-    }
-    server->credentials.generation++;
-    rc = credentials_write(server->env, server->options.data, &server->credentials, e);
-    if (rc == ERRC_OK) {
-        LOG_WARN(log_event("root_keys_rotated"), log_text("access_key", server->credentials.access_key),
-                 log_u64("generation", server->credentials.generation));
-    }
-    return rc;
-}
-
 enum errc cluster_files_read(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
@@ -277,7 +261,7 @@ enum errc cluster_files_read(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? file_need(server, "ca.pem", &cluster->ca_pem, e) : rc;
     rc = rc == ERRC_OK && voter ? file_need(server, "ca.key", &cluster->ca_key_pem, e) : rc;
     rc = rc == ERRC_OK && voter ? cluster_renew_ended(server, e) : rc;
-    rc = rc == ERRC_OK && (voter || server->options.command == SERVER_GATEWAY) ? root_keys_read(server, e) : rc;
+    rc = rc == ERRC_OK && (voter || server->options.command == SERVER_GATEWAY) ? process_keys_read(server, e) : rc;
     if (rc == ERRC_OK) {
         const struct tls_material material = { cluster->ca_pem, cluster->certificate_pem, cluster->key_pem };
         rc = tls_context_create(&material, &cluster->tls, e);
@@ -425,12 +409,13 @@ static enum errc credentials_make(struct server *server, struct error *e)
 {
     bool given = false;
     if (server->options.from != NULL) { /* those of the data set stay */
-        return credentials_write(server->env, server->options.data, &server->credentials, e);
+        return process_keys_make(server, e);
     }
     credentials_generate(server->env, server->cluster->identity.cluster, &server->credentials);
     enum errc rc = credentials_from_environment(&server->credentials, &given, e);
     server->print_keys = !given;
-    return rc == ERRC_OK ? credentials_write(server->env, server->options.data, &server->credentials, e) : rc;
+    rc = rc == ERRC_OK ? key_keeper_begin(server->keeper, e) : rc;
+    return rc == ERRC_OK ? process_keys_make(server, e) : rc;
 }
 
 enum errc cluster_init(struct server *server, struct error *e)

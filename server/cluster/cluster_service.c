@@ -11,7 +11,9 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
+#include "server/cluster/voter_shares.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,7 +60,7 @@ static void reply_fill(struct server *server, const char *certificate, uint8_t r
         reply.ca_key = slice_str(cluster->ca_key_pem);
     }
     if (joins && (role == ROLE_METADATA || role == ROLE_GATEWAY)) {
-        reply.credentials = slice_of(credentials, credentials_print(&server->credentials, credentials));
+        reply.credentials = slice_of(credentials, process_keys_print(server, credentials));
     }
     (void)pthread_mutex_lock(&cluster->guard);
     voters_fill(cluster, reply.voters, &reply.voter_count);
@@ -298,6 +300,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct cluster *cluster = container_of(channel, struct cluster, service);
     struct server *server = cluster->server;
+    if (call->method == RPC_CREDENTIALS_GET || call->method == RPC_SHARES_GET || call->method == RPC_SHARES_PUT) {
+        voter_shares_call(server, call); /* also while it starts: all voters may, and need one another for it */
+        return;
+    }
     if (!atomic_load(&cluster->serves)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter starts"));
         return;

@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/dir_keys.h"
+#include "server/cluster/key_keeper.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_node.h"
@@ -131,7 +133,6 @@ static enum errc disk_into_service(struct server *server, const struct data_dir 
 static enum errc dir_format(struct server *server, struct data_dir *dir, struct error *e)
 {
     enum errc rc = data_dir_prepare(server->env, dir, e);
-    rc = rc == ERRC_OK ? credentials_write(server->env, dir->path, &server->credentials, e) : rc;
     return rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
 }
 
@@ -150,6 +151,7 @@ static enum errc dir_adopt(struct server *server, struct data_dir *dir, const st
         if (background != NULL) {
             background_disk_changed(background, dir->disk, true); /* the sweep begins at once */
         }
+        rc = dir_keys_settle(server, e);
     }
     return rc;
 }
@@ -359,10 +361,7 @@ static enum errc dir_return(struct server *server, const struct meta_cluster_rep
     if (rc != ERRC_OK || dir == NULL) {
         return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "at most %d directories", SERVER_DIRS_MAX);
     }
-    if (server->cluster == NULL) { /* they may have been rotated meanwhile */
-        rc = credentials_write(server->env, dir->path, &server->credentials, e);
-    }
-    rc = rc == ERRC_OK ? disk_into_service(server, dir, e) : rc;
+    rc = disk_into_service(server, dir, e);
     if (rc == ERRC_OK) {
         LOG_INFO(log_event("disk_returned"), log_text("path", dir->path));
     }
@@ -458,6 +457,7 @@ static void dirs_look(struct server *server)
             dir_try(server, &server->dirs.dirs[i], found);
         }
     }
+    dir_keys_follow(server);
 }
 
 /* A disk that answers slowly may not hold the admin port: the next look waits for many times what this one took. */
@@ -473,7 +473,7 @@ static void on_look(struct task *task)
 
 void server_dirs_look(struct server *server)
 {
-    bool missing = false;
+    bool missing = atomic_load(&server->keeper->lacks_dirs);
     if (server->jobs_ended || env_now_ns(server->env) < atomic_load(&server->look.again_ns)) {
         return;
     }

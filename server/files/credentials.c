@@ -1,7 +1,6 @@
 #include "server/files/credentials.h"
 
 #include "common/base/digest.h"
-#include "common/base/env_replace.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "server/files/environment.h"
@@ -10,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_NAME "credentials"
 #define FILE_FORMAT 1
 
 /* Uniform over the alphabet: bytes that would bias are drawn again. */
@@ -94,17 +92,6 @@ enum errc credentials_parse(const char *text, const char *name, struct credentia
     return rc;
 }
 
-enum errc credentials_read(struct env *env, const char *dir, struct credentials *ret, struct error *e)
-{
-    char *path = mem_format("%s/" FILE_NAME, dir);
-    char text[TEXT_FILE_BYTES_MAX + 1];
-    enum errc rc = text_file_read(env, path, FILE_FORMAT, text, e);
-    rc = rc == ERRC_OK ? credentials_parse(text, path, ret, e) : rc;
-    mem_wipe(text, sizeof(text));
-    mem_free(path);
-    return rc;
-}
-
 size_t credentials_print(const struct credentials *in, char text[TEXT_FILE_BYTES_MAX])
 {
     char cluster[ID_HEX_BYTES];
@@ -118,14 +105,6 @@ size_t credentials_print(const struct credentials *in, char text[TEXT_FILE_BYTES
                        secret);
     mem_wipe(secret, sizeof(secret));
     return text_file_seal(text, (size_t)len);
-}
-
-enum errc credentials_write(struct env *env, const char *dir, const struct credentials *in, struct error *e)
-{
-    char text[TEXT_FILE_BYTES_MAX];
-    enum errc rc = env_file_replace(env, dir, FILE_NAME, slice_of(text, credentials_print(in, text)), e);
-    mem_wipe(text, sizeof(text));
-    return rc;
 }
 
 enum errc credentials_from_environment(struct credentials *credentials, bool *ret_changed, struct error *e)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #define ADMIN_PORT (SERVER_ALL | SERVER_METADATA | SERVER_GATEWAY)
+#define KEEPS_SECRET (SERVER_ALL | SERVER_METADATA | SERVER_CLUSTER_INIT)
 
 #define TO(field) .member = offsetof(struct server_options, field)
 #define INSTEAD_OF(field) .instead = offsetof(struct server_options, field)
@@ -85,6 +86,15 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "trusted-proxies", "RANGES", OPTION_RANGES, .commands = SERVER_FRONT, TO(trusted_proxies), .otherwise = "none",
       .help = "take customers' keys (SSE-C) over plain http from these addresses, where X-Forwarded-Proto says https",
       .example = "10.0.0.0/24" },
+    { "master-key-file", "FILE", OPTION_PATH, .commands = KEEPS_SECRET, TO(master_key_file), .otherwise = "none",
+      .help = "seal root keys and cluster secret under the key in this file, of 'cairn master-key create'; every later start needs it",
+      .more = "Keep it on another disk than the data, and a copy of it elsewhere.", .example = "/etc/cairn/master.key" },
+    { "old-master-key-file", "FILE", OPTION_PATH, .commands = KEEPS_SECRET, TO(old_master_key_file),
+      .help = "the key file that they were sealed under until now: for one start, to change it or to go on without one",
+      .example = "/etc/cairn/master.key.old" },
+    { "recovery-file", "FILE", OPTION_PATH, .commands = KEEPS_SECRET, TO(recovery_file),
+      .help = "where the master key is lost, take them from this file of 'cairn credentials --export': for one start",
+      .example = "/run/cairn/recovery" },
     { "domain", "NAME", OPTION_DOMAIN, .commands = SERVER_FRONT, LIST(domains, domain_count, SERVER_DOMAINS_MAX),
       .help = "base domain for virtual-hosted buckets; may be repeated", .example = "s3.example.org" },
     { "website-listen", "ADDR:PORT", OPTION_ADDRESS, .commands = SERVER_FRONT, TO(website_listen),

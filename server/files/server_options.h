@@ -74,6 +74,9 @@ struct server_options {
     const char *encryption;          /* "on" or "off" */
     const char *trusted_proxies;     /* ranges; NULL: none */
     uint32_t key_cache_s;
+    const char *master_key_file;     /* NULL: none, like the next two */
+    const char *old_master_key_file;
+    const char *recovery_file;
     const char *metadata_reads;      /* "auto", "leader" or "spread" */
     const char *domains[SERVER_DOMAINS_MAX];
     unsigned domain_count;

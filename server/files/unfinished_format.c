@@ -5,7 +5,7 @@
 #include "server/files/unfinished_format.h"
 
 #include "common/base/mem.h"
-#include "server/files/credentials.h"
+#include "server/files/sealed_credentials.h"
 #include "storage-node/superblock.h"
 
 #include <dirent.h>
@@ -64,8 +64,8 @@ static bool begins_like(int folder, const char *name, const char *head)
 
 static bool credentials_are_ours(struct env *env, int folder, const char *dir)
 {
-    struct credentials found;
-    bool ours = is_kind(folder, "credentials", S_IFREG) && credentials_read(env, dir, &found, NULL) == ERRC_OK;
+    struct sealed_credentials found;
+    bool ours = is_kind(folder, "credentials", S_IFREG) && sealed_credentials_read(env, dir, CREDENTIALS_NAME, &found, NULL) == ERRC_OK;
     mem_wipe(&found, sizeof(found));
     return ours;
 }

@@ -23,6 +23,7 @@
 #include "metadata/log/snapshot_message.h"
 #include "metadata/voter/voter_rebuild.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/dir_keys.h"
 #include "server/files/text_file.h"
 #include "server/start/server_steps.h"
 #include "server/wait.h"
@@ -160,7 +161,7 @@ enum errc cluster_from_look(struct server *server, struct error *e)
                            dir->kind == DATA_DIR_UNREADABLE ? ": " : "", dir->kind == DATA_DIR_UNREADABLE ? dir->problem.text : "");
         }
     }
-    return rc == ERRC_OK ? server_credentials_find(server, e) : rc;
+    return rc == ERRC_OK ? dir_keys_open(server, e) : rc;
 }
 
 static enum errc source_open(struct server *server, struct voter **ret_voter, struct error *e)

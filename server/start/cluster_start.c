@@ -12,6 +12,7 @@
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
+#include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_node.h"
@@ -273,8 +274,8 @@ const server_step *cluster_steps(enum server_command command)
     static const server_step rebuild[] = { server_step_executors, cluster_step_rebuild, NULL };
     static const server_step metadata[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_step_voter, step_port,
-        cluster_step_member, step_voter_register, step_node_loops, step_map, server_step_session, cluster_renew_start, step_serve,
-        server_step_logs, server_step_admin, NULL,
+        cluster_step_member, step_voter_register, process_keys_start, step_node_loops, step_map, server_step_session,
+        cluster_renew_start, step_serve, server_step_logs, server_step_admin, NULL,
     };
     static const server_step storage_node[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,
@@ -282,9 +283,9 @@ const server_step *cluster_steps(enum server_command command)
     };
     static const server_step gateway[] = {
         server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
-        step_voter_client,   step_voter_await,     step_node_loops,       step_map,          server_step_session,
-        cluster_renew_start, step_heartbeat,       cluster_clock_start,   server_step_loops, server_step_identities,
-        server_step_logs,    server_step_cache,    server_step_gateway,   server_step_defaults,
+        step_voter_client,   step_voter_await,     process_keys_start,    step_node_loops,   step_map,
+        server_step_session, cluster_renew_start,  step_heartbeat,        cluster_clock_start, server_step_loops,
+        server_step_identities, server_step_logs,  server_step_cache,     server_step_gateway, server_step_defaults,
         server_step_admin,   server_step_front,    NULL,
     };
     switch (command) {
@@ -323,7 +324,7 @@ void cluster_banner_print(const struct server *server)
         (void)printf("  access key              %s\n", server->credentials.access_key);
         if (server->print_keys) {
             (void)printf("  secret key              %s\n"
-                         "                          (shown only now; kept in %s/credentials)\n",
+                         "                          (shown only now; 'cairn credentials %s' shows it again)\n",
                          server->credentials.secret_key, server->options.data);
         }
         (void)printf("Start its voter:  cairn metadata --data %s --listen %s\n", server->options.data, identity->address);

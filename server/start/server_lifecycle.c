@@ -2,7 +2,7 @@
  * The order of start-up (a crash at each step: server/README.md):
  *   0 TLS files, a look at the ports
  *   1 look at every DIR and lock it   2 keys   3 voter   4 superblocks of new DIRs   5 storage node
- *   6 map, groups, recorded code      7 session and background work   8 gateway   9 listeners
+ *   6 map, groups, code, master key   7 session and background work   8 gateway   9 listeners
  */
 #include "server/start/server_lifecycle.h"
 
@@ -13,6 +13,9 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
+#include "server/cluster/dir_keys.h"
+#include "server/cluster/key_keeper.h"
+#include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/server_jobs.h"
@@ -170,7 +173,6 @@ static enum errc dir_join(struct server *server, struct data_dir *dir, struct er
 {
     env_random(server->env, dir->disk.bytes, ID_BYTES);
     enum errc rc = data_dir_prepare(server->env, dir, e);
-    rc = rc == ERRC_OK ? credentials_write(server->env, dir->path, &server->credentials, e) : rc;
     rc = rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
     if (rc == ERRC_OK) {
         const struct node_disk_config config = server_disk_config(dir);
@@ -354,7 +356,7 @@ static void banner_print(const struct server *server)
     (void)printf("  access key              %s\n", server->credentials.access_key);
     if (server->print_keys) {
         (void)printf("  secret key              %s\n"
-                     "                          (shown only now; kept in the file `credentials` of every directory)\n",
+                     "                          (shown only now; 'cairn credentials DIR...' shows it again)\n",
                      server->credentials.secret_key);
         trial_print(server);
     }
@@ -393,6 +395,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         start_node,
         start_joins,
         start_map,
+        server_step_master_key,
         server_step_session,
         server_step_scrubs,
         server_step_loops,
@@ -407,6 +410,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
     struct server *server = mem_zalloc(sizeof(*server));
     server->env = env_real();
     server->options = *options;
+    server->keeper = key_keeper_create(server);
     server->root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);
     (void)pthread_mutex_init(&server->identities_lock, NULL);
@@ -543,6 +547,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     }
     if (server->cluster != NULL) {
         stop_watch_step(watch, "calls of other processes");
+        process_keys_stop(server);
         cluster_stop_port(server);
         metadata_client_hurry(&server->meta, env_now_ns(server->env) + LAST_CALLS_NS);
     }
@@ -551,6 +556,9 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
         wait_run(server->completions, jobs_end_there, server);
     }
     executor_end(server->admin_jobs);
+    if (server->cluster == NULL && !server->failed) { /* DIRs that were lost a moment ago must not be needed for the next start */
+        dir_keys_follow(server);
+    }
     server_proof_end(server);
     stop_watch_step(watch, "connections");
     server_s3_join(server);
@@ -593,6 +601,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     } else {
         data_dirs_close(&server->dirs);
     }
+    key_keeper_destroy(server->keeper);
     mem_wipe(&server->credentials, sizeof(server->credentials));
     principal_unref(server->root);
     (void)pthread_mutex_destroy(&server->dirs_lock);

@@ -40,9 +40,9 @@ void server_s3_free(struct server *server);
 void server_admin_drain(struct server *server);
 void server_proof_end(struct server *server);
 void server_admin_end(struct server *server);
-/* start_keys.c: those of the DIRs, of the environment, or new ones, durable on every DIR. */
+/* start_keys.c: those of the DIRs, with the environment's root keys; or new ones, durable on every DIR. */
 MUST_CHECK enum errc server_step_credentials(struct server *server, struct error *e);
-/* The newest root keys among server->dirs, into server->credentials. CORRUPT: none is readable. */
-MUST_CHECK enum errc server_credentials_find(struct server *server, struct error *e);
+/* Once the level is raised and the map has all DIRs: each has them, sealed as the options ask. */
+MUST_CHECK enum errc server_step_master_key(struct server *server, struct error *e);
 
 #endif

@@ -12,7 +12,7 @@
 #include "common/base/mem.h"
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/mirror_files.h"
-#include "server/files/credentials.h"
+#include "server/files/key_holders.h"
 #include "storage-node/superblock.h"
 #include "tests/sim/lib/env_sim.h"
 
@@ -99,19 +99,22 @@ static void superblock_check(struct env *env, const uint8_t *file, size_t len)
 
 static void credentials_check_file(struct env *env, const uint8_t *file, size_t len)
 {
-    struct credentials first;
-    struct credentials second;
+    static struct sealed_credentials second;
+    static char text[TEXT_FILE_BYTES_MAX];
+    struct credentials opened;
+    struct key_holders *holders = key_holders_create(env, (struct cluster_id){ { 0 } });
+    struct sealed_credentials *first = &holders->of[holders->count++].file;
     file_make(env, "/d0/credentials", file, len);
-    if (credentials_read(env, "/d0", &first, NULL) != ERRC_OK) {
-        return;
+    if (sealed_credentials_read(env, "/d0", CREDENTIALS_NAME, first, NULL) == ERRC_OK) {
+        (void)key_holders_open(holders, &opened);
+        (void)(first->is_clear ? credentials_print(&first->clear, text) : sealed_credentials_print(first, text));
+        enum errc rc = sealed_credentials_parse(text, "again", &second, NULL);
+        ASSERT(rc == ERRC_OK && first->seal_count == second.seal_count && cluster_id_equal(first->cluster, second.cluster));
+        ASSERT(first->clear.generation == second.clear.generation);
+        ASSERT(slice_equal(slice_str(first->clear.access_key), slice_str(second.clear.access_key)));
+        ASSERT(slice_equal(slice_str(first->clear.secret_key), slice_str(second.clear.secret_key))); /* no secret here: a test's */
     }
-    enum errc rc = credentials_write(env, "/d0", &first, NULL);
-    ASSERT(rc == ERRC_OK);
-    rc = credentials_read(env, "/d0", &second, NULL);
-    ASSERT(rc == ERRC_OK);
-    ASSERT(first.generation == second.generation && cluster_id_equal(first.cluster, second.cluster));
-    ASSERT(slice_equal(slice_str(first.access_key), slice_str(second.access_key)));
-    ASSERT(slice_equal(slice_str(first.secret_key), slice_str(second.secret_key))); /* no secret here: a test's */
+    key_holders_destroy(holders);
 }
 
 static void state_check(struct env *env, const uint8_t *file, size_t len)

@@ -7,6 +7,7 @@ status that is not 0 and writes nothing; what is accepted finds its data.
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import os
+import re
 import shutil
 import signal
 import socket
@@ -220,7 +221,7 @@ def newer_credentials(world):
     equal(world.up(dirs).stop(), 0, "exit status")
     path = os.path.join(dirs[0], "credentials")
     with open(path) as f:
-        text = f.read().replace("format=1", "format=2")
+        text = f.read().replace("format=2", "format=3")
     text = text[:text.index("crc32c=")]
     with open(path, "w") as f:
         f.write(text + f"crc32c={crc32c(text.encode()):08x}\n")
@@ -495,8 +496,12 @@ def a_rotation_that_misses_directories(world):
     up = world.up(dirs)
     check_some(up)
     equal(up.stop(), 0, "exit status")
-    texts = {open(os.path.join(path, "credentials")).read() for path in dirs}
-    true(len(texts) == 1 and "generation=2" in texts.pop(), "the directory that missed the rotation")
+    spoiled = world.dir("spoiled")  # its share alone is of use: the keys can only be those of the directory that missed the rotation
+    with open(os.path.join(dirs[0], "credentials")) as f:
+        text = re.sub(r"(seal=shares \w+ )\w+", r"\g<1>00", f.read()).split("crc32c=")[0]
+    with open(os.path.join(spoiled, "credentials"), "w") as f:
+        f.write(text + f"crc32c={crc32c(text.encode()):08x}\n")
+    has(world.cairn("credentials", spoiled, dirs[1]).stdout, "access_key=SECONDKEY", "the directory that missed the rotation")
     env = {"CAIRN_ROOT_ACCESS_KEY": "THIRDKEY", "CAIRN_ROOT_SECRET_KEY": "third-secret-of-the-test"}
     for block in blocks[1:3]:
         os.mkdir(block)

@@ -59,6 +59,9 @@ static const struct row {
     { "CLUSTER_CLOCK", METADATA | GATEWAY },
     { "REPAIR_ASK", NODE | GATEWAY },
     { "REPAIR_REPORT", NODE | GATEWAY },
+    { "CREDENTIALS_GET", METADATA | GATEWAY },
+    { "SHARES_GET", METADATA },
+    { "SHARES_PUT", METADATA },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))

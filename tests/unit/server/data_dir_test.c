@@ -3,7 +3,7 @@
  * locked, or vanish under the lock; links and files of others in a DIR that would be emptied. Real files, faults by the seam.
  */
 #include "common/base/mem.h"
-#include "server/files/credentials.h"
+#include "server/files/sealed_credentials.h"
 #include "server/files/data_dir.h"
 #include "server/files/folder_make.h"
 #include "server/files/process_identity.h"
@@ -125,10 +125,10 @@ static bool is_there(const char *name)
 
 static void credentials(const char *name)
 {
-    struct credentials made;
+    struct sealed_credentials made = { .is_clear = true };
     char *path = at(name);
-    credentials_generate(&world.env, (struct cluster_id){ { 1 } }, &made);
-    assert_int_equal(credentials_write(&world.env, path, &made, NULL), ERRC_OK);
+    credentials_generate(&world.env, (struct cluster_id){ { 1 } }, &made.clear);
+    assert_int_equal(sealed_credentials_write(&world.env, path, CREDENTIALS_NAME, &made, NULL), ERRC_OK);
     mem_free(path);
 }
 
