@@ -36,6 +36,7 @@ from sse_world import (
 
 # isort: split
 from server_world import equal, run_cases, true
+
 from upkeep import until
 
 EXTENT = 1024 * UNIT
@@ -54,7 +55,7 @@ def head(s3, key, headers=None, bucket="bucket"):
 
 
 def metric(up, name):
-    return int(re.search(rf"^{name} (\d+)", up.http("/metrics")[1], re.M)[1])
+    return int(re.search(rf"^{name} (\d+)", up.http("/metrics")[1], re.MULTILINE)[1])
 
 
 def answers_name_the_mode(world):
@@ -200,7 +201,7 @@ def nothing_stands_in_clear(world):
 
 def sealed_tags_count(world):
     """For policies and for lifecycle rules, neither of which has the customer's key."""
-    up, s3 = begin(world, 1, "--lifecycle-day", "1s")
+    _, s3 = begin(world, 1, "--lifecycle-day", "1s")
     for key in ("keep", "drop"):
         ok(s3.put("bucket", key, b"x", {**MINE.write, "x-amz-tagging": f"fate={key}"}), "put")
     deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::bucket/*",

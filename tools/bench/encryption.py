@@ -18,11 +18,11 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(ROOT, "tools", "bench"), os.path.join(ROOT, "tests", "clients", "lib")]
 
-import conda
+import conda  # type: ignore[import-not-found]
 import document
 from local_cluster import bench
 from peers import Cairn, Minio
-from s3http import S3
+from s3http import S3  # type: ignore[import-not-found]
 
 LOADS = (("10MiB", 8, 24, 0.85), ("4KiB", 32, 1000, 0.95))  # size, connections, objects, the share that is to be kept
 BUCKETS = ("plain", "sealed")
@@ -91,9 +91,9 @@ def main() -> None:
     parser.add_argument("--alone", action="store_true")
     parser.add_argument("--dry", action="store_true")
     options = parser.parse_args()
-    lines = ["## Encryption", "", document.source("make bench-encryption", tempfile.gettempdir()), "",
-             f"SSE-S3 by a bucket's default, beside a bucket without; six directories, 4+2, plain http, bodies not signed. {options.rounds} "
-             f"rounds of {options.seconds:g} s in turns: requests a second as the median, and the ratio round by round.", "",
+    method = ("SSE-S3 by a bucket's default, beside a bucket without; six directories, 4+2, plain http, bodies not signed. "
+              f"{options.rounds} rounds of {options.seconds:g} s in turns: requests a second as the median, and the ratio round by round.")
+    lines = ["## Encryption", "", document.source("make bench-encryption", tempfile.gettempdir()), "", method, "",
              "| server | load | plain | encrypted | ratio | goal |", "|---|---|---|---|---|---|"]
     for server in [Cairn()] + ([] if options.alone else [MinioWithKey()]):
         lines += rows(server, options.rounds, options.seconds)
