@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster operators master-key-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -61,6 +61,10 @@ master-key-test: build ## the credentials at rest: also a replaced disk, a key s
 
 clients-cluster: build ## the same against a cluster with two gateways behind haproxy
 	@tests/clients/run_clients.py --cluster
+
+clients-encryption: build ## encryption through real clients over TLS; also minio-go, OpenTofu and Hadoop (1 GB of downloads)
+	@tools/install.sh clients hadoop
+	@tests/clients/run_clients.py encryption minio_go_tls tofu_encryption hadoop
 
 differential: ## a million requests signed by botocore, and most of them changed, against our check of signatures
 	@tools/build.sh release sigv4_verify

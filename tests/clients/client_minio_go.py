@@ -14,7 +14,6 @@ CACHE = os.path.join(ROOT, "build", "clients")
 SERVER_ARGS = ["--any-region"]
 # The only cases that may fail, by their names and what they say, and why.
 DIFFERENT = {
-    r"\w*SSES3\w*: \w+ is NotImplemented$": "encryption on the server is not offered yet",
     r"testGetObjectS3Zip: ": "an extension of MinIO",
     r"testBucketNotification: Skipped": "the program wants to be told of a queue",
     r"testMakeBucketError(: Bucket already exists|V2: MakeBucket did not fail for existing bucket name)$":
@@ -43,8 +42,8 @@ def run(server, counter):
     if not counter.case("minio-go: built", build):
         return
     env = dict(server.client_environment(), SERVER_ENDPOINT=f"127.0.0.1:{server.port}", ACCESS_KEY=server.access,
-               SECRET_KEY=server.secret, ENABLE_HTTPS="0", MINT_MODE="full", MINT_DATA_DIR="", RUN_ON_FAIL="1",
-               ENABLE_VIRTUAL_STYLE="0", SKIP_SSE="1")
+               SECRET_KEY=server.secret, ENABLE_HTTPS=str(int(server.url.startswith("https"))), MINT_MODE="full", MINT_DATA_DIR="",
+               RUN_ON_FAIL="1", ENABLE_VIRTUAL_STYLE="0")
     with tempfile.TemporaryDirectory() as folder:  # it leaves downloads where it runs
         done = subprocess.run([build()], env=env, capture_output=True, text=True, timeout=1500, errors="replace",
                               cwd=folder)

@@ -27,6 +27,7 @@ provider "aws" {
     s3control = "%(url)s"
     sts       = "%(url)s"
     iam       = "%(url)s"
+    kms       = "%(url)s"
   }
 }
 resource "aws_s3_bucket" "b" {
@@ -146,9 +147,9 @@ resource "aws_s3_object" "page" {
 """
 
 
-def fetch():
-    if "tofu_aws" not in sys.argv and not os.path.isdir(os.path.join(CACHE, "conda-" + PROVIDER)):
-        raise Skip("it is not here yet: `run_clients.py tofu_aws` fetches it, 350 MB")
+def fetch(client="tofu_aws"):
+    if client not in sys.argv and not os.path.isdir(os.path.join(CACHE, "conda-" + PROVIDER)):
+        raise Skip(f"it is not here yet: `run_clients.py {client}` fetches it, 350 MB")
     plugins = os.path.join(os.path.dirname(programs(PROVIDER)), "plugins", "**", PROVIDER + "*")
     return os.path.join(programs("opentofu"), "tofu"), os.path.dirname(glob.glob(plugins, recursive=True)[0])
 

@@ -1,14 +1,14 @@
 #!/usr/bin/python3
 """Real S3 clients against a server of their own, on free ports, fresh directories and random keys.
 
-    tests/clients/run_clients.py [--cluster] [NAME...]      NAME as in client_NAME.py; default: all
+    tests/clients/run_clients.py [--cluster] [NAME...]      NAME as in client_NAME.py; default: those of ORDER
 
 --cluster: each against a cluster of its own instead, with two gateways behind haproxy as deploy/haproxy sets it up; client
 `gateways` is for that only.
 
 Each client_NAME.py has run(server, counter), and where it needs them SERVER_ARGS (options), ALONE_ARGS (more of them, without a
-cluster) and VOTERS (of a cluster). A client that cannot be had here is skipped, loudly. Debian's own python3 runs this, because Debian's
-boto3 belongs to it. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
+cluster), VOTERS (of a cluster) and TLS (https, and no cluster). A client that cannot be had here is skipped, loudly. Debian's own
+python3 runs this, because Debian's boto3 belongs to it. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import importlib
 import os
@@ -21,11 +21,12 @@ sys.path[:0] = [HERE, os.path.join(HERE, "lib")]
 from balanced import Balanced, haproxy  # noqa: E402
 from counter import Counter, equal  # noqa: E402
 from server import Server  # noqa: E402
+from tls_server import TlsServer  # noqa: E402
 
 ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3_defaults", "boto3_newest", "botocore_current",
          "awscli", "awscli_current", "awscli_features", "js", "s3cmd", "rclone", "rclone_current", "restic", "git_annex", "delta",
          "duckdb", "pyspark", "litestream", "opentofu", "tofu_aws", "mc", "minio_go", "minio_js", "docker_registry", "fog", "libs3",
-         "ansible", "opaque_etags"]
+         "ansible", "opaque_etags", "encryption"]
 
 
 def main():
@@ -42,7 +43,8 @@ def main():
 
         def one(module=module, name=name):
             args, alone = getattr(module, "SERVER_ARGS", []), getattr(module, "ALONE_ARGS", [])
-            with Balanced(args, getattr(module, "VOTERS", 1)) if cluster else Server(args=args + alone) as server:
+            kind = TlsServer if getattr(module, "TLS", False) else Server
+            with Balanced(args, getattr(module, "VOTERS", 1)) if cluster and kind is Server else kind(args=args + alone) as server:
                 module.run(server, counter)
                 if not server.alive():
                     raise AssertionError(f"the server ended by itself:\n{server.log_tail()}")

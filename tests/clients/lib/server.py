@@ -168,11 +168,13 @@ class Server:
         except OSError:
             return "(no log)"
 
+    def admin_words(self):
+        return ["--admin", f"127.0.0.1:{self.admin_port}"]
+
     def cli(self, *args, check=True):
         """An admin verb of the same binary, with --json; returns what it printed, parsed."""
         env = dict(self.environment(), CAIRN_ACCESS_KEY=self.access, CAIRN_SECRET_KEY=self.secret)
-        run = subprocess.run([binary(), *args, "--admin", f"127.0.0.1:{self.admin_port}", "--json"], env=env,
-                             capture_output=True, text=True)
+        run = subprocess.run([binary(), *args, *self.admin_words(), "--json"], env=env, capture_output=True, text=True)
         if run.returncode != 0:
             if check:
                 raise ServerFailed(f"cairn {' '.join(args)}: status {run.returncode}: {run.stderr.strip()}")
