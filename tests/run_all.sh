@@ -87,6 +87,7 @@ clusters() {
     suite overload tests/server/overload.py
     suite identities tests/server/identities.py
     suite sessions tests/iam/sessions.py
+    suite reader tests/encryption/reader.py
     suite encryption-jobs tests/encryption/jobs.py
     suite master_key tests/encryption/master_key.py --fast
     suite federation tests/iam/federation.py --fast

@@ -30,6 +30,7 @@ install -m 644 deploy/debian/copyright README.md docs/*.md "$root/usr/share/doc/
 install -m 644 docs/formats/*.md "$root/usr/share/doc/cairn/formats"
 install -m 644 docs/performance/* "$root/usr/share/doc/cairn/performance"
 install -m 644 deploy/haproxy/haproxy.cfg "$root/usr/share/doc/cairn/examples"
+install -m 755 tests/encryption/open_object.py tests/encryption/open_credentials.py "$root/usr/share/doc/cairn/examples"
 for example in deploy/as-code/cairn.yaml deploy/as-code/opentofu*/*.tf deploy/as-code/ansible/*.yaml; do
     install -D -m 644 "$example" "$root/usr/share/doc/cairn/examples/${example#deploy/}"
 done
