@@ -49,7 +49,8 @@ struct meta_origin {
     X(PART,      13, "part")                                                                   \
     X(PART_COPY, 14, "part-copy")                                                              \
     X(ABORT,     15, "abort")                                                                  \
-    X(REBUILT,   16, "rebuilt")   /* the metadata came from a backup: changes are missing here */
+    X(REBUILT,   16, "rebuilt")   /* the metadata came from a backup: changes are missing here */ \
+    X(ENCRYPTION, 17, "encryption") /* its key is wrapped otherwise. From level 10 on */
 enum meta_change_what {
 #define X(name, number, word) META_CHANGE_##name = (number),
     META_CHANGES(X)

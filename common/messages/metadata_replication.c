@@ -11,7 +11,12 @@ static FIELDS(rule,
     FLAG(meta_replication_rule, markers),
     FLAG(meta_replication_rule, deletes),
     FLAG(meta_replication_rule, existing),
-    FLAG(meta_replication_rule, replicas));
+    FLAG(meta_replication_rule, replicas),
+    FLAG(meta_replication_rule, kms),
+    WHEN(meta_replication_rule, kms, 1, 1),
+    BYTES(meta_replication_rule, replica_key, BYTES_ANY),
+    WHEN(meta_replication_rule, kms, 1, 1),
+    BYTES(meta_replication_rule, author, BYTES_ANY));
 
 void meta_replication_rule_encode(struct enc *enc, const struct meta_replication_rule *in)
 {

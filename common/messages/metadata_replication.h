@@ -32,6 +32,9 @@ struct meta_replication_rule {
     bool markers, deletes;            /* delete markers; deletes of versions */
     bool existing;                    /* also what is older than the rule */
     bool replicas;                    /* changes of tags and locks of versions that came from elsewhere */
+    bool kms;                         /* also what is under a key of a KMS. From level 10 on, with the next two */
+    struct slice replica_key;         /* the other side's key for those */
+    struct slice author;              /* the access key that must be allowed to decrypt them; empty: root */
 };
 void meta_replication_rule_encode(struct enc *enc, const struct meta_replication_rule *in);
 /* The first of these encoded rules that fits. tags NULL: whatever tags it asks for. */

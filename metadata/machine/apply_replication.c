@@ -117,6 +117,21 @@ enum errc apply_replication_change(struct apply *a, struct slice key, struct met
     return rc;
 }
 
+enum errc apply_replication_mirror_owe(struct apply *a, struct stack *stack, struct meta_row *row, struct meta_attributes *attributes)
+{
+    struct meta_plan plan;
+    const unsigned bit = 1u << META_SLOT_MIRROR;
+    enum errc rc = plan_get(a, &plan);
+    if (rc == ERRC_OK && plan.slots[META_SLOT_MIRROR].remote.len > 0) {
+        attributes->stamps[META_STAMP_ACL]++;
+        row->has_attributes = true;
+        bits_set(a, row, row->replication.pending | bit, row->replication.failed & ~bit);
+        stack_row_put(a, stack, row);
+        apply_attributes_put(a, stack->key, row, attributes);
+    }
+    return rc;
+}
+
 enum errc apply_replication_removal_check(struct apply *a, const struct meta_row *row)
 {
     struct meta_plan plan;

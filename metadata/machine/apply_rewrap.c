@@ -1,5 +1,8 @@
 /*
  * The key of a sealed version is wrapped otherwise: one row of BODY changes, whatever the version's size and parts.
+ *
+ * A stand-by must get the new wrap, and never an older one after it. The stamp of the version's ACL, which no other destination is told,
+ * orders them: with a mirror's replica the command merges attributes, and replaces whatever wrap there is if that stamp is a later one.
  */
 #include "metadata/machine/machine_state.h"
 
@@ -13,7 +16,7 @@ static enum errc wrap_replace(struct apply *a, const struct meta_version_rewrap 
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: no body") : rc;
     }
-    if (!meta_envelope_split(body.user_metadata, &envelope) || !slice_equal(envelope.wrap, cmd->before)) {
+    if (!meta_envelope_split(body.user_metadata, &envelope) || (a->replica == NULL && !slice_equal(envelope.wrap, cmd->before))) {
         apply_outcome(a, META_STALE);
         return ERRC_OK;
     }
@@ -24,6 +27,17 @@ static enum errc wrap_replace(struct apply *a, const struct meta_version_rewrap 
     record_body_encode(record, &body);
     apply_put(a, &key, record);
     return ERRC_OK;
+}
+
+static enum errc mirrors_take(struct apply *a, const struct meta_version_rewrap *cmd, const struct meta_row *row,
+                              const struct meta_attributes *attributes)
+{
+    const struct meta_version_set set = { .bucket_id = cmd->bucket_id, .key = cmd->key, .has_version = true, .bypass = true,
+                                          .version = { .seq = cmd->seq, .nonce = cmd->nonce },
+                                          .parts = META_SET_TAGS | META_SET_ACL | META_SET_RETENTION | META_SET_HOLD };
+    const bool is_later = a->replica->attributes.stamps[META_STAMP_ACL] > attributes->stamps[META_STAMP_ACL];
+    enum errc rc = is_later ? wrap_replace(a, cmd, row->seq) : ERRC_OK;
+    return rc == ERRC_OK && apply_ok(a) ? apply_version_set(a, &set) : rc;
 }
 
 enum errc apply_version_rewrap(struct apply *a, const struct meta_version_rewrap *cmd)
@@ -44,11 +58,16 @@ enum errc apply_version_rewrap(struct apply *a, const struct meta_version_rewrap
         return ERRC_OK;
     }
     rc = apply_attributes_get(a, cmd->key, &row, &attributes);
+    if (rc == ERRC_OK && a->replica != NULL) {
+        return mirrors_take(a, cmd, &row, &attributes);
+    }
     if (rc == ERRC_OK && !cmd->keeps_key) {
         apply_lock_removal_check(a, &attributes);
     }
     rc = rc == ERRC_OK && apply_ok(a) ? wrap_replace(a, cmd, row.seq) : rc;
+    rc = rc == ERRC_OK && apply_ok(a) ? apply_replication_mirror_owe(a, &stack, &row, &attributes) : rc;
     if (rc == ERRC_OK && apply_ok(a)) {
+        apply_journal_version(a, META_CHANGE_ENCRYPTION, cmd->key, &row);
         apply_version_result(a, &row);
     }
     return rc;

@@ -223,6 +223,9 @@ MUST_CHECK enum errc apply_replication_ack(struct apply *a, const struct meta_re
 /* These set the bits of a row that is about to be written: of a new version, of one with other attributes. */
 MUST_CHECK enum errc apply_replication_new(struct apply *a, struct slice key, struct slice tags, struct meta_row *row);
 MUST_CHECK enum errc apply_replication_change(struct apply *a, struct slice key, struct meta_row *row);
+/* What no attribute tells of has changed: the version is owed to the mirror, if there is one, under a later stamp of its ACL. */
+MUST_CHECK enum errc apply_replication_mirror_owe(struct apply *a, struct stack *stack, struct meta_row *row,
+                                                  struct meta_attributes *attributes);
 /* LOCKED: a lifecycle rule would remove what a destination has yet to get. */
 MUST_CHECK enum errc apply_replication_removal_check(struct apply *a, const struct meta_row *row);
 void apply_lag_count(struct apply *a, const struct meta_row *row, bool add);

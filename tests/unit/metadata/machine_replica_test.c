@@ -330,6 +330,58 @@ static void lifecycle_waits_for_a_destination(void **state)
     fixture_close(&site.f);
 }
 
+/* ---- wraps: one letter each ---- */
+
+static struct meta_version_ref sealed_put(struct site *site)
+{
+    fixture_level(&site->f, META_SEAL_LEVEL);
+    struct meta_command command = fixture_put_inline(&site->f, site->bucket, KEY, slice_str("x"));
+    command.object_put.body.user_metadata = slice_of("\x80\0\1a", 4);
+    const struct meta_result result = fixture_apply(&site->f, &command);
+    return (struct meta_version_ref){ .seq = result.seq, .nonce = result.nonce };
+}
+
+/* Returns the wrap that is there afterwards. */
+static int rewrap(struct site *site, struct meta_version_ref version, const char *before, const char *after, struct meta_replica replica)
+{
+    const struct meta_command command = { .type = META_CMD_VERSION_REWRAP, .replica = replica, .version_rewrap = {
+        site->bucket, KEY, version.seq, version.nonce, .before = slice_str(before), .after = slice_str(after) } };
+    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = site->bucket, .key = KEY, .want_body = true };
+    assert_int_equal(fixture_apply(&site->f, &command).outcome, META_OK);
+    return fixture_get(&site->f, &query).body.user_metadata.data[3];
+}
+
+static void a_wrap_that_changes_while_it_is_sent_is_owed_to_the_mirror(void **state)
+{
+    struct site site;
+    (void)state;
+    begin(&site, 1);
+    const struct meta_command mirror = { .type = META_CMD_REPLICATION_PUT, .replication_put = {
+        site.bucket, META_REPLICATION_MIRROR, .count = 1, .destinations = &(struct meta_destination){ .remote = slice_str("far") } } };
+    assert_int_equal(fixture_apply(&site.f, &mirror).outcome, META_OK);
+    const struct meta_version_ref version = sealed_put(&site);
+    const struct meta_result made = { .seq = version.seq, .nonce = version.nonce };
+    mark(&site, "one/0", &made, 0, META_MARK_COPIED);
+    assert_int_equal(rewrap(&site, version, "a", "b", (struct meta_replica){ .given = false }), 'b');
+    mark(&site, "far/7", &made, 0, META_MARK_COPIED);
+    const struct meta_object_reply now = look(&site, version);
+    assert_int_equal(now.row.replication.pending, 1u << META_SLOT_MIRROR);
+    mark(&site, "far/7", &made, meta_attributes_stamp(&now.attributes), META_MARK_COPIED);
+    assert_int_equal(look(&site, version).row.replication.pending, 0);
+    fixture_close(&site.f);
+}
+
+static void an_older_wrap_does_not_replace_a_later_one(void **state)
+{
+    struct site site;
+    (void)state;
+    begin(&site, 1);
+    const struct meta_version_ref version = sealed_put(&site);
+    assert_int_equal(rewrap(&site, version, "c", "c", (struct meta_replica){ .given = true, .attributes.stamps[META_STAMP_ACL] = 2 }), 'c');
+    assert_int_equal(rewrap(&site, version, "b", "b", (struct meta_replica){ .given = true, .attributes.stamps[META_STAMP_ACL] = 1 }), 'c');
+    fixture_close(&site.f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +394,8 @@ int main(void)
         cmocka_unit_test(an_event_hold_is_released_no_sooner_than_now),
         cmocka_unit_test(what_changes_while_a_walk_sends_it_is_owed),
         cmocka_unit_test(lifecycle_waits_for_a_destination),
+        cmocka_unit_test(a_wrap_that_changes_while_it_is_sent_is_owed_to_the_mirror),
+        cmocka_unit_test(an_older_wrap_does_not_replace_a_later_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
