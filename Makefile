@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -58,6 +58,9 @@ operators: build ## operators, roles, sessions and the access report; service ac
 
 master-key-test: build ## the credentials at rest: also a replaced disk, a key service, shares over voters
 	@tests/encryption/master_key.py
+
+partners-test: build ## encrypted objects at other stores: also large and packed ones, MinIO, a key service that is away (three minutes)
+	@tests/encryption/partners.py
 
 clients-cluster: build ## the same against a cluster with two gateways behind haproxy
 	@tests/clients/run_clients.py --cluster

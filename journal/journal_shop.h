@@ -15,12 +15,16 @@ struct journal_metrics {
 };
 
 struct data_store;
+struct principal;
 struct remote_config;
 struct s3_link;
 struct trade;
 
 /* May a mirror send over this link now? Else it says why not. Blocks. */
 typedef bool mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e);
+
+/* Whose is this access key now? Empty: root's. Gives a reference. NOT_FOUND: nobody's. Blocks. */
+typedef enum errc author_find(void *data, struct slice access_key, struct principal **ret_principal);
 
 struct journal_shop {
     const struct trade *trade;
@@ -37,7 +41,8 @@ struct journal_shop {
     struct data_store *store;            /* from here on: for replication */
     uint64_t origin;                     /* gateway_config.origin */
     mirror_check *mirror_check;
-    void *mirror_data;
+    author_find *author_find;
+    void *mirror_data;                   /* of both */
     struct journal_metrics metrics;
 };
 

@@ -88,6 +88,7 @@ clusters() {
     suite identities tests/server/identities.py
     suite sessions tests/iam/sessions.py
     suite reader tests/encryption/reader.py
+    suite partners tests/encryption/partners.py --fast
     suite encryption-jobs tests/encryption/jobs.py
     suite master_key tests/encryption/master_key.py --fast
     suite federation tests/iam/federation.py --fast

@@ -176,7 +176,7 @@ static void needs_of_match(struct needs *needs)
 /* Besides what the operation needs: a policy that forbids deletes forbids these too. */
 static void needs_of_replica(struct needs *needs, const char *action)
 {
-    if (has_header(needs->request, S3_REPLICA_HEADER)) {
+    if (has_header(needs->request, S3_REPLICA_HEADER) || has_header(needs->request, S3_SEALED_HEADER)) {
         need_add(needs, (struct access_need){ .action = action, .on = ACCESS_ON_OBJECT, .takes_account = true });
     }
 }
@@ -295,7 +295,8 @@ size_t access_actions(const struct s3_request *request, struct access_need ret_n
         break;
     default: break;
     }
-    if (operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD) {
+    if (operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD ||
+        operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART) {
         needs_of_replica(&needs, "s3:ReplicateObject");
     }
     bool is_write = operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_POST_OBJECT ||

@@ -1,5 +1,6 @@
 #include "gateway/events/replication_rules.h"
 
+#include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_tags.h"
 
@@ -24,12 +25,15 @@ static const struct s3_xml_rule owner_rules[] = {
 };
 static const struct s3_xml_rule time_rules[] = { STATUS, { .name = "Time", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
 static const struct s3_xml_rule metrics_rules[] = { STATUS, { .name = "EventThreshold", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
+static const struct s3_xml_rule encryption_rules[] = {
+    { .name = "ReplicaKmsKeyID", .max = 1, .kind = S3_XML_TOKEN }, S3_XML_RULES_END
+};
 static const struct s3_xml_rule destination_rules[] = {
     { .name = "Bucket", .min = 1, .max = 1, .kind = S3_XML_TOKEN, .low = 1 },
     { .name = "Account", .max = 1, .kind = S3_XML_TOKEN },
     { .name = "StorageClass", .max = 1, .kind = S3_XML_TOKEN },
     GROUP("AccessControlTranslation", owner_rules),
-    { .name = "EncryptionConfiguration", .max = 1, .kind = S3_XML_ANY },
+    GROUP("EncryptionConfiguration", encryption_rules),
     GROUP("ReplicationTime", time_rules),
     GROUP("Metrics", metrics_rules),
     S3_XML_RULES_END
@@ -72,15 +76,40 @@ static uint64_t priority_of(const struct s3_xml_node *rule)
     return s3_xml_integer(s3_xml_child(rule, "Priority"));
 }
 
+static bool takes_kms(const struct s3_xml_node *rule)
+{
+    return is_enabled(s3_xml_child(rule, "SourceSelectionCriteria"), "SseKmsEncryptedObjects");
+}
+
+static struct slice replica_key_of(const struct s3_xml_node *rule)
+{
+    return s3_xml_child_text(s3_xml_child(s3_xml_child(rule, "Destination"), "EncryptionConfiguration"), "ReplicaKmsKeyID");
+}
+
 /* ---- checks ---- */
 
-static bool class_valid(struct slice name)
+static bool word_valid(struct slice name, size_t most)
 {
-    bool valid = name.len <= 64;
+    bool valid = name.len <= most;
     for (size_t i = 0; valid && i < name.len; i++) {
         valid = name.data[i] > ' ' && name.data[i] < 0x7f;
     }
     return valid;
+}
+
+static enum s3_error kms_check(const struct s3_xml_node *rule, struct s3_error_info *err)
+{
+    const struct slice key = replica_key_of(rule);
+    if (!word_valid(key, SSE_KEY_ID_BYTES_MAX)) {
+        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "ReplicaKmsKeyID is the id, alias or ARN of a key at the destination.");
+    }
+    if (takes_kms(rule) && key.len == 0) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "ReplicaKmsKeyID must be specified if SseKmsEncryptedObjects is enabled.");
+    }
+    if (key.len > 0 && s3_xml_child(s3_xml_child(rule, "SourceSelectionCriteria"), "SseKmsEncryptedObjects") == NULL) {
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "SseKmsEncryptedObjects must be specified if EncryptionConfiguration is present.");
+    }
+    return S3_ERROR_NONE;
 }
 
 static enum s3_error rule_check(const struct s3_xml_node *rule, struct s3_error_info *err)
@@ -89,7 +118,8 @@ static enum s3_error rule_check(const struct s3_xml_node *rule, struct s3_error_
     if (filter != NULL && (s3_xml_child(rule, "Prefix") != NULL || (filter->child != NULL && filter->child->next != NULL))) {
         return s3_fail(err, S3_ERROR_MALFORMED_XML, "A rule has one Prefix, one Tag, or an And of both.");
     }
-    if (s3_xml_child_text(filter_of(rule), "Prefix").len > KEY_BYTES_MAX || !class_valid(s3_xml_child_text(destination, "StorageClass"))) {
+    if (s3_xml_child_text(filter_of(rule), "Prefix").len > KEY_BYTES_MAX ||
+        !word_valid(s3_xml_child_text(destination, "StorageClass"), 64)) {
         return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A prefix is longer than a key, or a storage class has no such name.");
     }
     if (filter != NULL && s3_xml_child(rule, "DeleteMarkerReplication") == NULL) {
@@ -99,11 +129,10 @@ static enum s3_error rule_check(const struct s3_xml_node *rule, struct s3_error_
         (is_enabled(rule, "DeleteMarkerReplication") || is_enabled(rule, "DeleteReplication"))) {
         return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule that filters by tags cannot replicate deletes: they have none.");
     }
-    if (s3_xml_child(destination, "Account") != NULL || s3_xml_child(destination, "EncryptionConfiguration") != NULL ||
-        is_enabled(destination, "ReplicationTime") || is_enabled(s3_xml_child(rule, "SourceSelectionCriteria"), "SseKmsEncryptedObjects")) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Account, ReplicationTime and keys of a KMS are not offered in replication rules.");
+    if (s3_xml_child(destination, "Account") != NULL || is_enabled(destination, "ReplicationTime")) {
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Account and ReplicationTime are not offered in replication rules.");
     }
-    return S3_ERROR_NONE;
+    return kms_check(rule, err);
 }
 
 /* Between two rules of one destination it must be clear which decides. */
@@ -139,6 +168,15 @@ static enum s3_error root_check(struct arena *arena, const struct s3_xml_node *r
 
 const struct s3_document replication_document = { &root_rule, NULL, root_check };
 
+bool replication_takes_kms(const struct s3_xml_node *root)
+{
+    bool takes = false;
+    for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL; rule = s3_xml_again(rule)) {
+        takes = takes || takes_kms(rule);
+    }
+    return takes;
+}
+
 /* ---- destinations ---- */
 
 /* What stands behind the last ':' or '/'; *text keeps what stands before it. */
@@ -173,7 +211,7 @@ static enum s3_error place_read(const struct s3_xml_node *root, const struct s3_
     return err->code;
 }
 
-static void rule_write(struct enc *out, const struct s3_xml_node *rule)
+static void rule_write(struct enc *out, const struct s3_xml_node *rule, struct slice author)
 {
     struct enc tags = ENC_INIT;
     for (const struct s3_xml_node *tag = s3_xml_child(filter_of(rule), "Tag"); tag != NULL; tag = s3_xml_again(tag)) {
@@ -185,6 +223,7 @@ static void rule_write(struct enc *out, const struct s3_xml_node *rule)
         .storage_class = s3_xml_child_text(s3_xml_child(rule, "Destination"), "StorageClass"),
         .markers = is_first_form || is_enabled(rule, "DeleteMarkerReplication"), .deletes = is_enabled(rule, "DeleteReplication"),
         .existing = is_enabled(rule, "ExistingObjectReplication"),
+        .kms = takes_kms(rule), .replica_key = replica_key_of(rule), .author = author,
         .replicas = is_enabled(s3_xml_child(rule, "SourceSelectionCriteria"), "ReplicaModifications") });
     enc_free(&tags);
 }
@@ -199,6 +238,7 @@ struct drafts {
     struct meta_destination places[META_SLOT_MIRROR];
     struct enc rules[META_SLOT_MIRROR];
     uint32_t count;
+    struct slice author;
 };
 
 static enum s3_error draft_add(struct drafts *drafts, const struct meta_destination *place, const struct s3_xml_node *rule,
@@ -214,15 +254,15 @@ static enum s3_error draft_add(struct drafts *drafts, const struct meta_destinat
     }
     drafts->count += at == drafts->count;
     drafts->places[at] = *place;
-    rule_write(&drafts->rules[at], rule);
+    rule_write(&drafts->rules[at], rule, drafts->author);
     return S3_ERROR_NONE;
 }
 
 enum s3_error replication_destinations(struct arena *arena, const struct s3_xml_node *root, const struct target_list *remotes,
-                                       struct meta_replication_put *ret, struct s3_error_info *err)
+                                       struct slice author, struct meta_replication_put *ret, struct s3_error_info *err)
 {
     const struct s3_xml_node *rules[RULES_MAX];
-    struct drafts drafts = { .count = 0 };
+    struct drafts drafts = { .author = author };
     enum s3_error code = S3_ERROR_NONE;
     size_t count = 0;
     for (const struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL; rule = s3_xml_again(rule)) {

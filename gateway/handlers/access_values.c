@@ -366,6 +366,9 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     if (check->has_upload_seal && s3_name_starts(key, SSE_HEADER)) { /* whatever the request says: the part is sealed as its upload is */
         return upload_seal_value(check, key, ret);
     }
+    if (s3_name_starts(key, SSE_HEADER) && s3_value_get(&r->s3, S3_SEALED_HEADER, &value)) { /* a parcel: only a mirror's is no SSE-C */
+        return s3_name_equal(key, SSE_HEADER "-customer-algorithm") && one(r, slice_str(sse_algorithm(SSE_CUSTOMER)), ret);
+    }
     if (s3_name_starts(key, "x-amz-")) {
         char *name = arena_strndup(&r->values, key.data, key.len);
         return name != NULL && s3_value_get(&r->s3, name, &value) && one(r, value, ret);

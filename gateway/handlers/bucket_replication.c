@@ -1,13 +1,14 @@
 /*
  * The second half of PutBucketReplication (bucket_document.c), and DeleteBucketReplication.
  *
- *   ASKED (the remotes) -> PROPOSED (the document, its destinations and their readers) -> answered
+ *   ASKED (for keys of a KMS the level; the remotes) -> PROPOSED (the document, its destinations and their readers) -> answered
  *
  * No remote is called: what is wrong there `cairn replication status` tells, and nothing is lost meanwhile.
  */
 #include "gateway/handlers/operations.h"
 
 #include "gateway/events/replication_rules.h"
+#include "gateway/handlers/request_seal.h"
 
 static void decided(struct request *r)
 {
@@ -29,20 +30,35 @@ static void remotes_asked(struct request *r)
     if (request_call_failed(r, r->calls)) {
         return;
     }
+    const struct slice author = r->auth.principal->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : r->auth.access_key;
     enum errc rc = target_list_decode(r->calls->op.setting.value, &r->scratch, &remotes);
     if (rc != ERRC_OK) {
         request_fail_errc(r, rc, NULL);
-    } else if (replication_destinations(&r->scratch, r->state, &remotes, &command.replication_put, &r->err) != S3_ERROR_NONE) {
+    } else if (replication_destinations(&r->scratch, r->state, &remotes, author, &command.replication_put, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
     } else {
         (void)request_propose(r, &command, decided); /* found again as r->calls */
     }
 }
 
-void bucket_replication_put(struct request *r)
+static void remotes_ask(struct request *r)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) };
     (void)request_query(r, &query, remotes_asked); /* found again as r->calls */
+}
+
+/* Each version under a key of a KMS is opened as its rule's author, long after this request. */
+void bucket_replication_put(struct request *r)
+{
+    const struct principal *principal = r->auth.principal;
+    if (!replication_takes_kms(r->state)) {
+        remotes_ask(r);
+    } else if (principal->session != NULL || (principal->kind != PRINCIPAL_ROOT && principal->kind != PRINCIPAL_USER)) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "A rule with SseKmsEncryptedObjects decrypts with the rights of the access key that "
+                                                     "puts it: use one that is not temporary.");
+    } else {
+        request_seal_probe(r, remotes_ask);
+    }
 }
 
 void bucket_replication_delete(struct request *r)

@@ -14,6 +14,7 @@
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/operations.h"
+#include "gateway/handlers/replica_sealed.h"
 #include "gateway/handlers/request_authenticate.h"
 #include "gateway/handlers/request_end.h"
 #include "gateway/handlers/request_span.h"
@@ -135,14 +136,13 @@ static const struct handler handlers[] = {
 };
 
 /* NULL: no handler, 501. */
-static const struct handler *handler_find(enum s3_operation operation)
+static const struct handler *handler_find(const struct s3_request *request)
 {
-    for (size_t i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++) {
-        if (handlers[i].operation == operation) {
-            return &handlers[i];
-        }
+    const struct handler *found = replica_sealed_handler(request);
+    for (size_t i = 0; found == NULL && i < sizeof(handlers) / sizeof(handlers[0]); i++) {
+        found = handlers[i].operation == request->operation ? &handlers[i] : NULL;
     }
-    return NULL;
+    return found;
 }
 
 static void on_closed(struct http_request *http)
@@ -213,9 +213,9 @@ static void handler_run(struct request *r)
     if (!known || s3_http_headers_check(&r->s3, body_bytes, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (!gateway_knows_transforms(r->gateway, r->http) && reads_stored_bytes(r->s3.operation)) {
-        request_transforms_ask(r, handler_find(r->s3.operation)->start);
+        request_transforms_ask(r, handler_find(&r->s3)->start);
     } else {
-        handler_find(r->s3.operation)->start(r);
+        handler_find(&r->s3)->start(r);
     }
 }
 
@@ -306,7 +306,7 @@ static void on_no_body(void *data, struct http_request *http, const struct http_
     } else {
         ASSERT(piece->data.len > 0 || piece->is_end);
         r->body_error = piece->data.len > 0 && !is_ignored ? S3_ERROR_UNEXPECTED_CONTENT : S3_ERROR_NONE;
-        handler_start(r, handler_find(r->s3.operation));
+        handler_start(r, handler_find(&r->s3));
     }
 }
 
@@ -332,7 +332,7 @@ static void bodyless_start(struct request *r, const struct handler *handler)
 
 static void operation_start(struct request *r)
 {
-    const struct handler *handler = handler_find(r->s3.operation);
+    const struct handler *handler = handler_find(&r->s3);
     const bool is_read = slice_equal_str(r->s3.method, "GET") || slice_equal_str(r->s3.method, "HEAD");
     if (!is_read && acl_grantees_await(r, operation_start)) {
         return;
@@ -346,7 +346,7 @@ static void operation_start(struct request *r)
 
 static void authenticated(struct request *r)
 {
-    const struct handler *handler = handler_find(r->s3.operation);
+    const struct handler *handler = handler_find(&r->s3);
     if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && s3_route_is_control(&r->s3)) { /* nothing there is ever public */
         request_fail_with(r, S3_ERROR_MISSING_AUTHENTICATION_TOKEN, NULL);
         return;

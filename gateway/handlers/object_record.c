@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/replica_request.h"
+#include "gateway/s3/s3_uri.h"
 
 /* System headers that are stored, under the names that they are sent with. */
 #define STORED_HEADERS(X)                            \
@@ -67,6 +68,40 @@ enum s3_error object_record_read(struct request *r, struct object_record *ret_re
     }
     record_encode(r, &headers, ret_record);
     return S3_ERROR_NONE;
+}
+
+static bool is_stored_header(struct slice name)
+{
+#define X(text, field) slice_equal_str(name, text) ||
+    return STORED_HEADERS(X) slice_equal_str(name, REDIRECT_HEADER);
+#undef X
+}
+
+static bool is_within(struct slice text, uint8_t least, uint8_t most, uint8_t never)
+{
+    bool is = true;
+    for (size_t i = 0; i < text.len; i++) {
+        is = is && ((text.data[i] >= least && text.data[i] <= most && text.data[i] != never) || (text.data[i] == '\t' && least == ' '));
+    }
+    return is;
+}
+
+bool object_record_valid(const struct meta_body *body)
+{
+    struct meta_pair pair;
+    size_t at = 0, user_at = 0, bytes = 0, user_bytes = 0;
+    bool valid = !meta_is_envelope(body->user_metadata);
+    while (valid && meta_pairs_next(body->headers, &at, &pair)) {
+        valid = is_stored_header(pair.name) && pair.value.len > 0 && is_within(pair.value, ' ', UINT8_MAX, 0x7f);
+        bytes += pair.value.len;
+    }
+    while (valid && meta_pairs_next(body->user_metadata, &user_at, &pair)) {
+        valid = is_within(pair.name, '!', '~', ':') && s3_utf8_valid(pair.value);
+        user_bytes += pair.name.len + pair.value.len;
+    }
+    /* a copy has its source's headers and a redirect of its own */
+    return valid && at == body->headers.len && user_at == body->user_metadata.len && bytes <= 2 * S3_SYSTEM_METADATA_BYTES_MAX &&
+           user_bytes <= S3_METADATA_BYTES_MAX;
 }
 
 struct slice object_record_inherit(struct request *r, const struct object_record *own, const struct meta_body *source)

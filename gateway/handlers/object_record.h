@@ -18,6 +18,9 @@ struct object_record {
 /* Reads and checks all headers that an upload may carry; refuses what is not offered. */
 MUST_CHECK enum s3_error object_record_read(struct request *r, struct object_record *ret_record);
 
+/* Could a request have brought these headers and this metadata? Of an envelope that was sealed elsewhere nobody has seen them yet. */
+bool object_record_valid(const struct meta_body *body);
+
 /* System headers of a copy that keeps its source's: all of them but the redirect, which is the request's own. */
 struct slice object_record_inherit(struct request *r, const struct object_record *own, const struct meta_body *source);
 

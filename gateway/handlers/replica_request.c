@@ -6,6 +6,7 @@
 #include "common/base/base64.h"
 #include "gateway/handlers/operations.h"
 #include "gateway/handlers/replica_manifest.h"
+#include "gateway/keys/tag_seal.h"
 
 #define AHEAD_MS_MAX (UINT64_C(24) * 3600 * 1000) /* a later time would stand above every write to its key until then */
 
@@ -33,7 +34,7 @@ static bool may_set(struct request *r, const struct meta_attributes *in)
            ((in->hold == META_HOLD_UNSET && in->stamps[META_STAMP_HOLD] == 0) || access_may_also(r, "s3:PutObjectLegalHold"));
 }
 
-static enum s3_error manifest_take(struct request *r, struct slice bytes)
+enum s3_error replica_request_take(struct request *r, struct slice bytes)
 {
     struct replica_manifest manifest;
     struct meta_version_ref id;
@@ -56,6 +57,10 @@ static enum s3_error manifest_take(struct request *r, struct slice bytes)
         return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
                        manifest.is_mirror ? "Only root mirrors a site." : "Its tags or its lock may not be set.");
     }
+    struct slice *tags = &r->replica->replica.attributes.tags;
+    if (manifest.seals_tags && tags_close(request_store(r)->keys, request_config(r)->env, &r->scratch, tags) != ERRC_OK) {
+        return s3_fail(&r->err, S3_ERROR_SERVICE_UNAVAILABLE, "This process has no keys for tags.");
+    }
     return S3_ERROR_NONE;
 }
 
@@ -67,7 +72,7 @@ enum s3_error replica_request_read(struct request *r)
         return S3_ERROR_NONE;
     }
     uint8_t *bytes = request_zalloc(r, base64_decoded_max(text.len)); /* bounded by the head */
-    return manifest_take(r, slice_of(bytes, base64_decode((const char *)text.data, text.len, bytes, &len) ? len : 0));
+    return replica_request_take(r, slice_of(bytes, base64_decode((const char *)text.data, text.len, bytes, &len) ? len : 0));
 }
 
 static bool mirrors_use(enum s3_operation operation)
@@ -99,7 +104,7 @@ bool replica_request_mirror_mark(struct request *r)
 
 /* ---- ReplicateAttributes ---- */
 
-static void merged(struct request *r)
+void replica_request_merged(struct request *r)
 {
     const struct meta_result *result = &r->calls->op.result;
     if (request_call_failed(r, r->calls)) {
@@ -116,7 +121,7 @@ static void merged(struct request *r)
 
 static void manifest_read(struct request *r)
 {
-    if (manifest_take(r, r->body.document) != S3_ERROR_NONE) {
+    if (replica_request_take(r, r->body.document) != S3_ERROR_NONE) {
         request_fail(r);
         return;
     }
@@ -125,7 +130,7 @@ static void manifest_read(struct request *r)
         .version = { .seq = r->replica->replica.alias, .nonce = r->replica->replica.nonce },
         .parts = META_SET_TAGS | META_SET_ACL | META_SET_RETENTION | META_SET_HOLD,
         .bypass = r->replica->is_mirror || access_may_also(r, "s3:BypassGovernanceRetention") } };
-    (void)request_propose(r, &command, merged); /* found again as r->calls */
+    (void)request_propose(r, &command, replica_request_merged); /* found again as r->calls */
 }
 
 void replica_attributes_put(struct request *r)

@@ -16,6 +16,9 @@ struct replica_request {
 
 /* After the operation was allowed. Sets r->replica where there is a manifest. InvalidArgument, AccessDenied. */
 MUST_CHECK enum s3_error replica_request_read(struct request *r);
+MUST_CHECK enum s3_error replica_request_take(struct request *r, struct slice manifest); /* likewise, of one that came in the body */
+/* Answers ReplicateAttributes, whose command was the newest call. */
+void replica_request_merged(struct request *r);
 /*
  * Is it root's, with S3_MIRROR_HEADER? Then its commands are marked as a mirror's, which only a stand-by takes: so no policy need judge
  * it a second time, that the first site's client has passed.

@@ -3,6 +3,8 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/access/policy_value.h"
+#include "gateway/handlers/object_record.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/keys/envelope.h"
 #include "gateway/keys/tag_seal.h"
 
@@ -136,7 +138,11 @@ static struct key_task *task_prepare(struct request *r, struct request_seal *sea
 
 static struct key_choice choice_of(const struct request *r, const struct s3_encryption *asked)
 {
-    struct key_choice choice = key_choose(request_store(r)->keys, asked, &r->access.documents->encryption);
+    /* What a mirror brings plain is so at the first site, whatever the bucket's default has become since. */
+    const struct key_service *service = request_store(r)->keys;
+    const bool stays_plain = r->replica != NULL && r->replica->is_mirror;
+    struct key_choice choice = stays_plain ? (struct key_choice){ .mode = service != NULL && service->seals_all ? SSE_S3 : SSE_NONE }
+                                           : key_choose(service, asked, &r->access.documents->encryption);
     choice.owner = r->bucket.owner;
     choice.bucket = r->s3.bucket;
     choice.key = r->s3.key;
@@ -220,7 +226,8 @@ const struct object_seal *request_seal_of(const struct request_seal *seal)
 
 bool request_seal_unpack(struct request *r, struct request_seal *seal, struct meta_object_reply *reply)
 {
-    const bool opens = seal->wrap.mode == SSE_NONE || envelope_open(&seal->work->task.seal, &r->scratch, reply) == ERRC_OK;
+    const bool opens = seal->wrap.mode == SSE_NONE || (envelope_open(&seal->work->task.seal, &r->scratch, reply) == ERRC_OK &&
+                                                       (seal->wrap.mode != SSE_CUSTOMER || object_record_valid(&reply->body)));
     if (!opens) {
         request_seal_fail_damaged(r);
     }

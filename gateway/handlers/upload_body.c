@@ -397,10 +397,11 @@ static enum s3_error input_decode(struct request *r)
 }
 
 /* False: the writer is full and will call. */
-static bool payload_push(struct upload_body *body)
+static bool payload_push(struct request *r)
 {
+    struct upload_body *body = &r->body;
     if (body->payload.len > 0) {
-        size_t taken = object_writer_push(body->writer, body->payload);
+        size_t taken = body->sink != NULL ? body->sink(r, body->payload) : object_writer_push(body->writer, body->payload);
         body->payload = slice_skip(body->payload, taken);
     }
     return body->payload.len == 0;
@@ -440,11 +441,11 @@ static void body_pump(struct request *r)
 {
     struct upload_body *body = &r->body;
     for (;;) {
-        if (!payload_push(body)) {
+        if (!payload_push(r)) {
             body->waiting = true;
             return;
         }
-        if (body->input.len == 0 && body->unpaid.len == 0) {
+        if (body->sink_is_over || (body->input.len == 0 && body->unpaid.len == 0)) {
             break;
         }
         if (body->input.len == 0 && !input_take(r)) {
@@ -455,7 +456,7 @@ static void body_pump(struct request *r)
             return;
         }
     }
-    if (body->writer != NULL && object_writer_status(body->writer) != ERRC_OK) {
+    if (body->sink_is_over || (body->writer != NULL && object_writer_status(body->writer) != ERRC_OK)) {
         body_finish(r); /* no use in reading on: the handler asks the writer why */
         return;
     }
@@ -513,7 +514,7 @@ static uint32_t document_ms(const struct upload_body *body)
 void upload_body_run(struct request *r, struct object_writer *writer, void (*next)(struct request *r))
 {
     struct upload_body *body = &r->body;
-    ASSERT(body->is_document == (writer == NULL));
+    ASSERT(body->is_document == (writer == NULL && body->sink == NULL));
     body->writer = writer;
     body->next = next;
     body->budget = body->is_document ? &r->gateway->documents[r->auth.principal->kind == PRINCIPAL_ANONYMOUS] : NULL;

@@ -51,6 +51,8 @@ struct upload_body {
     struct s3_checksum_request wanted;
     enum checksum_kind kind;            /* computed while the body runs; NONE for documents without one */
     enum checksum_kind also_kind;       /* set by the handler before run: computed besides `kind`; NONE: no */
+    size_t (*sink)(struct request *r, struct slice bytes); /* likewise: gets the bytes in a writer's place, as object_writer_push() */
+    bool sink_is_over;                  /* set by that: nothing more is read or compared */
 
     /* after run without an error */
     uint64_t seen_bytes;

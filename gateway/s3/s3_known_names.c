@@ -161,6 +161,10 @@ static bool is_own(enum s3_operation operation, struct slice name)
                          operation == S3_OPERATION_GET_BUCKET_VERSIONING;
     bool is_of_upload = operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD || operation == S3_OPERATION_UPLOAD_PART ||
                         operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD;
+    if (s3_name_equal(name, S3_SEALED_HEADER)) {
+        return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_CREATE_MULTIPART_UPLOAD ||
+               operation == S3_OPERATION_UPLOAD_PART || operation == S3_OPERATION_REPLICATE_ATTRIBUTES;
+    }
     return s3_name_equal(name, S3_MIRROR_HEADER) ? takes_replica || is_of_upload : takes_replica && s3_name_equal(name, S3_REPLICA_HEADER);
 }
 

@@ -22,6 +22,7 @@
 
 /* Of PutObject, CompleteMultipartUpload and DeleteObject between Cairns: docs/formats/replication.md. */
 #define S3_REPLICA_HEADER "x-amz-cairn-replica"
+#define S3_SEALED_HEADER "x-amz-cairn-sealed" /* its body is a sealed parcel: docs/formats/replication.md */
 #define S3_MIRROR_HEADER "x-amz-cairn-mirror" /* of every request for a stand-by: docs/formats/sites.md */
 
 enum s3_resource {

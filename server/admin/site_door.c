@@ -42,7 +42,7 @@ static unsigned emptiness_check(struct server *server, struct error *e)
         status = site_items_read(server, &(struct site_place){ .scope = scope }, &items, e);
         if (status == 200 && items.count > 0) {
             status = server_fail(e, 409, scope == SITE_BUCKETS ? "it has buckets: a stand-by begins empty"
-                                                               : "it has users, groups or policies: a stand-by begins empty");
+                                                               : "it has users, groups or policies, or keys: a stand-by begins empty");
         }
         site_items_end(&items);
     }

@@ -9,6 +9,9 @@
 #include "server/json_set.h"
 #include "server/replication/replicator.h"
 #include "server/server.h"
+#include "server/users/users_directory.h"
+
+#define AUTHOR_TRIES 8 /* his key, his user, his groups and his policies may each have to be read */
 
 struct server_journal {
     struct server *server;
@@ -46,6 +49,50 @@ static unsigned leaders_level(void *data)
     return voter_leads_since(data, 0) ? voter_level(data) : 0;
 }
 
+static void on_refreshed(void *data, enum errc status)
+{
+    waiter_wake(data, status);
+}
+
+struct directory_look {
+    const struct server *server;
+    struct users_directory *directory; /* NULL: the process is still starting */
+};
+
+static void directory_look_there(void *data)
+{
+    struct directory_look *look = data;
+    look->directory = look->server->identities;
+}
+
+static enum errc rules_author_find(void *data, struct slice access_key, struct principal **ret_principal)
+{
+    struct server *server = data;
+    struct directory_look look = { .server = server };
+    wait_run(server->completions, directory_look_there, &look);
+    const struct auth_identities identities = users_directory_identities(look.directory);
+    enum errc rc = look.directory != NULL ? ERRC_OK : ERRC_UNAVAILABLE;
+    *ret_principal = access_key.len == 0 ? principal_ref(server->root) : NULL;
+    for (unsigned tries = 0; *ret_principal == NULL && rc == ERRC_OK && tries < AUTHOR_TRIES; tries++) {
+        struct auth_identity identity = { .refusal = S3_ERROR_SLOW_DOWN };
+        struct waiter waiter;
+        if (users_directory_is_current(identities.data)) {
+            identity.refusal = S3_ERROR_NONE;
+            *ret_principal = identities.find(identities.data, access_key, &identity) ? identity.principal : NULL;
+            mem_wipe(identity.secret, sizeof(identity.secret));
+        }
+        if (*ret_principal == NULL && identity.refusal != S3_ERROR_SLOW_DOWN) {
+            return ERRC_NOT_FOUND;
+        }
+        if (*ret_principal == NULL) {
+            waiter_init(&waiter);
+            users_directory_refresh(identities.data, on_refreshed, &waiter);
+            rc = waiter_wait(&waiter);
+        }
+    }
+    return *ret_principal != NULL ? ERRC_OK : ERRC_UNAVAILABLE;
+}
+
 static void start_there(void *data)
 {
     struct server_journal *journal = data;
@@ -63,6 +110,7 @@ static void start_there(void *data)
         journal->remotes_shop.cipher = journal->cipher;
         journal->remotes_shop.trade = &replicator_trade;
         journal->remotes_shop.mirror_check = journal->mirror_check;
+        journal->remotes_shop.author_find = rules_author_find;
         journal->remotes_shop.mirror_data = server;
         journal->replication = journal_delivery_start(&journal->remotes_shop);
         journal->delivery = journal_delivery_start(&journal->shop);

@@ -6,6 +6,8 @@
 #include "gateway/handlers/replica_manifest.h"
 #include "gateway/s3/s3_operations.h"
 #include "server/replication/lane.h"
+#include "server/replication/parcel_call.h"
+#include "server/replication/version_key.h"
 
 #define HEADER_TAGS_BYTES_MAX 2048   /* more of tags and ACL follow in a request of their own */
 #define BLIND_BYTES_MAX (1u << 20)   /* a new version up to this size is sent without asking whether it is there */
@@ -19,7 +21,8 @@ static struct replica_manifest manifest_of(const struct lane *lane)
     struct replica_manifest manifest = {
         .is_mirror = is_mirror, .null_version = is_mirror && row->null_version, .mtime_ms = row->mtime_ms,
         .origin = row->replication.alias != 0 ? row->replication.origin : shop->origin + lane->errand->bucket_id, .etag = row->etag,
-        .owner = is_mirror ? row->owner : SLICE_EMPTY, .attributes = version->attributes };
+        .owner = is_mirror ? row->owner : SLICE_EMPTY, .attributes = version->attributes,
+        .seals_tags = is_mirror && lane->had_sealed_tags };
     version_id_encode(shop->cipher, meta_row_public_seq(row), row->nonce, false, manifest.id);
     if (!is_mirror) {
         manifest.attributes.acl = SLICE_EMPTY;
@@ -56,6 +59,29 @@ static void commit_write(struct lane *lane, struct s3_call *call)
     manifest_header(call, manifest_of(lane));
 }
 
+/* A stand-by hears of the wrap with the attributes, once it may have changed: metadata/machine/apply_rewrap.c. */
+static enum reason offer_run(struct lane *lane, struct s3_call *call, struct slice manifest)
+{
+    const struct meta_object_reply *version = lane_version(lane);
+    if (lane->errand->slot != META_SLOT_MIRROR || !meta_is_envelope(version->body.user_metadata) ||
+        version->attributes.stamps[META_STAMP_ACL] == 0) {
+        call->body = manifest;
+        return lane_call(lane, call);
+    }
+    struct version_key key = { .seal = NULL };
+    struct enc envelope = ENC_INIT;
+    enum reason reason = version_key_get(lane, NULL, &key);
+    if (reason == REASON_NONE) {
+        meta_envelope_append(&envelope, &(struct meta_envelope){ .wrap = key.wrap.bytes });
+        reason = parcel_call_run(
+            call, (struct parcel_label){ .envelope = enc_slice(&envelope), .keys = enc_slice(&key.box), .manifest = manifest },
+            &(struct source_stream){ .lane = lane });
+    }
+    enc_free(&envelope);
+    version_key_end(&key);
+    return reason;
+}
+
 /* The header makes a Cairn that does not know the parameter refuse. */
 static enum reason offer(struct lane *lane, struct sending *sending)
 {
@@ -66,8 +92,7 @@ static enum reason offer(struct lane *lane, struct sending *sending)
     lane_call_init(lane, &call, "PUT");
     s3_call_param(&call, "replica", SLICE_EMPTY);
     s3_call_header(&call, S3_REPLICA_HEADER, slice_str("1"));
-    call.body = enc_slice(&bytes);
-    enum reason reason = lane_call(lane, &call);
+    enum reason reason = offer_run(lane, &call, enc_slice(&bytes));
     sending->is_there = reason == REASON_NONE;
     reason = slice_equal_str(s3_call_answer_text(&call, "Code"), "NoSuchVersion") ? REASON_NONE : reason;
     s3_call_end(&call);
@@ -91,7 +116,7 @@ static enum reason marker_send(struct lane *lane, struct sending *sending)
 enum reason cairn_partner_send(struct lane *lane, struct sending *sending)
 {
     const struct meta_object_reply *version = lane_version(lane);
-    struct transfer transfer = { .commit = commit_write, .storage_class = sending->rule->storage_class };
+    struct transfer transfer = { .commit = commit_write, .rule = sending->rule };
     if (version->row.delete_marker) {
         return sending->may_make ? marker_send(lane, sending) : REASON_NONE;
     }

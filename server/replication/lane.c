@@ -265,7 +265,8 @@ static enum reason current_restore(struct lane *lane, const struct batch *batch,
 
 static bool must_wait(const struct lane *lane, const struct item *item, enum reason reason)
 {
-    bool may_be_its_own = !item->is_delete && (reason == REASON_BUSY || reason == REASON_SOURCE || reason == REASON_AWAY) && item->has_mark;
+    bool may_be_its_own = !item->is_delete && (reason == REASON_BUSY || reason == REASON_SOURCE || reason == REASON_AWAY) &&
+                          item->has_mark && !lane->awaits_keys;
     return reason != REASON_NONE &&
            (atomic_load(&lane->partner->stops) || (reason_waits(reason) && (lane->errand->is_patient || !may_be_its_own)));
 }
@@ -284,7 +285,7 @@ enum reason lane_work(struct lane *lane, struct batch *batch)
     lane->key = batch->key;
     for (size_t i = 0; i < batch->count && reason == REASON_NONE; i++) {
         struct item *item = &batch->items[i];
-        lane->has_made = lane->has_found_top = false;
+        lane->has_made = lane->has_found_top = lane->awaits_keys = false;
         reason = item->is_delete ? delete_work(lane, item) : version_work(lane, batch, item);
         top = lane->has_made || (lane->has_found_top && (top == NULL || !top->was_sent)) ? item : top;
         if (must_wait(lane, item, reason)) {

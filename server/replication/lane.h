@@ -70,6 +70,7 @@ struct lane {
     struct far_versions *far;       /* plain_partner.c's, of this key */
     bool has_made;                  /* the last version that it worked on is a new one there */
     bool has_found_top;             /* or it was the current one there when the key was listed */
+    bool awaits_keys;               /* it has failed for a key service that is away, which is no fault of that version */
     char problem[ERROR_TEXT_BYTES];
     char passed_problem[ERROR_TEXT_BYTES]; /* of the last item that was passed over */
 };
@@ -97,7 +98,7 @@ enum reason lane_probe(struct lane *lane, bool *ret_is_cairn);
 struct transfer {
     void (*head)(struct lane *lane, struct s3_call *call);   /* adds headers to PutObject or CreateMultipartUpload; may be NULL */
     void (*commit)(struct lane *lane, struct s3_call *call); /* likewise to PutObject or CompleteMultipartUpload */
-    struct slice storage_class;                              /* empty: the version's, where the other side knows that */
+    const struct meta_replication_rule *rule;                /* without a class: the version's, where the other side knows that */
     bool is_there;                                           /* set: the other side has answered that it has the version */
     bool is_gone;                                            /* set: the version was deleted or replaced before it was read */
 };

@@ -310,7 +310,7 @@ enum reason plain_partner_send(struct lane *lane, struct sending *sending)
 {
     const struct meta_row *row = &lane_version(lane)->row;
     const struct meta_version_ref version = { .seq = meta_row_public_seq(row), .nonce = row->nonce };
-    struct transfer transfer = { .head = head_write, .storage_class = sending->rule->storage_class };
+    struct transfer transfer = { .head = head_write, .rule = sending->rule };
     enum reason reason = REASON_NONE;
     struct far_version *far = NULL;
     if (row->delete_marker) {

@@ -1,7 +1,7 @@
 #include "server/replication/source_stream.h"
 
 #include "common/base/list.h"
-#include "gateway/data/object_reader.h"
+#include "common/base/mem.h"
 
 #include <time.h>
 
@@ -45,14 +45,16 @@ static void next_run(struct task *task)
 {
     struct source_stream *stream = container_of(task, struct source_stream, task);
     const struct journal_shop *shop = stream->lane->partner->shop;
-    const struct meta_object_reply *reply = &stream->call.op.object;
-    const struct meta_query more = range_query(stream, META_QRY_EXTENTS);
     buffer_drop(stream);
     if (stream->reader == NULL) {
-        stream->reader = object_reader_open(shop->store, &(struct object_reader_params){
-            .executor = shop->caller.executor, .first = stream->at, .length = stream->end - stream->at, .session = stream->pin.session,
-            .index = reply->index, .extent_count = reply->extent_count, .extents = reply->extents, .extents_until = reply->extents_until,
-            .more = &more, .on_ready = pull, .data = stream });
+        struct object_reader_params params = stream->source;
+        params.executor = shop->caller.executor;
+        params.first = stream->at;
+        params.length = stream->end - stream->at;
+        params.session = stream->pin.session;
+        params.on_ready = pull;
+        params.data = stream;
+        stream->reader = object_reader_open(shop->store, &params);
     }
     pull(stream);
 }
@@ -76,21 +78,90 @@ static void next_wait(struct source_stream *stream)
     }
 }
 
+/* False: it has failed. */
+static bool range_ask(struct source_stream *stream)
+{
+    const struct meta_query query = range_query(stream, META_QRY_OBJECT);
+    stream->reason = lane_ask(stream->lane, &stream->call, &query);
+    stream->is_gone = stream->reason == REASON_NONE && stream->call.op.object.outcome != META_OK;
+    return stream->reason == REASON_NONE && !stream->is_gone;
+}
+
+static void inline_hold(struct source_stream *stream, struct slice bytes)
+{
+    uint8_t *text = stream->seal != NULL ? arena_alloc(&stream->call.arena, bytes.len) : NULL; /* INLINE_BYTES_MAX */
+    if (stream->seal == NULL || small_seal_open(stream->seal, bytes, text)) {
+        stream->held = stream->seal != NULL ? slice_of(text, bytes.len) : bytes;
+    } else {
+        stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "it cannot be read: sealed bytes do not open");
+    }
+}
+
 /* A range is within one part, whose bytes are inline or in extents. */
 static void begin(struct source_stream *stream)
 {
     struct session *session = stream->lane->partner->shop->store->session;
-    const struct meta_query query = range_query(stream, META_QRY_OBJECT);
+    const struct meta_query more = range_query(stream, META_QRY_EXTENTS);
     const struct meta_object_reply *reply = &stream->call.op.object;
     session_read_begin(session, &stream->pin);
-    stream->reason = lane_ask(stream->lane, &stream->call, &query);
-    stream->is_gone = stream->reason == REASON_NONE && reply->outcome != META_OK;
-    if (stream->reason == REASON_NONE && !stream->is_gone && reply->extent_count > 0) {
+    const bool is_there = range_ask(stream);
+    if (is_there && reply->extent_count > 0) {
+        stream->source = (struct object_reader_params){ .index = reply->index,
+                                                        .extent_count = reply->extent_count,
+                                                        .extents = reply->extents,
+                                                        .extents_until = reply->extents_until,
+                                                        .more = &more,
+                                                        .seal = stream->seal };
         next_wait(stream);
-    } else if (stream->reason == REASON_NONE) {
-        stream->held = reply->inline_bytes;
+    } else if (is_there) {
+        inline_hold(stream, reply->inline_bytes);
     }
     session_read_end(session, &stream->pin);
+}
+
+/* *ret_stored: how to read them, behind what stream->source has so far. */
+static struct parcel_piece piece_of(const struct source_stream *stream, const struct meta_data_extent *ref,
+                                    struct meta_data_extent *ret_stored)
+{
+    const bool is_sealed = ref->extent.transform.kind == TRANSFORM_SEALED;
+    struct parcel_piece piece = { .offset = is_sealed ? ref->offset % SEALED_TEXT_BYTES : 0, .length = ref->length, .key = ref->key };
+    *ret_stored = is_sealed ? sealed_units_of(ref, &piece.transform) : *ref;
+    ret_stored->object_offset = stream->source.extents_until;
+    piece.stored_bytes = ret_stored->length;
+    return piece;
+}
+
+uint32_t source_stream_begin_stored(struct source_stream *stream, struct parcel_piece ret_pieces[EXTENT_REFS_MAX])
+{
+    struct session *session = stream->lane->partner->shop->store->session;
+    const struct meta_object_reply *reply = &stream->call.op.object;
+    struct object_reader_params *source = &stream->source;
+    struct meta_data_extent *stored = mem_alloc(EXTENT_REFS_MAX * sizeof(*stored));
+    session_read_begin(session, &stream->pin);
+    for (; stream->at < stream->end && range_ask(stream); stream->at = reply->extents_until) {
+        if (reply->extents_until <= stream->at || reply->extent_count > EXTENT_REFS_MAX - source->extent_count) {
+            stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "its references do not fit its size");
+            break;
+        }
+        source->index = source->extent_count == 0 ? reply->index : source->index;
+        for (uint32_t i = 0; i < reply->extent_count; i++, source->extent_count++) {
+            ret_pieces[source->extent_count] = piece_of(stream, &reply->extents[i], &stored[source->extent_count]);
+            source->extents_until += stored[source->extent_count].length;
+        }
+        stream->held = reply->inline_bytes;
+    }
+    const bool is_inline = stream->held.len > 0, is_whole = stream->at >= stream->end;
+    stream->at = 0;
+    stream->end = is_inline ? stream->held.len : source->extents_until;
+    source->extents = stored;
+    if (is_inline) {
+        ret_pieces[0] = (struct parcel_piece){ .stored_bytes = stream->end, .length = stream->end };
+    } else if (is_whole && stream->end > 0) {
+        next_wait(stream);
+    }
+    session_read_end(session, &stream->pin);
+    mem_free(stored);
+    return is_inline ? 1 : source->extent_count;
 }
 
 /* Returns how many may go now. All lanes of a remote take their times from one line. */

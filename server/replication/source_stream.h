@@ -6,17 +6,21 @@
 #ifndef SERVER_REPLICATION_SOURCE_STREAM_H
 #define SERVER_REPLICATION_SOURCE_STREAM_H
 
+#include "gateway/data/object_reader.h"
+#include "gateway/handlers/replica_parcel.h"
 #include "server/replication/lane.h"
 #include "server/wait.h"
 
-/* The caller sets the first three, and zeroes the rest. */
+/* The caller sets the first four, and zeroes the rest. */
 struct source_stream {
     struct lane *lane;
     uint64_t at, end;             /* in lane_version() */
+    const struct object_seal *seal; /* NULL: it is not to be opened */
     enum reason reason;           /* why it has failed */
     bool is_gone;                 /* likewise: the version was deleted */
 
     struct job_call call;
+    struct object_reader_params source; /* where its bytes are */
     struct session_read pin;
     struct object_reader *reader;
     struct slice held;
@@ -25,6 +29,8 @@ struct source_stream {
     struct waiter waiter;
 };
 
+/* Before the first read: the bytes come as they are stored, those of so many pieces, and at and end count these. */
+uint32_t source_stream_begin_stored(struct source_stream *stream, struct parcel_piece ret_pieces[EXTENT_REFS_MAX]);
 size_t source_stream_read(void *stream, uint8_t *bytes, size_t most); /* as s3_call.read */
 void source_stream_close(struct source_stream *stream);
 

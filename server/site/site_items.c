@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #define PAGE_ROWS 1000
+#define KMS_RECORDS "kms-" /* docs/formats/keys.md */
 #define BLOCK_SETTING_BYTES (sizeof(META_SETTING_BLOCKS) + CANONICAL_ID_BYTES)
 /* The others name targets and remotes of their own site, or have a site write objects of its own. */
 #define KINDS_MIRRORED ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC))
@@ -131,6 +132,18 @@ static unsigned index_ensure(struct server *server, bool *ret_is, struct error *
     return status;
 }
 
+static unsigned kms_level_check(struct server *server, struct slice name, struct error *e)
+{
+    unsigned level = 0;
+    if (!slice_starts(name, slice_str(KMS_RECORDS))) {
+        return 200;
+    }
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the stand-by: upgrade all of it");
+}
+
 static unsigned identity_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
@@ -140,7 +153,8 @@ static unsigned identity_take(struct server *server, struct slice name, const st
     if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
         return refuse(e, "the record", name, "cannot be read at the first site: delete it and make it anew");
     }
-    unsigned status = index_ensure(server, &is_indexed, e);
+    unsigned status = kms_level_check(server, name, e);
+    status = status == 200 ? index_ensure(server, &is_indexed, e) : status;
     if (status != 200) {
         return status;
     }

@@ -1,5 +1,6 @@
-/* What replication parses: rates by the hour, its progress, and the manifests of other clusters. */
+/* What replication parses: rates by the hour, its progress, and the manifests and parcels of other clusters. */
 #include "gateway/handlers/replica_manifest.h"
+#include "gateway/handlers/replica_parcel.h"
 #include "server/replication/progress.h"
 #include "server/replication/remote_config.h"
 #include "tests/lib/machine_fixture.h"
@@ -61,8 +62,46 @@ static void manifests_and_progress_bear_damage(void **state)
     enc_free(&again);
 }
 
+/* Whatever is taken can be written as an extent, and read by its reference. */
+static void labels_of_parcels_bear_damage(void **state)
+{
+    static struct parcel_piece room[EXTENT_REFS_MAX];
+    struct parcel_piece pieces[] = {
+        { { .kind = TRANSFORM_SEALED }, .stored_bytes = 2 * SEALED_UNIT_BYTES, .offset = 7, .length = SEALED_TEXT_BYTES, .key.given = true },
+        { { .kind = TRANSFORM_SEALED }, .stored_bytes = SEALED_TAG_BYTES + 1, .length = 1 } };
+    const struct parcel_label label = { .envelope = slice_of("\x80\0\1wc", 5), .count = 2, .pieces = pieces };
+    struct enc bytes = ENC_INIT, again = ENC_INIT;
+    uint64_t seed = 25;
+    unsigned taken = 0;
+    (void)state;
+    for (unsigned round = 0; round < 20000; round++) {
+        struct parcel_label read;
+        enc_reset(&bytes);
+        enc_reset(&again);
+        parcel_label_encode(&bytes, &label);
+        bytes.data[fixture_random(&seed) % bytes.len] ^= round == 0 ? 0 : (uint8_t)fixture_random(&seed);
+        bytes.len -= round > 0 && fixture_random(&seed) % 8 == 0 ? fixture_random(&seed) % bytes.len : 0;
+        if (parcel_label_decode(enc_slice(&bytes), room, &read)) {
+            parcel_label_encode(&again, &read);
+            assert_true(slice_equal(enc_slice(&again), enc_slice(&bytes)));
+            for (const struct parcel_piece *piece = room; piece < room + read.count; piece++) {
+                const uint64_t logical_bytes = sealed_logical_bytes(piece->stored_bytes);
+                assert_true(piece->transform.kind == TRANSFORM_SEALED && piece->stored_bytes <= EXTENT_BYTES_MAX);
+                assert_int_equal(sealed_stored_bytes(logical_bytes), piece->stored_bytes);
+                assert_true(piece->length > 0 && piece->offset + piece->length <= logical_bytes);
+            }
+            taken++;
+        }
+        assert_true(taken > 0);
+    }
+    assert_true(taken < 18000);
+    enc_free(&bytes);
+    enc_free(&again);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(rates_go_by_the_hour), cmocka_unit_test(manifests_and_progress_bear_damage) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(rates_go_by_the_hour), cmocka_unit_test(manifests_and_progress_bear_damage),
+                                        cmocka_unit_test(labels_of_parcels_bear_damage) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
