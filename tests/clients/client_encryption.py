@@ -40,9 +40,8 @@ def awscli(server, arn):
         execute(["/usr/bin/aws", "--endpoint-url", server.url, "s3", "cp", "--only-show-errors", *words], env, cwd=server.base)
 
     cp("big", "s3://aws/s3", "--sse")
-    cp("big", "s3://aws/c", "--sse-c", "--sse-c-key", KEY)
-    cp("s3://aws/c", "s3://aws/kms", "--sse-c-copy-source", "--sse-c-copy-source-key", KEY, "--sse", "aws:kms", "--sse-kms-key-id", arn,
-       "--copy-props", "none")  # for the others it would ask the source without its key
+    cp("big", "s3://aws/c", "--sse-c", "--sse-c-key", KEY)  # no copy: it would send this key with its HEAD of the source, a 400
+    cp("s3://aws/c", "s3://aws/kms", "--sse-c-copy-source", "--sse-c-copy-source-key", KEY, "--sse", "aws:kms", "--sse-kms-key-id", arn)
     cp("s3://aws/c", "aws.back", "--sse-c", "--sse-c-key", KEY)
     execute(["cmp", "big", "aws.back"], env, cwd=server.base)
     for key, *mode in ("s3", "AES256"), ("c", "SSE-C"), ("kms", "aws:kms", arn):

@@ -23,9 +23,9 @@ def by_default(world, bucket, **named):
     world.s3.put_bucket_encryption(Bucket=bucket, ServerSideEncryptionConfiguration={"Rules": [rule]})
 
 
-def update(world, path, arn):
+def update(world, path, arn, more=""):
     body = f"<ObjectEncryption><SSE-KMS><KMSKeyArn>{arn}</KMSKeyArn></SSE-KMS></ObjectEncryption>".encode()
-    return world.raw.request("PUT", path, "encryption=", body, {"content-md5": md5_base64(body)})
+    return world.raw.request("PUT", path, "encryption=" + more, body, {"content-md5": md5_base64(body)})
 
 
 @case("PutObject", "AES256 is named by PUT, HEAD and GET; the ETag is the MD5", GUIDE)
@@ -125,6 +125,30 @@ def sealed_pages(world):
         true((status, headers["content-type"], text) == wanted, f"{path}: {status} {headers}")
     status, headers, _ = fetch(world, bucket, "/old")
     equal((status, headers.get("location")), (301, "https://example.org/new"), "redirect")
+
+
+@case("PutObject", "aws:kms answers with the ARN of the key that an alias or id names; an unknown one is 400 KMS.NotFoundException",
+      "userguide/specifying-kms-encryption")
+def kms_key_by_any_name(world):
+    bucket = world.bucket()
+    key = world.server.cli("kms", "key", "create", f"alias/{bucket}")
+    asked = {"Bucket": bucket, "Key": "k", "Body": b"x", "ServerSideEncryption": "aws:kms"}
+    for name in f"alias/{bucket}", key["id"], key["arn"]:
+        equal(world.s3.put_object(**asked, SSEKMSKeyId=name)["SSEKMSKeyId"], key["arn"], name)
+    refused("KMS.NotFoundException", 400, world.s3.put_object, **asked, SSEKMSKeyId=NO_KEY)
+
+
+@case("UpdateObjectEncryption", "SSE-S3 becomes SSE-KMS, of the version that is named; bytes, ETag and time stay", UPDATE)
+def update_of_a_version(world):
+    bucket, arn = world.bucket(versioning="Enabled"), world.server.cli("kms", "key", "create")["arn"]
+    old, _ = (world.s3.put_object(Bucket=bucket, Key="k", Body=body, ServerSideEncryption="AES256")["VersionId"] for body in (b"1", b"2"))
+    before = world.raw.request("GET", f"/{bucket}/k", f"versionId={old}")
+    answered(update(world, f"/{bucket}/k", arn, f"&versionId={old}"), 200)
+    after = world.raw.request("GET", f"/{bucket}/k", f"versionId={old}")
+    equal((after.body, after.headers[SSE], after.headers[f"{SSE}-aws-kms-key-id"]), (b"1", "aws:kms", arn), "that version")
+    for name in "etag", "last-modified":
+        equal(after.headers[name], before.headers[name], name)
+    equal(world.raw.get(bucket, "k").headers[SSE], "AES256", "the current one")
 
 
 @case("UpdateObjectEncryption", "an object that is not encrypted is 400 InvalidRequest; one that is not there 404 NoSuchKey", UPDATE)
