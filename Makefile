@@ -9,7 +9,7 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -102,6 +102,11 @@ federation-test: install build ## keys by Keycloak and by a service account of K
 	@tools/install.sh federation
 	@tests/iam/federation.py
 	@tests/iam/real_providers.py
+
+kms-test: install build ## the KMS in a cluster, at a stand-by and with OpenTofu; a real Vault (fetches 500 MB)
+	@tools/install.sh kms
+	@tests/encryption/kms.py
+	@tests/encryption/vault.py
 
 code-test: install build ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)
 	@tools/install.sh code

@@ -91,6 +91,7 @@ clusters() {
     suite partners tests/encryption/partners.py --fast
     suite encryption-jobs tests/encryption/jobs.py
     suite master_key tests/encryption/master_key.py --fast
+    suite kms tests/encryption/kms.py --fast
     suite federation tests/iam/federation.py --fast
     suite iam tests/iam/iam.py
     suite roles tests/iam/roles.py

@@ -198,7 +198,7 @@ static bool remove_decide(struct kms_change *change)
     *edit->ret_json = service_json(change->json);
     return (change->before != NULL || absence_tell(edit->name, change->fault)) &&
            kms_store_walk(kms_of(edit->query->server)->store, KMS_KEY_RECORDS, NULL, user_see, edit, change->fault) &&
-           (edit->count == 0 || kms_fail(change->fault, KMS_EXISTS, "%zu keys need this service until they are destroyed: see 'cairn kms key list'",
+           (edit->count == 0 || kms_fail(change->fault, KMS_EXISTS, "keys need this service until they are destroyed (%zu): see 'cairn kms key list'",
                                          edit->count));
 }
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #define ALIASES_OF_KEY_MAX 50
-#define ALIASES_MAX 20000
+#define ALIASES_MAX 10000 /* of one account */
 #define ARN_BYTES 400
 
 enum alias_step { ALIAS_CREATE, ALIAS_UPDATE, ALIAS_DELETE };
@@ -14,7 +14,7 @@ struct alias_edit {
     struct kms_request *request;
     enum alias_step step;
     const char *alias; /* with "alias/" */
-    size_t all, of_key;
+    size_t of_account, of_key;
 };
 
 /* In the region of its key. */
@@ -72,7 +72,7 @@ static bool alias_decide(struct kms_change *change)
 static bool alias_count(void *data, struct kms_record *alias)
 {
     struct alias_edit *edit = data;
-    edit->all++;
+    edit->of_account += strcmp(kms_text(alias->json, "account"), edit->request->account) == 0;
     edit->of_key += strcmp(kms_text(alias->json, "key"), kms_text(edit->request->target.key->json, "id")) == 0;
     return true;
 }
@@ -90,8 +90,8 @@ static bool target_check(struct alias_edit *edit)
     }
     return (!kms_key_is(key, KEY_STATE_PENDING) || kms_key_usable(key, &request->fault)) &&
            kms_store_walk(request->kms->store, KMS_ALIAS_RECORDS, NULL, alias_count, edit, &request->fault) &&
-           ((edit->of_key < ALIASES_OF_KEY_MAX && (edit->all < ALIASES_MAX || edit->step == ALIAS_UPDATE)) ||
-            kms_fail(&request->fault, KMS_TOO_MANY, "A key has %d aliases at most, and all keys have %d.", ALIASES_OF_KEY_MAX, ALIASES_MAX));
+           ((edit->of_key < ALIASES_OF_KEY_MAX && (edit->of_account < ALIASES_MAX || edit->step == ALIAS_UPDATE)) ||
+            kms_fail(&request->fault, KMS_TOO_MANY, "A key has %d aliases at most, and an account %d.", ALIASES_OF_KEY_MAX, ALIASES_MAX));
 }
 
 static bool alias_change(struct kms_request *request, enum alias_step step)

@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#define KEYS_MAX 10000
-#define KEYS_OF_ACCOUNT_MAX 1000 /* but for root's */
+#define KEYS_MAX 10000           /* of root's account, and of all others together; default keys do not count */
+#define KEYS_OF_TENANT_MAX 1000
 #define DESCRIPTION_BYTES_MAX 8192
 #define TAGS_MAX 50
 #define TAG_KEY_BYTES_MAX 128
@@ -105,23 +105,28 @@ static bool description_take(struct kms_request *request, json_t *key)
 
 struct count {
     const char *account;
-    size_t all, own;
+    size_t own, of_tenants;
 };
 
 static bool key_count(void *data, struct kms_record *key)
 {
     struct count *count = data;
-    count->all++;
-    count->own += strcmp(kms_text(key->json, "account"), count->account) == 0;
+    const char *account = kms_text(key->json, "account");
+    count->own += !kms_key_is_default(key->json) && strcmp(account, count->account) == 0;
+    count->of_tenants += !kms_key_is_default(key->json) && strcmp(account, ACCOUNT_ROOT) != 0;
     return true;
 }
 
 static bool room_check(struct kms_request *request)
 {
     struct count count = { .account = request->account };
-    return kms_store_walk(request->kms->store, KMS_KEY_RECORDS, NULL, key_count, &count, &request->fault) &&
-           ((count.all < KEYS_MAX && (count.own < KEYS_OF_ACCOUNT_MAX || strcmp(request->account, ACCOUNT_ROOT) == 0)) ||
-            kms_fail(&request->fault, KMS_TOO_MANY, "An account has %d keys at most, and all have %d: delete some.", KEYS_OF_ACCOUNT_MAX, KEYS_MAX));
+    if (!kms_store_walk(request->kms->store, KMS_KEY_RECORDS, NULL, key_count, &count, &request->fault)) {
+        return false;
+    }
+    const bool has_room =
+        strcmp(request->account, ACCOUNT_ROOT) == 0 ? count.own < KEYS_MAX : count.own < KEYS_OF_TENANT_MAX && count.of_tenants < KEYS_MAX;
+    return has_room || kms_fail(&request->fault, KMS_TOO_MANY, "A tenant has %d keys at most; all tenants, and root, %d: delete some.",
+                                KEYS_OF_TENANT_MAX, KEYS_MAX);
 }
 
 static bool create_decide(struct kms_change *change)

@@ -71,6 +71,7 @@ static enum errc refusal(long status, const json_t *json, struct error *e)
 {
     const char *said = json_string_value(json_array_get(json_object_get(json, "errors"), 0));
     said = said != NULL ? said : "no reason is given";
+    said = strstr(said, "\t* ") != NULL ? strstr(said, "\t* ") + strlen("\t* ") : said; /* the first of a list */
     if (status == 403) {
         return error_set(e, ERRC_UNAVAILABLE, "it refuses the token, which has ended or lacks a right (403)");
     }

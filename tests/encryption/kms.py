@@ -3,7 +3,7 @@
 
     tests/encryption/kms.py [--fast | CASE...]
 
---fast leaves out a cluster, and a service that hangs.
+--fast leaves out a service that hangs, a cluster, a stand-by, and OpenTofu (conda-forge, 350 MB).
 """
 import concurrent.futures
 import json
@@ -102,6 +102,7 @@ def the_protocol_seals_and_opens(world):
 
 def policies_decide_each_use(world):
     up, root = lake(world)
+    root.s3.put_bucket_ownership_controls(Bucket="lake", OwnershipControls={"Rules": [{"ObjectOwnership": "BucketOwnerEnforced"}]})
     root.s3.put_bucket_policy(Bucket="lake", Policy=policy(allow("s3:*", "arn:aws:s3:::lake/*", Principal={"AWS": "*"})))
     arn = verb(up, "kms", "key", "create", "reports")["arn"]
     ann, bob = (user(up, name, "--policy", "readwrite") for name in ("ann", "bob"))
@@ -114,6 +115,9 @@ def policies_decide_each_use(world):
 
     boss = tenant(up, "boss")
     dev = member(boss, "dev", allow("*"))
+    verb(up, "policy", "put", "shared", file_of(world, policy(allow("kms:*"))))
+    equal(outcome(boss.iam.attach_user_policy, UserName="dev", PolicyArn=f"arn:aws:iam::{ROOT_ACCOUNT}:policy/shared"), "NoSuchEntity",
+          "a policy of the operator's")
     for who in (boss, dev):
         has(get(who, "a"), "the key's policy does not allow it")
         equal(outcome(kms_of(who).disable_key, KeyId=arn), "AccessDeniedException", "a tenant gives himself nothing of root's")
@@ -157,7 +161,8 @@ def a_key_is_destroyed_by_a_guarded_clock(world):
     verb(up, "kms", "key", "rotate", "kept", "--every", "90")
     root.s3.put_bucket_encryption(Bucket="lake", ServerSideEncryptionConfiguration={
         "Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "alias/doomed"}}]})
-    for word, wanted in (("disable", "is disabled"), ("enable", "ok"), ("schedule-delete", "pending deletion"), ("cancel-delete", "is disabled")):
+    for word, wanted in (("disable", "is disabled"), ("enable", "ok"), ("schedule-delete", "pending deletion"),
+                         ("cancel-delete", "is disabled")):
         verb(up, "kms", "key", word, "doomed")
         has(get(root, "doomed"), wanted, word)
         has(put(root, "more", "doomed"), wanted, word)
@@ -206,8 +211,9 @@ def another_cairn_is_a_key_service(world):
     has(verb(up, "kms", "key", "create", "--service", "far", "--remote-key", "alias/typo", code=1), "NotFoundException")
     has(verb(up, *words, code=1), "--replace")
     has(verb(up, "kms", "service", "remove", "far", code=1), "need this service")
-    for wrong, said in ((["vault", "http://h"], "one of token="), (["vault", "ftp://h", "token=t"], "url is"), (["aws", "http://h", "token=t"], "no setting"),
-                        (["vault", "http://h", "token=t", "mount=../sys"], "mount is"), (["vault", "http://h", "token=a\nb"], "one word")):
+    for wrong, said in ((["vault", "http://h"], "one of token="), (["vault", "ftp://h", "token=t"], "url is"),
+                        (["aws", "http://h", "token=t"], "no setting"), (["vault", "http://h", "token=t", "mount=../sys"], "mount is"),
+                        (["vault", "http://h", "token=a\nb"], "one word")):
         has(verb(up, "kms", "service", "add", "other", *wrong, code=1), said)
     true(keys.secret not in up.log + json.dumps(verb(up, "kms", "status")), "the secret is shown nowhere")
 
@@ -301,8 +307,67 @@ def changes_hold_at_every_gateway(world):
     equal(left, "", "processes that did not end")
 
 
+def a_stand_by_has_the_keys(world):
+    far = world.up(world.dirs(1, first=2))
+    up, root = lake(world)
+    verb(up, "remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.access}", f"secret-key={far.secret}")
+    verb(up, "site", "add", "far")
+    verb(up, "kms", "key", "create", "reports")
+    blob = kms_of(root).encrypt(KeyId="alias/reports", Plaintext=b"text")["CiphertextBlob"]
+    there = kms_of(root_of(far))
+    until("the key and its alias arrive", lambda: outcome(there.decrypt, CiphertextBlob=blob, KeyId="alias/reports") == "ok")
+    has(complaint(there.create_key), "stand-by")
+    verb(up, "kms", "key", "disable", "reports")
+    until("its state follows", lambda: outcome(there.decrypt, CiphertextBlob=blob) == "DisabledException")
+
+
+TOFU = """
+variable "endpoint" {}
+provider "aws" {
+  region                      = "us-east-1"
+  skip_credentials_validation = true
+  skip_requesting_account_id  = true
+  skip_metadata_api_check     = true
+  endpoints { kms = var.endpoint }
+}
+resource "aws_kms_key" "state" {
+  description             = "of the state"
+  enable_key_rotation     = true
+  deletion_window_in_days = 7
+  tags                    = { team = "red" }
+}
+resource "aws_kms_alias" "state" {
+  name          = "alias/state"
+  target_key_id = aws_kms_key.state.key_id
+}
+"""
+
+
+def opentofu_makes_a_key(world):
+    sys.path.insert(0, os.path.join(ROOT, "tests", "code"))
+    from providers import execute, tofu_install
+    up = world.up(world.dirs(1))
+    boss, folder = tenant(up, "acme"), world.dir("tofu")
+    program = tofu_install(folder)
+    os.rename(file_of(world, TOFU), os.path.join(folder, "main.tf"))
+    env = {"PATH": os.environ["PATH"], "HOME": world.dir("home"), "AWS_EC2_METADATA_DISABLED": "true", "AWS_ACCESS_KEY_ID": boss.access,
+           "AWS_SECRET_ACCESS_KEY": boss.secret, "TF_CLI_CONFIG_FILE": folder + ".rc", "TF_VAR_endpoint": f"http://127.0.0.1:{up.port}"}
+
+    def tofu(*words):
+        return execute([program, *words, "-no-color"], env, cwd=folder, timeout=600)
+
+    def keys():
+        return [(row["aliases"], row["state"], row["rotate_days"], row["tags"]) for row in verb(up, "kms", "key", "list")["keys"]]
+    tofu("init")
+    tofu("apply", "-auto-approve")
+    equal(keys(), [(["alias/state"], "enabled", 365, {"team": "red"})], "made")
+    has(tofu("plan"), "No changes.")
+    tofu("destroy", "-auto-approve")
+    equal([row[:2] for row in keys()], [([], "pending-deletion")], "destroyed")
+
+
 FAST = (the_protocol_seals_and_opens, policies_decide_each_use, a_key_is_destroyed_by_a_guarded_clock, another_cairn_is_a_key_service)
-SLOW = (a_service_that_hangs_holds_up_nothing_else, changes_hold_at_every_gateway)
+SLOW = (a_service_that_hangs_holds_up_nothing_else, changes_hold_at_every_gateway, a_stand_by_has_the_keys, opentofu_makes_a_key)
 
 if __name__ == "__main__":
     is_fast = sys.argv[1:] == ["--fast"]

@@ -67,7 +67,7 @@ def lake(world, *options, first=1):
 
 
 def metric(up, name):
-    found = re.search(rf"^{re.escape(name)} (\d+)$", up.http("/metrics")[1], re.M)
+    found = re.search(rf"^{re.escape(name)} (\d+)$", up.http("/metrics")[1], re.MULTILINE)
     true(found, f"no metric {name}")
     return int(found.group(1))
 

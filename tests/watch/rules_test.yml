@@ -92,3 +92,19 @@ tests:
       - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="new"}', values: '0x5'}
     alert_rule_test:
       - {eval_time: 5m, alertname: CairnNoLeader}
+
+  - name: a key service that goes on failing, and one that an idle gateway has missed once
+    interval: 1m
+    input_series:
+      - {series: 'cairn_key_service_failing{cairn="a",job="j",instance="v1",service="safe"}', values: '1x10'}
+      - {series: 'cairn_key_service_failures_total{cairn="a",job="j",instance="v1",service="safe"}', values: '1+30x10'}
+      - {series: 'cairn_key_service_failing{cairn="a",job="j",instance="g1",service="far"}', values: '0 1x9'}
+      - {series: 'cairn_key_service_failures_total{cairn="a",job="j",instance="g1",service="far"}', values: '0 1x9'}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: CairnKeyServiceFails
+        exp_alerts:
+          - exp_labels: {cairn: a, service: safe, severity: critical}
+            exp_annotations:
+              summary: The key service safe is away, sealed, or refuses the credentials.
+              runbook: OPERATIONS.md#a-key-service-fails

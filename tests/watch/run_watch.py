@@ -44,7 +44,7 @@ from scrub import flip
 from server_world import S3, Skip, binary, equal, has, run_cases, true
 from voters import leader_of
 
-NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate"}  # rules_test.yml has them
+NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate", "CairnKeyServiceFails"}  # rules_test.yml has them
 OLDER_COMMIT = "3f989965"  # the last one without the metrics that came with the dashboards
 QUIET_S = 100              # longer than any shortened window, threshold and `for` together
 MARKUP = '<b>"x\\<script>'
