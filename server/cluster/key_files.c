@@ -173,7 +173,7 @@ static enum errc refusal(const struct key_files *files, const struct key_holders
         return error_set(e, ERRC_INVALID, "%s; key %s would do, last in '%s', or a --recovery-file", fault, id, seal->place);
     }
     if (key_holders_seal(holders, MASTER_KEY_SERVICE, &count) != NULL) {
-        return error_set(e, ERRC_INVALID, "%s; the service that wrapped the master key would do, or a --recovery-file", fault);
+        return error_set(e, ERRC_INVALID, "%s; it takes the service that wrapped the master key, or a --recovery-file", fault);
     }
     if (stops) {
         return error_set(e, ERRC_INVALID, "%s", fault);

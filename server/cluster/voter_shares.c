@@ -13,6 +13,7 @@
 #define MAP_ARENA_BYTES (4u << 20)
 #define CALL_TIMEOUT_NS UINT64_C(5000000000)
 #define LOOK_AGAIN_NS UINT64_C(60000000000)
+#define TRY_AGAIN_NS UINT64_C(10000000000) /* a voter that hangs may not keep the admin port waiting all the time */
 
 static enum errc own_query(struct server *server, const struct meta_query *query, struct enc *ret_reply)
 {
@@ -325,8 +326,8 @@ static enum errc dealing_run(struct dealing *dealing, bool rotates, struct error
     if (plan.is_whole || !rotates) {
         key_keeper_log(&keeper->standing, e);
     }
-    keeper->settled_for = rc == ERRC_OK && holders->count == dealing->count ? dealing->sum : 0;
-    keeper->settle_ns = env_now_ns(server->env) + LOOK_AGAIN_NS;
+    keeper->settled_for = dealing->sum;
+    keeper->settle_ns = env_now_ns(server->env) + (rc == ERRC_OK && holders->count == dealing->count ? LOOK_AGAIN_NS : TRY_AGAIN_NS);
     key_holders_destroy(holders);
     return rc;
 }

@@ -1,4 +1,4 @@
-/* System calls of its own: a key file may be a pipe, or lie where nothing can be written. */
+/* System calls of its own: these files lie in places of the operator's, where a sync may not be had. */
 #include "server/files/master_key.h"
 
 #include "common/base/base64.h"

@@ -324,7 +324,7 @@ void cluster_banner_print(const struct server *server)
         (void)printf("  access key              %s\n", server->credentials.access_key);
         if (server->print_keys) {
             (void)printf("  secret key              %s\n"
-                         "                          (shown only now; 'cairn credentials %s' shows it again)\n",
+                         "                          ('cairn credentials %s' prints it again)\n",
                          server->credentials.secret_key, server->options.data);
         }
         (void)printf("Start its voter:  cairn metadata --data %s --listen %s\n", server->options.data, identity->address);

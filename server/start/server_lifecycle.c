@@ -356,7 +356,7 @@ static void banner_print(const struct server *server)
     (void)printf("  access key              %s\n", server->credentials.access_key);
     if (server->print_keys) {
         (void)printf("  secret key              %s\n"
-                     "                          (shown only now; 'cairn credentials DIR...' shows it again)\n",
+                     "                          (not shown at later starts: 'cairn credentials DIR...' prints it)\n",
                      server->credentials.secret_key);
         trial_print(server);
     }

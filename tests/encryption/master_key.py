@@ -244,6 +244,20 @@ def a_key_file_is_taken_changed_and_given_up(world):
     check(world.up(dirs).s3())
 
 
+def without_any_key_what_is_not_encrypted_is_served(world):
+    dirs, key = world.dirs(1), key_file(world, "lost.key")
+    up = world.up(dirs, "--master-key-file", key)
+    fill(up.s3())
+    equal((up.s3().put("bucket", "plain", BODY).status, up.cli("user", "create", "ann")[0], up.stop()), (200, 0, 0), "before")
+    give_up = ("credentials", "--export", "anew", "--i-accept-data-loss", *dirs)
+    has(world.cairn(*give_up, "--master-key-file", key).stderr, "nothing has to be given up", "with the key")
+    equal(world.cairn(*give_up).returncode, 0, "without it")
+    world.keys = (None, re.search(r"secret_key=(\S+)", Path(world.base, "anew").read_text())[1])
+    equal(world.up(dirs, "--recovery-file", "anew").stop(), 0, "exit status")
+    s3 = world.up(dirs).s3()
+    equal((s3.get("bucket", "plain").body == BODY, s3.get("bucket", "large").status), (True, 500), "the plain object, the encrypted one")
+
+
 def a_change_of_the_key_file_is_killed_at_each_step(world):
     dirs = world.dirs(2)
     old = key_file(world, "0.key")
@@ -305,7 +319,7 @@ def a_key_service_wraps_it(world):
         equal((before["kept"], before["advice"], opens(dirs)), ("service", None, None), "status, and the directory alone")
         true(up.cli("master-key", "rotate")[1]["id"] != before["id"], "the key stayed")
         equal(up.stop(), 0, "exit status")
-        world.refused(dirs, ["'other'", "the service that wrapped the master key would do"], "--master-key-file", "other")
+        world.refused(dirs, ["'other'", "the service that wrapped the master key"], "--master-key-file", "other")
         up = world.up(dirs, "--master-key-file", "other", "--old-master-key-file", "cairn")
         check(up.s3())
         equal(up.stop(), 0, "exit status")
@@ -485,7 +499,7 @@ FAST = [the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of_
         customers_keys_are_in_no_record]
 MORE = [a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
         a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
-        a_voter_takes_a_key_file]
+        a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served]
 
 if __name__ == "__main__":
     chosen = FAST if IS_FAST else FAST + MORE

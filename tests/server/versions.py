@@ -29,6 +29,7 @@ from voters import leader_of, metadata_list, until_true, voters_of
 
 SIZES = (96, 30400, 1500000)  # in the record, in one extent, in several stripes
 ASK_S = 10
+SEALED_LEVEL = 10  # a program below it cannot read the credentials, which come before the metadata
 PROCESSES = {"voters": 3, "nodes": 3, "disks": 1, "gateways": 2}
 
 
@@ -295,6 +296,11 @@ def identities_wait(upgrade, keys):
     equal(answers, [501, 200], "ABAC")
 
 
+def is_sealed(cluster, name):
+    with open(os.path.join(cluster.process(name)["data"], "credentials"), encoding="utf-8") as file:
+        return "cluster_secret=" not in file.read()
+
+
 def from_previous(cluster, old, level):
     keys = json.loads(cluster.cli("user", "create", "before", "--policy", "readwrite", "--json")) if level >= 2 else None
 
@@ -311,12 +317,14 @@ def from_previous(cluster, old, level):
             journals_wait(upgrade, new_leads)
         if level < 8:
             replication_waits(upgrade, new_leads)
-        if keys:
+        if keys and level < 9:
             identities_wait(upgrade, keys)
         equal(level_of(cluster), level, "the cluster's level")
+        true(level >= SEALED_LEVEL or not is_sealed(cluster, "gateway1"), "the release before could not read a gateway's credentials")
     Upgrade(cluster, old, BINARY).run(mixed)
     until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
     equal(cluster.s3(0).request("PUT", "/first", "default-storage-class", CLASS).status, 200, "a default storage class at last")
+    until_true("a gateway that runs seals its credentials", lambda: is_sealed(cluster, "gateway1"))
     if keys:
         cluster.cli("user", "disable", "before")  # the first change at this level builds the index
         s3 = cluster.s3(1)
@@ -405,7 +413,8 @@ def a_server_goes_on_from_the_previous(world):
             if program == old and number > 0 and level < level_ours():
                 up = world.spawn(dirs)
                 equal(up.process.wait(60), 1, "the release before, again")
-                has(up.log, f"the cluster is at level {level_ours()} and this program", "the release before, again")
+                why = "has format 2, this program" if level < SEALED_LEVEL else f"the cluster is at level {level_ours()} and this program"
+                has(up.log, why, "the release before, again")
                 continue
             up = world.up(dirs)
             s3 = up.s3()

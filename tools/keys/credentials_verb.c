@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define GIVEN_UP_GENERATION 1000000 /* what was given up never wins, should its shares come back */
+
 static const char help[] =
     "Usage: cairn credentials [OPTION]... DIR...\n"
     "Print the root keys that rest in these directories: those of a 'cairn server', or the --data of a cluster's voters. As many\n"
@@ -15,13 +17,15 @@ static const char help[] =
     "  --master-key-file FILE  the key file that they are sealed under, if there is one\n"
     "  --export FILE           make a recovery file instead: root keys and cluster secret in clear, for --recovery-file.\n"
     "                          Keep it as you would keep all data\n"
+    "  --i-accept-data-loss    with --export, where they will never open again: a recovery file with new ones. After a start\n"
+    "                          with it encrypted objects and users' keys are gone for good, and all else is served\n"
     "  --json                  print for programs\n"
     "  --help                  print this text\n";
 
 struct request {
     struct key_files files;
     const char *export;
-    bool json, help;
+    bool json, help, gives_up;
     unsigned dir_count;
     const char *dirs[KEY_HOLDERS_MAX];
 };
@@ -38,6 +42,8 @@ static const char *request_parse(int argc, char **argv, struct request *ret)
             *value = argv[++i];
         } else if (strcmp(argv[i], "--json") == 0) {
             ret->json = true;
+        } else if (strcmp(argv[i], "--i-accept-data-loss") == 0) {
+            ret->gives_up = true;
         } else if (strcmp(argv[i], "--help") == 0) {
             ret->help = true;
         } else if (argv[i][0] == '-' || ret->dir_count == KEY_HOLDERS_MAX) {
@@ -71,6 +77,21 @@ static enum errc holder_add(struct key_holders *holders, const char *dir, const 
     return ERRC_OK;
 }
 
+/* `opened`: how the attempt to open them ended. */
+static enum errc give_up(const struct key_holders *holders, enum errc opened, struct credentials *ret, struct error *e)
+{
+    error_clear(e);
+    if (opened == ERRC_OK) {
+        return error_set(e, ERRC_INVALID, "these directories open the credentials: nothing has to be given up");
+    }
+    if (holders->count == 0) {
+        return error_set(e, ERRC_CORRUPT, "no directory has a file of credentials that says which data set this is");
+    }
+    credentials_generate(holders->env, holders->cluster, ret);
+    ret->generation = GIVEN_UP_GENERATION;
+    return ERRC_OK;
+}
+
 static enum errc dirs_open(const struct request *request, struct credentials *ret, struct error *e)
 {
     struct key_holders *holders = key_holders_create(env_real(), (struct cluster_id){ { 0 } });
@@ -81,7 +102,10 @@ static enum errc dirs_open(const struct request *request, struct credentials *re
         rc = holder_add(holders, request->dirs[i], CREDENTIALS_NAME, &why);
         rc = rc == ERRC_OK ? holder_add(holders, request->dirs[i], SHARES_NAME, &why) : rc;
     }
-    rc = rc == ERRC_OK ? key_files_open(&request->files, holders, ret, &key, &why) : rc;
+    if (rc == ERRC_OK) {
+        rc = key_files_open(&request->files, holders, ret, &key, &why);
+        rc = request->gives_up ? give_up(holders, rc, ret, &why) : rc;
+    }
     mem_wipe(&key, sizeof(key));
     key_holders_destroy(holders);
     return rc == ERRC_OK ? rc : error_set(e, rc, "%s%s", why.text, rc == ERRC_UNAVAILABLE ? ": give more directories" : "");
@@ -106,6 +130,9 @@ static void answer_print(const struct request *request, const struct credentials
         (void)json_dumpf(json, stdout, JSON_INDENT(2));
         (void)putchar('\n');
         json_decref(json);
+    } else if (request->gives_up) {
+        (void)printf("'%s' has new root keys and a new cluster secret; nothing else has changed yet. Copy the file 'credentials' of each\n"
+                     "directory elsewhere, should the key turn up; then start once with --recovery-file.\n", request->export);
     } else if (request->export != NULL) {
         (void)printf("'%s' opens all data of %s. Take it to a safe place, off these machines.\n", request->export, cluster);
     } else {
@@ -128,6 +155,9 @@ int credentials_run(int argc, char **argv)
                       odd != NULL ? "unknown or incomplete option '" : "no directory is given", odd != NULL ? odd : "",
                       odd != NULL ? "'" : "");
         return EXIT_USAGE;
+    }
+    if (request.gives_up && request.export == NULL) {
+        return admin_usage_fail("--i-accept-data-loss goes with --export FILE");
     }
     enum errc rc = dirs_open(&request, &credentials, &e);
     rc = rc == ERRC_OK && request.export != NULL ? export_write(request.export, &credentials, &e) : rc;
