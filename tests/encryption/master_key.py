@@ -435,7 +435,7 @@ def no_core_file_unless_it_is_asked_for(world):
     if hard == 0:
         raise Skip("this machine allows no core files at all")
     wrap = ["prlimit", f"--core={'unlimited' if hard == resource.RLIM_INFINITY else hard}:"]
-    up = world.up(world.dirs(1), wrap=wrap, env={"CAIRN_CORE_DUMPS": "on"})
+    up = world.up(world.dirs(1), wrap=wrap, env={"CAIRN_CORE_DUMPS": "on", "ASAN_OPTIONS": "disable_coredump=0"})
     equal(resource.prlimit(up.process.pid, resource.RLIMIT_CORE)[0], hard, "the limit where dumps are asked for")
     equal(up.stop(), 0, "exit status")
     up = world.up(world.dirs(1), wrap=wrap)
