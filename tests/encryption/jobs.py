@@ -18,7 +18,7 @@ from sse_world import MIB, PLAIN, S3_MODE, UNIT, b64, default_put, document_put,
 
 from inventories import configure, csv_rows, delivered
 from inventory import ended
-from jobs import ask, batch, codes, counts, extents, list_write, report_lines, tags_of
+from jobs import ask, batch, codes, counts, extents, list_write, moment, report_lines, tags_of
 from lifecycle import class_of, rule, rules_put, versioned, versions
 from packing import clean, packed
 from server_world import Counter, World, equal, has, run_cases, true
@@ -35,7 +35,7 @@ def classes_change_without_a_key(world):
     modes = {"bucket/c/": CUSTOMER, "bucket/k/": kms}
     wanted = {mode: smalls(s3, place, mode, PACKED) | shapes(s3, place, mode) for place, mode in modes.items()}
     count = sum(map(len, wanted.values()))
-    packed(up, PACKED * 3 // 2)
+    packed(up, PACKED * 9 // 8)  # in the order of keys, and not the last thirty
 
     def offsets():
         return [extent["offset"] for extent in ask(up, "explain", "bucket", "c/parts")["extents"]]
@@ -67,7 +67,7 @@ def copies_get_the_default_or_say_so(world):
     modes = {"bucket/c/": CUSTOMER, "bucket/k/": first, "bucket/p/": PLAIN}
     wanted = {mode: smalls(s3, place, mode, PACKED) | shapes(s3, place, mode) for place, mode in modes.items()}
     each = len(wanted[PLAIN])
-    packed(up, PACKED * 5 // 2)
+    packed(up, PACKED * 17 // 8)
     ok(default_put(s3, "kept", "aws:kms", second.arn, "<BucketKeyEnabled>true</BucketKeyEnabled>"), "default")
     equal(counts(batch(up, "tag", "--from", "s3://bucket/k/", "--tags", "a=1")), ("done", each, {}), "tag")
     job = batch(up, "copy", "--from", "s3://bucket", "--to", "s3://kept")
@@ -91,6 +91,10 @@ def copies_get_the_default_or_say_so(world):
     put(s3, "past/k", b"first", first)
     ok(s3.delete("past", "k"), "delete", 204)
     equal(counts(batch(up, "restore-version", "--from", "s3://past")), ("done", 1, {}), "restore-version")
+    same(s3, {"past/k": b"first"}, first)
+    since = moment()
+    put(s3, "past/k", b"second", CUSTOMER)
+    equal(counts(batch(up, "undo", "--since", since, "s3://past")), ("done", 1, {}), "undo")
     same(s3, {"past/k": b"first"}, first)
     ask(up, "kms", "key", "disable", second.arn)
     job = batch(up, "copy", "--from", "s3://past", "--to", "s3://kept/past/", status=1)
@@ -154,6 +158,12 @@ def locks_and_plain_objects(world):
     job = batch(up, "reencrypt", "locked", "--key", second.arn, status=1)
     equal((counts(job), job["samples"]), (("done", 1, {"locked": 1}), [f"locked,k,{held},locked"]), "another key under a lock")
     equal(told(s3.request("GET", "/locked/k", f"versionId={held}")), first.told, "what is held")
+    ok(default_put(s3, "locked", "aws:kms", second.arn), "default")
+    ok(document_put(s3, "locked", "object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>"
+                    "<DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>"), "lock")
+    put(s3, "reports/k", b"copied", first)
+    equal(batch(up, "copy", "--from", "s3://reports", "--to", "s3://locked/copy/")["as_is"], 1, "a copy that is locked at once")
+    same(s3, {"locked/copy/k": b"copied"}, first)
 
     wanted = shapes(s3, "bucket/", PLAIN)
     summed = {"x-amz-tagging": "a=tag-of-a-plain-one", "x-amz-checksum-sha256": b64(hashlib.sha256(wanted["bucket/tiny"]).digest())}

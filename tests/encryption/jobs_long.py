@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Jobs on sealed objects, the cases that wait: kill -9 in the midst of a rotation, salvage after a rebuild, and how fast keys are wrapped.
+"""Jobs on sealed objects, the cases that wait: kill -9 in a rotation, salvage, clients beside a job, a cluster, and speed.
 
     tests/encryption/jobs_long.py [CASE...]
 
@@ -8,13 +8,15 @@ CAIRN_OBJECTS: of the case `speed`, 20,000 unless it is set. CAIRN_BINARY names 
 # ruff: noqa: I001 (sse_world puts the other modules on the path)
 import json
 import os
+import random
 import time
 
 from jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
-from sse_world import MIB, S3_MODE, default_put, kms_modes, ok
+from sse_world import MIB, PLAIN, S3_MODE, default_put, kms_modes, ok, told
 
 from backup import Site, fsck_clean, metric, packed, salvaged
-from cluster import fill, pattern
+from cluster import fill, pattern, with_cluster
+from inventories import configure, delivered
 from jobs import ask, batch, counts
 from server_world import equal, run_cases, true
 from upkeep import until
@@ -68,8 +70,49 @@ def salvage(world):
         until("fsck is clean", lambda: fsck_clean(site))
 
 
+def beside_clients(world):
+    """What a client writes while plain objects are sealed stays his; a reader has right bytes all the time."""
+    up, s3 = begin(world, world.dirs(3), "bucket")
+    wanted = smalls(s3, "bucket/", PLAIN, 300) | {f"bucket/z{number:02}": pattern(number, MIB) for number in range(40)}
+    for path in list(wanted)[300:]:
+        put(s3, path, wanted[path], PLAIN)
+    number = str(ask(up, "batch", "reencrypt", "bucket", "--seal", "--rate", "100")["id"])
+    chance, written = random.Random(25), set()
+    while not ask(up, "job", "show", number)["ended"]:
+        for path in chance.sample(list(wanted), 20):
+            equal(s3.request("GET", f"/{path}").body == wanted[path], True, f"bytes of {path}")
+        written.add(path)
+        wanted[path] = chance.randbytes(5000)
+        put(s3, path, wanted[path], PLAIN)
+    equal(ask(up, "job", "show", number)["failed"], 0, "failures")
+    same(s3, {path: wanted[path] for path in written}, PLAIN)
+    same(s3, {path: body for path, body in wanted.items() if path not in written}, S3_MODE)
+    equal(up.stop(), 0, "end")
+
+
+def in_a_cluster(_world):
+    """Gateways do the work, and the voter that leads opens an inventory."""
+    def test(cluster):
+        def verb(*words):
+            return json.loads(cluster.cli(*words, "--json"))
+        s3, kms = cluster.s3(), kms_modes(verb("kms", "key", "create")["arn"])[0]
+        for bucket in ("bucket", "reports"):
+            ok(s3.make_bucket(bucket), "make bucket")
+        sealed, plain = shapes(s3, "bucket/s/", S3_MODE), shapes(s3, "bucket/p/", PLAIN)
+        for bucket in ("bucket", "reports"):
+            ok(default_put(s3, bucket, "aws:kms", kms.arn), "default")
+        equal(counts(verb("batch", "reencrypt", "bucket", "--seal", "--report", "s3://reports", "--wait")), ("done", 10, {}), "reencrypt")
+        same(s3, sealed | plain, kms)
+        configure(s3, "bucket", "all")
+        verb("lifecycle", "confirm-day")
+        key = delivered(s3, "bucket/all/", seconds=120)[0]
+        equal(counts(verb("batch", "verify", "--from", f"s3://reports/{key}", "--wait")), ("done", 10, {}), "verify")
+        equal({told(s3.stat("reports", name)) == kms.told for name in s3.list_all("reports")}, {True}, "what the store wrote")
+    with_cluster(test, nodes=3, disks=1, gateways=2)
+
+
 def speed(world):
-    """Objects of 64 KiB that share their extents: copies by reference are the fastest way to have many."""
+    """Objects of 70 KB that share their extents: copies by reference are the fastest way to have many."""
     dirs, count = world.dirs(3), int(os.environ.get("CAIRN_OBJECTS", "20000"))
     up, s3 = begin(world, dirs, "seed", "bucket")
     arn, body = key_make(up), pattern("body", 70000)
@@ -89,5 +132,7 @@ def speed(world):
     equal(up.stop(), 0, "end")
 
 
+CASES = (killed_in_a_rotation, salvage, beside_clients, in_a_cluster, speed)
+
 if __name__ == "__main__":
-    run_cases("encryption-jobs-long", {case.__name__: case for case in (killed_in_a_rotation, salvage, speed)})
+    run_cases("encryption-jobs-long", {case.__name__: case for case in CASES})
