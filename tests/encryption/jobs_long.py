@@ -111,6 +111,11 @@ def in_a_cluster(_world):
     with_cluster(test, nodes=3, disks=1, gateways=2)
 
 
+def cpu_seconds(up):
+    with open(f"/proc/{up.process.pid}/stat") as file:
+        return sum(map(int, file.read().rpartition(")")[2].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
+
 def speed(world):
     """Objects of 70 KB that share their extents: copies by reference are the fastest way to have many."""
     dirs, count = world.dirs(3), int(os.environ.get("CAIRN_OBJECTS", "20000"))
@@ -120,14 +125,17 @@ def speed(world):
         put(s3, f"bucket/0/{number:02}", body, S3_MODE)
     for fold, (source, target) in enumerate([("bucket/0/", "seed/")] * 20 + [("seed/", "bucket/")] * (count // 2000)):
         batch(up, "copy", "--from", f"s3://{source}", "--to", f"s3://{target}{fold + 1}/")
-    ok(default_put(s3, "bucket"), "default")
+    ok(default_put(up.s3(), "bucket"), "default")  # the first connection has been idle for too long
     ask(up, "kms", "cluster-key", "rotate")
     before = segment_bytes(dirs)
-    for words in ((), ("--key", arn), ("--key", arn, "--bucket-key")):
-        began = time.monotonic()
-        job = batch(up, "reencrypt", "bucket", *words)
-        equal(counts(job), ("done", count // 2000 * 2000 + 100, {}), "reencrypt")
-        print(f"  {' '.join(words[::2]) or 'the cluster key'}: {job['done'] / (time.monotonic() - began):,.0f} objects a second")
+    rounds = {"batch tag, to compare": ("tag", "--tags", "a=1"), "the cluster key": ("reencrypt",),
+              "a KMS key": ("reencrypt", "--key", arn)}
+    for name, words in rounds.items():
+        began, cpu = time.monotonic(), cpu_seconds(up)
+        job = batch(up, *words, "--from", "s3://bucket")
+        equal(counts(job), ("done", count // 2000 * 2000 + 100, {}), name)
+        print(f"  {name}: {job['done'] / (time.monotonic() - began):,.0f} objects a second, "
+              f"{(cpu_seconds(up) - cpu) / job['done'] * 1e6:.0f} microseconds of CPU for each")
     equal(segment_bytes(dirs), before, "bytes of segments")
     equal(up.stop(), 0, "end")
 
