@@ -16,7 +16,18 @@ from kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw, u
 
 # isort: split
 from cluster import Cluster
-from iam_world import ROOT_ACCOUNT, Caller, allow, member, outcome, policy, root_of, tenant, user, verb
+from iam_world import (
+    ROOT_ACCOUNT,
+    Caller,
+    allow,
+    member,
+    outcome,
+    policy,
+    root_of,
+    tenant,
+    user,
+    verb,
+)
 from server_world import ROOT, equal, has, run_cases, true
 
 DAY_S = 86400

@@ -177,9 +177,10 @@ def its_key_is_rotated(world):
         up, root = with_key(world, vault, "token=" + vault.token())
         equal([put(root, "left", "guarded"), put(root, "shared", "guarded", BucketKeyEnabled=True)], ["ok", "ok"], "before")
         vault.ask("transit/keys/cairn/rotate")
-        arn = verb(up, "kms", "key", "rotate", "guarded")["arn"]
+        verb(up, "kms", "key", "rotate", "guarded")
         equal(put(root, "shared", "guarded", BucketKeyEnabled=True), "ok", "at once under a new bucket key")
-        root.s3.copy_object(Bucket="lake", Key="a", CopySource="lake/a", ServerSideEncryption="aws:kms", SSEKMSKeyId=arn)
+        equal(up.cli("batch", "reencrypt", "lake/a", "--mode", "keep", json_wanted=False)[0], 0, "the job")
+        until("its end", lambda: all(job["state"] == "done" for job in verb(up, "job", "list")["jobs"]))
         cache_ends(up)
         equal(get(root, "left"), "ok", "under the old version")
         vault.ask("transit/keys/cairn/config", min_decryption_version=2)

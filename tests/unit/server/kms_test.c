@@ -79,7 +79,8 @@ static void keys_are_called_in_five_ways(void **state)
 {
     static const char *const rows[][3] = { { ID, "", "" }, { ARN "key/" ID, "123456789012", "" }, { "alias/" ID, "", ID },
                                            { ARN "alias/a/b", "123456789012", "a/b" }, { "my-key", "", "my-key" }, { "", "", "aws/s3" } };
-    static const char *const wrong[] = { "alias/", "a b", ARN, ARN "key/x", ARN ID, "arn:aws:kms:r:12345678901:key/" ID, "arn:aws:s3:::b" };
+    static const char *const wrong[] = { "alias/", "a b", ARN, (ARN "key/x"), (ARN ID), ("arn:aws:kms:r:12345678901:key/" ID),
+                                         "arn:aws:s3:::b" };
     char text[KMS_RECORD_NAME_BYTES];
     struct kms_name name;
     (void)state;
