@@ -5,6 +5,7 @@
  *                ^                                        |
  *                +-- wrapped by somebody else meanwhile --+ (at most 3 times)
  */
+#include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_record.h"
 #include "gateway/handlers/operations.h"
@@ -44,9 +45,26 @@ static void update_committed(struct request *r)
     }
 }
 
+static bool is_of_account(struct slice key_arn, struct slice canonical_id)
+{
+    char id[CANONICAL_ID_BYTES + 1];
+    const uint8_t *end = memmem(key_arn.data, key_arn.len, ":key/", strlen(":key/"));
+    if (end == NULL || end - key_arn.data < ACCOUNT_NUMBER_BYTES) {
+        return false;
+    }
+    account_canonical_id(slice_of(end - ACCOUNT_NUMBER_BYTES, ACCOUNT_NUMBER_BYTES), id);
+    return slice_equal_str(canonical_id, id);
+}
+
+/* Whose key it is can destroy the version: that is the bucket's owner's right, and the operator's. */
 static void update_wrapped(struct request *r)
 {
     struct update_state *state = r->state;
+    const struct slice arn = state->seal.wrap.arn;
+    if (!is_of_account(arn, r->bucket.owner) && !is_of_account(arn, slice_str(r->gateway->canonical_id))) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "The KMS key must belong to the account that owns the bucket, or to the operator's.");
+        return;
+    }
     state->command.version_rewrap.after = state->seal.wrap.bytes;
     (void)request_propose(r, &state->command, update_committed); /* found again as r->calls */
 }

@@ -289,7 +289,7 @@ static void rename_cleanup(struct request *r)
 void object_rename(struct request *r)
 {
     struct rename *state = request_zalloc(r, sizeof(*state));
-    if (s3_rename_read(&r->s3, &state->wanted, &r->err) != S3_ERROR_NONE ||
+    if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || s3_rename_read(&r->s3, &state->wanted, &r->err) != S3_ERROR_NONE ||
         s3_condition_dates_check(&r->s3, SOURCE_PREFIX, &r->err) != S3_ERROR_NONE ||
         s3_condition_dates_check(&r->s3, "", &r->err) != S3_ERROR_NONE) {
         request_fail(r);

@@ -41,10 +41,11 @@ static void parts_answer(struct request *r)
         return;
     }
     struct s3_multipart_rules rules = upload_target_rules(r, &reply->upload.row);
+    const bool lacks_key = state->seal.wrap.mode == SSE_CUSTOMER && state->seal.asked.mode != SSE_CUSTOMER;
     uint32_t count = state->max == 0 ? 0 : reply->count;
     struct s3_part_entry *parts = request_zalloc(r, (count + 1) * sizeof(*parts));
     for (uint32_t i = 0; i < count; i++) {
-        part_entry(r, &reply->parts[i], !rules.kind_is_default, &parts[i]);
+        part_entry(r, &reply->parts[i], !rules.kind_is_default && !lacks_key, &parts[i]);
     }
     struct slice storage_class = reply->upload.row.storage_class;
     struct s3_parts_result result = {

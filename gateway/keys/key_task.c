@@ -31,8 +31,7 @@ struct key_choice key_choose(const struct key_service *service, const struct s3_
 static json_t *context_parse(struct slice text)
 {
     const char *name;
-    json_t *value, *context = text.len > 0 ? json_loadb((const char *)text.data, text.len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL)
-                                           : json_object();
+    json_t *value, *context = text.len > 0 ? json_loadb((const char *)text.data, text.len, JSON_REJECT_DUPLICATES, NULL) : json_object();
     bool fits = json_is_object(context);
     json_object_foreach(context, name, value) {
         fits = fits && json_is_string(value);
@@ -45,8 +44,12 @@ static json_t *context_parse(struct slice text)
 
 bool key_context_valid(struct slice text)
 {
-    json_t *context = context_parse(text);
-    const bool is_valid = context != NULL && json_object_get(context, OWN_CONTEXT) == NULL;
+    const char *name;
+    json_t *value, *context = context_parse(text);
+    bool is_valid = context != NULL;
+    json_object_foreach(context, name, value) {
+        is_valid = is_valid && !s3_name_equal(slice_str(name), OWN_CONTEXT); /* in any case of letters, as conditions find it */
+    }
     json_decref(context);
     return is_valid;
 }
@@ -65,7 +68,10 @@ static bool context_write(const struct key_choice *choice, struct enc *out)
     enc_format(out, "arn:aws:s3:::%.*s", (int)choice->bucket.len, (const char *)choice->bucket.data);
     if (!choice->bucket_key) {
         enc_u8(out, '/');
-        enc_raw(out, choice->key.data, choice->key.len);
+        for (size_t i = 0; i < choice->key.len; i++) { /* no KMS takes a NUL */
+            const bool is_nul = choice->key.data[i] == 0;
+            enc_raw(out, is_nul ? (const void *)"%00" : &choice->key.data[i], is_nul ? 3 : 1);
+        }
     }
     bool fits = context != NULL && json_object_set_new(context, OWN_CONTEXT, json_stringn((const char *)out->data, out->len)) == 0;
     enc_reset(out);

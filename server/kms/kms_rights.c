@@ -15,6 +15,7 @@ struct facts {
     const struct kms_asker *asker;
     const json_t *key; /* NULL: none */
     json_t *context;   /* parsed when it is first asked for */
+    bool has_bad_context;
     struct arena arena;
 };
 
@@ -47,6 +48,7 @@ static json_t *context_of(struct facts *facts)
 {
     const struct slice text = facts->asker->context;
     facts->context = facts->context == NULL && text.len > 0 ? json_loadb((const char *)text.data, text.len, 0, NULL) : facts->context;
+    facts->has_bad_context = facts->context == NULL && text.len > 0;
     return facts->context;
 }
 
@@ -118,6 +120,7 @@ static bool decide(struct facts *facts, const char *action, const char *resource
     }
     arena_init(&facts->arena, ARENA_BYTES);
     const char *why = guard != NULL ? key_access_refusal(&request, guard) : access_allows(&request, &ground) ? NULL : ground.why;
+    why = facts->has_bad_context ? "the encryption context cannot be read" : why; /* a Deny may have been missed */
     arena_done(&facts->arena);
     json_decref(facts->context);
     const struct slice who = principal_short_text(principal);

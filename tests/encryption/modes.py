@@ -82,7 +82,7 @@ def answers_name_the_mode(world):
         equal((told(upload.created), told(part)), (mode.told, mode.told), f"{mode}: create and part")
         equal(part.headers["etag"] == f'"{md5.hexdigest()}"', mode.has_md5, f"{mode}: the part's ETag is the MD5")
         for _ in ("while it is under way", "and again when it is an object"):
-            got = s3.request("GET", "/bucket/parts", f"part=&partNumber=7&uploadId={upload.id}", headers={**mode.read, "range": "bytes=70000-"})
+            got = s3.request("GET", upload.path, f"part=&partNumber=7&uploadId={upload.id}", headers={**mode.read, "range": "bytes=70000-"})
             true(got.body == body[70000:], f"{mode}: GetPart {got}")
             equal(told(upload.complete()), {} if mode.key else mode.told, f"{mode}: complete")
         got = s3.request("GET", "/bucket/parts", "partNumber=1", headers=mode.read)
@@ -114,6 +114,8 @@ def bad_input_is_refused(world):
             ("a key without aws:kms", {**S3_MODE.write, f"{SSE}-aws-kms-key-id": "a"}, "InvalidArgument"),
             ("a context that is no JSON", {**kms, f"{SSE}-context": b64(b"{")}, "InvalidArgument"),
             ("a context with a number", {**kms, f"{SSE}-context": b64(b'{"a":1}')}, "InvalidArgument"),
+            ("a context with a NUL", {**kms, f"{SSE}-context": b64(rb'{"a":"\u0000"}')}, "InvalidArgument"),
+            ("a context with S3's own name", {**kms, f"{SSE}-context": b64(b'{"AWS:s3:arn":"x"}')}, "InvalidArgument"),
             ("no such key", {**kms, f"{SSE}-aws-kms-key-id": "alias/none"}, "KMS.NotFoundException")):
         answer = s3.put("bucket", "new", b"x", headers)
         refused(answer, 400, code, what)
@@ -132,6 +134,13 @@ def bad_input_is_refused(world):
     for headers in ({}, OTHER.read, S3_MODE.write):
         refused(upload.send(1, b"x", headers), 400, "InvalidRequest", f"a part with {list(headers)}")
     refused(Upload(s3, "bucket/parts", PLAIN).send(1, b"x", MINE.read), 400, "InvalidRequest", "a key for a part of a plain upload")
+    upload = Upload(s3, "bucket/sums", MINE, {"x-amz-checksum-algorithm": "SHA256"})
+    digest = b64(hashlib.sha256(b"x").digest())
+    ok(upload.send(1, b"x", {**MINE.read, "x-amz-checksum-sha256": digest}), "a part")
+    equal([s3.request("GET", upload.path, f"uploadId={upload.id}", headers=headers).values("ChecksumSHA256") for headers in ({}, MINE.read)],
+          [[], [digest]], "ListParts tells checksums to who has the key")
+    refused(s3.request("PUT", "/bucket/new", "renameObject=", headers={"x-amz-rename-source": "plain", **S3_MODE.write}), 501,
+            "NotImplemented", "a rename encrypts nothing")
 
     up.stop()
     s3 = world.up(world.dirs(1), "--trusted-proxies", "192.0.2.0/24").s3()
@@ -216,6 +225,20 @@ def sealed_tags_count(world):
     equal(s3.list_all("bucket"), ["copy", "keep"], "what is left")
 
 
+def a_key_policy_sees_the_object(world):
+    up, s3 = begin(world, 1)
+    kms = kms_modes(key_create(up))[0]
+    shut = {"StringLike": {"kms:EncryptionContext:aws:s3:arn": "arn:aws:s3:::bucket/shut/*"}}
+    path = os.path.join(world.base, "policy.json")
+    with open(path, "w") as f:
+        json.dump({"Version": "2012-10-17", "Statement": [
+            {"Effect": "Allow", "Principal": {"AWS": "000000000000"}, "Action": "kms:*", "Resource": "*"},
+            {"Effect": "Deny", "Principal": "*", "Action": "kms:GenerateDataKey", "Resource": "*", "Condition": shut}]}, f)
+    code, _, err = up.cli("kms", "key", "policy", kms.arn, path)
+    equal(code, 0, f"a policy: {err}")
+    equal([s3.put("bucket", key, b"x", kms.write).status for key in ("open/a", "open/\0", "shut/a", "shut/\0")], [200, 200, 403, 403])
+
+
 def segment_bytes(world):
     return sum(entry.stat().st_blocks * 512 for folder in world.dirs(3) for entry in os.scandir(os.path.join(folder, "segments")))
 
@@ -255,6 +278,13 @@ def an_update_has_its_limits(world):
     ok(copy(s3, "bucket/key", "bucket/key", S3_MODE.write), "onto itself, in another mode")
     refused(update(s3, "bucket/key", arn.rsplit("/")[-1]), 400, "InvalidRequest", "an id is no ARN")
     refused(update(s3, "bucket/none", arn), 404, "NoSuchKey", "of nothing")
+    ann = up.cli("user", "create", "ann", "--policy", "aws/AdministratorAccess")[1]
+    hers = key_create(up, "--account", ann["account"])
+    allow = {"Effect": "Allow", "Principal": {"AWS": ann["account"]}, "Action": "s3:*", "Resource": "arn:aws:s3:::bucket/*"}
+    ok(document_put(s3, "bucket", "policy=", json.dumps({"Version": "2012-10-17", "Statement": [allow]})), "policy", 204)
+    as_ann = up.s3(ann["access_key"], ann["secret_key"])
+    ok(as_ann.put("bucket", "hers", b"x", kms_modes(hers)[0].write), "she may use her key")
+    refused(update(as_ann, "bucket/key", hers), 403, "AccessDenied", "but not put the owner's object under it")
 
     ok(s3.request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}), "make bucket")
     sent = {**S3_MODE.write, "content-md5": b64(hashlib.md5(b"x").digest())}
@@ -302,8 +332,8 @@ def every_size_class_survives(world):
 
 
 CASES = {case.__name__: case for case in (
-    answers_name_the_mode, bad_input_is_refused, defaults_act, nothing_stands_in_clear, sealed_tags_count, no_data_moves,
-    an_update_has_its_limits, every_size_class_survives)}
+    answers_name_the_mode, bad_input_is_refused, defaults_act, nothing_stands_in_clear, sealed_tags_count, a_key_policy_sees_the_object,
+    no_data_moves, an_update_has_its_limits, every_size_class_survives)}
 
 if __name__ == "__main__":
     run_cases("encryption", CASES)

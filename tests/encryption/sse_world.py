@@ -55,9 +55,9 @@ def customer_mode(seed):
     return Mode(f"SSE-C {seed}", key=hashlib.sha256(seed.encode()).digest())
 
 
-def key_create(up):
+def key_create(up, *words):
     """The ARN of a new key of the built-in KMS."""
-    code, key, err = up.cli("kms", "key", "create")
+    code, key, err = up.cli("kms", "key", "create", *words)
     equal(code, 0, f"a key: {err}")
     return key["arn"]
 
