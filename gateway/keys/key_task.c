@@ -68,10 +68,7 @@ static bool context_write(const struct key_choice *choice, struct enc *out)
     enc_format(out, "arn:aws:s3:::%.*s", (int)choice->bucket.len, (const char *)choice->bucket.data);
     if (!choice->bucket_key) {
         enc_u8(out, '/');
-        for (size_t i = 0; i < choice->key.len; i++) { /* no KMS takes a NUL */
-            const bool is_nul = choice->key.data[i] == 0;
-            enc_raw(out, is_nul ? (const void *)"%00" : &choice->key.data[i], is_nul ? 3 : 1);
-        }
+        enc_raw(out, choice->key.data, choice->key.len);
     }
     bool fits = context != NULL && json_object_set_new(context, OWN_CONTEXT, json_stringn((const char *)out->data, out->len)) == 0;
     enc_reset(out);

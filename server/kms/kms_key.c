@@ -3,6 +3,8 @@
 #include "server/kms/service_http.h"
 #include "server/server.h"
 
+#include <stdio.h>
+
 #define DEFAULT_ROTATION_DAYS 365
 
 static const char policy_of_account[] =
@@ -59,12 +61,16 @@ struct default_key {
     const char *account;
 };
 
+/* Nobody asks for this key, so nobody backs it up: made again after a rebuild, it has the material that salvaged objects need. */
 static bool default_decide(struct kms_change *change)
 {
     const struct default_key *key = change->data;
     change->same = change->before != NULL;
     if (!change->same) {
         kms_key_begin(key->kms, change, key->account, key->kms->region);
+        char purpose[sizeof("default key ") + ACCOUNT_NUMBER_BYTES];
+        (void)snprintf(purpose, sizeof(purpose), "default key %s", key->account);
+        credentials_derive(&key->kms->server->credentials, purpose, change->secret.data, KMS_MATERIAL_BYTES);
         (void)json_object_update_new(change->json,
                                      json_pack("{s:b,s:s,s:o,s:i,s:O}", "default", true, "description",
                                                "For objects that ask for SSE-KMS and name no key", "policy",

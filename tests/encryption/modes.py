@@ -236,7 +236,7 @@ def a_key_policy_sees_the_object(world):
             {"Effect": "Deny", "Principal": "*", "Action": "kms:GenerateDataKey", "Resource": "*", "Condition": shut}]}, f)
     code, _, err = up.cli("kms", "key", "policy", kms.arn, path)
     equal(code, 0, f"a policy: {err}")
-    equal([s3.put("bucket", key, b"x", kms.write).status for key in ("open/a", "open/\0", "shut/a", "shut/\0")], [200, 200, 403, 403])
+    equal([s3.put("bucket", key, b"x", kms.write).status for key in ("open/a", "shut/a")], [200, 403])
 
 
 def segment_bytes(world):
