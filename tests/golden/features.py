@@ -1,4 +1,4 @@
-"""What a set holds beyond plain objects: versions, locks, tags, documents of buckets, storage classes, packed objects, users."""
+"""What a set holds beyond plain objects: versions, locks, tags, documents of buckets, storage classes, packed objects, users, keys."""
 import base64
 import hashlib
 import json
@@ -12,6 +12,8 @@ from s3http import md5_base64
 PACKED = 48
 PACK_S = 60
 TAGGED = 40
+SSE = "x-amz-server-side-encryption"
+SEALED = pattern("sealed", 70001)  # two units; few, since ciphertext does not shrink in an archive
 PARTS = [pattern("part 1", 5 << 20), b"end"]
 RENAME = {"x-amz-rename-source": "before", "x-amz-client-token": "golden"}
 DOCUMENTS = {  # query -> what is put and must come back
@@ -192,6 +194,30 @@ def put_level_9(s3, cli):
     return {"access_key": key.value("AccessKeyId"), "secret_key": key.value("SecretAccessKey"), "user": user, "role": role, "policy": policy}
 
 
+def put_level_10(s3, cli):
+    """Under two generations of the cluster key, two versions of a key of the KMS and the default key; shared, and wrapped anew."""
+    arn = cli("kms", "key", "create", "alias/golden")["arn"]
+    kms = {SSE: "aws:kms", f"{SSE}-aws-kms-key-id": "alias/golden"}
+    by_default = "<Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>"
+    answers = [s3.make_bucket("golden-sealed"),
+               document(s3, "/golden-sealed", "encryption", f"<ServerSideEncryptionConfiguration>{by_default}</ServerSideEncryptionConfiguration>"),
+               s3.put("golden-sealed", "large", SEALED),
+               s3.put("golden-sealed", "dsse", b"dsse", {**kms, SSE: "aws:kms:dsse"}),
+               s3.put("golden-sealed", "default", b"default", {SSE: "aws:kms"})]
+    cli("kms", "cluster-key", "rotate")
+    cli("kms", "key", "rotate", arn)
+    answers += [s3.put("golden-sealed", key, key.encode(), {"x-amz-meta-who": "gold", "x-amz-tagging": "a=b"}) for key in ("small", "anew")]
+    answers.append(document(s3, "/golden-sealed/anew", "encryption", f"<ObjectEncryption><SSE-KMS><KMSKeyArn>{arn}</KMSKeyArn>"
+                            "<BucketKeyEnabled>true</BucketKeyEnabled></SSE-KMS></ObjectEncryption>"))
+    upload = s3.request("POST", "/golden-sealed/range", "uploads=", headers=kms).value("UploadId")
+    part = s3.request("PUT", "/golden-sealed/range", f"partNumber=3&uploadId={quote(upload)}",
+                      headers={"x-amz-copy-source": "/golden-sealed/large", "x-amz-copy-source-range": "bytes=100-69999"})
+    listing = f"<CompleteMultipartUpload><Part><PartNumber>3</PartNumber><ETag>{part.value('ETag')}</ETag></Part></CompleteMultipartUpload>"
+    answers.append(s3.request("POST", "/golden-sealed/range", f"uploadId={quote(upload)}", listing.encode()))
+    equal([answer.status for answer in answers], [200] * len(answers), "sealed objects")
+    return arn
+
+
 def put_features(s3, cli):
     """cli(*words): a verb's JSON."""
     said = {**put_versions(s3), **put_level_4(s3), "documents": list(TAKEN)}
@@ -204,6 +230,7 @@ def put_features(s3, cli):
     said["journal"] = put_level_7(s3, cli)
     said["replicas"] = put_level_8(s3, cli)
     said["identities"] = put_level_9(s3, cli)
+    said["sealed"] = put_level_10(s3, cli)
     user = cli("user", "create", "ann", "--policy", "readonly", "--account", "root")
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
@@ -289,6 +316,16 @@ def level_9_is_there(s3, said):
     bob.close()
 
 
+def level_10_is_there(s3, arn):
+    for key, body, algorithm in (("large", SEALED, "AES256"), ("small", b"small", "AES256"), ("dsse", b"dsse", "aws:kms:dsse"),
+                                 ("default", b"default", "aws:kms"), ("anew", b"anew", "aws:kms"), ("range", SEALED[100:70000], "aws:kms")):
+        got = s3.get("golden-sealed", key)
+        equal((got.status, got.body == body, got.headers.get(SSE)), (200, True, algorithm), f"sealed object {key}")
+    got = s3.stat("golden-sealed", "anew")
+    equal([got.headers.get(name) for name in (f"{SSE}-aws-kms-key-id", "x-amz-meta-who")], [arn, "gold"], "its key and metadata")
+    equal(s3.request("GET", "/golden-sealed/small", "tagging=").values("Value"), ["b"], "sealed tags")
+
+
 def users_go_on(s3, cli, said):
     """The first change builds the index of an older set; a user of before is found by it."""
     cli("user", "create", "since", "--account", "root")
@@ -317,8 +354,8 @@ def jobs_go_on(s3, cli, said):
 
 
 def feature_buckets(said):
-    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in ("held", "jobs", "opaque", "journal", "replicas")
-                                                                     if name in said]
+    later = ("held", "jobs", "opaque", "journal", "replicas", "sealed")
+    return ["golden-documents", "golden-packed", "golden-versions"] + [f"golden-{name}" for name in later if name in said]
 
 
 def features_are_there(s3, said):
@@ -336,6 +373,8 @@ def features_are_there(s3, said):
         level_8_is_there(s3, said["replicas"])
     if "identities" in said:
         level_9_is_there(s3, said["identities"])
+    if "sealed" in said:
+        level_10_is_there(s3, said["sealed"])
     equal(s3.get("golden-documents", "reduced").body, pattern("reduced", 90000), "an object of a storage class")
     for number in range(1, PACKED):
         equal(s3.get("golden-packed", f"{number:03}").body, pattern(f"packed {number}", 5000), f"packed object {number}")
