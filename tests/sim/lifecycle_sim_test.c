@@ -32,7 +32,7 @@
 #define STEP_MS 400
 #define DAY_MS 2000
 #define YEAR_MS INT64_C(31536000000)
-#define QUIET_MS 120000    /* after healing, until all that is due must have gone */
+#define QUIET_MS 1500000   /* after healing, until all that is due must have gone: a marker is as late as its worker's clock was ahead */
 #define ARENA_BYTES (8u << 20)
 #define FAULTS                                                                                                                  \
     (1u << FAULT_VOTER_CRASH | 1u << FAULT_PARTITION | 1u << FAULT_DISCONNECT | 1u << FAULT_SLOW | 1u << FAULT_BLACKOUT |          \
