@@ -407,8 +407,8 @@ def to_minio(world):
         replicate(here.up.s3(), rule("minio", everything=True))
         put(here.s3, "old", b"newest")
         within(60, "MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
+        of_every_kind(here.s3)  # while it waits, so that each key is listed first: MinIO takes a PUT of //slashes//, but no listing
         versioned(there, lock=True)
-        of_every_kind(here.s3)
         crowded = put(here.s3, "crowded", Metadata={"much": "m" * 2000})
         shorter, ended = (put(here.s3, key, ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(9)) for key in ("shorter", "ended"))
         shown = here.becomes("incomplete")
