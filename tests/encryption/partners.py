@@ -160,6 +160,8 @@ def rules_keep_objects_sealed(world):
     fails(here, "orphaned", modes[0], "put them again")
     for key in ("forbidden", "orphaned"):
         equal(there.up.s3().request("HEAD", f"/bucket/{key}").status, 404, key)
+    here.stop()
+    there.stop()
 
 
 class Stranger(Link):
@@ -192,6 +194,7 @@ def other_services_encrypt_or_get_nothing(world):
     link.knows_encryption = False
     fails(here, "unknown", S3_MODE, "have the other side offer that encryption")
     equal({row["Key"] for row in there.s3.list_object_versions(Bucket="bucket")["Versions"]}, set(made), "what is there")
+    here.stop()
 
 
 def minio_encrypts_once_it_has_a_key(world):
@@ -246,6 +249,8 @@ def a_stand_by_reads_everything(world):
     second.verb("site", "promote")
     compare(s3, far, made)
     ok(far.request("PUT", "/bucket/new", "", WORDS, modes[3].write), "a write under the first site's key")
+    first.stop()
+    second.stop()
 
 
 def large_and_packed_objects_stay_sealed(world):
@@ -267,6 +272,8 @@ def large_and_packed_objects_stay_sealed(world):
     compare(s3, second.up.s3(), made, lambda mode: mode if mode.is_sealed else S3_MODE)
     equal(second.s3.get_object_tagging(Bucket="bucket", Key="large")["TagSet"], [{"Key": "a", "Value": TAG.decode()}], "tags")
     equal(files_with(second.dirs, WORDS) + files_with(second.dirs, TAG), [], "files at a stand-by with --encryption on that tell")
+    first.stop()
+    second.stop()
 
 
 def a_key_service_is_waited_for(world):
