@@ -72,7 +72,7 @@ unsigned admin_master_key(const struct admin_query *query, json_t **ret_json, st
 {
     (void)e;
     if (query->server->cluster == NULL) {
-        dir_keys_follow(query->server);
+        dir_keys_check(query->server);
     }
     *ret_json = admin_master_key_json(query->server);
     return 200;

@@ -106,6 +106,7 @@ MUST_CHECK enum errc cluster_from_look(struct server *server, struct error *e);
 /* Then, behind cluster_init(), their metadata into --data. EXISTS: it has moved to another one. */
 MUST_CHECK enum errc cluster_from_move(struct server *server, struct error *e);
 void cluster_from_print(const struct server *server);
+bool cluster_from_left_credentials(struct env *env, const char *dir); /* of the server, in a DIR that is a storage node's now */
 /* For `cairn server`. INVALID: the metadata of one of the DIRs has moved. */
 MUST_CHECK enum errc cluster_from_refuse(struct env *env, const struct data_dirs *dirs, struct error *e);
 /* This voter ends leading, if it does and another can; waits at most 1.5 s (voter_hand_over). */

@@ -473,7 +473,7 @@ static void on_look(struct task *task)
 
 void server_dirs_look(struct server *server)
 {
-    bool missing = atomic_load(&server->keeper->lacks_dirs);
+    bool missing = atomic_load(&server->keeper->lacks_dirs) || dir_keys_are_due(server);
     if (server->jobs_ended || env_now_ns(server->env) < atomic_load(&server->look.again_ns)) {
         return;
     }

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define MAP_ARENA_BYTES (4u << 20)
+#define CHECK_NS UINT64_C(600000000000) /* a share may rot like any other bytes */
+#define RETRY_NS UINT64_C(10000000000)  /* after a write that failed */
 
 _Static_assert(SERVER_DIRS_MAX <= KEY_HOLDERS_MAX, "every DIR can be a holder");
 
@@ -177,6 +179,7 @@ static enum errc holders_settle(struct server *server, struct key_holders *holde
     atomic_store(&keeper->lacks_dirs, !plan.is_whole);
     enum errc rc = key_holders_settle(holders, &server->credentials, &plan, &keeper->standing, e);
     key_holders_destroy(holders);
+    atomic_store(&keeper->check_ns, env_now_ns(server->env) + (e->code != ERRC_OK ? RETRY_NS : CHECK_NS));
     key_keeper_log(&keeper->standing, e);
     return rc;
 }
@@ -216,11 +219,24 @@ enum errc dir_keys_settle(struct server *server, struct error *e)
     return rc;
 }
 
-void dir_keys_follow(struct server *server)
+void dir_keys_check(struct server *server)
 {
-    if (server->keeper->disk_count > 0 && serving_sum(server) != server->keeper->settled_for) {
+    if (server->keeper->disk_count > 0) {
         error_clear(&server->keeper->failure);
         (void)holders_settle(server, holders_read(server), false, &server->keeper->failure);
+    }
+}
+
+bool dir_keys_are_due(const struct server *server)
+{
+    const uint64_t check_ns = atomic_load(&server->keeper->check_ns);
+    return check_ns != 0 && env_now_ns(server->env) >= check_ns;
+}
+
+void dir_keys_follow(struct server *server)
+{
+    if (dir_keys_are_due(server) || (server->keeper->disk_count > 0 && serving_sum(server) != server->keeper->settled_for)) {
+        dir_keys_check(server);
     }
 }
 

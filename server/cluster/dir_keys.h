@@ -21,7 +21,10 @@ MUST_CHECK enum errc dir_keys_make(struct server *server, struct error *e);
 MUST_CHECK enum errc dir_keys_open(struct server *server, struct error *e);
 /* After a change of the map's disks or codes, and at the start. Fails where there is no map; what cannot be written is logged. */
 MUST_CHECK enum errc dir_keys_settle(struct server *server, struct error *e);
-/* If DIRs have gone or come back since. Needs no metadata. */
+/* Reads every share again, and mends what is damaged or was not written. Needs no metadata. */
+void dir_keys_check(struct server *server);
+bool dir_keys_are_due(const struct server *server); /* for that; any thread */
+/* Checks if it is due, or DIRs have gone or come back since. */
 void dir_keys_follow(struct server *server);
 /* Another master key, now. CONFLICT: that cannot be, and the text says why. */
 MUST_CHECK enum errc dir_keys_rotate(struct server *server, struct error *e);

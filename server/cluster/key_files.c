@@ -205,7 +205,9 @@ enum errc key_files_open(const struct key_files *files, struct key_holders *hold
     struct error why = ERROR_INIT;
     struct error why_old = ERROR_INIT;
     if (files->master_key != NULL && key_give(holders, files->master_key, &why) != ERRC_OK) {
-        return refusal(files, holders, &why, true, e);
+        return files->recovery != NULL
+                   ? error_set(e, ERRC_INVALID, "%s; beside --recovery-file leave --master-key-file out, or name a new key", why.text)
+                   : refusal(files, holders, &why, true, e);
     }
     bool has_key = holders->given_count > 0;
     *ret_key = holders->given[0];

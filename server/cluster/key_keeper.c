@@ -23,18 +23,23 @@ void key_keeper_destroy(struct key_keeper *keeper)
     mem_free(keeper);
 }
 
+static enum errc folder_check(const char *path, const char *folder, struct error *e)
+{
+    char *file = realpath(path, NULL), *dir = realpath(folder, NULL);
+    const bool is_in = file != NULL && dir != NULL && strncmp(file, dir, strlen(dir)) == 0 && file[strlen(dir)] == '/';
+    free(file);
+    free(dir);
+    return is_in ? error_set(e, ERRC_INVALID, "the key file '%s' lies in the directory '%s': keep it on another disk", path, folder)
+                 : ERRC_OK;
+}
+
 /* There it would be lost with that disk, and leave the house with it. */
 static enum errc place_check(const struct server *server, const char *path, struct error *e)
 {
-    char *real = path != NULL ? realpath(path, NULL) : NULL;
-    enum errc rc = ERRC_OK;
-    for (unsigned i = 0; real != NULL && i < server->dirs.count && rc == ERRC_OK; i++) {
-        const char *dir = server->dirs.dirs[i].path;
-        if (strncmp(real, dir, strlen(dir)) == 0 && real[strlen(dir)] == '/') {
-            rc = error_set(e, ERRC_INVALID, "the key file '%s' lies in the directory '%s': keep it on another disk", path, dir);
-        }
+    enum errc rc = path != NULL && server->options.data != NULL ? folder_check(path, server->options.data, e) : ERRC_OK;
+    for (unsigned i = 0; path != NULL && i < server->dirs.count && rc == ERRC_OK; i++) {
+        rc = folder_check(path, server->dirs.dirs[i].path, e);
     }
-    free(real);
     return rc;
 }
 
@@ -51,7 +56,8 @@ enum errc key_keeper_begin(struct key_keeper *keeper, struct error *e)
 {
     const char *path = keeper->server->options.master_key_file;
     keeper->has_key = path != NULL;
-    return keeper->has_key ? key_file_fresh(keeper->server->env, path, &keeper->key, e) : ERRC_OK;
+    enum errc rc = place_check(keeper->server, path, e);
+    return rc == ERRC_OK && keeper->has_key ? key_file_fresh(keeper->server->env, path, &keeper->key, e) : rc;
 }
 
 enum errc key_keeper_root_keys_take(struct key_keeper *keeper, struct error *e)

@@ -31,6 +31,7 @@ struct key_keeper {
     unsigned parity_max;          /* of its codes */
     bool has_settled;             /* the start has */
     atomic_bool lacks_dirs;       /* any thread */
+    _Atomic uint64_t check_ns;    /* when the shares are read again; 0: never. Any thread */
     /* a cluster's process */
     atomic_bool is_open;          /* server->credentials stand; any thread */
     bool is_clear;                /* its file; before `cluster init --from` has written that, one of the DIRs' */

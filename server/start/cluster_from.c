@@ -24,6 +24,7 @@
 #include "metadata/voter/voter_rebuild.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/dir_keys.h"
+#include "server/files/sealed_credentials.h"
 #include "server/files/text_file.h"
 #include "server/start/server_steps.h"
 #include "server/wait.h"
@@ -58,6 +59,12 @@ enum errc cluster_from_refuse(struct env *env, const struct data_dirs *dirs, str
         }
     }
     return ERRC_OK;
+}
+
+/* Not removed unasked: they are a way in where the one voter is lost before there is a recovery file. */
+bool cluster_from_left_credentials(struct env *env, const char *dir)
+{
+    return is_there(env, dir, CREDENTIALS_NAME);
 }
 
 /* ---- step 4 ---- */
@@ -312,5 +319,8 @@ void cluster_from_print(const struct server *server)
         (void)printf(" %s", server->dirs.dirs[i].path);
     }
     (void)printf("\nthen a gateway:   cairn token create --role gateway > TOKEN\n"
-                 "                  cairn gateway --data GATEWAY --join %s --token-file TOKEN\n", identity->address);
+                 "                  cairn gateway --data GATEWAY --join %s --token-file TOKEN\n"
+                 "When it runs:     cairn credentials --export RECOVERY %s\n"
+                 "and then shred the file 'credentials' in each directory: together they still open the cluster's secret.\n",
+                 identity->address, server->options.data);
 }

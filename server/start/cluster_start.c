@@ -260,6 +260,8 @@ static enum errc step_disks(struct server *server, struct error *e)
             server_dir_formatted(server, dir);
         } else if (dir->kind == DATA_DIR_UNREADABLE) {
             LOG_ERROR(log_event("dir_unreadable"), log_text("path", dir->path), log_error_of(&dir->problem));
+        } else if (cluster_from_left_credentials(server->env, dir->path)) {
+            LOG_WARN(log_event("credentials_left"), log_text("path", dir->path));
         }
     }
     return rc;

@@ -556,8 +556,8 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
         wait_run(server->completions, jobs_end_there, server);
     }
     executor_end(server->admin_jobs);
-    if (server->cluster == NULL && !server->failed) { /* DIRs that were lost a moment ago must not be needed for the next start */
-        dir_keys_follow(server);
+    if (server->cluster == NULL && !server->failed) { /* what was lost or damaged a moment ago must not be needed for the next start */
+        dir_keys_check(server);
     }
     server_proof_end(server);
     stop_watch_step(watch, "connections");

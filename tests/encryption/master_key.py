@@ -157,6 +157,17 @@ def a_replaced_disk_holds_a_share_of_nothing(world):
     check(world.up(dirs[:2]).s3(), "small")
 
 
+def a_damaged_share_is_mended(world):
+    dirs = world.dirs(3)
+    up = world.up(dirs)
+    secret = opens(dirs)["cluster_secret"]
+    for folder, looks in zip(dirs, (lambda: kept(up), up.stop)):
+        path = Path(folder, "credentials")
+        path.write_bytes(path.read_bytes().replace(b"seal=", b"seam="))
+        looks()
+        bears_a_loss(dirs, secret)
+
+
 def a_class_that_bears_more_losses_lowers_the_threshold(world):
     up = world.up(world.dirs(6))
     code, _, err = up.cli("class", "set", "STURDY", "2+4")
@@ -496,7 +507,7 @@ def customers_keys_are_in_no_record(world):
 
 FAST = [the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of_one_is_said, a_rotation_is_killed_at_each_step,
         an_older_data_set_moves_and_is_killed_at_each_step, a_key_file_is_taken_changed_and_given_up, no_core_file_unless_it_is_asked_for,
-        customers_keys_are_in_no_record]
+        customers_keys_are_in_no_record, a_damaged_share_is_mended]
 MORE = [a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
         a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
         a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served]
