@@ -84,6 +84,11 @@ def rows(server: Any, rounds: int, seconds: float) -> list[str]:
     return lines
 
 
+def has_vaes() -> bool:
+    with open("/proc/cpuinfo", encoding="ascii", errors="replace") as f:
+        return "vaes" in f.read().split()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=7)
@@ -97,6 +102,7 @@ def main() -> None:
              "| server | load | plain | encrypted | ratio | goal |", "|---|---|---|---|---|---|"]
     for server in [Cairn()] + ([] if options.alone else [MinioWithKey()]):
         lines += rows(server, options.rounds, options.seconds)
+    lines += ["", f"A large GET pays for AES and little else. This processor has {'' if has_vaes() else 'no '}VAES, which makes that faster."]
     print("\n".join(lines))
     if not options.dry:
         document.replace(lines)
