@@ -68,6 +68,8 @@ static bool target_is_free(struct job_act *act)
         job_act_end(act, ROW_DONE); /* by the run before, which did not live to say so */
     } else if (is_in_place(act) && !(is_there && current->seq == source->seq)) {
         job_act_end(act, ((struct sealing *)act->state)->target->wrapping.has_versions ? ROW_PLAIN : ROW_CHANGED);
+    } else if (is_in_place(act) && !current->null_version && act->call.op.object.bucket.versioning == META_VERSIONING_SUSPENDED) {
+        job_act_end(act, ROW_PLAIN); /* the copy would be the null version, in the place of an older one */
     } else if (is_there && current->seq >= (head->target_below_seq != 0 ? head->target_below_seq : head->below_seq)) {
         job_act_end(act, ROW_CHANGED);
     } else {

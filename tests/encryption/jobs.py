@@ -193,6 +193,17 @@ def locks_and_plain_objects(world):
     batch(up, "delete", "--from", list_write(world, "\n".join(plain)))
     same(s3, {"past/k": b"two"}, first)
     equal(len(versions(s3, "past")), 1, "versions that are left")
+
+    ok(s3.request("PUT", "/paused"), "a bucket")
+    put(s3, "paused/k", b"null", PLAIN)
+    for state, path in (("Enabled", "paused/k"), ("Suspended", "paused/other")):
+        document = f"<VersioningConfiguration><Status>{state}</Status></VersioningConfiguration>"
+        ok(document_put(s3, "paused", "versioning=", document), state)
+        put(s3, path, b"newer", PLAIN)
+    job = batch(up, "reencrypt", "paused", "--seal", status=1)
+    equal(s3.request("GET", "/paused/k", "versionId=null").body, b"null", "the null version below another")
+    equal(counts(job), ("done", 1, {"plain": 2}), "--seal while versioning is suspended")
+    same(s3, {"paused/other": b"newer"}, S3_MODE)
     clean(up)
     equal(up.stop(), 0, "end")
 
