@@ -68,7 +68,7 @@ static void tag_open(struct job_run *run)
     run->wants_wraps = run->head.text.len > 0;
 }
 
-/* A sealed version gets them sealed. */
+/* A sealed version gets them sealed, unless a partner is still owed it: with sealed tags it would be judged anew, and may fit no rule. */
 static void tag_row(struct job_run *run, const struct job_row *row)
 {
     struct meta_command command = { .type = META_CMD_VERSION_SET };
@@ -80,8 +80,9 @@ static void tag_row(struct job_run *run, const struct job_row *row)
     }
     struct arena arena;
     arena_init(&arena, JOB_TAGS_BYTES_MAX);
-    const bool is_plain = row->wrap != NULL && row->wrap->mode == SSE_NONE;
-    if (is_plain || tags_close(run->shop->store->keys, run->shop->caller.env, &arena, &command.version_set.attributes.tags) == ERRC_OK) {
+    const bool is_owed = (row->entry->row.replication.pending | row->entry->row.replication.failed) != 0;
+    const bool is_clear = is_owed || (row->wrap != NULL && row->wrap->mode == SSE_NONE);
+    if (is_clear || tags_close(run->shop->store->keys, run->shop->caller.env, &arena, &command.version_set.attributes.tags) == ERRC_OK) {
         row_propose(run, row, &command);
     } else {
         job_row_count(run, row, ROW_ERROR);

@@ -276,6 +276,20 @@ def large_and_packed_objects_stay_sealed(world):
     second.stop()
 
 
+def what_is_owed_is_sent_whatever_a_job_tags(world):
+    here, there, link = pair(world, Link)
+    s3 = here.up.s3()
+    replicate(s3, rule("far", match="<Tag><Key>a</Key><Value>1</Value></Tag>"))
+    link.cut()
+    ok(s3.request("PUT", "/bucket/k", "", WORDS, {**S3_MODE.write, "x-amz-tagging": "a=1"}), "put")
+    here.verb("batch", "tag", "--from", "s3://bucket", "--tags", "a=2", "--wait")
+    link.cut(False)
+    here.becomes("current")
+    equal(get(there.up.s3(), "k", S3_MODE).body, WORDS, "the copy")
+    here.stop()
+    there.stop()
+
+
 def a_key_service_is_waited_for(world):
     here, there, link = pair(world, Link, "--key-cache", "1s")
     s3, service, far_arn = here.up.s3(), Link(there.port), key_create(there.up)  # the other store is the key service too
@@ -370,7 +384,8 @@ def a_forged_parcel_gives_nothing(world):
 
 FAST = (rules_keep_objects_sealed, a_stand_by_reads_everything, a_forged_parcel_gives_nothing)
 CASES = {case.__name__: case for case in (*FAST, other_services_encrypt_or_get_nothing, large_and_packed_objects_stay_sealed,
-                                          minio_encrypts_once_it_has_a_key, a_key_service_is_waited_for)}
+                                          minio_encrypts_once_it_has_a_key, a_key_service_is_waited_for,
+                                          what_is_owed_is_sent_whatever_a_job_tags)}
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--fast"]:
