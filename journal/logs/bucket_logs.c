@@ -158,11 +158,20 @@ static void pump(void *data)
     }
 }
 
+static bool is_half_full(struct bucket_logs *logs)
+{
+    (void)pthread_mutex_lock(&logs->lock);
+    const bool is = logs->bytes > BUCKET_LOGS_BYTES_MAX / 2;
+    (void)pthread_mutex_unlock(&logs->lock);
+    return is;
+}
+
+/* Lines wait for a key service that is away, but not in the room that the lines of all other buckets need. */
 static void sealed(void *data)
 {
     struct bucket_logs *logs = data;
     const struct meta_bucket *target = &logs->call.op.documents.bucket;
-    if (logs->file.status == KEY_UNAVAILABLE) {
+    if (logs->file.status == KEY_UNAVAILABLE && !is_half_full(logs)) {
         struct error story = ERROR_INIT;
         turn_fail(logs, error_set(&story, ERRC_UNAVAILABLE, "%s", logs->file.message), &story);
     } else if (logs->file.status != KEY_OK) {
