@@ -77,9 +77,11 @@ static enum errc holder_add(struct key_holders *holders, const char *dir, const 
     return ERRC_OK;
 }
 
-/* `opened`: how the attempt to open them ended. */
-static enum errc give_up(const struct key_holders *holders, enum errc opened, struct credentials *ret, struct error *e)
+/* `opened`: how the attempt to open them ended, of which `e` tells. */
+static enum errc give_up(const struct request *request, const struct key_holders *holders, enum errc opened, struct credentials *ret,
+                         struct error *e)
 {
+    const struct error cause = *e;
     error_clear(e);
     if (opened == ERRC_OK) {
         return error_set(e, ERRC_INVALID, "these directories open the credentials: nothing has to be given up");
@@ -87,6 +89,10 @@ static enum errc give_up(const struct key_holders *holders, enum errc opened, st
     if (holders->count == 0) {
         return error_set(e, ERRC_CORRUPT, "no directory has a file of credentials that says which data set this is");
     }
+    if (request->files.master_key != NULL) { /* a typing error, or a service that is away, is no loss */
+        return error_set(e, ERRC_INVALID, "%s; if that key is gone for good, leave --master-key-file out", cause.text);
+    }
+    (void)fprintf(stderr, "cairn: they do not open: %s\n", cause.text);
     credentials_generate(holders->env, holders->cluster, ret);
     ret->generation = GIVEN_UP_GENERATION;
     return ERRC_OK;
@@ -104,7 +110,7 @@ static enum errc dirs_open(const struct request *request, struct credentials *re
     }
     if (rc == ERRC_OK) {
         rc = key_files_open(&request->files, holders, ret, &key, &why);
-        rc = request->gives_up ? give_up(holders, rc, ret, &why) : rc;
+        rc = request->gives_up ? give_up(request, holders, rc, ret, &why) : rc;
     }
     mem_wipe(&key, sizeof(key));
     key_holders_destroy(holders);
