@@ -102,7 +102,8 @@ def main() -> None:
              "| server | load | plain | encrypted | ratio | goal |", "|---|---|---|---|---|---|"]
     for server in [Cairn()] + ([] if options.alone else [MinioWithKey()]):
         lines += rows(server, options.rounds, options.seconds)
-    lines += ["", f"A large GET pays for AES and little else. This processor has {'' if has_vaes() else 'no '}VAES, which makes that faster."]
+    vaes = "VAES" if has_vaes() else "no VAES"
+    lines += ["", f"A large GET pays for AES and little else. This processor has {vaes}, which makes that faster."]
     print("\n".join(lines))
     if not options.dry:
         document.replace(lines)
