@@ -78,12 +78,12 @@ def key_file(world, name):
     return path
 
 
-def killed_at(dirs, step):
+def killed_at(dirs, step, name="credentials"):
     """A prefix of a command: kill -9 when a thread is about to put its step-th file of credentials in place."""
     if shutil.which("strace") is None:
         raise Skip("strace is not installed")
     calls = "rename,renameat,renameat2"
-    paths = [word for folder in dirs for word in ("-P", os.path.join(folder, "credentials.new"))]
+    paths = [word for folder in dirs for word in ("-P", os.path.join(folder, f"{name}.new"))]
     return ["strace", "-f", "-qq", "-o", "/dev/null", *paths, "-e", f"trace={calls}", "-e", f"inject={calls}:signal=KILL:when={step}"]
 
 
@@ -401,6 +401,46 @@ def voters_share_it(world):
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
 
+def split_is_cut_short(world, name, doomed):
+    """The voters `doomed` die as they put their file `name` in place; then all lose power."""
+    def case(cluster):
+        fill(cluster.s3())
+        voters = voters_of(cluster)
+        names, datas = [voter["name"] for voter in voters], [voter["data"] for voter in voters]
+        recovery, credentials = os.path.join(cluster.folder, "recovery"), opens(datas[:1])
+        equal(run("credentials", "--export", recovery, datas[0]).returncode, 0, "export")
+        for number in doomed:
+            cluster.tool("kill", names[number])
+        dying = [world.spawn_any(words_of(voters[number]), wrap=killed_at([datas[number]], 1, name)) for number in doomed]
+
+        def has_died():  # it is refused until the leader knows all to be back
+            cluster.try_cli("master-key", "split", recovery)
+            return any(voter.process.poll() is not None for voter in dying)
+        until_true("one is killed", has_died)
+        true(any(Path(data, f"{name}.new").exists() for data in datas), "it died of something else")
+        for voter in dying:
+            voter.kill_group()
+        for process in ("gateway1", *names):
+            cluster.tool("kill", process, must=False)
+        again = [world.spawn_any(words_of(voter)) for voter in voters]
+        cluster.tool("start", "gateway1")
+        true(cluster.ready("gateway1"), "the gateway is not ready")
+        check(cluster.s3(), "small")
+        if name == "shares":  # later than that they go on by themselves
+            until_true("it is split", lambda: cluster.try_cli("master-key", "split", recovery))
+        until_true("no voter has them in clear", lambda: all(seals(data) for data in datas))
+        for voter in again:
+            voter.kill_group()
+        bears_a_loss(datas, credentials["cluster_secret"])
+        equal([telling(data, forms_of(credentials)) for data in datas], [[]] * 3, "files with a secret")
+    with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
+
+
+def a_split_is_killed_at_each_step(world):
+    for name, doomed in (("shares", [0]), ("shares", [2]), ("credentials", [1]), ("credentials", [0, 1, 2])):
+        split_is_cut_short(world, name, doomed)
+
+
 def shares_follow_the_voters(_world):
     def case(cluster):
         recovery, credentials = split(cluster)
@@ -512,7 +552,7 @@ FAST = [the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of_
         customers_keys_are_in_no_record, a_damaged_share_is_mended]
 MORE = [a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
         a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
-        a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served]
+        a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step]
 
 if __name__ == "__main__":
     chosen = FAST if IS_FAST else FAST + MORE
