@@ -12,7 +12,7 @@ import random
 import time
 
 from jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
-from sse_world import MIB, PLAIN, S3_MODE, default_put, kms_modes, ok, told
+from sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
 
 from backup import Site, fsck_clean, metric, packed, salvaged
 from cluster import fill, pattern, with_cluster
@@ -54,6 +54,8 @@ def salvage(world):
         newer = {"bucket/n/large": pattern("large", 65 * MIB), "bucket/n/middle": pattern("middle", 200000)}
         for path, body in newer.items():
             put(s3, path, body, S3_MODE)
+        default_key = Mode("the default key, which the backup lacks", "aws:kms")
+        put(s3, "bucket/n/kms", newer["bucket/n/middle"], default_key)
         small = smalls(s3, "bucket/p/", S3_MODE, 70)
         site.cairn("batch", "change-class", "--from", "s3://bucket/m/", "--class", "COPIES", "--wait")
         until("the old extents are freed", lambda: metric(site, "cairn_gc_extents_freed_total") >= 3)
@@ -66,6 +68,8 @@ def salvage(world):
         salvaged(site)
         site.cairn("metadata", "salvage", "--discard")
         same(s3, moved | newer | {f"bucket/{name}": small[f"bucket/{name}"] for name in names}, S3_MODE)
+        put(s3, "bucket/n/again", b"makes it again", default_key)
+        true(ok(s3.get("bucket", "n/kms"), "under the default key").body == newer["bucket/n/middle"], "its bytes")
         equal(json.loads(site.cairn("explain", "bucket", "m/parts", "--json"))["storage_class"], "COPIES", "the class")
         until("fsck is clean", lambda: fsck_clean(site))
 
