@@ -88,7 +88,8 @@ add_executable(cairn_next EXCLUDE_FROM_ALL ${next_copies} ${CMAKE_SOURCE_DIR}/ma
 target_include_directories(cairn_next BEFORE PRIVATE ${next_dir})
 set_target_properties(cairn_next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_compile_options(cairn_next PRIVATE ${CAIRN_WARNINGS})
-target_link_libraries(cairn_next PRIVATE cairn_server cairn_apply cairn_top cairn_tools)
+get_target_property(program_libraries cairn LINK_LIBRARIES)
+target_link_libraries(cairn_next PRIVATE ${program_libraries})
 
 # What the hardware allows, for tools/bench/limits.py.
 foreach(name limits echo)
