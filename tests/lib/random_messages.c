@@ -991,7 +991,7 @@ static void change_draw(struct meta_change *to)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         *texts[i] = text(META_ORIGIN_BYTES_MAX);
     }
-    to->what = small(1, META_CHANGE_END - 1);
+    to->what = small(1, sealed ? META_CHANGE_ENCRYPTION : META_CHANGE_REBUILT);
     to->cause = small(0, META_CAUSE_SALVAGE);
     to->versioned = flag();
     to->null_version = flag();

@@ -196,6 +196,12 @@ static void sealed_answers(void **state)
         crc = meta_object_reply_check(crc, &in);
     }
     bytes_check("sealed meta_object_reply", crc);
+    for (unsigned i = 0; i < ROUNDS; i++) { /* one more kind of change, in the same fields */
+        static struct meta_changes_reply in;
+        memset(&in, 0, sizeof(in));
+        random_meta_changes_reply(&in);
+        (void)meta_changes_reply_check(0, &in);
+    }
     arena_done(&arena);
 }
 
