@@ -491,8 +491,9 @@ def no_core_file_unless_it_is_asked_for(world):
     up = world.up(world.dirs(1), wrap=wrap, env={"CAIRN_CORE_DUMPS": "on", "ASAN_OPTIONS": "disable_coredump=0"})
     equal(resource.prlimit(up.process.pid, resource.RLIMIT_CORE)[0], hard, "the limit where dumps are asked for")
     equal(up.stop(), 0, "exit status")
-    up = world.up(world.dirs(1), wrap=wrap)
+    up = world.up(world.dirs(1), wrap=["env", "--default-signal=QUIT", *wrap])  # a shell's background jobs ignore it
     up.process.send_signal(signal.SIGQUIT)
+    until_true("it ends", lambda: os.waitid(os.P_PID, up.process.pid, os.WEXITED | os.WNOWAIT | os.WNOHANG))
     equal(os.waitid(os.P_PID, up.process.pid, os.WEXITED | os.WNOWAIT).si_code, os.CLD_KILLED, "how it ended")
 
 
