@@ -10,7 +10,10 @@ import subprocess
 import sys
 import time
 
-from links import DROP, both_ways
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
+
+from links import DROP, both_ways  # noqa: E402
+from ports import cluster_ports  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
@@ -20,6 +23,7 @@ def _local_cluster():
     loader = importlib.machinery.SourceFileLoader("local_cluster", path)
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader("local_cluster", loader))
     loader.exec_module(module)
+    module.PORTS = cluster_ports()
     return module
 
 

@@ -10,7 +10,7 @@ import urllib.parse
 
 from client_awscli_current import folder
 from counter import Skip, equal, true
-from server import free_ports
+from ports import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WEBSITE_PORT = free_ports(1)[0]

@@ -23,7 +23,8 @@ from conda import programs
 from counter import Counter, equal, true
 from process import run as execute
 
-from server import ROOT, Server, free_ports
+from ports import free_ports
+from server import ROOT, Server
 
 EXAMPLES = os.path.join(ROOT, "deploy", "as-code")
 PAGE = b"<h1>Hello</h1>"

@@ -16,7 +16,8 @@ from cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
 from s3http import S3, md5_base64, quote
 from server_world import Counter, Skip, equal, has, true  # noqa: F401
 
-from server import free_ports, read_metric  # noqa: F401
+from ports import free_ports  # noqa: F401
+from server import read_metric  # noqa: F401
 
 EDGE = "gateway2"
 WAIT_S = 60

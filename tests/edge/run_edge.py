@@ -47,8 +47,6 @@ def main():
                 for s3 in site.home, site.edge:
                     s3.close()  # a gateway would, after a minute
                 counter.case(name.replace("_", " "), *call)
-        if counter.failed:
-            site.tell_warnings()
     finally:
         for proxy in running.values():
             proxy.close()

@@ -1,6 +1,4 @@
 """What the golden sets hold and where they lie; shared by make_set.py and golden_test.py."""
-import contextlib
-import fcntl
 import hashlib
 import importlib.machinery
 import importlib.util
@@ -10,7 +8,6 @@ import os
 import subprocess
 import sys
 import tarfile
-import tempfile
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -18,6 +15,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
 
 from counter import equal, true  # noqa: E402,F401
+from ports import cluster_ports, exclusive  # noqa: E402
 from s3http import S3, quote  # noqa: E402
 from server import binary  # noqa: E402
 
@@ -97,7 +95,7 @@ def local_cluster():
     loader = importlib.machinery.SourceFileLoader("local_cluster", path)
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader("local_cluster", loader))
     loader.exec_module(module)
-    module.BINARY = binary()
+    module.BINARY, module.PORTS = binary(), cluster_ports()
     return module
 
 
@@ -107,12 +105,9 @@ def ids_of(cluster):
             for verb, kind in (("node", "nodes"), ("disk", "disks"))}
 
 
-@contextlib.contextmanager
 def addresses():
     """The golden cluster's addresses, for one user of them at a time."""
-    with open(os.path.join(tempfile.gettempdir(), f"cairn-golden-{os.getuid()}.lock"), "w", encoding="utf-8") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
-        yield
+    return exclusive("the addresses of the golden clusters")
 
 
 def cairn(admin, access, secret, *words):

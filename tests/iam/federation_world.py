@@ -18,7 +18,7 @@ from iam_world import Caller, allow, outcome, policy, root_of, verb
 # isort: split
 import debian
 
-from server import free_ports
+from ports import free_ports
 
 BASE = "dc=example,dc=org"
 PEOPLE, GROUPS, SERVICE = f"ou=people,{BASE}", f"ou=groups,{BASE}", f"cn=service,{BASE}"

@@ -35,7 +35,7 @@ from server_world import ROOT, binary, equal, has, run_cases, true
 import process
 from conda import programs
 
-from server import free_ports
+from ports import free_ports
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "kubernetes"))
 from control_plane import ControlPlane

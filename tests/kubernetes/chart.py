@@ -22,7 +22,7 @@ from counter import equal, true
 from release import CHART
 from server_world import has, run_cases
 
-from server import free_ports
+from ports import free_ports
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that

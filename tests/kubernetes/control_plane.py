@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 import conda
 import process
 
-from server import free_ports
+from ports import free_ports
 
 START_S = 300
 SERVICES = "10.96.0.0/16"

@@ -16,7 +16,8 @@ from cosi_driver import Driver
 from counter import equal, true
 from s3http import S3, md5_base64
 
-from server import Server, free_ports
+from ports import free_ports
+from server import Server
 
 ALL_SETTINGS = {"objectLock": "true", "retentionMode": "GOVERNANCE", "retentionDays": "3", "quotaSize": "2Ki", "quotaObjects": "5k"}
 

@@ -19,7 +19,8 @@ import process
 from control_plane import PACKAGES, ControlPlane, program, wait_for
 from counter import Counter, Skip, equal, true
 
-from server import Server, free_ports
+from ports import free_ports
+from server import Server
 
 VERSION, PLUGIN_VERSION = "v1.18.3", "v1.14.3"
 # Kopia as Velero's go.mod has it. cli-runtime prints its tables: not every module proxy has the release that Velero names.

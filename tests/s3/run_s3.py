@@ -18,7 +18,8 @@ import s3_world  # noqa: E402
 import sdk  # noqa: E402
 from balanced import Balanced  # noqa: E402
 from counter import Counter, equal  # noqa: E402
-from server import ROOT, Server, free_ports  # noqa: E402
+from ports import free_ports  # noqa: E402
+from server import ROOT, Server  # noqa: E402
 
 WEBSITE_DOMAIN = "web.example.org"
 

@@ -22,13 +22,13 @@ import time
 import urllib.request
 
 from server_world import S3, equal, has, run_cases, true
-from server import free_ports
+import scratch
+from ports import cluster_environment, free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))
 SIZES = (0, 100, 4096, 70000, 1 << 20, 5 << 20, 70 << 20)
 STRENGTH_S = 120
-WARNINGS = 12  # of one process, told when a case fails
 
 
 def pattern(name, size):
@@ -38,7 +38,8 @@ def pattern(name, size):
 class Cluster:
     def __init__(self, nodes=6, disks=2, gateways=2, life="", voters=1, repair_wait="", lifecycle_day="", binary=BINARY):
         self.binary = binary
-        self.folder = tempfile.mkdtemp(prefix="cairn-cluster-")
+        self.folder = scratch.make("cairn-cluster-")
+        self.ports = cluster_environment()
         try:
             self.shown = json.loads(self.tool("up", "--json", "--nodes", nodes, "--disks", disks, "--gateways", gateways,
                                               "--voters", voters, "--certificate-life", life, "--repair-wait", repair_wait,
@@ -52,7 +53,7 @@ class Cluster:
 
     def tool(self, *words, must=True):
         done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), *[str(word) for word in words], "--dir",
-                               os.path.join(self.folder, "c")], env=dict(os.environ, CAIRN_BINARY=self.binary),
+                               os.path.join(self.folder, "c")], env=dict(os.environ, CAIRN_BINARY=self.binary, **self.ports),
                               capture_output=True, text=True, timeout=180, check=False)
         true(done.returncode == 0 or not must, f"local-cluster {words}: {done.stderr}")
         return done.stdout
@@ -167,19 +168,11 @@ class Cluster:
         return [line for process in self.state()["processes"] for line in self.log(process["name"]).splitlines()
                 if "is not served here" in line][:3]
 
-    def tell_warnings(self):
-        """What the processes logged before a case failed: an answer 503 has its reason there."""
-        for process in self.state()["processes"]:
-            with open(process["log"], encoding="utf-8", errors="replace") as log:
-                for line in [line for line in log if " level=warn " in line or " level=error " in line][-WARNINGS:]:
-                    print(f"   {process['name']}: {line.rstrip()[:400]}")
-
     def close(self):
         """What `down` said of processes that do not end; empty: all did."""
         done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), "down", "--dir", os.path.join(self.folder, "c")],
                               capture_output=True, text=True, timeout=180, check=False)
-        if not os.environ.get("CAIRN_TEST_KEEP"):
-            shutil.rmtree(self.folder, ignore_errors=True)
+        scratch.remove(self.folder)
         return "\n".join(line for line in done.stderr.splitlines() if "does not end" in line)
 
 
@@ -188,7 +181,6 @@ def with_cluster(case, **options):
     try:
         case(cluster)
     except BaseException:
-        cluster.tell_warnings()
         cluster.close()
         raise
     if cluster.binary == BINARY:  # an older program may lack what this one asks for

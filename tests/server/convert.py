@@ -13,7 +13,7 @@ import subprocess
 import time
 
 from server_world import S3, Skip, binary, equal, has, listing, run_cases, true
-from server import free_ports
+from ports import free_ports
 from cluster import pattern
 
 SIZES = (0, 100, 70000, 5 << 20)

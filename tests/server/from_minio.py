@@ -22,7 +22,7 @@ import time
 from server_world import ROOT, S3, binary, equal, has, listing, run_cases, true  # first: it says where the next two are
 from conda import programs
 from minio_sealed import seal, unseal
-from server import free_ports
+from ports import free_ports
 
 PAGE = os.path.join(ROOT, "docs", "FROM-MINIO.md")
 TYPED_S = 300

@@ -26,7 +26,7 @@ import time
 
 from cluster import pattern
 from real_disks import RealDisk, offered
-from server import free_ports
+from ports import free_ports
 from server_world import ROOT, S3, Skip, World, binary, equal, has, run_cases, true
 
 PAGE = os.path.join(ROOT, "docs", "OPERATIONS.md")

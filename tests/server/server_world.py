@@ -8,7 +8,6 @@ import signal
 import struct
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.error
 import urllib.request
@@ -18,9 +17,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
 
-from counter import Counter, Skip, equal, true  # noqa: E402,F401
+import scratch  # noqa: E402
+from counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: E402,F401
 from process import kill_group  # noqa: E402
 from s3http import S3  # noqa: E402
+from waiting import until  # noqa: E402
 
 NOBODY = 65534
 START_SECONDS = 60
@@ -134,14 +135,10 @@ class Up:
 
     def wait_status(self, what, wanted, seconds=120):
         """Until wanted(status); returns it."""
-        deadline = time.monotonic() + seconds
-        while True:
+        def reached():
             status = self.status()
-            if wanted(status):
-                return status
-            if time.monotonic() > deadline:
-                raise AssertionError(f"never {what}: {json.dumps(status)[:3000]}\n{self.log[-1500:]}")
-            time.sleep(0.2)
+            return wanted(status) and status
+        return until(lambda: f"{what}: {json.dumps(self.status())[:3000]}", reached, seconds)
 
     def kill_group(self):
         """kill -9, also of what was wrapped around it or into it."""
@@ -160,7 +157,7 @@ class Up:
 
 class World:
     def __init__(self):
-        self.base = tempfile.mkdtemp(prefix="cairn-server-test-")
+        self.base = scratch.make("cairn-server-test-")
         os.chmod(self.base, 0o755)
         self.running, self.count, self.keys = [], 0, (None, None)
 
@@ -231,10 +228,7 @@ class World:
                 up.process.wait()
         for folder, _, _ in os.walk(self.base):
             os.chmod(folder, 0o755)
-        if os.environ.get("CAIRN_TEST_KEEP"):
-            print(f"kept {self.base}", file=sys.stderr)
-        else:
-            shutil.rmtree(self.base, ignore_errors=True)
+        scratch.remove(self.base)
 
 
 def as_nobody(world):
@@ -268,16 +262,10 @@ def open_files(pid):
 def run_cases(suite, cases):
     """Each case gets a world of its own. Names on the command line choose."""
     counter = Counter(suite)
-    wanted = sys.argv[1:]
-    unknown = [name for name in wanted if name not in cases]
-    if unknown:
-        sys.exit(f"{suite} has no case {', '.join(unknown)}; it has {', '.join(cases)}")
-    for name, case in cases.items():
-        if wanted and name not in wanted:
-            continue
 
-        def one(case=case):
-            with World() as world:
-                case(world)
-        counter.case(name.replace("_", " "), one)
+    def in_a_world(case):
+        with World() as world:
+            case(world)
+    for name in choose(cases, sys.argv[1:]):
+        counter.case(name, in_a_world, cases[name])
     counter.finish()

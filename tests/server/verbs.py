@@ -22,7 +22,7 @@ import time
 
 from server_world import binary, equal, has, run_cases, true
 from cluster import BINARY, fill as cluster_fill, with_cluster
-from server import free_ports
+from ports import free_ports
 from upkeep import until
 
 BODY = os.urandom(300000)

@@ -17,7 +17,7 @@ import threading
 import time
 
 from cluster import BINARY, Cluster, check, fill, with_cluster
-from server import free_ports
+from ports import free_ports
 from server_world import equal, has, run_cases, true
 
 SETTLE_S = 60

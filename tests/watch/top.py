@@ -18,7 +18,7 @@ from process import need
 from server_world import equal, has, run_cases, true
 from voters import until_true
 
-from server import free_ports
+from ports import free_ports
 
 
 class Terminal:

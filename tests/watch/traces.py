@@ -26,7 +26,8 @@ from s3http import quote
 from server_world import equal, has, run_cases, true
 from voters import until_true
 
-from server import Server, ServerFailed, free_ports
+from ports import free_ports
+from server import Server, ServerFailed
 
 COLLECTOR = "v0.165.0"
 SERVER, CLIENT, ERROR = 2, 3, 2

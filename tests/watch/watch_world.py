@@ -19,7 +19,7 @@ from server_world import equal, true
 # isort: split
 import debian
 
-from server import free_ports
+from ports import free_ports
 
 WAIT_S = 180
 SCRAPE_S = 2

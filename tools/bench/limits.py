@@ -13,7 +13,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
 import document  # noqa: E402
-from server import Server, binary, free_ports  # noqa: E402
+from ports import free_ports  # noqa: E402
+from server import Server, binary  # noqa: E402
 
 PROGRAMS = os.path.join(ROOT, "build", "release", "tests")
 DISKS = 6

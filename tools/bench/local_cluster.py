@@ -9,6 +9,7 @@ import tempfile
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
+from ports import cluster_environment  # noqa: E402
 from server import binary  # noqa: E402
 
 MIB = 1 << 20
@@ -20,7 +21,7 @@ class Cluster:
 
     def __init__(self, *words, below=None, program=None, environment=None):
         self.folder = os.path.join(tempfile.mkdtemp(prefix="cairn-bench-", dir=below), "cluster")
-        self.variables = dict(os.environ, **(environment or {}), CAIRN_BINARY=program or binary())
+        self.variables = dict(os.environ, **(environment or {}), **cluster_environment(), CAIRN_BINARY=program or binary())
         self.shown = json.loads(self.tool("up", "--json", *words))
         self.url = self.shown["gateways"][0]
         self.environment = dict(os.environ, CAIRN_ACCESS_KEY=self.shown["access_key"],

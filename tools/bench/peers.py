@@ -11,7 +11,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
 import gomod  # noqa: E402
-from server import Server, binary, free_ports  # noqa: E402
+from ports import free_ports  # noqa: E402
+from server import Server, binary  # noqa: E402
 
 START_SECONDS = 60
 

@@ -6,13 +6,13 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
+import scratch
 from counter import Skip
+from ports import cluster_environment, free_ports
 from s3http import S3, Broken
-from server import ROOT, ServerFailed, binary, client_environment, free_ports, read_metric
+from server import ROOT, ServerFailed, binary, client_environment, read_metric
 
 CONFIG = os.path.join(ROOT, "deploy", "haproxy", "haproxy.cfg")
 NODES = 6
@@ -23,7 +23,7 @@ PRIVILEGES = ("user ", "group ", "chroot ")
 def haproxy():
     path = shutil.which("haproxy", path=os.environ.get("PATH", "") + ":/usr/sbin")
     if path is None:
-        raise Skip("haproxy is not installed (make test installs it where apt can)")
+        raise Skip("haproxy is not installed: tools/install.sh clients")
     return path
 
 
@@ -52,7 +52,8 @@ class Balanced:
     def __init__(self, args=(), voters=1):
         self.balancer_program = haproxy()
         self.voters = voters
-        self.base = tempfile.mkdtemp(prefix="cairn-balanced-")
+        self.base = scratch.make("cairn-balanced-")
+        self.ports = cluster_environment()
         self.folder = os.path.join(self.base, "cluster")
         self.args, self.balancer, self.access, self.secret = list(args), None, None, None
         self.port = free_ports(1)[0]
@@ -75,7 +76,7 @@ class Balanced:
 
     def tool(self, *words):
         done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), *words, "--dir", self.folder],
-                              env=dict(os.environ, CAIRN_BINARY=binary()), capture_output=True, text=True,
+                              env=dict(os.environ, CAIRN_BINARY=binary(), **self.ports), capture_output=True, text=True,
                               timeout=TOOL_SECONDS, check=False)
         if done.returncode != 0:
             raise ServerFailed(f"local-cluster {words}: {done.stderr.strip()}")
@@ -179,10 +180,7 @@ class Balanced:
             if os.path.exists(os.path.join(self.folder, "cluster.json")):
                 self.tool("down")
         finally:
-            if os.environ.get("CAIRN_TEST_KEEP"):
-                print(f"kept {self.base}", file=sys.stderr)
-            else:
-                shutil.rmtree(self.base, ignore_errors=True)
+            scratch.remove(self.base)
 
     def __enter__(self):
         try:

@@ -14,7 +14,7 @@ TAIL = 3000
 def need(program):
     path = shutil.which(program)
     if path is None:
-        raise Skip(f"{program} is not installed (make test installs it where apt can)")
+        raise Skip(f"{program} is not installed: tools/packages.txt names its package")
     return path
 
 

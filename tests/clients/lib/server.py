@@ -1,21 +1,19 @@
 """Starts, stops and kills a `cairn server` of its own: free ports, fresh directories, random keys."""
 import json
 import os
-import random
 import re
 import secrets
-import shutil
 import signal
-import socket
 import subprocess
-import sys
-import tempfile
 import time
 import urllib.error
 import urllib.request
 
+import scratch
+from ports import free_ports
 from process import kill_group
 from s3http import S3
+from waiting import until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 START_SECONDS = 60
@@ -24,27 +22,6 @@ STOP_SECONDS = 60
 
 def binary():
     return os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))
-
-
-PORTS = tuple(int(port) for port in os.environ.get("CAIRN_SERVER_PORTS", "24576-32767").split("-"))
-PORTS_GIVEN = set()
-
-
-def free_ports(count):
-    """Ports that nobody listens on and that this process has not given out before (what will listen there may not have begun);
-    apart from those of deploy/local-cluster, and below those that outgoing connections get, which could take one in between."""
-    ports = []
-    while len(ports) < count:
-        port = random.SystemRandom().randint(*PORTS)
-        with socket.socket() as sock:
-            try:
-                if port not in PORTS_GIVEN:
-                    sock.bind(("127.0.0.1", port))
-                    PORTS_GIVEN.add(port)
-                    ports.append(port)
-            except OSError:
-                pass
-    return ports
 
 
 def read_metric(admin, name):
@@ -82,7 +59,7 @@ class Server:
     def __init__(self, disks=6, args=(), wrap=(), env=None):
         if not os.access(binary(), os.X_OK):
             raise ServerFailed(f"{binary()} is not built: make build")
-        self.base = tempfile.mkdtemp(prefix="cairn-test-")
+        self.base = scratch.make("cairn-test-")
         self.disks = [os.path.join(self.base, f"disk{i}") for i in range(1, disks + 1)] if isinstance(disks, int) else \
             list(disks)
         for disk in self.disks:
@@ -206,24 +183,17 @@ class Server:
 
     def wait_repaired(self, seconds=300):
         """Until degraded_stripes is 0; returns the status, or fails with the last one."""
-        deadline = time.monotonic() + seconds
-        status = self.cli("status")
-        while status["degraded_stripes"] != 0 or status.get("metadata_replicas_behind", 0) != 0:
-            if time.monotonic() > deadline:
-                raise ServerFailed(f"still degraded after {seconds} s: {json.dumps(status)[:2000]}")
-            time.sleep(0.3)
+        def repaired():
             status = self.cli("status")
-        return status
+            return status["degraded_stripes"] == 0 and status.get("metadata_replicas_behind", 0) == 0 and status
+        return until(lambda: f"repaired: {json.dumps(self.cli('status'))[:2000]}", repaired, seconds)
 
     def remove(self):
         self.kill()
         for disk in self.disks:
             if os.path.isdir(disk):
                 os.chmod(disk, 0o700)
-        if os.environ.get("CAIRN_TEST_KEEP"):
-            print(f"kept {self.base}", file=sys.stderr)
-        else:
-            shutil.rmtree(self.base, ignore_errors=True)
+        scratch.remove(self.base)
 
     def __enter__(self):
         try:
