@@ -7,15 +7,34 @@ if(lib_sources)
 else()
     add_library(cairn_test_lib INTERFACE)
 endif()
+
+# The whole product as one shared object. Linking its archives into each of 200 test programs takes minutes and gigabytes.
+get_property(modules GLOBAL PROPERTY CAIRN_MODULES)
+add_library(cairn_shared SHARED)
+foreach(module ${modules})
+    target_sources(cairn_shared PRIVATE $<TARGET_OBJECTS:${module}>)
+    get_target_property(libraries ${module} LINK_LIBRARIES)
+    list(FILTER libraries EXCLUDE REGEX "^cairn_|^PkgConfig::RAFT$") # libraft's archive cannot go into a shared object
+    target_link_libraries(cairn_shared PUBLIC ${libraries})
+endforeach()
+target_link_libraries(cairn_shared PUBLIC ${RAFT_LINK_LIBRARIES})
+
+add_custom_target(unit_tests) # all that ctest runs
 file(GLOB_RECURSE test_sources CONFIGURE_DEPENDS unit/*_test.c sim/*_test.c)
 foreach(source ${test_sources})
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     target_compile_options(${name} PRIVATE ${CAIRN_WARNINGS})
-    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_server cairn_apply cairn_tools PkgConfig::CMOCKA)
+    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_shared PkgConfig::CMOCKA)
+    add_dependencies(unit_tests ${name})
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
+
+add_custom_target(threaded_tests) # those that also run under ThreadSanitizer
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS threaded.txt)
+file(STRINGS threaded.txt threaded_names REGEX "^[a-z0-9_]+$")
+add_dependencies(threaded_tests ${threaded_names})
 
 # Every tests/fuzz/NAME_fuzz.c defines LLVMFuzzerTestOneInput. Without CAIRN_FUZZ it is replayed over tests/fuzz/corpus/NAME
 # as a ctest entry; with it (clang) it is a libFuzzer program: `make fuzz`.
@@ -24,20 +43,20 @@ foreach(source ${fuzz_sources})
     get_filename_component(name ${source} NAME_WE)
     string(REPLACE "_fuzz" "" corpus ${name})
     add_executable(${name} ${source})
-    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_handlers cairn_metadata cairn_storage_node)
+    target_link_libraries(${name} PRIVATE cairn_test_lib cairn_shared)
     if(CAIRN_FUZZ)
         target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
         target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     else()
         target_sources(${name} PRIVATE fuzz/replay_main.c)
+        add_dependencies(unit_tests ${name})
         add_test(NAME ${name} COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${corpus})
     endif()
 endforeach()
-target_link_libraries(top_test PRIVATE cairn_top)
-target_link_libraries(dir_file_fuzz PRIVATE cairn_server)
-target_link_libraries(option_file_fuzz PRIVATE cairn_server)
 
-# Requests signed by botocore against our door; exit code 77: botocore is not installed.
+# Requests signed by botocore against our door.
+set(Python3_ROOT_DIR /usr) # Debian's python3-boto3 belongs to Debian's Python, and another may come first in PATH
+set(Python3_FIND_VIRTUALENV STANDARD)
 find_package(Python3 COMPONENTS Interpreter)
 add_executable(sigv4_verify clients/sigv4_verify.c)
 target_compile_options(sigv4_verify PRIVATE ${CAIRN_WARNINGS})
@@ -48,13 +67,14 @@ target_link_libraries(auth_timing PRIVATE cairn_auth m)
 if(Python3_FOUND)
     add_test(NAME sigv4_differential COMMAND ${Python3_EXECUTABLE}
              ${CMAKE_CURRENT_SOURCE_DIR}/clients/sigv4_differential.py $<TARGET_FILE:sigv4_verify>)
-    set_tests_properties(sigv4_differential PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+    set_tests_properties(sigv4_differential PROPERTIES TIMEOUT 120)
 endif()
 
 # Random policies and requests: our engine against a second evaluator.
 add_executable(policy_verify access/policy_verify.c)
 target_compile_options(policy_verify PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(policy_verify PRIVATE cairn_access)
+add_dependencies(unit_tests sigv4_verify policy_verify)
 if(Python3_FOUND)
     add_test(NAME policy_differential COMMAND ${Python3_EXECUTABLE}
              ${CMAKE_CURRENT_SOURCE_DIR}/access/policy_differential.py $<TARGET_FILE:policy_verify>)

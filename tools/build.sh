@@ -6,6 +6,9 @@ set -eu
 cd "$(dirname "$0")/.."
 preset=$1
 shift
+mkdir -p build
+exec 9>"build/$preset.lock" # two runs of ninja in one folder damage its log
+flock 9
 if [ ! -f "build/$preset/build.ninja" ]; then
     echo "building in build/$preset for the first time: a minute or two"
     cmake --preset "$preset" -Wno-dev >"/tmp/cairn-configure.$$" 2>&1 || {
