@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""`make lint` passes on this tree, each of its tools fails on a planted fault, and exactly the old files are exempt.
+
+    tests/tools/lint_test.py [--list | CASE...]
+"""
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "tests" / "clients" / "lib"))
+
+from counter import Counter, choose, equal, true  # noqa: E402
+
+LINT = [sys.executable, ROOT / "tools" / "lint" / "lint.py"]
+USE_AFTER_FREE = """#include <stdlib.h>
+int first(int *numbers);
+int first(int *numbers)
+{
+    int found = *numbers;
+    free(numbers);
+    return %s;
+}
+"""
+FAULTY_SCRIPT = "#!/bin/sh\n" + "".join(f"rm $1/file{number}\n" for number in range(20))
+
+
+class Repository:
+    """A repository whose first commit stands for the release."""
+
+    def __init__(self, folder):
+        self.folder = Path(folder)
+        self.git("init")
+        self.write(".gitignore", "/build/\n")
+        self.write("old.sh", FAULTY_SCRIPT)
+        self.commit()
+        self.release = self.git("rev-parse", "HEAD").strip()
+
+    def git(self, *words):
+        settings = ["-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
+        return subprocess.run(["git", *settings, *words], cwd=self.folder, capture_output=True, text=True, check=True).stdout
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text, encoding="utf-8")
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--message", "a change")
+
+    def lint(self, *words):
+        return subprocess.run([*LINT, "--release", self.release, *words], cwd=self.folder, capture_output=True, text=True, check=False)
+
+    def linted(self):
+        done = self.lint("--list")
+        equal(done.returncode, 0, done.stderr)
+        return done.stdout.split()
+
+    def finds(self, name, faulty, correct, *words):
+        self.write(name, faulty)
+        done = self.lint()
+        true(done.returncode == 1 and all(word in done.stdout for word in words), f"{words} in {done.stdout}{done.stderr}")
+        self.write(name, correct)
+        done = self.lint()
+        equal(done.returncode, 0, f"without the fault: {done.stdout}{done.stderr}")
+
+
+def this_tree_is_clean(_repository):
+    done = subprocess.run(LINT, cwd=ROOT, capture_output=True, text=True, check=False)
+    print(done.stdout + done.stderr)
+    equal(done.returncode, 0, "the status of make lint")
+
+
+def clang_tidy_finds_a_use_after_free(repository):
+    repository.finds("tests/new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy failed", "unix.Malloc")
+
+
+def clang_tidy_reads_headers(repository):
+    repository.finds("new.h", "#define TWICE(x) x * 2\n", "#define TWICE(x) ((x) * 2)\n", "clang-tidy failed", "macro-parentheses")
+
+
+def ruff_finds_an_undefined_name(repository):
+    repository.finds("tests/new.py", "def show(text):\n    print(txet)\n", "def show(text):\n    print(text)\n", "ruff failed", "F821")
+
+
+def mypy_finds_a_wrong_type(repository):
+    source = "def size(text: str) -> int:\n    return %s\n"
+    repository.finds("tools/new.py", source % "text", source % "len(text)", "mypy failed", "return-value")
+
+
+def shellcheck_finds_an_unquoted_variable(repository):
+    repository.finds("deploy/new", "#!/bin/sh\nrm $1\n", '#!/bin/sh\nrm "$1"\n', "shellcheck failed", "SC2086")
+
+
+def an_old_file_stays_exempt_through_moves_and_edits(repository):
+    (repository.folder / "old.sh").rename(repository.folder / "moved.sh")
+    equal(repository.linted(), [], "after a move that is not committed")
+    repository.commit()
+    repository.write("moved.sh", "#!/bin/sh\necho $1 has nothing of the old text\n")
+    repository.commit()
+    repository.git("mv", "moved.sh", "moved-again.sh")
+    repository.commit()
+    equal(repository.linted(), [], "after a move, a rewrite and another move")
+    repository.write("old.sh", "#!/bin/sh\n")
+    repository.write("copy.sh", FAULTY_SCRIPT)
+    equal(repository.linted(), ["copy.sh", "old.sh"], "a copy, and a new file with an old name")
+
+
+def main():
+    cases = {case.__name__: case for case in (
+        this_tree_is_clean, clang_tidy_finds_a_use_after_free, clang_tidy_reads_headers, ruff_finds_an_undefined_name,
+        mypy_finds_a_wrong_type, shellcheck_finds_an_unquoted_variable, an_old_file_stays_exempt_through_moves_and_edits)}
+    counter = Counter("lint")
+    for name in choose(cases, sys.argv[1:]):
+        with tempfile.TemporaryDirectory() as folder:
+            counter.case(name, cases[name], Repository(folder))
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()
