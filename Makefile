@@ -8,8 +8,9 @@ SECONDS ?= 3600
 MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
+PART ?= full
 
-.PHONY: help install build serve cluster test unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -27,9 +28,15 @@ serve: install build ## install, build, start an S3 server on six directories un
 cluster: install build ## install, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
-test: ## install, build, run every test (half an hour or more on two cores)
-	@tools/install.sh build test image clients
-	@tests/run_all.sh
+test: ## install, build, run the linters and the quick tier of tests (about ten minutes on two cores, the first time)
+	@exec tests/run.sh quick
+
+test-full: ## install, build, run every test (hours), or some parts of them: PART="core servers" (docs/TESTING.md)
+	@exec tests/run.sh $(PART)
+
+lint: ## clang-tidy, ruff, mypy and shellcheck on the files that are new since the release 97b3db3
+	@tools/install.sh build lint
+	@/usr/bin/python3 tools/lint/lint.py
 
 unit: ## unit tests and replays of the fuzz corpora, under AddressSanitizer
 	@tests/run_unit.sh asan
@@ -44,103 +51,84 @@ fmt: ## format the lines of C that differ from BASE=HEAD, and no others
 	@git clang-format --extensions c,h $(BASE)
 
 check: ## layers, banned functions, hosts and paths, names, headers alone, packages
-	@tools/check/run_checks.sh
+	@tests/tools/checks_test.py
 
 fuzz: ## fuzz each parser for MINUTES=10 of CPU time, or one: TARGET=name
-	@tools/install.sh build test
+	@tools/install.sh build fuzz
 	@tests/run_fuzz.sh $(TARGET) $(MINUTES)
 
-clients: build ## real S3 clients against a server of their own
-	@tests/clients/run_clients.py
+clients: ## real S3 clients against a server of their own
+	@tests/run.sh --suites clients clients_basic
 
-operators: build ## operators, roles, sessions and the access report; service accounts with mc
-	@tests/iam/operators.py
+operators: ## operators, roles, sessions and the access report; service accounts with mc
+	@tests/run.sh --suites operators
 
-master-key-test: build ## the credentials at rest: also a replaced disk, a key service, shares over voters
-	@tests/encryption/master_key.py
+master-key-test: ## the credentials at rest: also a replaced disk, a key service, shares over voters
+	@tests/run.sh --suites master_key
 
-partners-test: build ## encrypted objects at other stores: also large and packed ones, MinIO, a key service that is away (three minutes)
-	@tests/encryption/partners.py
+partners-test: ## encrypted objects at other stores: also large and packed ones, MinIO, a key service that is away (three minutes)
+	@tests/run.sh --suites encryption_partners
 
-clients-cluster: build ## the same against a cluster with two gateways behind haproxy
-	@tests/clients/run_clients.py --cluster
+clients-cluster: ## the same against a cluster with two gateways behind haproxy
+	@tests/run.sh --suites clients_cluster clients_cluster_rest
 
 clients-encryption: build ## encryption through real clients over TLS; also minio-go, OpenTofu and Hadoop (1 GB of downloads)
-	@tools/install.sh clients hadoop
+	@tools/install.sh test sdks clients hadoop
 	@tests/clients/run_clients.py encryption minio_go_tls tofu_encryption hadoop
 
 differential: ## a million requests signed by botocore, and most of them changed, against our check of signatures
-	@tools/build.sh release sigv4_verify
-	@tests/clients/sigv4_differential.py build/release/tests/sigv4_verify 1000000
+	@tests/run.sh --suites signature_differential
 
 policy-differential: ## a million random policies and requests: our decisions against those of a second evaluator
-	@tools/build.sh release policy_verify
-	@tests/access/policy_differential.py build/release/tests/policy_verify 1000000
+	@tests/run.sh --suites policy_differential
 
 timing: ## does the time of a refused signature depend on how much of it was right?
 	@tools/build.sh release auth_timing
 	@build/release/tests/auth_timing
 
-durability: build ## kill -9, lost disks, full disks, flipped bits, failed system calls: the short run
-	@tests/durability/run_durability.py
+durability: ## kill -9, lost disks, full disks, flipped bits, failed system calls: the short run
+	@tests/run.sh --suites durability
 
 soak: build ## the long run of the same: ROUNDS=200 kills
 	@tests/durability/run_durability.py --kill-rounds $(ROUNDS) --long
 
-brokers: install build ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQL, MQTT and Lambda's emulator, through faults (10 minutes)
-	@tools/install.sh brokers
-	@tests/events/run_brokers.py
+brokers: ## events to real Kafka, NATS, RabbitMQ, Redis, PostgreSQL, MQTT and Lambda's emulator, through faults (10 minutes)
+	@tests/run.sh --suites brokers
 
-watch-test: install build ## dashboards and alerts in a real Prometheus, through load and staged faults (20 minutes)
-	@tools/install.sh watch
-	@tests/watch/files.py
-	@tests/watch/run_watch.py
-	@tests/watch/autoscalers.py
-	@tests/watch/traces.py --real
+watch-test: ## dashboards and alerts in a real Prometheus, through load and staged faults (20 minutes)
+	@tests/run.sh --suites watch_files watch autoscalers traces_collector
 
-federation-test: install build ## keys by Keycloak and by a service account of Kubernetes; mc idp (fetches 400 MB)
-	@tools/install.sh federation
-	@tests/iam/federation.py
-	@tests/iam/real_providers.py
+federation-test: ## keys by Keycloak and by a service account of Kubernetes; mc idp (fetches 400 MB)
+	@tests/run.sh --suites federation identity_providers
 
-kms-test: install build ## the KMS in a cluster, at a stand-by and with OpenTofu; a real Vault (fetches 500 MB)
-	@tools/install.sh kms
-	@tests/encryption/kms.py
-	@tests/encryption/vault.py
+kms-test: ## the KMS in a cluster, at a stand-by and with OpenTofu; a real Vault (fetches 500 MB)
+	@tests/run.sh --suites kms vault
 
-code-test: install build ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)
-	@tools/install.sh code
-	@tests/code/apply.py
-	@tests/code/apply_nodes.py
-	@tests/code/providers.py
-	@tests/code/providers_iam.py
+code-test: ## cairn apply, also on machines over ssh (as root), and the examples for OpenTofu and Ansible (fetches 350 MB)
+	@tests/run.sh --suites apply apply_nodes providers providers_iam
 
-edge-test: build ## a gateway's cache, and real Varnish, nginx and haproxy while objects change (5 minutes)
-	@tools/install.sh edge
-	@tests/edge/run_edge.py
+edge-test: ## a gateway's cache, and real Varnish, nginx and haproxy while objects change (5 minutes)
+	@tests/run.sh --suites edge
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)
 
-chaos-replication: build ## two clusters that replicate to each other, likewise, for five minutes
-	@tests/events/replication_chaos.py --seconds 300
+chaos-replication: ## two clusters that replicate to each other, likewise, for five minutes
+	@tests/run.sh --suites long_two_clusters
 
-large: build ## a disk's index and metadata of 2 GB, restarted, damaged and read (ten minutes, 10 GB of disk)
-	@tools/build.sh release large_index
-	@tests/large/run_large.py
+large: ## a disk's index and metadata of 2 GB, restarted, damaged and read (ten minutes, 10 GB of disk)
+	@tests/run.sh --suites large
 
 iam-scale: build ## what a decision costs with policies at their limits; 100,000 users and 10,000 sessions (ten minutes)
 	@tools/build.sh release bench_decide
 	@build/release/tests/bench_decide
 	@tests/iam/scale.py
 
-encryption-jobs: build ## jobs on sealed objects that lie in packs; kill -9 in a rotation; salvage; keys wrapped a second (five minutes)
-	@CAIRN_PACKED=1 tests/encryption/jobs.py
-	@tests/encryption/jobs_long.py
+encryption-jobs: ## jobs on sealed objects that lie in packs; kill -9 in a rotation; salvage; keys wrapped a second (five minutes)
+	@tests/run.sh --suites encryption_jobs_packed encryption_jobs_long
 
-lake-test: install build ## PyIceberg and Spark write tables with temporary keys that are limited to a prefix (fetches 1 GB)
-	@tools/install.sh lake
-	@tests/iam/lake.py
+lake-test: ## PyIceberg and Spark write tables with temporary keys that are limited to a prefix (fetches 1 GB)
+	@tests/run.sh --suites lake
 
 planted: ## which defects, put in on purpose, the tests find, and how; fails if one is found by nothing (long)
 	@tests/sim/run_planted.sh
@@ -178,24 +166,20 @@ image: build ## a container image in build/image, made without a container engin
 	@tools/install.sh image
 	@tools/image.sh
 
-image-test: build ## make that image, and run it with runc
-	@tools/install.sh image
-	@tests/tools/image_test.py
+image-test: ## make that image, and run it with runc
+	@tests/run.sh --suites image
 
-kubernetes-test: build ## the Helm chart on four real kubelets, through losses, scaling and an upgrade, under load (root; 20 minutes)
-	@tools/install.sh image kubernetes
-	@tests/kubernetes/run_kubernetes.py
+kubernetes-test: ## the Helm chart on four real kubelets, through losses, scaling and an upgrade, under load (root; 20 minutes)
+	@tests/run.sh --suites kubernetes
 
 cosi-image: ## the image of the COSI driver in build/cosi-image, made without a container engine; needs Go
 	@tools/cosi_image.sh
 
-cosi-test: install build ## the COSI driver with real servers and a real control plane (the first run builds for minutes)
-	@tools/install.sh cosi
-	@tests/kubernetes/cosi_test.py
+cosi-test: ## the COSI driver with real servers and a real control plane (the first run builds for minutes)
+	@tests/run.sh --suites cosi
 
-velero-test: install build ## Velero backs a namespace up into Cairn and restores it (the first run builds it: long)
-	@tools/install.sh velero
-	@tests/kubernetes/velero_test.py
+velero-test: ## Velero backs a namespace up into Cairn and restores it (the first run builds it: long)
+	@tests/run.sh --suites velero
 
 clean: ## remove what was built; ./data stays
 	@rm -rf build

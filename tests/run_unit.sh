@@ -1,5 +1,5 @@
 #!/bin/bash
-# Build and run the unit tests of one preset with ctest; the last line counts programs.
+# Build and run the unit tests of one preset with ctest; the last line counts their cmocka tests.
 #
 #   tests/run_unit.sh asan          every tests/unit, tests/sim program and every fuzz corpus
 #   tests/run_unit.sh tsan          those of tests/threaded.txt
@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.." || exit 1
 preset=$1
 filter=${2:-}
 suite=unit-$preset
-targets=()
+targets=(unit_tests)
 exclude=
 if [ "$preset" = tsan ]; then
     mapfile -t targets < <(sed 's/#.*//' tests/threaded.txt | awk 'NF { print $1 }')
@@ -32,18 +32,9 @@ export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1:supp
 if [ "$preset" = asan ]; then # five times as slow: the many seeds run on the release preset
     export CAIRN_SIM_RUNS=${CAIRN_SIM_RUNS:-50} CLUSTER_SEEDS=${CLUSTER_SEEDS:-30}
 fi
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" ${filter:+-R "$filter"} ${exclude:+-E "$exclude"} 2>&1 |
-    tee "$log" | grep -v ' Passed ' | grep -v '^ *Start '
-passed=$(grep -c ' Passed ' "$log")
-skipped=$(grep -c '\*\*\*Skipped\|\*\*\*Not Run (Disabled)' "$log")
-total=$(sed -n 's/.*tests\{0,1\} failed out of \([0-9]*\).*/\1/p' "$log")
-total=${total:-1}
-if [ "$preset" = tsan ] && [ "$total" -lt ${#targets[@]} ]; then
-    echo "tests/threaded.txt names ${#targets[@]} tests, $total exist"
-    total=${#targets[@]}
-fi
-failed=$((total - passed - skipped))
-echo "suite $suite: $passed passed, $failed failed, $skipped skipped"
-[ "$failed" -eq 0 ]
+report=$(mktemp)
+trap 'rm -f "$report"' EXIT
+ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" ${filter:+-R "$filter"} ${exclude:+-E "$exclude"} \
+    --output-junit "$report" --test-output-size-passed 10000000 --test-output-size-failed 10000000 2>&1 | grep -v '^ *Start '
+status=${PIPESTATUS[0]}
+python3 tests/runner/ctest_cases.py "$suite" "$report" && [ "$status" -eq 0 ]

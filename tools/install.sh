@@ -3,8 +3,7 @@
 #
 #   tools/install.sh [SECTION...]       default: build
 #
-# As root, or through sudo. A package of [clients] that cannot be had is named and left out: its tests are then
-# skipped. Anything else that is missing is an error.
+# As root, or through sudo. A package that cannot be installed is an error.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 list=$here/packages.txt
@@ -101,20 +100,13 @@ for name in "$@"; do
     [ -n "$plain$special" ] || continue
     if ! command -v apt-get >/dev/null 2>&1; then
         echo "cairn: this machine has no apt-get; these Debian packages (or their like) are missing: $plain$special" >&2
-        [ "$name" = clients ] && continue
         exit 1
     fi
     if [ -n "$plain" ]; then
         echo "cairn: installing for '$name': $plain"
         update_once
         # shellcheck disable=SC2086  # a list of names
-        if ! apt_get install --no-install-recommends $plain; then
-            [ "$name" = clients ] || exit 1
-            for package in $plain; do
-                apt_get install --no-install-recommends "$package" ||
-                    echo "cairn: $package cannot be installed: its tests will be skipped" >&2
-            done
-        fi
+        apt_get install --no-install-recommends $plain
     fi
     if [ -n "$special" ]; then
         # shellcheck disable=SC2086  # words of the line

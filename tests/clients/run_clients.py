@@ -1,13 +1,13 @@
 #!/usr/bin/python3
 """Real S3 clients against a server of their own, on free ports, fresh directories and random keys.
 
-    tests/clients/run_clients.py [--cluster] [NAME...]      NAME as in client_NAME.py; default: those of ORDER
+    tests/clients/run_clients.py [--cluster] [--list | NAME...]      NAME as in client_NAME.py; default: those of ORDER
 
 --cluster: each against a cluster of its own instead, with two gateways behind haproxy as deploy/haproxy sets it up; client
 `gateways` is for that only.
 
 Each client_NAME.py has run(server, counter), and where it needs them SERVER_ARGS (options), ALONE_ARGS (more of them, without a
-cluster), VOTERS (of a cluster) and TLS (https, and no cluster). A client that cannot be had here is skipped, loudly. Debian's own
+cluster), VOTERS (of a cluster) and TLS (https, and no cluster). Debian's own
 python3 runs this, because Debian's boto3 belongs to it. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import importlib
@@ -19,20 +19,22 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [HERE, os.path.join(HERE, "lib")]
 
 from balanced import Balanced, haproxy  # noqa: E402
-from counter import Counter, equal  # noqa: E402
+from counter import Counter, choose, equal  # noqa: E402
 from server import Server  # noqa: E402
 from tls_server import TlsServer  # noqa: E402
 
 ORDER = ["smoke", "bad_input", "auth_matrix", "random_requests", "boto3", "boto3_defaults", "boto3_newest", "botocore_current",
          "awscli", "awscli_current", "awscli_features", "js", "s3cmd", "rclone", "rclone_current", "restic", "git_annex", "delta",
-         "duckdb", "pyspark", "litestream", "opentofu", "tofu_aws", "mc", "minio_go", "minio_js", "docker_registry", "fog", "libs3",
+         "duckdb", "litestream", "mc", "minio_go", "minio_js", "docker_registry", "fog", "libs3",
          "ansible", "opaque_etags", "encryption"]
+ON_REQUEST = ["pyspark", "opentofu", "tofu_aws", "minio_go_tls", "tofu_encryption", "hadoop"]  # large downloads and long builds
 
 
 def main():
     names = sys.argv[1:]
     cluster = "--cluster" in names
-    names = [name for name in names if name != "--cluster"] or (["gateways"] if cluster else []) + ORDER
+    usual = (["gateways"] if cluster else []) + ORDER
+    names = choose(usual + ON_REQUEST, [name for name in names if name != "--cluster"] or usual)
     suite = "clients behind haproxy" if cluster else "clients"
     counter = Counter(suite)
     if cluster and not counter.case("haproxy: installed", haproxy):
@@ -53,8 +55,7 @@ def main():
         try:
             one()
         except Exception as error:
-            counter.failed += 1
-            print(f"FAILED {suite}: {name}: {type(error).__name__}: {error}", flush=True)
+            counter.fail(name, error)
         if counter.failed > before:
             print(f"-- {name}: {counter.failed - before} failed", flush=True)
     counter.finish()

@@ -1,20 +1,18 @@
 #!/usr/bin/env python3
 """The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/EDGE.md).
 
-    tests/edge/run_edge.py [--fast | WORD...]
-
---fast: the cache's core cases, and each configuration by its own checker. Words choose the cases whose names have one of them.
+    tests/edge/run_edge.py [--list | CASE...]
 """
-import concurrent.futures
 import sys
 
 import cache_cases
 import cdn_cases
 import proxies
-from edge_world import Counter, Site
+from counter import Counter, choose
+from edge_world import Site
 
 
-def checked(kind):
+def checked(_site, kind):
     with kind() as proxy:
         proxy.check()
 
@@ -27,26 +25,21 @@ def behind(site, running, kind, case):
     case(site, running[kind], site.client(running[kind].port))
 
 
-def is_chosen(name):
-    words = sys.argv[1:]
-    return words in ([], ["--fast"]) or any(word in name.replace("_", " ") for word in words)
-
-
 def main():
-    counter, is_fast = Counter("edge"), sys.argv[1:] == ["--fast"]
-    beside = concurrent.futures.ThreadPoolExecutor()  # the programs are fetched while the cluster starts
-    checks = [(name, beside.submit(checked, kind).result) for kind in proxies.ALL if is_chosen(name := f"{kind.FILE} is accepted")]
-    site, running = Site(), {}
-    cases = [(f"cache: {case.__name__}", case, site) for case in cache_cases.FAST + ([] if is_fast else cache_cases.SLOW)] + checks
-    cases += [(f"{kind.PROGRAM}: {case.__name__}", behind, site, running, kind, case)
-              for kind in ([] if is_fast else proxies.ALL) for case in cdn_cases.CASES[kind]]
+    counter, running = Counter("edge"), {}
+    cases = {f"cache.{case.__name__}": (case,) for case in cache_cases.FAST + cache_cases.SLOW}
+    cases |= {f"{kind.PROGRAM.lower()}.accepts_its_file": (checked, kind) for kind in proxies.ALL}
+    cases |= {f"{kind.PROGRAM.lower()}.{case.__name__}": (behind, running, kind, case)
+              for kind in proxies.ALL for case in cdn_cases.CASES[kind]}
+    chosen = choose(cases, sys.argv[1:])
+    site = Site()
     try:
         site.edge_restart()
-        for name, *call in cases:
-            if is_chosen(name):
-                for s3 in site.home, site.edge:
-                    s3.close()  # a gateway would, after a minute
-                counter.case(name.replace("_", " "), *call)
+        for name in chosen:
+            for s3 in site.home, site.edge:
+                s3.close()  # a gateway would, after a minute
+            function, *args = cases[name]
+            counter.case(name, function, site, *args)
     finally:
         for proxy in running.values():
             proxy.close()

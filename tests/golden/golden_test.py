@@ -2,7 +2,7 @@
 """The data of every release that has a set here, taken up by the program of today: started, listed, read to the last byte,
 written to, started again.
 
-    tests/golden/golden_test.py [SET...]        a set is a folder, named after the release's commit
+    tests/golden/golden_test.py [--list | SET | SET-KIND...]        a set is a folder, named after the release's commit
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
@@ -11,12 +11,12 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 
 from sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
 from features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
-from counter import Counter
+import scratch
+from counter import Counter, choose
 from server import Server
 
 AWAY_S = 60
@@ -24,14 +24,11 @@ AWAY_S = 60
 
 class Folder:
     def __enter__(self):
-        self.path = tempfile.mkdtemp(prefix="cairn-golden-")
+        self.path = scratch.make("cairn-golden-")
         return self.path
 
     def __exit__(self, *_):
-        if os.environ.get("CAIRN_TEST_KEEP"):
-            print(f"kept {self.path}", file=sys.stderr)
-        else:
-            shutil.rmtree(self.path, ignore_errors=True)
+        scratch.remove(self.path)
 
 
 # ---- what must be there ----
@@ -233,15 +230,14 @@ def backup_set(golden):
 
 def main():
     counter = Counter("golden")
-    names = sys.argv[1:] or sorted(name for name in os.listdir(HERE) if os.path.exists(os.path.join(HERE, name, "manifest.json")))
-    for name in names:
-        golden = Set(os.path.join(HERE, name))
-        counter.case(f"a server of {name}", server_set, golden)
-        counter.case(f"a cluster of {name}", cluster_set, golden, "cluster")
-        counter.case(f"a cluster of {name} at the level before", cluster_set, golden, "held")
-        counter.case(f"a metadata backup of {name}", backup_set, golden)
-    if not names:
-        counter.case("there is a set", true, False, "no set")
+    sets = sorted(name for name in os.listdir(HERE) if os.path.exists(os.path.join(HERE, name, "manifest.json")))
+    true(sets, "there is no set")
+    kinds = {"server": (server_set,), "cluster": (cluster_set, "cluster"), "held": (cluster_set, "held"), "backup": (backup_set,)}
+    wanted = [name for word in sys.argv[1:] for name in ([f"{word}-{kind}" for kind in kinds] if word in sets else [word])]
+    for name in choose([f"{commit}-{kind}" for commit in sets for kind in kinds], wanted):
+        commit, _, kind = name.partition("-")
+        function, *args = kinds[kind]
+        counter.case(name, function, Set(os.path.join(HERE, commit)), *args)
     counter.finish()
 
 

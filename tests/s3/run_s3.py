@@ -1,14 +1,18 @@
 #!/usr/bin/python3
 """Every behaviour of the S3 port that docs/S3.md names, over the wire.
 
-    tests/s3/run_s3.py [--cluster | --asan] [AREA|CASE...]     AREA as in s3_AREA.py, CASE a function's name; default: all
+    tests/s3/run_s3.py [--cluster | --asan] [--list | NAME...]
+
+NAME is an AREA as in s3_AREA.py, a function's name, or a case as --list prints it. The default is all.
 
 One server (with --cluster: a cluster of real processes, two gateways behind haproxy) for all cases; each makes its own buckets.
 --asan: a server that watches its memory (`tools/build.sh asan cairn`). CAIRN_BOTOCORE=current: not with Debian's botocore (sdk.py).
 """
+import collections
 import glob
 import importlib
 import os
+import re
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -17,11 +21,23 @@ sys.path.insert(0, HERE)
 import s3_world  # noqa: E402
 import sdk  # noqa: E402
 from balanced import Balanced  # noqa: E402
-from counter import Counter, equal  # noqa: E402
+from counter import Counter, choose, equal  # noqa: E402
 from ports import free_ports  # noqa: E402
 from server import ROOT, Server  # noqa: E402
 
 WEBSITE_DOMAIN = "web.example.org"
+
+
+def named_cases():
+    """AREA.FUNCTION, and a number where a loop has made several cases of one function."""
+    for path in sorted(glob.glob(os.path.join(HERE, "s3_*.py"))):
+        importlib.import_module(os.path.basename(path)[:-3])
+    cases, seen = {}, collections.Counter()
+    for module, operation, behaviour, _, _, function in s3_world.CASES:
+        name = f"{module[3:]}.{re.sub(r'[<>]', '', function.__name__)}"
+        seen[name] += 1
+        cases[name if seen[name] == 1 else f"{name}-{seen[name]}"] = (" ".join(f"{operation}: {behaviour}".split()), function)
+    return cases
 
 
 def main():
@@ -32,9 +48,10 @@ def main():
     if asan:  # libh2o keeps memory for reuse; a large quarantine would look like growth to the cases that measure it
         os.environ.update(CAIRN_BINARY=os.path.join(ROOT, "build", "asan", "cairn"), ASAN_OPTIONS="quarantine_size_mb=4",
                           LSAN_OPTIONS="suppressions=" + os.path.join(ROOT, "tests", "server", "lsan.supp"))
-    for path in sorted(glob.glob(os.path.join(HERE, "s3_*.py"))):
-        importlib.import_module(os.path.basename(path)[:-3])
-    chosen = [case for case in s3_world.CASES if not wanted or case[0][3:] in wanted or case[5].__name__ in wanted]
+    cases = named_cases()
+    if wanted == {"--list"}:
+        choose([f"{name} {description}" for name, (description, _) in cases.items()], ["--list"])
+    chosen = [name for name in cases if not wanted or wanted & {name, *name.partition("-")[0].split(".")}]
     if not chosen:
         sys.exit(f"no area and no case is called {' or '.join(sorted(wanted))}")
     counter = Counter("s3 on a cluster" if cluster else "s3 under ASan" if asan else "s3")
@@ -45,11 +62,12 @@ def main():
         if cluster:
             website = int(server.of_role("gateway")[0]["website"].rpartition(":")[2])
         world = s3_world.World(server, website, WEBSITE_DOMAIN)
-        for module, operation, behaviour, _, _, function in chosen:
-            counter.case(f"{operation}: {behaviour} [{module}.{function.__name__}]", function, world)
+        for name in chosen:
+            description, function = cases[name]
+            counter.case(f"{name} {description}", function, world)
         if not server.alive():
             counter.case("the server is still there", lambda: equal(True, False, server.log_tail()))
-        equal(server.stop(), 0, "status at the end")
+        counter.case("the server ends with 0 on SIGTERM", lambda: equal(server.stop(), 0, "status"))
     counter.finish()
 
 

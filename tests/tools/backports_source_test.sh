@@ -16,9 +16,10 @@ expect() { # name; the expected text on standard input
     got=$("$derive" "$work/apt" bookworm bookworm-backports 2>/dev/null) || got=none
     if [ "$got" = "$wanted" ]; then
         passed=$((passed + 1))
+        echo "ok backports-source: $1"
     else
         failed=$((failed + 1))
-        printf 'FAILED %s\n  wanted: %s\n  got: %s\n' "$1" "$wanted" "$got"
+        printf 'FAILED backports-source: %s\n  wanted: %s\n  got: %s\n' "$1" "$wanted" "$got"
     fi
 }
 

@@ -17,6 +17,11 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
+
+from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
+
 START_S = 60
 STOP_S = 60
 KEYS = ("CAIRN_ROOT_ACCESS_KEY=imagetest", "CAIRN_ROOT_SECRET_KEY=imagetestsecret")
@@ -214,13 +219,12 @@ CASES = (serves_as_root, serves_as_any_user, names_the_owner_of_a_volume, is_unh
          says_what_the_dockerfile_says, package_goes_and_comes)
 
 
-def why_not():
-    """What this machine lacks; empty where containers run."""
+def containers_run():
     if os.geteuid() != 0:
-        return "only root can give a volume to another user"
+        raise NeedsPrivilege("only root can give a volume to another user")
     missing = [name for name in ("mmdebstrap", "umoci", "runc") if shutil.which(name) is None]
     if missing:
-        return f"no {' and no '.join(missing)} here"
+        raise Skip(f"no {' and no '.join(missing)} here")
     with tempfile.TemporaryDirectory() as base:  # the smallest container: this machine's own programs
         for name in ("bin", "lib", "lib64"):
             os.symlink(f"usr/{name}", os.path.join(base, name))
@@ -235,35 +239,30 @@ def why_not():
         with open(path, "w", encoding="utf-8") as f:
             json.dump(config, f)
         probe = run("runc", "run", "--bundle", base, f"cairn-image-probe-{os.getpid()}")
-    return "" if probe.returncode == 0 else f"runc starts no container: {probe.stderr.strip()[-200:]}"
+    if probe.returncode != 0:
+        raise NeedsPrivilege(f"runc starts no container: {probe.stderr.strip()[-200:]}")
+
+
+def built_image():
+    containers_run()
+    if "CAIRN_IMAGE" in os.environ:
+        return os.environ["CAIRN_IMAGE"]
+    built = run("tools/image.sh")
+    assert built.returncode == 0, built.stderr[-2000:]
+    return os.path.join(ROOT, built.stdout.strip())
 
 
 def main():
-    cases = [case for case in CASES if not sys.argv[1:] or case.__name__ in sys.argv[1:]]
-    reason = why_not()
-    if reason:
-        print(f"SKIPPED image: {reason}\nsuite image: 0 passed, 0 failed, {len(cases)} skipped")
-        return 0
-    path = os.environ.get("CAIRN_IMAGE")
-    if path is None:
-        built = run("tools/image.sh")
-        if built.returncode != 0:
-            print(f"FAILED image: {built.stderr[-2000:]}\nsuite image: 0 passed, 1 failed, 0 skipped")
-            return 1
-        path = os.path.join(ROOT, built.stdout.strip())
-    failed = 0
-    with tempfile.TemporaryDirectory() as base:
-        os.chmod(base, 0o755)
-        image = Image(path, base)
-        for case in cases:
-            try:
-                case(image)
-            except (AssertionError, subprocess.TimeoutExpired) as error:
-                failed += 1
-                print(f"FAILED image: {case.__name__}: {error}")
-    print(f"suite image: {len(cases) - failed} passed, {failed} failed, 0 skipped")
-    return 1 if failed else 0
+    counter, cases, paths = Counter("image"), {case.__name__: case for case in CASES}, []
+    chosen = choose(cases, sys.argv[1:])
+    if counter.case("the image is built", lambda: paths.append(built_image())):
+        with tempfile.TemporaryDirectory() as base:
+            os.chmod(base, 0o755)
+            image = Image(paths[0], base)
+            for name in chosen:
+                counter.case(name, cases[name], image)
+    counter.finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The Debian package: built, taken apart and looked at as an installation would; the units judged by systemd-analyze.
 
-    tests/tools/package_test.py        (leaves the package in build/deb)
+    tests/tools/package_test.py [--list | CASE...]        (leaves the package in build/deb)
 """
 import os
 import re
@@ -13,12 +13,13 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
+
+from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
+
 ROLES = ("server", "metadata", "storage-node", "gateway")
 EXPOSURE_MAX = 2.0
-
-
-class Skip(Exception):
-    """This machine cannot tell."""
 
 
 def run(*argv, **more):
@@ -172,7 +173,7 @@ esac""",
 def upgrade_does_not_wait_for_a_majority(deb, root):
     """The restart of what runs has a limit, says what to do, and does not leave the package half configured."""
     if os.geteuid() != 0 or run("unshare", "--mount", "true").returncode != 0:
-        raise Skip("only root can put another /run here")
+        raise NeedsPrivilege("only root can put another /run here")
     with tempfile.TemporaryDirectory() as folder:
         for name, body in STAND_INS.items():
             path = os.path.join(folder, name)
@@ -201,26 +202,17 @@ CASES = (control_is_complete, files_are_roots_and_closed, program_runs, manual_i
 
 
 def main():
+    counter, cases = Counter("package"), {case.__name__: case for case in CASES}
+    chosen = choose(cases, sys.argv[1:])
     built = run("tools/package_deb.sh")
-    if built.returncode != 0:
-        print(f"FAILED package: {built.stderr}\nsuite package: 0 passed, 1 failed, 0 skipped")
-        return 1
+    assert built.returncode == 0, built.stderr
     deb = os.path.join(ROOT, built.stdout.strip())
-    failed = skipped = 0
     with tempfile.TemporaryDirectory() as root:
         subprocess.run(["dpkg-deb", "--extract", deb, root], check=True)
-        for case in CASES:
-            try:
-                case(deb, root)
-            except Skip as why:
-                skipped += 1
-                print(f"SKIPPED package: {case.__name__}: {why}")
-            except AssertionError as error:
-                failed += 1
-                print(f"FAILED package: {case.__name__}: {error}")
-    print(f"suite package: {len(CASES) - failed - skipped} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed else 0
+        for name in chosen:
+            counter.case(name, cases[name], deb, root)
+    counter.finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -3,7 +3,6 @@
 version is no failure: it is said, and somebody has to look."""
 import re
 import subprocess
-import sys
 
 import tree
 
@@ -38,7 +37,6 @@ def main() -> None:
               for package, version in HEADING.findall(page) if installed(package) != version]
     if others:
         print("; ".join(others))
-        sys.exit(77)
 
 
 main()

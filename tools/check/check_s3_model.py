@@ -2,6 +2,7 @@
 """What S3 has by the newest service model of botocore, against what was looked at: operations, their query names and headers, values.
 
     tools/check/check_s3_model.py           fails where tools/check/s3_model.txt names what the gateway's tables do not know
+    tools/check/check_s3_model.py --newest  also fetches the newest model, and prints what it adds
     tools/check/check_s3_model.py --write   writes the newest model into it: look at what is new first
 
 What a newer model adds is no failure of today's program, which refuses unknown names of a write: it is said, and somebody has to look.
@@ -38,7 +39,7 @@ def newest_wheel() -> str:
     found = [name for name in os.listdir(CACHE) if name.endswith(".whl")] if done.returncode == 0 else []
     if not found:
         print("botocore cannot be fetched:", (done.stderr.strip().splitlines() or ["no wheel"])[-1])
-        sys.exit(77)
+        sys.exit(1)
     path = os.path.join(CACHE, found[0])
     os.utime(path)
     return path
@@ -101,7 +102,7 @@ def main() -> None:
         return
     known = recorded()
     findings = unknown(known)
-    if findings:
+    if findings or "--newest" not in sys.argv[1:]:
         tree.finish(findings)
     found, new = newest(), []
     for what, names in found.items():
@@ -110,7 +111,6 @@ def main() -> None:
             new.append(f"{what}: {' '.join(more)}")
     if new:
         print(f"botocore {found['botocore'][0]} has what {RECORD} has not:", "; ".join(new))
-        sys.exit(77)
 
 
 main()

@@ -5,12 +5,11 @@ import shutil
 import subprocess
 
 from counter import Skip
+from fetching import CACHE, one_at_a_time
 from process import need
-from server import ROOT
-
-CACHE = os.path.join(ROOT, "build", "clients")
 
 
+@one_at_a_time
 def folders(package, names):
     """Unpacks these folders of a package, as ["usr/share/x"]; returns the folder that has them."""
     target = os.path.join(CACHE, "debian-" + package)

@@ -4,10 +4,8 @@ import shutil
 import subprocess
 
 from counter import Skip
+from fetching import CACHE, one_at_a_time
 from process import need
-from server import ROOT
-
-CACHE = os.path.join(ROOT, "build", "clients")
 
 
 def program(name, version):
@@ -15,6 +13,7 @@ def program(name, version):
     return os.path.join(CACHE, f"{name}-{version}")
 
 
+@one_at_a_time
 def build(name, package, version, replace=()):
     """The built command of a package, as a tool of a module of its own: so the replacements that its go.mod names can be repeated, which
     `go install` refuses. The go command checks what comes against its checksum database."""
@@ -32,6 +31,7 @@ def build(name, package, version, replace=()):
     return target
 
 
+@one_at_a_time
 def build_main(name, version, source, modules):
     """The same of a main package of our own, in the folder `source`, on these MODULE@VERSION."""
     need("go")

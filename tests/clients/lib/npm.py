@@ -5,10 +5,9 @@ import shutil
 import subprocess
 
 from counter import Skip
+from fetching import CACHE, one_at_a_time
 from process import need, run as execute
-from server import ROOT
 
-CACHE = os.path.join(ROOT, "build", "clients")
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 
@@ -41,6 +40,7 @@ def _npm(arguments, cwd):
     return done.stdout
 
 
+@one_at_a_time
 def install(folder):
     """node_modules of a folder with package.json and package-lock.json; returns the installed folder."""
     name = os.path.basename(folder)
@@ -60,6 +60,7 @@ def install(folder):
     return target
 
 
+@one_at_a_time
 def unpack(package, version, member, into):
     """One zip file out of a package, unpacked; returns the folder."""
     target = os.path.join(CACHE, into)

@@ -5,11 +5,10 @@ import subprocess
 import sys
 
 from counter import Skip
-from server import ROOT
-
-CACHE = os.path.join(ROOT, "build", "clients")
+from fetching import CACHE, one_at_a_time
 
 
+@one_at_a_time
 def environment(name, packages):
     """Folder with the commands (python3 among them) of an environment that has these packages, as ["NAME==VERSION"]; only
     ready-made wheels, nothing is compiled or run to install them."""

@@ -1,0 +1,101 @@
+"""The suites of tests/suites.toml, and which of their cases belong to which tier."""
+import functools
+import os
+import subprocess
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Literal
+
+ROOT = Path(__file__).resolve().parents[2]
+TESTS = ROOT / "tests"
+PYTHON = "/usr/bin/python3"  # Debian's python3-boto3 belongs to this interpreter, whichever one runs pytest
+WHOLE = "all"  # the name of the only test of a script that cannot list its cases
+
+
+class CatalogError(Exception):
+    pass
+
+
+@dataclass(frozen=True, eq=False)
+class Suite:
+    """One table of tests/suites.toml, which explains the fields."""
+    name: str
+    script: str
+    args: list[str] = field(default_factory=list)
+    env: dict[str, str] = field(default_factory=dict)
+    process: Literal["case", "suite", "script"] = "case"
+    cases: list[str] = field(default_factory=list)
+    variant: bool = False
+    part: str = ""
+    quick: bool | list[str] = False
+    ci: bool | list[str] = False
+    packages: list[str] = field(default_factory=list)
+    build: list[str] = field(default_factory=lambda: ["release cairn"])
+    prepare: list[str] = field(default_factory=list)
+    alone: bool = False
+    timeout: int = 600
+
+    @property
+    def path(self) -> Path:
+        return TESTS / self.script
+
+    def command(self, *words: str) -> list[str]:
+        interpreter = [PYTHON] if self.path.suffix == ".py" else []
+        return [*interpreter, str(self.path), *self.args, *words]
+
+    def environment(self) -> dict[str, str]:
+        defaults = {"CAIRN_TEST_TIMEOUT": str(self.timeout), "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
+        return {**defaults, **os.environ, **self.env}
+
+    def is_in(self, tier: str) -> bool:
+        return bool({"quick": self.quick, "ci": self.ci}.get(tier, self.part == tier))
+
+
+@functools.cache
+def suites() -> list[Suite]:
+    with (TESTS / "suites.toml").open("rb") as file:
+        return [Suite(name, **fields) for name, fields in tomllib.load(file).items()]
+
+
+def parts() -> list[str]:
+    return list(dict.fromkeys(suite.part for suite in suites() if suite.part))
+
+
+@functools.cache
+def cases_of(suite: Suite) -> dict[str, str]:
+    """The names of a suite's cases, each with a description that `pytest -k` also searches."""
+    if suite.process == "script":
+        return {WHOLE: ""}
+    listed = _listed(suite)
+    named = [*suite.cases, *(name for tier in (suite.quick, suite.ci) if isinstance(tier, list) for name in tier)]
+    if unknown := [name for name in named if name not in listed]:
+        raise CatalogError(f"tests/suites.toml names {', '.join(unknown)} for {suite.name}, but {suite.script} has no such case")
+    if suite.cases:
+        return {name: listed[name] for name in suite.cases}
+    if suite.variant:
+        return listed
+    taken = {name for other in suites() if other.script == suite.script and not other.variant for name in other.cases}
+    return {name: description for name, description in listed.items() if name not in taken}
+
+
+def cases_in(suite: Suite, tier: str | None) -> dict[str, str]:
+    """The tier "ci" runs after "quick", so it leaves out what that one has run."""
+    cases = cases_of(suite)
+    if tier not in ("quick", "ci"):
+        return cases
+
+    def names(chosen: bool | list[str]) -> set[str]:
+        return set(cases) if chosen is True else set(chosen or [])
+    wanted = names(suite.quick) if tier == "quick" else names(suite.ci) - names(suite.quick)
+    return {name: description for name, description in cases.items() if name in wanted}
+
+
+def _listed(suite: Suite) -> dict[str, str]:
+    done = subprocess.run(suite.command("--list"), env=suite.environment(), cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, timeout=suite.timeout, check=False)
+    rows = [line.removeprefix("case ").partition(" ") for line in done.stdout.splitlines() if line.startswith("case ")]
+    if done.returncode != 0 or not rows:
+        raise CatalogError(f"{suite.script} --list failed. Are its packages installed? Try: tools/install.sh "
+                           f"{' '.join(['test', *suite.packages])}\n{done.stdout}{done.stderr}")
+    return {name: description for name, _, description in rows}

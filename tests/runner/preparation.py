@@ -1,0 +1,60 @@
+"""Installs, builds and fetches what suites need, before any of them starts. A compiler beside a cluster makes its timers fire."""
+import subprocess
+from collections.abc import Iterable
+
+from . import catalog
+from .catalog import Suite
+from .pool import SANDBOX
+
+CALL = "import importlib, sys; m, _, f = sys.argv[1].rpartition('.'); getattr(importlib.import_module(m), f)(*sys.argv[2:])"
+
+
+class PreparationError(Exception):
+    pass
+
+
+def install(suites: Iterable[Suite]) -> None:
+    sections = dict.fromkeys(["build", "test", *(section for suite in suites for section in suite.packages)])
+    # Not in a sandbox: sudo needs the terminal, and dpkg must not be killed.
+    if subprocess.run([catalog.ROOT / "tools" / "install.sh", *sections], check=False).returncode != 0:
+        raise PreparationError("the packages could not be installed")
+
+
+def build(suites: Iterable[Suite]) -> None:
+    targets: dict[str, set[str]] = {}
+    for suite in suites:
+        for preset, *names in map(str.split, suite.build):
+            targets.setdefault(preset, set()).update(names)
+    for preset, wanted in targets.items():
+        _run(f"building {preset}: {' '.join(sorted(wanted))}", [str(catalog.ROOT / "tools" / "build.sh"), preset, *sorted(wanted)])
+
+
+def prepare(suites: Iterable[Suite]) -> dict[Suite, str]:
+    """Returns the suites that lack something, each with the reason. The others can still run."""
+    problems: dict[str, str] = {}
+    lacking = {}
+    for suite in suites:
+        for call in suite.prepare:
+            if call not in problems:
+                problems[call] = _call(suite, call)
+            if problems[call]:
+                lacking[suite] = problems[call]
+    return lacking
+
+
+def _call(suite: Suite, call: str) -> str:
+    environment = {**suite.environment(), "PYTHONPATH": f"{suite.path.parent}:{catalog.TESTS / 'clients' / 'lib'}"}
+    try:
+        _run(f"preparing {suite.name}: {call}", [catalog.PYTHON, "-B", "-c", CALL, *call.split()], environment)
+    except PreparationError as error:
+        return str(error)
+    return ""
+
+
+def _run(what: str, command: list[str], environment: dict[str, str] | None = None) -> None:
+    print(what, flush=True)
+    # Leaving the block closes the sandbox's input, which stops the command if we were interrupted.
+    with subprocess.Popen([*SANDBOX, *command], env=environment, cwd=catalog.ROOT, stdin=subprocess.PIPE,
+                          start_new_session=True) as process:
+        if process.wait() != 0:
+            raise PreparationError(f"{what} failed; its output is at the start of this run")

@@ -1,0 +1,235 @@
+#!/usr/bin/env python3
+"""The test runner itself: what it counts, what a failure shows, and what an interrupted run leaves behind.
+
+    tests/tools/runner_test.py [--list | CASE...]
+
+Most cases run the real pytest, with a copy of tests/conftest.py and tests/runner, on a small made-up suite.
+"""
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+from pathlib import Path
+from xml.etree import ElementTree
+
+TESTS = Path(__file__).resolve().parents[1]
+sys.dont_write_bytecode = True
+sys.path[:0] = [str(TESTS / "clients" / "lib"), str(TESTS)]
+
+import ports  # noqa: E402
+from counter import Counter, NeedsPrivilege, choose, equal, true  # noqa: E402
+from runner import catalog, ctest_cases  # noqa: E402
+from runner.results import Reader  # noqa: E402
+from waiting import until  # noqa: E402
+
+SUITE = """import os, subprocess, sys, time
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "clients", "lib"))
+import scratch
+from counter import *
+{cases}
+CASES = {{name: case for name, case in globals().items() if getattr(case, "__module__", "") == "__main__"}}
+counter = Counter("sample")
+for name in choose(CASES, sys.argv[1:]):
+    counter.case(name, CASES[name])
+counter.finish()
+"""
+LEAVES_A_DAEMON = """
+    def leaves_a_daemon():
+        folder = scratch.make("server-")
+        {mount}
+        daemon = subprocess.run("setsid sleep 1000 >/dev/null 2>&1 & echo $!", shell=True, capture_output=True, text=True).stdout
+        open("started.new", "w").write(folder + " " + daemon)
+        os.rename("started.new", "started")
+        time.sleep({seconds})
+"""
+
+
+class Project:
+    def __init__(self, folder, cases, settings=""):
+        self.folder = Path(folder)
+        for name in ("runner", "clients/lib"):
+            shutil.copytree(TESTS / name, self.folder / "tests" / name)
+        shutil.copy(TESTS / "conftest.py", self.folder / "tests")
+        shutil.copy(TESTS.parent / "pytest.ini", self.folder)
+        (self.folder / "tests/sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
+        (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
+
+    def start(self, *words):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith(("CAIRN_", "PYTEST_"))}
+        return subprocess.Popen([catalog.PYTHON, "-B", "-m", "pytest", *(words or ["--suite=sample"])], cwd=self.folder, env=environment,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
+
+    def ends_with(self, count, status, *words):
+        """Returns the output."""
+        process = self.start(*words)
+        output = process.communicate()[0]
+        equal((output.splitlines()[-1], process.returncode), (count, status), output)
+        return output
+
+    def what_was_started(self):
+        folder, daemon = until("the case has started", lambda: next(self.folder.glob("started"), None)).read_text().split()
+        return Path(folder), Path("/proc", daemon)
+
+
+def contains(output, *texts):
+    for text in texts:
+        true(text in output, f"{text!r} is not in:\n{output}")
+
+
+def a_failure_shows_its_traceback_and_the_servers_log(folder):
+    output = Project(folder, """
+        def passes(): pass
+        def fails():
+            folder = scratch.make("server-")
+            open(folder + "/server.log", "w").write("level=error event=the_reason\\n")
+            try:
+                equal(1, 2)
+            finally:
+                scratch.remove(folder)
+    """).ends_with("1 passed, 1 failed, 0 skipped", 1)
+    contains(output, "Traceback", "in fails", "in equal", "event=the_reason", "The slowest suites")
+
+
+def a_case_times_out_and_the_next_one_runs(folder):
+    output = Project(folder, """
+        def hangs():
+            while True:
+                try:
+                    time.sleep(1000)
+                except Exception:
+                    pass
+        def passes(): pass
+    """, 'process = "suite"\ntimeout = 3').ends_with("1 passed, 1 failed, 0 skipped", 1)
+    contains(output, "TimedOut", "in hangs")
+
+
+def a_missing_component_fails_and_a_missing_privilege_is_named(folder):
+    project = Project(folder, """
+        def passes(): pass
+        def needs_root(): raise NeedsPrivilege("only root may mount")
+        def is_for_another_client(): raise NotApplicable("boto3 only")
+        def lacks_a_program(): raise Skip("no haproxy")
+    """)
+    contains(project.ends_with("1 passed, 1 failed, 1 skipped", 1), "a component is missing: lacks_a_program")
+    output = project.ends_with("1 passed, 0 failed, 1 skipped", 0, "tests/sample.py", "-k", "not lacks")
+    contains(output, "NOT RUN sample: needs_root: only root may mount")
+
+
+def a_suite_that_ends_early_fails_its_remaining_cases(folder):
+    Project(folder, """
+        def passes(): pass
+        def exits(): os._exit(0)
+        def is_not_reached(): pass
+    """, 'process = "suite"').ends_with("1 passed, 2 failed, 0 skipped", 1)
+
+
+def the_tiers_take_their_cases(folder):
+    project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): pass", 'quick = ["one"]\nci = true\npart = "rest"')
+    for tier, count in ("quick", 1), ("ci", 2), ("rest", 3):
+        project.ends_with(f"{count} passed, 0 failed, 0 skipped", 0, f"--tier={tier}")
+
+
+def a_tier_cannot_name_a_case_that_is_gone(folder):
+    output = Project(folder, "def one(): pass", 'quick = ["renamed"]').ends_with("0 passed, 1 failed, 0 skipped", 2, "--tier=quick")
+    contains(output, "names renamed for sample")
+
+
+def a_daemon_ends_with_its_case(folder):
+    project = Project(folder, LEAVES_A_DAEMON.format(mount="", seconds=0))
+    project.ends_with("1 passed, 0 failed, 0 skipped", 0)
+    equal([path for path in project.what_was_started() if path.exists()], [], "left behind")
+
+
+def interrupt(folder, number, mount=""):
+    project = Project(folder, LEAVES_A_DAEMON.format(mount=mount, seconds=1000))
+    process = project.start()
+    files, daemon = project.what_was_started()
+    true(daemon.exists() and files.exists(), "the daemon runs")
+    equal(str(files) in (daemon / "mounts").read_text(), bool(mount), "whether the case has a mount")
+    true(str(files) not in Path("/proc/self/mounts").read_text(), "the case's mount is visible outside")
+    os.killpg(process.pid, number)
+    process.communicate()
+    true(process.returncode != 0, "an interrupted run has passed")
+    until("the daemon and its files are gone", lambda: not daemon.exists() and not files.exists())
+
+
+def nothing_is_left_after_ctrl_c(folder):
+    interrupt(folder, signal.SIGINT)
+
+
+def nothing_is_left_after_kill_9(folder):
+    interrupt(folder, signal.SIGKILL)
+
+
+def no_mount_is_left(folder):
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0:
+        raise NeedsPrivilege("mounting needs root")
+    interrupt(folder, signal.SIGKILL, 'subprocess.run(["mount", "-t", "tmpfs", "tmpfs", folder], check=True)')
+
+
+def two_processes_get_different_ports(_folder):
+    def overlap(ours, call):
+        theirs = subprocess.run([sys.executable, "-B", "-c", f"import ports; print(*{call})"], cwd=TESTS / "clients" / "lib",
+                                capture_output=True, text=True, check=True).stdout
+        return set(ours) & set(map(int, theirs.split()))
+    # With so many, processes that merely drew at random would nearly always meet.
+    equal(overlap(ports.free_ports(300), "ports.free_ports(300)"), set(), "ports")
+    equal(overlap([ports.cluster_ports()[0] for _ in range(20)], "(ports.cluster_ports()[0] for _ in range(20))"), set(), "blocks")
+
+
+def every_suite_is_in_the_full_tier(_folder):
+    """A script that runs cases is in tests/suites.toml with a part, so that no test is left out by oversight."""
+    in_a_part = {suite.path for suite in catalog.suites() if suite.part}
+    runs_cases = re.compile(r"^\s*(run_cases\(|[\w.]*counter\.finish\(\))", re.M)
+    scripts = {path for path in TESTS.glob("*/*.py") if os.access(path, os.X_OK) and runs_cases.search(path.read_text(encoding="utf-8"))}
+    true(len(scripts) > 50, f"only {len(scripts)} scripts were found")
+    equal(sorted(map(str, scripts - in_a_part)), [], "scripts that no part runs")
+
+
+def any_output_gives_each_test_one_result(_folder):
+    for seed in range(2000):
+        draw, names = random.Random(seed), ["a", "b", "c"]
+        lines = [f"{draw.choice(['ok', 'ok', 'FAILED', 'SKIPPED', 'NOT-RUN', 'N/A', 'noise'])} suite: {draw.choice([*names, 'other'])}\n"
+                 for _ in range(draw.randrange(6))]
+        reader, status = Reader(names), draw.choice([0, 0, 1, 139])
+        results = [result for line in lines for result in reader.read(line)] + list(reader.finish(status))
+        equal(sorted(name for name, _ in results), names, f"seed {seed}: tests")
+        equal(sum(result.passed for _, result in results), sum(line.startswith("ok") for line in lines), f"seed {seed}: passed")
+        must_fail = status != 0 or any(line.startswith(("FAILED", "SKIPPED")) for line in lines)
+        true(not must_fail or any(result.failures for _, result in results), f"seed {seed}: a failure was lost")
+
+
+def a_c_program_counts_by_its_tests(_folder):
+    def results(status, output):
+        program = ElementTree.Element("testcase", name="p", status=status)
+        ElementTree.SubElement(program, "system-out").text = output
+        return [(label, text.partition(":")[0]) for label, text in ctest_cases.results(program)]
+    passes = "[ RUN      ] a\nseed 1\nseed 2\n[       OK ] a\n"
+    equal(results("run", passes), [("ok", "p.a")])
+    equal(results("fail", passes + "[ RUN      ] b\n[  FAILED  ] b\n[  FAILED  ] b\n"), [("ok", "p.a"), ("FAILED", "p.b")])
+    equal(results("fail", passes + "[ RUN      ] crashes\n"), [("ok", "p.a"), ("FAILED", "p")])
+    equal(results("run", "12 inputs replayed\n"), [("ok", "p")])
+    equal(results("notrun", ""), [("FAILED", "p")])
+
+
+def main():
+    cases = {case.__name__: case for case in (
+        a_failure_shows_its_traceback_and_the_servers_log, a_case_times_out_and_the_next_one_runs,
+        a_missing_component_fails_and_a_missing_privilege_is_named, a_suite_that_ends_early_fails_its_remaining_cases,
+        the_tiers_take_their_cases, a_tier_cannot_name_a_case_that_is_gone, a_daemon_ends_with_its_case, nothing_is_left_after_ctrl_c,
+        nothing_is_left_after_kill_9, no_mount_is_left, two_processes_get_different_ports, every_suite_is_in_the_full_tier,
+        any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests)}
+    counter = Counter("runner")
+    for name in choose(cases, sys.argv[1:]):
+        with tempfile.TemporaryDirectory() as folder:
+            counter.case(name, cases[name], folder)
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()
