@@ -4,7 +4,6 @@ Made: set up, and not running. start(): it answers. messages(): all that it hold
 must work; refusals(): those that must fail, and why.
 """
 import base64
-import ctypes
 import glob
 import json
 import os
@@ -15,12 +14,11 @@ import ssl
 import subprocess
 import sys
 
-from event_world import free_port, within
-
-# isort: split
 import gomod
 from counter import equal
+from ports import free_port
 from process import need
+from waiting import until
 
 KAFKA = "4.1.1"
 PASSWORD = "a password, of the tests"
@@ -64,7 +62,7 @@ class Broker:
         with open(self.path("log"), "ab") as log:
             self.process = subprocess.Popen([*self.wrap, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.folder,
                                             start_new_session=True, env=dict(os.environ, **(env or {})))
-        within(120, f"{words[0]} listens", lambda: self.process.poll() is not None or listens(self.port))
+        until(f"{words[0]} listens", lambda: self.process.poll() is not None or listens(self.port))
         with open(self.path("log"), encoding="utf-8", errors="replace") as log:
             equal(self.process.poll(), None, f"{words[0]} has ended: {log.read()[-1500:]}")
 
@@ -72,7 +70,7 @@ class Broker:
         if self.process is not None:
             os.killpg(self.process.pid, signal.SIGTERM)
             self.process.wait(120)
-            within(60, "it has ended", lambda: not listens(self.port))
+            until("it has ended", lambda: not listens(self.port))
             self.process = None
 
     def but(self, **changed):
@@ -132,10 +130,7 @@ listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.p
         return [message for _, message in messages]
 
     def others(self):
-        has_scram = ctypes.CDLL("librdkafka.so.1").rd_kafka_version() >= 0x02060100  # docs/EVENTS.md
-        if not has_scram:
-            print("not tried: SCRAM, which this librdkafka cannot do with Kafka 4")
-        return [self.but(sasl="SCRAM-SHA-512", password="scram-secret")] * has_scram + [["kafka", f"kafka://127.0.0.1:{self.plain}/other"]]
+        return [["kafka", f"kafka://127.0.0.1:{self.plain}/other"]]
 
     def refusals(self):
         return [(self.but(password="wrong"), "uthentication"), (self.but(ca_file=self.other), "certificate")]
@@ -296,19 +291,31 @@ keyfile {self.key}
 """)
         self.words = ["mqtt", f"mqtts://localhost:{self.port}/cairn/events", "user=cairn", f"password={PASSWORD}", f"ca-file={self.cert}"]
         self.start()
-        self.read("-E")  # a session, for which the broker keeps what comes
+        run(*self.reader_words(), "-E", status=None)  # a session, for which the broker keeps what comes
         self.stop()
 
     def start(self):
         self.spawn(need("mosquitto"), "-c", self.config)
 
-    def read(self, *more):
-        return run("mosquitto_sub", "-h", "127.0.0.1", "-p", str(self.plain), "-u", "cairn", "-P", PASSWORD, "-c", "-i", "reader", "-q",
-                   "1",
-                   "-t", "cairn/events", *more, status=None)
+    def client_words(self):
+        return ["-h", "127.0.0.1", "-p", str(self.plain), "-u", "cairn", "-P", PASSWORD, "-q", "1", "-t", "cairn/events"]
+
+    def reader_words(self):
+        return [need("mosquitto_sub"), *self.client_words(), "-c", "-i", "reader"]
 
     def messages(self):
-        return [json.loads(line) for line in self.read("-W", "15").splitlines()]
+        """The broker keeps the order, so everything has been read when a last message of our own arrives."""
+        run(need("mosquitto_pub"), *self.client_words(), "-m", "end")
+        messages = []
+        with subprocess.Popen([*self.reader_words(), "-W", "900"], stdout=subprocess.PIPE, text=True) as reader:
+            try:
+                for line in reader.stdout:
+                    if line == "end\n":
+                        return messages
+                    messages.append(json.loads(line))
+            finally:
+                reader.kill()
+        raise AssertionError(f"mosquitto_sub has ended after {len(messages)} messages, before the last one")
 
     def others(self):
         return [["mqtt", f"mqtt://127.0.0.1:{self.plain}/cairn/other", *self.words[2:4]]]

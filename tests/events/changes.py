@@ -12,12 +12,15 @@ import re
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-from event_world import free_port, within
+import event_world  # noqa: F401 (it puts the other modules on the path)
 
 # isort: split
+from ports import free_port
 from quotas import text, user, verb
 from server_world import ROOT, Skip, binary, equal, has, run_cases, true
+from waiting import until
 
 
 def begin(world, **more):
@@ -39,8 +42,8 @@ def keys(changes):
     return [change["key"] for change in changes]
 
 
-def feed(s3, query, method="POST"):
-    answer = s3.request(method, "/bucket", "changes=&" + query)
+def feed(s3, query, method="POST", bucket="bucket"):
+    answer = s3.request(method, f"/{bucket}", "changes=&" + query)
     return json.loads(answer.body) if answer.status == 200 else (answer.status, answer.code)
 
 
@@ -95,11 +98,11 @@ def follow_outlives_the_server(world):
     follower = world.spawn_any(["changes", "bucket", "--reader", "r", "--follow", "--json", "--admin", admin],
                                env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
     puts(s3, "a")
-    within(10, "it is printed", lambda: '"key":"a"' in follower.out)
+    until("it is printed", lambda: '"key":"a"' in follower.out)
     up.kill_group()
-    within(10, "it says so", lambda: "trying on" in follower.log)
+    until("it says so", lambda: "trying on" in follower.log)
     puts(world.up(world.dirs(3), admin=admin).s3(), "b")
-    within(10, "it goes on", lambda: '"key":"b"' in follower.out)
+    until("it goes on", lambda: '"key":"b"' in follower.out)
     equal(follower.stop(), 0, "exit status")
 
 
@@ -112,10 +115,15 @@ def over_http(world):
     equal((keys(page["changes"]), page["more"], feed(s3, "reader=r&max=2")), (["a", "b"], True, page), "until it is acknowledged")
     page = feed(s3, f"reader=r&ack={page['cursor']}")
     equal(keys(page["changes"]), ["c"], "behind it")
-    threading.Timer(0.5, lambda: puts(up.s3(), "late")).start()
-    began = time.monotonic()
-    page = feed(s3, f"reader=r&ack={page['cursor']}&wait=50")
-    true(keys(page["changes"]) == ["late"] and time.monotonic() - began < 25, f"a long poll: {page}")
+    equal(s3.make_bucket("quiet").status, 200, "make bucket")
+    pool = ThreadPoolExecutor(2)
+    earlier = pool.submit(feed, up.s3(), "reader=earlier&wait=50", bucket="quiet")  # its time runs out first
+    until("the earlier poll has come", lambda: len(verb(up, "journal")["readers"]) == 2)
+    poll = pool.submit(feed, up.s3(), f"reader=r&ack={page['cursor']}&wait=50")
+    until("the poll has acknowledged its cursor", lambda: all(reader["waiting"] == 0 for reader in verb(up, "journal")["readers"]))
+    puts(s3, "late")
+    page = poll.result()
+    equal((keys(page["changes"]), earlier.done()), (["late"], False), "a long poll is ended by a change, and not by its time")
     equal(feed(s3, f"reader=r&ack={page['cursor']}&wait=1"), {"cursor": page["cursor"], "more": False, "changes": []}, "one that ends empty")
     for query, refusal in (("reader=nobody&ack=1", (404, "NoSuchReader")), ("reader=r&ack=999", (400, "InvalidArgument")),
                            ("reader=r&since=1", (410, "ChangesGone")), ("reader=r&since=1&ack=1", (400, "InvalidArgument")),
@@ -126,7 +134,7 @@ def over_http(world):
     answers = []
     waits = threading.Thread(target=lambda: answers.append(feed(up.s3(), "reader=waits&wait=50")))
     waits.start()
-    within(10, "it has come", lambda: len(verb(up, "journal")["readers"]) == 2)
+    until("it has come", lambda: len(verb(up, "journal")["readers"]) == 3)
     equal(feed(s3, "reader=r", "DELETE")[0], 204, "removed")
     equal(up.stop(), 0, "exit status")
     waits.join()
@@ -138,7 +146,7 @@ def a_gap_is_never_silent(world):
     cursor = feed(s3, "reader=r")["cursor"]
     verb(up, "journal", "limit", "--age", "1s")
     puts(s3, "old")
-    within(10, "dropped", lambda: verb(up, "journal")["readers"][0]["dropped"] == 1)
+    until("dropped", lambda: verb(up, "journal")["readers"][0]["dropped"] == 1)
     verb(up, "journal", "limit", "--age", "1d")
     puts(s3, "new")
     equal((feed(s3, "reader=r"), feed(s3, f"reader=r&ack={cursor}")), ((410, "ChangesGone"),) * 2, "over HTTP")
@@ -167,9 +175,9 @@ def the_consumer_of_the_manual(world):
                 {"AWS_ACCESS_KEY_ID": up.access, "AWS_SECRET_ACCESS_KEY": up.secret, "no_proxy": "*"})) as consumer:
             try:
                 puts(s3, *part[:50])
-                within(30, "it reads", lambda part=part: part[0] in printed())
+                until("it reads", lambda part=part: part[0] in printed())
                 puts(s3, *part[50:])
-                within(30, "all are there", lambda part=part: part[-1] != wanted[-1] or wanted[-1] in printed())
+                until("all are there", lambda part=part: part[-1] != wanted[-1] or wanted[-1] in printed())
             finally:
                 consumer.kill()
     equal(printed(), wanted, "keys")

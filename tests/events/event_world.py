@@ -2,10 +2,8 @@
 import http.server
 import json
 import os
-import socket
 import sys
 import threading
-import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,20 +12,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 from server_world import equal, true
 from voters import leader_of
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-def within(seconds, what, holds):
-    until = time.monotonic() + seconds
-    while not (found := holds()):
-        true(time.monotonic() < until, f"not within {seconds} s: {what}")
-        time.sleep(0.05)
-    return found
+from ports import free_port
+from waiting import until
 
 
 class Hook:
@@ -73,7 +59,7 @@ class Hook:
         return list(self.taken)
 
     def records(self, count=0):
-        within(30, f"{count} events at {self.url}", lambda: len(records_of(self.taken)) >= count)
+        until(f"{count} events at {self.url}", lambda: len(records_of(self.taken)) >= count)
         return records_of(self.taken)
 
 
@@ -152,12 +138,12 @@ def through_faults(cluster, name, receiver, words, writes=10000):
     equal(s3.request("PUT", f"/{bucket}", "versioning=", versioning).status, 200, "versioning")
     equal(configure(s3, bucket, rule(arn)).status, 200, "a target that is away is taken")
     written = storm(cluster, bucket, writes)
-    shown = within(60, "the target is said to fail", lambda: (row := target_shown(cluster, name))["error"] and row["gateway"] and row)
+    shown = until("the target is said to fail", lambda: (row := target_shown(cluster, name))["error"] and row["gateway"] and row)
     equal((shown["waiting"], shown["delivered"]), (writes, 0), "while it is away")
     receiver.start()
-    holder = within(90, "delivery begins", lambda: (row := target_shown(cluster, name))["waiting"] < writes and row)["gateway"]
+    holder = until("delivery begins", lambda: (row := target_shown(cluster, name))["waiting"] < writes and row)["gateway"]
     cluster.tool("kill", holder)
-    within(300, "nothing waits", lambda: target_shown(cluster, name)["waiting"] == 0)
+    until("nothing waits", lambda: target_shown(cluster, name)["waiting"] == 0, 300)
     cluster.tool("start", holder)
     repeats = arrivals_check(receiver.messages(), written)
     print(f"  {name}: {writes} events, {repeats} repeats", flush=True)

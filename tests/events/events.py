@@ -11,6 +11,7 @@ import hmac
 import json
 import os
 import re
+import select
 import socket
 import threading
 import time
@@ -22,7 +23,6 @@ from event_world import (
     records_of,
     rule,
     through_faults,
-    within,
 )
 
 # isort: split
@@ -30,6 +30,7 @@ from cluster import with_cluster
 from quotas import text, user, verb
 from s3http import md5_base64
 from server_world import equal, has, run_cases, true
+from waiting import until
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 ALL = ("ObjectCreated:*", "ObjectRemoved:*", "ObjectTagging:*", "ObjectAcl:Put", "ObjectRetention:Put", "MultipartUpload:*",
@@ -83,7 +84,7 @@ def the_message_is_awss(world):
                "object": {"key": "a+b/%C3%BC%2Bx.txt", "size": 5, "eTag": hashlib.md5(b"hello").hexdigest(),
                           "sequencer": made["s3"]["object"]["sequencer"]}}}, "the record")
     equal((removed["eventName"], sorted(removed["s3"]["object"]), key_of(last)), ("ObjectRemoved:Delete", ["key", "sequencer"], "last"), "others")
-    within(10, "counted", lambda: (shown(up)["delivered"], shown(up)["waiting"]) == (3, 0))
+    until("counted", lambda: (shown(up)["delivered"], shown(up)["waiting"]) == (3, 0))
     equal(up.stop(), 0, "exit status")
 
 
@@ -168,7 +169,7 @@ def configurations_are_checked(world):
     ok(configure(s3, "bucket"))
     equal(s3.request("GET", "/bucket", "notification=").values("Id"), [], "switched off")
     verb(up, "target", "remove", "other")
-    within(10, "the journal is gone", lambda: verb(up, "journal")["readers"] == [] and up.status()["journal"]["bytes"] == 0)
+    until("the journal is gone", lambda: verb(up, "journal")["readers"] == [] and up.status()["journal"]["bytes"] == 0)
 
 
 def rules_are_those_of_the_changes_time(world):
@@ -182,7 +183,7 @@ def rules_are_those_of_the_changes_time(world):
     for key in "ab":
         ok(s3.delete("bucket", key))
     ok(s3.request("DELETE", "/bucket"))
-    has(within(10, "it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
+    has(until("it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
     has(text(up, "status"), "Target        hook fails since")
     verb(up, "fsck")
     up.kill_group()
@@ -190,7 +191,7 @@ def rules_are_those_of_the_changes_time(world):
     hook.start()
     equal([(record["s3"]["configurationId"], record["eventName"], key_of(record)) for record in hook.records(3)],
           [("as", "ObjectCreated:Put", "a"), ("bs", "ObjectCreated:Put", "b"), ("bs", "ObjectRemoved:Delete", "b")], "events")
-    within(10, "nothing is left", lambda: verb(up, "journal")["readers"] == [] and shown(up)["failing_since"] is None)
+    until("nothing is left", lambda: verb(up, "journal")["readers"] == [] and shown(up)["failing_since"] is None)
 
 
 def signed_and_as_cloudevents(world):
@@ -201,7 +202,7 @@ def signed_and_as_cloudevents(world):
     hook.url += "?code=hidden-code"
     up, s3, _ = begin(world, hook, "format=cloudevents", f"secret=@{path}", "authorization=Bearer hidden-token")
     ok(s3.put("bucket", "a b", b"x"))
-    within(10, "two messages", lambda: len(hook.taken) == 2)
+    until("two messages", lambda: len(hook.taken) == 2)
     target, headers, body = hook.seen[1]
     signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
     equal((target, headers["webhook-signature"], headers["authorization"], headers["content-type"]),
@@ -266,15 +267,14 @@ def a_bad_webhook_holds_up_itself_alone(world):
         for i in range(1, 4):
             ok(s3.put("bucket", f"{name}/{i}", b""))
     equal(len(good.records(3)), 3, "the good one's")
-    within(20, "each says why", lambda: all(shown(up, name)["error"] for name in ("garbage", "moved", "picky")))
+    until("each says why", lambda: all(shown(up, name)["error"] for name in ("garbage", "moved", "picky")))
     has(shown(up, "moved")["error"], "redirects are not followed")
     equal(([key_of(record) for record in picky.records(1)], elsewhere.seen), (["picky/1"], []), "what has come")
     has(text(up, "target", "skip", "picky", "bucket"), "picky/2")
     equal([key_of(record) for record in picky.records(2)], ["picky/1", "picky/3"], "after the skip")
     equal(shown(up, "picky")["dropped"], 1, "counted")
-    began = time.monotonic()
-    equal(up.stop(), 0, "exit status")
-    true(time.monotonic() - began < 30, "the stop has waited for the one that never answers")
+    until("the one that never answers is called", lambda: select.select([listeners["never"]], [], [], 0)[0])
+    equal(up.stop(), 0, "exit status")  # stop() gives up long before the 600 s of that call are over
 
 
 def a_refused_event_holds_up_its_bucket_alone(world):
@@ -321,7 +321,7 @@ def a_function_is_tried_three_times(world):
     path, headers, _ = function.seen[0]
     equal(path, "/2015-03-31/functions/thumbs/invocations", "path")
     has(headers["authorization"], "/us-east-1/lambda/aws4_request")
-    within(10, "counted", lambda: (shown(up, "f")["passed_over"], shown(up, "f")["delivered"]) == (2, 2))
+    until("counted", lambda: (shown(up, "f")["passed_over"], shown(up, "f")["delivered"]) == (2, 2))
 
 
 def beyond_the_limit_the_oldest_go(world):
@@ -330,14 +330,14 @@ def beyond_the_limit_the_oldest_go(world):
     verb(up, "journal", "limit", "--size", "64KiB")
     for i in range(600):
         ok(s3.put("bucket", f"{i:03}", b""))
-    within(10, "within its limit", lambda: verb(up, "journal")["readers"][0]["journal_bytes"] <= 65536)
+    until("within its limit", lambda: verb(up, "journal")["readers"][0]["journal_bytes"] <= 65536)
     reader = verb(up, "journal")["readers"][0]
     true(reader["dropped"] > 0 and reader["dropped"] + reader["waiting"] == 600, f"{reader}")
-    within(10, "the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "DROPPED" in text(up, "status"))
+    until("the alarm", lambda: "\ncairn_journal_readers_behind 1\n" in up.http("/metrics")[1] and "DROPPED" in text(up, "status"))
     has(up.log, "event=changes_dropped bucket=bucket")
     hook.start()
     equal([key_of(record) for record in hook.records(reader["waiting"])], [f"{i:03}" for i in range(reader["dropped"], 600)], "the newest")
-    within(10, "it stays counted", lambda: (shown(up)["dropped"], shown(up)["waiting"]) == (reader["dropped"], 0))
+    until("it stays counted", lambda: (shown(up)["dropped"], shown(up)["waiting"]) == (reader["dropped"], 0))
     equal(len(records_of(hook.taken)), reader["waiting"], "events")
 
 

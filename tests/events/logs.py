@@ -10,16 +10,19 @@ import json
 import os
 import re
 import signal
+import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from event_world import Hook, free_port, within
+from event_world import Hook
 
 # isort: split
 from cluster import with_cluster
+from ports import free_port
 from quotas import text, user, verb
 from s3http import S3, md5_base64
 from server_world import equal, has, run_cases, true
+from waiting import PATIENCE_SECONDS, until
 
 VERSIONED = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 FIELDS = ["owner", "bucket", "time", "address", "requester", "id", "operation", "key", "uri", "status", "error", "sent", "size", "total",
@@ -81,6 +84,7 @@ def lines_are_awss_and_complete_at_a_stop(world):
     began = time.time()
     put = ok(user(up, "ann", "--account", "root").put("bucket", "a b/ü.txt", b"hello",
                                                       {"user-agent": 'say "hi" \\', "x-amz-acl": "public-read"}))
+    put_seconds = range(int(began), int(time.time()) + 1)
     version = put.headers["x-amz-version-id"]
     ok(s3.get("bucket", "a b/ü.txt", {"range": "bytes=0-1", "referer": "http://site/page?X-Amz-Signature=abc123&a=1"}))
     equal(s3.get("bucket", "absent").status, 404, "a key that is not there")
@@ -110,7 +114,7 @@ def lines_are_awss_and_complete_at_a_stop(world):
         ("BATCH.DELETE.OBJECT", "k" * 20, "400", "KeyTooLongError", "-"), ("REST.GET.REQUEST_PAYMENT", "-", "200", "-", "-"),
         ("REST.GET.BUCKET", "-", "200", "-", "-")], "the lines")
     first, ranged, _, presigned, anonymous = lines[:5]
-    true(first["time"] in [time.strftime("[%d/%b/%Y:%H:%M:%S +0000]", time.gmtime(began + s)) for s in range(30)], first["time"])
+    true(first["time"] in [time.strftime("[%d/%b/%Y:%H:%M:%S +0000]", time.gmtime(second)) for second in put_seconds], first["time"])
     true(0 <= int(first["turnaround"]) <= int(first["total"]), f"{first}")
     equal(first, {**first, "owner": owner, "bucket": "bucket", "address": "127.0.0.1", "requester": "arn:aws:iam::000000000000:user/ann",
                   "id": put.headers["x-amz-request-id"], "uri": f'"PUT /bucket/{key} HTTP/1.1"', "sent": "-", "referer": '"-"',
@@ -157,15 +161,15 @@ def files_come_by_time_and_by_size(world):
         ok(log_to(s3, "bucket", prefix=f"{source}/", more=f"<TargetObjectKeyFormat><PartitionedPrefix><PartitionDateSource>{source}"
                   "</PartitionDateSource></PartitionedPrefix></TargetObjectKeyFormat>"))
         ok(s3.put("bucket", source, b""))
-        key = within(20, "a file", lambda source=source: s3.list_all("logs", source))[0]
+        key = until("a file", lambda source=source: s3.list_all("logs", source))[0]
         true(re.fullmatch(rf"{source}/000000000000/us-east-1/bucket/(\d{{4}})/(\d\d)/(\d\d)/\1-\2-\3-{stamp}-[0-9A-F]{{16}}", key), key)
-    within(20, "all is delivered", lambda: metric(up, "cairn_access_log_lines_waiting") == 0)
+    until("all is delivered", lambda: metric(up, "cairn_access_log_lines_waiting") == 0)
     for key in s3.list_all("logs"):
         ok(s3.delete("logs", key))
     ok(s3.request("DELETE", "/logs"))
     lost = metric(up, 'cairn_access_log_lines_total{result="lost"}')
     ok(s3.put("bucket", "unheard", b""))
-    within(20, "counted", lambda: metric(up, 'cairn_access_log_lines_total{result="lost"}') == lost + 1)
+    until("counted", lambda: metric(up, 'cairn_access_log_lines_total{result="lost"}') == lost + 1)
     has(up.log, "the target bucket does not exist")
     equal(up.stop(), 0, "exit status")
 
@@ -178,7 +182,7 @@ def files_come_by_time_and_by_size(world):
         ids = list(pool.map(lambda own: [own.get("bucket", "x",
                                                  {"user-agent": "a" * 7000}).headers["x-amz-request-id"] for _ in range(320)],
                             [up.s3() for _ in range(4)]))
-    within(20, "a full file", lambda: s3.list_all("logs"))
+    until("a full file", lambda: s3.list_all("logs"))
     written = [line["id"] for line in lines_of(s3)]
     true(len(written) == len(set(written)) > 1000 and set(written) < {one for some in ids for one in some}, f"{len(written)} lines")
     equal(len(written) + metric(up, "cairn_access_log_lines_waiting"), 1280, "written and waiting")
@@ -213,7 +217,7 @@ def who_deleted_this_key(world):
     url = s3.presign("GET", "/bucket/signed", 60)
     equal(s3.raw(s3.head("GET", url, {"host": f"{s3.host}:{s3.port}"})).status, 404, "presigned")
     verb(up, "target", "add", "hook", "webhook", Hook().url, "secret=hush-hush")
-    within(10, "written", lambda: metric(up, 'cairn_audit_records_waiting{outlet="file"}') == 0)
+    until("written", lambda: metric(up, 'cairn_audit_records_waiting{outlet="file"}') == 0)
 
     put, read, entry, removed = found(up, "--key", key)
     equal((put["operation"], put["version_id"], put["size"], put["principal"], put["decision"]),
@@ -246,7 +250,7 @@ def who_deleted_this_key(world):
         file.write(gzip.compress(written))
     os.remove(path)
     ok(s3.put("bucket", key, b""))
-    within(10, "in a new file", lambda: len(found(up, "--key", key)) == 5)
+    until("in a new file", lambda: len(found(up, "--key", key)) == 5)
     up.stop(signal.SIGKILL)
     with open(path, "ab") as file:
         file.write(b'{"id":"half')
@@ -272,7 +276,7 @@ def the_refusal_is_what_is_recorded(world):
                 "</PublicAccessBlockConfiguration>"))
     equal(apart(s3.put("bucket", "open", b"", {"x-amz-acl": "public-read"})).status, 403, "a public ACL")
     ok(document(s3, "/bucket", "delete=", deletion("k" * 100000), "POST"))
-    within(10, "written", lambda: len(found(up, "--refused")) == 3)
+    until("written", lambda: len(found(up, "--refused")) == 3)
     page, blocked, entry = found(up, "--refused")
     equal((page["key"], page["decision"]["effect"], page["user_agent"]), ("secret", "Deny", "browser"), "the page")
     equal(blocked["decision"], {"effect": "Deny", "action": "s3:PutObject", "by": "rule", "reason": "public ACLs are blocked"}, "the block")
@@ -283,11 +287,13 @@ def a_target_gets_the_audit_when_it_comes(world):
     hook = Hook(up=False)
     _, up, s3 = begin(world, "--audit-target", "siem")
     ids = [ok(s3.put("bucket", f"{number}", b"")).headers["x-amz-request-id"] for number in range(300)]
-    within(10, "said", lambda: "there is no target 'siem'" in up.log)
+    until("said", lambda: "there is no target 'siem'" in up.log)
     verb(up, "target", "add", "siem", "webhook", hook.url)
-    time.sleep(1.5)
+    with socket.create_server(("127.0.0.1", hook.port)) as listener:  # one delivery is known to fail
+        listener.settimeout(PATIENCE_SECONDS)
+        listener.accept()[0].close()
     hook.start()
-    within(30, "delivered", lambda: metric(up, 'cairn_audit_records_waiting{outlet="target"}') == 0)
+    until("delivered", lambda: metric(up, 'cairn_audit_records_waiting{outlet="target"}') == 0)
     ids.append(ok(s3.put("bucket", "last", b"")).headers["x-amz-request-id"])
     equal(up.stop(), 0, "exit status")
     equal(sorted(record["id"] for record in hook.messages() if record["operation"] == "PutObject"), sorted(ids), "the PUTs")
@@ -301,7 +307,7 @@ def what_is_lost_is_told(world):
     ann = up.s3(made["access_key"], made["secret_key"])
     os.rename(folder, f"{folder}.away")
     ok(s3.put("bucket", "first", b""))
-    within(10, "said", lambda: re.search("audit_delayed.*outlet=file", up.log))
+    until("said", lambda: re.search("audit_delayed.*outlet=file", up.log))
     body, rounds = deletion(*(f"{number:01000}" for number in range(1000))), 0
     while metric(up, 'cairn_audit_records_total{outlet="file",result="lost"}') == 0:
         ok(document(ann, "/bucket", "delete=", body, "POST"))
@@ -309,7 +315,7 @@ def what_is_lost_is_told(world):
         true(rounds < 40, "more than 32 MiB wait")
     lost = metric(up, 'cairn_audit_records_total{outlet="file",result="lost"}')
     os.rename(f"{folder}.away", folder)
-    within(30, "written", lambda: metric(up, 'cairn_audit_records_waiting{outlet="file"}') == 0)
+    until("written", lambda: metric(up, 'cairn_audit_records_waiting{outlet="file"}') == 0)
     equal(up.stop(), 0, "exit status")
     status, out, err = up.cli("audit", "find", "--operation", "DeleteObjects", path, json_wanted=False)
     equal((status, len(out.splitlines()) + lost, err), (0, rounds * 1001, f"cairn: these files say that {lost} records were lost\n"), "kept and lost")

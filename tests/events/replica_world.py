@@ -8,12 +8,14 @@ import threading
 import boto3
 import botocore.config
 import botocore.exceptions
-from event_world import free_port, within
+import event_world  # noqa: F401 (it puts the other modules on the path)
 
 # isort: split
+from ports import free_port
 from quotas import verb
 from s3http import md5_base64
 from server_world import equal, true
+from waiting import PATIENCE_SECONDS, until
 
 MIB = 1 << 20
 
@@ -22,8 +24,9 @@ def days(count):
     return datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=count)
 
 
-def client(port, access, secret, timeout=60):
-    config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 0}, proxies={}, read_timeout=timeout)
+def client(port, access, secret):
+    config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 0}, proxies={},
+                                    read_timeout=PATIENCE_SECONDS)
     return boto3.session.Session().client("s3", endpoint_url=f"http://127.0.0.1:{port}", aws_access_key_id=access,
                                           aws_secret_access_key=secret, region_name="us-east-1", config=config)
 
@@ -63,14 +66,11 @@ class Store:
     def shown(self, bucket="bucket"):
         return self.verb("replication", "status", bucket)["destinations"][0]
 
-    def becomes(self, state, bucket="bucket", seconds=40):
+    def becomes(self, state, bucket="bucket"):
         def there():
             rows = self.verb("replication", "status", bucket)["destinations"]
             return all(row["state"] == state for row in rows) and rows[0]
-        try:
-            return within(seconds, f"{bucket} is {state}", there)
-        except AssertionError as error:
-            raise AssertionError(f"{error}: {self.shown(bucket)}\n{self.up.log[-1500:]}") from None
+        return until(lambda: f"{bucket} is {state}: {self.shown(bucket)}", there)
 
 
 class Link:

@@ -12,7 +12,6 @@ import os
 import subprocess
 import time
 
-from event_world import free_port, within
 from replica_world import (
     MIB,
     Link,
@@ -31,8 +30,10 @@ from replica_world import (
 
 # isort: split
 from conda import programs
+from ports import free_port
 from quotas import metrics_of, sample, text
 from server_world import equal, has, run_cases, true
+from waiting import until
 
 B = {"Bucket": "bucket"}
 TAG = "<Tag><Key>copy</Key><Value>yes</Value></Tag>"
@@ -189,7 +190,7 @@ def what_is_wrong_is_refused(world):
     here.remote("far", here.url, here.keys, "--replace")
     replicate(raw, rule("far"))
     put(here.s3, "k")
-    within(20, "it is told", lambda: "this very bucket" in (here.shown()["error"] or ""))
+    until("it is told", lambda: "this very bucket" in (here.shown()["error"] or ""))
     for header in ("", "AAAA", "not base64"):
         equal(raw.put("bucket", "k", b"x", {"x-amz-cairn-replica": header}).code, "InvalidArgument", f"the manifest {header!r}")
     equal(raw.request("PUT", "/bucket/k", "tagging=", b"", {"x-amz-cairn-replica": "AAAA"}).code, "NotImplemented", "where none belongs")
@@ -301,7 +302,7 @@ def each_side_keeps_its_own_rules(world):
           [([("by", "there")], None), ([("by", "there")], "COMPLIANCE")], "a default retention")
     here.s3.put_bucket_lifecycle_configuration(**B, LifecycleConfiguration={"Rules": [
         {"Status": "Enabled", "Filter": {}, "Expiration": {"Days": 1}}]})
-    within(30, "it expires", lambda: not keys(here.s3))
+    until("it expires", lambda: not keys(here.s3))
     here.verb("replication", "resync", "bucket")
     here.becomes("current")
     equal(keys(there.s3), ["k"], "after a marker of lifecycle")
@@ -318,15 +319,15 @@ def it_converges_alone(world):
     raw = here.up.s3()
     for number in range(700):
         equal(raw.put("bucket", f"{number % 100}/{'long' * 30}", f"{number}".encode()).status, 200, "put")
-    within(20, "the journal drops changes", lambda: here.shown()["changes_dropped"] > 0)
+    until("the journal drops changes", lambda: here.shown()["changes_dropped"] > 0)
     there.verb("quota", "set", "bucket", "bucket", "--objects", "10")
     link.cut(False)
-    within(30, "it is full", lambda: here.shown()["reason"] == "full")
+    until("it is full", lambda: here.shown()["reason"] == "full")
     there.verb("user", "delete", "copier", "--force")
     there.verb("quota", "remove", "bucket", "bucket")
-    within(30, "the keys are not known", lambda: here.shown()["reason"] == "keys")
+    until("the keys are not known", lambda: here.shown()["reason"] == "keys")
     here.remote("far", link.url, there.keys, "--replace")
-    within(30, "it goes on", lambda: here.shown()["pending"] < 650)
+    until("it goes on", lambda: here.shown()["pending"] < 650)
     for store in (here, there):
         store.up.kill_group()
     for store in (here, there):
@@ -348,7 +349,7 @@ def a_refusal_holds_up_no_other(world):
     shown = here.becomes("incomplete")
     equal((shown["failed"], shown["reason"], keys(there.s3), state(here.s3, "no/1")), (2, "denied", ["yes/1", "yes/2"], "FAILED"), "refused")
     has(text(here.up, "replication", "status"), ["2 objects; to try them now", "denied: 403 AccessDenied"])
-    within(10, "a retry is planned", lambda: here.shown()["retry"])
+    until("a retry is planned", lambda: here.shown()["retry"])
     there.s3.delete_bucket_policy(**B)
     here.verb("replication", "resync", "bucket", "--failed")
     here.becomes("current")
@@ -374,10 +375,9 @@ def bandwidth_is_kept(world):
     true(time.monotonic() - began > 2.8, f"3 MiB at 1 MiB a second took {time.monotonic() - began:.1f} s")
     before = link.bytes
     upload(here.s3, "long", (60 * MIB, 1))
-    within(20, "it is on its way", lambda: link.bytes > before + MIB // 2)
-    began = time.monotonic()
+    until("it is on its way", lambda: link.bytes > before + MIB // 2)
     here.stop()
-    true(time.monotonic() - began < 20, "a stop waits for a transfer")
+    true(link.bytes - before < 60 * MIB, "a stop waits for a transfer")
     equal(there.s3.list_multipart_uploads(**B).get("Uploads"), None, "uploads that are left there")
 
 
@@ -406,7 +406,7 @@ def to_minio(world):
         here.remote("minio", link.url, names)
         replicate(here.up.s3(), rule("minio", everything=True))
         put(here.s3, "old", b"newest")
-        within(60, "MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
+        until("MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
         of_every_kind(here.s3)  # while it waits, so that each key is listed first: MinIO takes a PUT of //slashes//, but no listing
         versioned(there, lock=True)
         crowded = put(here.s3, "crowded", Metadata={"much": "m" * 2000})

@@ -16,7 +16,6 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import botocore.exceptions
-from event_world import within
 from replica_world import (
     Link,
     assert_equal,
@@ -31,11 +30,12 @@ from replica_world import (
 # isort: split
 from cluster import with_cluster
 from counter import Counter
-from server_world import equal, true
+from server_world import equal
 from voters import leader_of
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "chaos"))
 from workload import BUCKET, run_worker
+from waiting import until
 
 B = {"Bucket": BUCKET}
 
@@ -44,7 +44,7 @@ class Side:
     def __init__(self, cluster):
         self.cluster, self.keys = cluster, (cluster.shown["access_key"], cluster.shown["secret_key"])
         self.ports = [int(url.rpartition(":")[2]) for url in cluster.shown["gateways"]]
-        self.s3, self.link = client(self.ports[0], *self.keys, timeout=15), Link(self.ports[1])
+        self.s3, self.link = client(self.ports[0], *self.keys), Link(self.ports[1])
         self.written, self.deleted, self.changes = set(), set(), 0
         versioned(self.s3, BUCKET, lock=True)
 
@@ -98,6 +98,10 @@ def fault(sides, source):
         side.cluster.tool("start", name)
 
 
+def kept_versions(sides):
+    return (sides[0].written | sides[1].written) - sides[0].deleted - sides[1].deleted
+
+
 def run(sides, options, folder):
     sides[0].send_to(sides[1])
     sides[1].send_to(sides[0])
@@ -115,19 +119,20 @@ def run(sides, options, folder):
         while time.monotonic() < start + options.seconds:
             fault(sides, source)
             time.sleep(source.uniform(0, 1))
+        until("the load has done enough", lambda: all(side.written and side.changes for side in sides)
+              and len(kept_versions(sides)) > 2 * options.seconds)
     finally:
         stop.set()
         for one in load:
             one.join()
     began = time.monotonic()
-    within(240, "both sides are current", lambda: all(side.is_current() for side in sides * 2))
+    until("both sides are current", lambda: all(side.is_current() for side in sides * 2), 240)
     print(f"  current after {time.monotonic() - began:.1f} s", flush=True)
     with ThreadPoolExecutor(2) as pool:
         one, other = pool.map(lambda side: content(side.s3, BUCKET), sides)
     assert_equal(one, other, "the two clusters")
     ids = {row["id"] for rows in one.values() for row in rows}
-    equal((sides[0].written | sides[1].written) - sides[0].deleted - sides[1].deleted - ids, set(), "acknowledged versions that are missing")
-    true(all(side.written and side.changes for side in sides) and len(ids) > 2 * options.seconds, f"too little was done: {len(ids)} versions")
+    equal(kept_versions(sides) - ids, set(), "acknowledged versions that are missing")
     print(f"  {len(ids)} versions of {len(one)} keys, {sum(side.changes for side in sides)} changes of them", flush=True)
 
 

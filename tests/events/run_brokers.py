@@ -5,16 +5,19 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRITES=N makes the storm shorter.
 """
+import ctypes
 import functools
 import os
 
-from brokers import BROKERS, Kafka
-from event_world import Hook, configure, records_of, rule, through_faults, within
+from event_world import Hook, configure, records_of, rule, through_faults
 
 # isort: split
+from brokers import BROKERS, Kafka
 from cluster import with_cluster
+from counter import NotApplicable
 from quotas import text, verb
 from server_world import equal, has, run_cases
+from waiting import until
 
 WRITES = int(os.environ.get("CAIRN_WRITES", "10000"))
 
@@ -35,7 +38,7 @@ def alone(kind, world):
         equal((s3.make_bucket("bucket").status, configure(s3, "bucket", rule(arn)).status), (200, 200), "the bucket")
         for key in ("before", "after"):
             equal(s3.put("bucket", key, b"").status, 200, "put")
-            within(120, f"'{key}' is delivered", lambda: verb(up, "target", "list")["targets"][0]["waiting"] == 0)
+            until(f"'{key}' is delivered", lambda: verb(up, "target", "list")["targets"][0]["waiting"] == 0)
             if key == "before":
                 broker.stop()
                 broker.start()
@@ -53,6 +56,18 @@ def storm(kind, world):
         broker.stop()
 
 
+def kafka_scram(world):
+    if ctypes.CDLL("librdkafka.so.1").rd_kafka_version() < 0x02060100:  # docs/EVENTS.md
+        raise NotApplicable("librdkafka before 2.6.1 cannot use SCRAM with Kafka 4")
+    broker, up = Kafka(world.base), world.up(world.dirs(3))
+    try:
+        broker.start()
+        verb(up, "target", "add", "scram", *broker.but(sasl="SCRAM-SHA-512", password="scram-secret"))
+        verb(up, "target", "test", "scram")
+    finally:
+        broker.stop()
+
+
 def kafka_audit(world):
     broker = Kafka(world.base)
     up = world.up(world.dirs(3), "--audit-target", "siem")
@@ -62,7 +77,7 @@ def kafka_audit(world):
         equal(s3.make_bucket("bucket").status, 200, "the bucket")
         ids = [s3.put("bucket", f"{number}", b"").headers["x-amz-request-id"] for number in range(1000)]
         broker.start()
-        within(120, "delivered", lambda: 'cairn_audit_records_waiting{outlet="target"} 0' in up.http("/metrics")[1])
+        until("delivered", lambda: 'cairn_audit_records_waiting{outlet="target"} 0' in up.http("/metrics")[1])
         equal({key for key, record in broker.records() if record["operation"] == "PutObject" and record["id"] == key}, set(ids), "the PUTs")
         equal(up.stop(), 0, f"exit status: {up.log[-3000:]}")
     finally:
@@ -77,4 +92,4 @@ def webhook_storm(_world):
 CASES = {f"{kind.__name__.lower()}_{case.__name__}": functools.partial(case, kind) for case in (alone, storm) for kind in BROKERS}
 
 if __name__ == "__main__":
-    run_cases("brokers", {**CASES, "kafka_audit": kafka_audit, "webhook_storm": webhook_storm})
+    run_cases("brokers", {**CASES, "kafka_scram": kafka_scram, "kafka_audit": kafka_audit, "webhook_storm": webhook_storm})

@@ -17,7 +17,6 @@ import time
 import types
 
 import botocore.exceptions
-from event_world import within
 from replica_world import (
     MIB,
     Link,
@@ -34,6 +33,7 @@ from replica_world import (
 from cluster import with_cluster
 from quotas import text
 from server_world import equal, has, run_cases, true
+from waiting import PATIENCE_SECONDS, until
 
 PLAIN, KEPT, LOCKED = ({"Bucket": name} for name in ("plain", "kept", "locked"))
 DOCUMENTS = ("get_bucket_versioning", "get_object_lock_configuration", "get_bucket_policy", "get_bucket_acl", "get_bucket_tagging",
@@ -73,12 +73,8 @@ def now_ms():
 def site_of(store, what, holds):
     """Its status, once that holds."""
     def look():
-        time.sleep(0.15)  # each look is a process
         return holds(shown := store.verb("site", "status")) and shown
-    try:
-        return within(30, what, look)
-    except AssertionError as error:
-        raise AssertionError(f"{error}: {store.verb('site', 'status')}") from None
+    return until(lambda: f"{what}: {store.verb('site', 'status')}", look)
 
 
 def reached(store):
@@ -253,7 +249,7 @@ def a_stand_by_only_reads(world):
     refused(first, "it has buckets", "site", "add", "far")
     second.verb("site", "promote")
     second.verb("lifecycle", "start", "plain")
-    within(20, "the rules act once they are woken", lambda: code_of(there.get_object, **key) == "NoSuchKey")
+    until("the rules act once they are woken", lambda: code_of(there.get_object, **key) == "NoSuchKey")
     first.stop()
     second.stop()
 
@@ -306,7 +302,7 @@ def an_overwrite_hides_nothing(first, second, link, in_its_turn):
     def watch(data):
         if arm.is_set() and b"/kept/key?replica" in data:
             offered.set()
-            go_on.wait(20)
+            go_on.wait(PATIENCE_SECONDS)
         return b"no way" not in data or stopped.append(data)
     link.watch = watch
     s3.put_object(**KEPT, Key="key", Body=b"no way")
@@ -314,11 +310,11 @@ def an_overwrite_hides_nothing(first, second, link, in_its_turn):
     held(second, "waits")
     if in_its_turn:
         arm.set()
-        true(offered.wait(20), "it is offered again")
+        true(offered.wait(PATIENCE_SECONDS), "it is offered again")
     s3.delete_objects(**KEPT, Delete={"Objects": [{"Key": "filler"}] * 500})
     s3.put_object(**KEPT, Key="key", Body=b"no way either")
     go_on.set()
-    within(20, "the later one is tried", lambda: any(b"either" in data for data in stopped))
+    until("the later one is tried", lambda: any(b"either" in data for data in stopped))
     contacts = set()
     shown = site_of(second, "two more rounds", lambda shown: contacts.add(shown["last_contact"]) or len(contacts) > 2)
     true(shown["cursor_ms"] <= acknowledged, "the cursor has passed a write, and the stand-by has what was before it")
@@ -381,7 +377,7 @@ def pair(world, name):
 
 
 def waits_for(store, words):
-    within(30, words, lambda: words in (store.shown("plain")["error"] or ""))
+    until(words, lambda: words in (store.shown("plain")["error"] or ""))
 
 
 def a_site_that_goes_back_destroys_nothing(world):
@@ -429,7 +425,7 @@ def rehearsal(world, second):
     threads = [threading.Thread(target=write_on, args=(client(first.port, *writer), number, history), daemon=True) for number in range(2)]
     for thread in threads:
         thread.start()
-    within(20, "some load", lambda: len(history) > 30)
+    until("some load", lambda: len(history) > 30)
     reached(second)
     link.watch = lambda data: not data.startswith(b"PUT ")  # a cursor that did not wait for objects would run on
     first.s3.delete_object(**PLAIN, Key="contested")
@@ -453,7 +449,7 @@ def rehearsal(world, second):
     first.verb("user", "delete", "reader", "--force")
     site_of(first, "it knows that it is replaced", lambda shown: shown["role"] == "replaced")
     has(text(first.up, "site", "status"), "REPLACED")
-    within(30, "both mirrors have tried", lambda: all("promoted" in (first.shown(name)["error"] or "") for name in ("plain", "kept")))
+    until("both mirrors have tried", lambda: all("promoted" in (first.shown(name)["error"] or "") for name in ("plain", "kept")))
     equal([second.s3.list_object_versions(**bucket)["Versions"] for bucket in (PLAIN, KEPT)], listed, "versions since")
     equal(reads.get_object(**PLAIN, Key="contested")["Body"].read(), b"new", "the key that both have written")
     equal(second.verb("site", "status")["cursor"], promoted["cursor"], "the cursor since")

@@ -27,14 +27,16 @@ from concurrent.futures import ThreadPoolExecutor
 import boto3
 import botocore.config
 import botocore.exceptions
-from event_world import free_port, within
+import event_world  # noqa: F401 (it puts the other modules on the path)
 
 # isort: split
 from cluster import with_cluster
 from operate import certificate
+from ports import free_port
 from quotas import text, user, verb
 from s3http import S3, md5_base64
 from server_world import ROOT, equal, has, run_cases, true
+from waiting import PATIENCE_SECONDS, until
 
 MIB = 1 << 20
 CHUNKED = "Transfer-Encoding: chunked"
@@ -70,7 +72,7 @@ class Call(socketserver.StreamRequestHandler):
         """Reads nothing, until the gateway has closed or reset the connection."""
         poll = select.poll()
         poll.register(self.connection, select.POLLRDHUP)
-        poll.poll(60000)
+        poll.poll()
         self.server.dropped.append(self)
 
 
@@ -137,7 +139,7 @@ def refused(answer, status, code, what="answer"):
 
 def ask(s3, name, key="key"):
     """The connection, on which the request is sent."""
-    connection = http.client.HTTPConnection(s3.host, s3.port, timeout=30)
+    connection = http.client.HTTPConnection(s3.host, s3.port, timeout=PATIENCE_SECONDS)
     connection.request("GET", s3.presign("GET", f"/bucket/{key}", 600, query=f"transform={name}"))
     return connection
 
@@ -155,7 +157,7 @@ def metric(up, name):
 
 
 def results(up):
-    within(10, "no transform is under way", lambda: metric(up, "cairn_transforms_active") == 0)
+    until("no transform is under way", lambda: metric(up, "cairn_transforms_active") == 0)
     counts = re.findall(r'^cairn_transforms_total\{result="(\w+)"\} (\d+)$', up.http("/metrics")[1], re.MULTILINE)
     return {result: int(count) for result, count in counts if count != "0"}
 
@@ -187,7 +189,7 @@ def the_manuals_function_serves_boto3(world):
     exec(naming, {"s3": named})  # noqa: S102
     with subprocess.Popen([sys.executable, "-c", source, str(port)], stderr=subprocess.DEVNULL) as function:
         try:
-            within(20, "the function listens", lambda: listens(port))
+            until("the function listens", lambda: listens(port))
             has(text(up, "transform", "add", "redact", f"http://127.0.0.1:{port}/"), "?transform=redact")
             for count in (0, 1, 5000, 300000):  # nothing, in its record, in copies, in stripes
                 plain.put_object(Bucket="bucket", Key="a/b", Body=b"pin 1234\n" * count, ContentType="text/plain", Metadata={"pin": "1"})
@@ -369,19 +371,19 @@ def bad_answers_are_errors(world):
                                  (CHUNKED, b"5\r\nbegun\r\n", b"60\r\n" + bytes(96) + b"\r\n0\r\n\r\n")):
         seen, said = threading.Event(), head(framing) + first
         function.answer = lambda call, said=said, rest=rest, seen=seen: (
-            call.read(), call.wfile.write(said), seen.wait(30), call.wfile.write(rest))
+            call.read(), call.wfile.write(said), seen.wait(PATIENCE_SECONDS), call.wfile.write(rest))
         response = ask(s3, "f").getresponse()
         equal((response.status, response.read(5)), (200, b"begun"), "the beginning")
         seen.set()
         true(is_cut(response), f"{framing}, then {len(rest)} bytes: taken for whole")
-    within(10, "the log says why", lambda: "transform f: The function's answer" in up.log)
+    until("the log says why", lambda: "transform f: The function's answer" in up.log)
     end(up)
 
 
 def a_silent_function_holds_up_its_own_requests_alone(world):
     up, s3 = begin(world)
     ok(s3.put("bucket", "large", bytes(24 * MIB)))
-    silent = add(up, "silent", Call.stay, "--parallel", "2")
+    silent = add(up, "silent", Call.stay, "--parallel", "2", "--timeout", "15m")
     add(up, "late", Call.stay, "--timeout", "1s")
     add(up, "upper", upper, "--parallel", "1")
 
@@ -395,7 +397,7 @@ def a_silent_function_holds_up_its_own_requests_alone(world):
     add(up, "drip", drip, "--timeout", "1s")
     began = time.monotonic()
     waiting, late, dripping = [ask(s3, "silent"), ask(s3, "silent", "large")], ask(s3, "late", "large"), ask(s3, "drip").getresponse()
-    within(10, "both are called", lambda: len(silent.calls) == 2)
+    until("both are called", lambda: len(silent.calls) == 2)
     refused(get(s3, "silent"), 503, "SlowDown")
     equal([get(up.s3(), "upper").body for _ in range(20)], [b"STORED"] * 20, "another function, whose place is free each time")
     equal(len(s3.get("bucket", "large").body), 24 * MIB, "a plain GET")
@@ -405,7 +407,7 @@ def a_silent_function_holds_up_its_own_requests_alone(world):
     for connection in waiting:
         connection.close()
     equal(results(up), {"ok": 20, "failed": 2, "busy": 1, "abandoned": 2}, "after the clients have left")
-    within(10, "the function is let go", lambda: "key" in [call.context["key"] for call in silent.dropped])
+    until("the function is let go", lambda: "key" in [call.context["key"] for call in silent.dropped])
 
     for lines, status in (((), 200), (("x-amz-fwd-status: 403",), 403)):
         silent.answer = lambda call, lines=lines: (call.whole(b"enough", *lines), call.stay())
@@ -435,7 +437,14 @@ def large_objects_pass_in_flat_memory(world):
     true(get(s3, "echo", "part").body == part, "a part")
     before, most = resident(), 0
     response = ask(s3, "echo", "large").getresponse()
-    time.sleep(1)  # for whatever would run ahead of the client
+
+    def is_held_up():
+        """The function has read nothing while the gateway sent the whole object to another client."""
+        left = function.calls[-1].left
+        equal(len(s3.get("bucket", "large").body), count * len(part), "a plain GET beside it")
+        return function.calls[-1].left == left
+
+    until("the function reads no more", is_held_up)
     true(function.calls[-1].left > count * len(part) // 2, "the function has run ahead of the client")
     for number in range(count):
         most = max(most, resident())
@@ -449,7 +458,7 @@ def large_objects_pass_in_flat_memory(world):
     slow, leaving = ask(s3, "more").getresponse(), ask(s3, "echo", "large")
     leaving.getresponse().read(MIB)
     leaving.close()
-    time.sleep(2.2)
+    time.sleep(2.2)  # longer than the function's time
     equal(len(slow.read()), 32 * MIB, "the client's time is not the function's")
     equal(results(up), {"ok": 4, "abandoned": 1}, "metrics")
     end(up)
@@ -458,16 +467,18 @@ def large_objects_pass_in_flat_memory(world):
 def a_stop_lets_an_answer_end(world):
     up, s3 = begin(world)
     go_on = threading.Event()
-    add(up, "f", lambda call: (call.read(), call.head(CHUNKED), call.chunk(b"begun"), go_on.wait(30), call.chunk(b" and"), call.chunk(b"")))
-    silent = add(up, "silent", Call.stay)
+    add(up, "f", lambda call: (call.read(), call.head(CHUNKED), call.chunk(b"begun"), go_on.wait(PATIENCE_SECONDS),
+                               call.chunk(b" and"), call.chunk(b"")))
+    silent = add(up, "silent", Call.stay, "--timeout", "15m")
     response, leaving = ask(s3, "f").getresponse(), ask(s3, "silent")
-    within(10, "called", lambda: silent.calls)
+    until("called", lambda: silent.calls)
     up.process.send_signal(signal.SIGTERM)
-    within(10, "the port is closed", lambda: not listens(up.port))
+    until("the port is closed", lambda: not listens(up.port))
+    leaving.close()
+    until("the call of the client that has left ends", lambda: silent.dropped)  # not by the stop's deadline, which would cut both
     go_on.set()
     equal(response.read(), b"begun and", "the answer")
-    leaving.close()
-    equal(up.process.wait(20), 0, f"exit status: {up.log[-3000:]}")
+    equal(up.process.wait(PATIENCE_SECONDS), 0, f"exit status: {up.log[-3000:]}")
 
     go_on.clear()
     up = world.up(world.dirs(3))
