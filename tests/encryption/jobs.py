@@ -7,11 +7,9 @@ CAIRN_PACKED=1: also with small objects in packs, for which it waits. Cases that
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 # ruff: noqa: I001 (sse_world puts the other modules on the path)
-import concurrent.futures
 import hashlib
 import json
 import os
-import sys
 
 from jobs_world import CUSTOMER, HELD, begin, key_make, put, same, segment_bytes, shapes, smalls
 from sse_world import MIB, PLAIN, S3_MODE, UNIT, b64, default_put, document_put, files_with, kms_modes, ok, told
@@ -21,10 +19,9 @@ from inventory import ended
 from jobs import ask, batch, codes, counts, extents, list_write, moment, report_lines, tags_of
 from lifecycle import class_of, rule, rules_put, versioned, versions
 from packing import clean, packed
-from server_world import Counter, World, equal, has, run_cases, true
-from upkeep import until
+from server_world import equal, has, run_cases, true
+from waiting import until
 
-SUITE = "encryption-jobs"
 PACKED = 40 if os.environ.get("CAIRN_PACKED") else 0  # objects of each mode
 
 
@@ -259,23 +256,8 @@ def own_files_are_sealed(world):
     equal(up.stop(), 0, "end")
 
 
-def in_a_world(case):
-    with World() as world:
-        case(world)
-
-
-def main():
-    """All at once: most of their time is spent waiting for jobs."""
-    cases = (classes_change_without_a_key, copies_get_the_default_or_say_so, reencrypt_moves_no_bytes, locks_and_plain_objects,
-             own_files_are_sealed)
-    if len(sys.argv) > 1:
-        run_cases(SUITE, {case.__name__: case for case in cases})
-    counter = Counter(SUITE)
-    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
-        for case, future in [(case, pool.submit(in_a_world, case)) for case in cases]:
-            counter.case(case.__name__.replace("_", " "), future.result)
-    counter.finish()
-
+CASES = (classes_change_without_a_key, copies_get_the_default_or_say_so, reencrypt_moves_no_bytes, locks_and_plain_objects,
+         own_files_are_sealed)
 
 if __name__ == "__main__":
-    main()
+    run_cases("encryption-jobs", {case.__name__: case for case in CASES})

@@ -19,7 +19,7 @@ from cluster import fill, pattern, with_cluster
 from inventories import configure, delivered
 from jobs import ask, batch, counts
 from server_world import equal, run_cases, true
-from upkeep import until
+from waiting import until
 
 
 def killed_in_a_rotation(world):

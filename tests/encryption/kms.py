@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """The built-in KMS by its protocol (boto3), its verbs and S3; a second Cairn as the key service of the first.
 
-    tests/encryption/kms.py [--fast | CASE...]
+    tests/encryption/kms.py [CASE...]
 
---fast leaves out a service that hangs, a cluster, a stand-by, and OpenTofu (conda-forge, 350 MB).
+OpenTofu comes from conda-forge (350 MB).
 """
 import concurrent.futures
 import json
@@ -12,7 +12,7 @@ import signal
 import subprocess
 import sys
 
-from kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw, until
+from kms_world import complaint, file_of, get, kms_of, lake, metric, put, raw
 
 # isort: split
 from cluster import Cluster
@@ -29,6 +29,7 @@ from iam_world import (
     verb,
 )
 from server_world import ROOT, equal, has, run_cases, true
+from waiting import until
 
 DAY_S = 86400
 OF_ACCOUNT = allow("kms:*", Principal={"AWS": ROOT_ACCOUNT})
@@ -377,10 +378,8 @@ def opentofu_makes_a_key(world):
     equal([row[:2] for row in keys()], [([], "pending-deletion")], "destroyed")
 
 
-FAST = (the_protocol_seals_and_opens, policies_decide_each_use, a_key_is_destroyed_by_a_guarded_clock, another_cairn_is_a_key_service)
-SLOW = (a_service_that_hangs_holds_up_nothing_else, changes_hold_at_every_gateway, a_stand_by_has_the_keys, opentofu_makes_a_key)
+CASES = (the_protocol_seals_and_opens, policies_decide_each_use, a_key_is_destroyed_by_a_guarded_clock, another_cairn_is_a_key_service,
+         a_service_that_hangs_holds_up_nothing_else, changes_hold_at_every_gateway, a_stand_by_has_the_keys, opentofu_makes_a_key)
 
 if __name__ == "__main__":
-    is_fast = sys.argv[1:] == ["--fast"]
-    del sys.argv[1:2 if is_fast else 1]
-    run_cases("kms", {case.__name__: case for case in FAST + (() if is_fast else SLOW)})
+    run_cases("kms", {case.__name__: case for case in CASES})

@@ -3,7 +3,6 @@ import json
 import os
 import re
 import sys
-import time
 import urllib.error
 import urllib.request
 
@@ -77,10 +76,3 @@ def file_of(world, text):
     with open(path, "w", encoding="utf-8") as file:
         file.write(text)
     return path
-
-
-def until(what, holds, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not holds():
-        true(time.monotonic() < deadline, f"never: {what}")
-        time.sleep(0.05)

@@ -2,7 +2,7 @@
 """The credentials at rest, against the real binary: shares over directories and voters, key files, a key service, kill -9 while any of
 it changes; and where secrets must not turn up.
 
-    tests/encryption/master_key.py [--fast] [CASE...]
+    tests/encryption/master_key.py [CASE...]
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
@@ -26,13 +26,13 @@ from open_credentials import Locked, key_of_file, open_credentials
 from sse_world import PROXIED, SSE, customer
 
 from cluster import BINARY, with_cluster  # isort: skip
-from server_world import ROOT, Skip, equal, has, run_cases, true  # isort: skip
-from voters import leader_of, metadata_list, until_true, voters_of  # isort: skip
+from server_world import ROOT, NeedsPrivilege, Skip, equal, has, run_cases, true  # isort: skip
+from voters import leader_of, metadata_list, voters_of  # isort: skip
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "golden"))
 from sets import Set
+from waiting import until
 
-IS_FAST = "--fast" in sys.argv
 BODY = b"sealed under the cluster key " * 20000
 
 
@@ -180,13 +180,13 @@ def k_of_one_is_said(world):
     has(up.cli("status", json_wanted=False)[1], ["any 1 of 2 directories", "each directory alone", "a key file or a key service"], "status")
 
 
-def a_rotation_is_killed_at_each_step(world):
+def rotation_is_killed_at(world, steps):
     dirs = world.dirs(3)
     up = world.up(dirs)
     fill(up.s3())
     secret = opens(dirs)["cluster_secret"]
     left = {1: [1, 1, 1], 2: [2, 1, 1], 3: [2, 2, 1], 4: [2, 2, 2], 5: [1, 2, 2], 6: [1, 1, 2]}  # seals, by the steps of server/README.md
-    for step in (3, 6) if IS_FAST else left:
+    for step in steps:
         equal(up.stop(), 0, "exit status")
         up = world.up(dirs, wrap=killed_at(dirs, step))
         equal(up.cli("master-key", "rotate")[0], 1, f"a rotation that is killed at {step}")
@@ -198,6 +198,14 @@ def a_rotation_is_killed_at_each_step(world):
         equal([len(seals(folder)) for folder in dirs], [1, 1, 1], "seals after the next start")
     before = kept(up)["id"]
     true(up.cli("master-key", "rotate")[1]["id"] != before, "the key stayed")
+
+
+def a_rotation_is_killed_at_two_steps(world):
+    rotation_is_killed_at(world, (3, 6))
+
+
+def a_rotation_is_killed_at_each_step(world):
+    rotation_is_killed_at(world, range(1, 7))
 
 
 def an_older_data_set_moves_and_is_killed_at_each_step(world):
@@ -365,7 +373,7 @@ def split(cluster):
     has(cluster.status()["master_key"]["advice"], ["cairn credentials --export", "cairn master-key split"], "what status asks for")
     equal(run("credentials", "--export", recovery, datas[0]).returncode, 0, "export")
     has(cluster.cli("master-key", "split", recovery), "any 2 of 3 voters", "split")
-    until_true("no voter has them in clear", lambda: all(seals(data) for data in datas))
+    until("no voter has them in clear", lambda: all(seals(data) for data in datas))
     return recovery, credentials
 
 
@@ -396,7 +404,7 @@ def voters_share_it(world):
             options_set(cluster, voters[0]["name"], *options)
             cluster.tool("restart", voters[0]["name"])
             cluster.shown["admin"] = voters[0]["admin"]
-            until_true("it answers", lambda: cluster.try_cli("status"))
+            until("it answers", lambda: cluster.try_cli("status"))
         has(cluster.cli("status"), "the one voter's disk tells", "status")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
@@ -416,7 +424,7 @@ def split_is_cut_short(world, name, doomed):
         def has_died():  # it is refused until the leader knows all to be back
             cluster.try_cli("master-key", "split", recovery)
             return any(voter.process.poll() is not None for voter in dying)
-        until_true("one is killed", has_died)
+        until("one is killed", has_died)
         true(any(Path(data, f"{name}.new").exists() for data in datas), "it died of something else")
         for voter in dying:
             voter.kill_group()
@@ -427,8 +435,8 @@ def split_is_cut_short(world, name, doomed):
         true(cluster.ready("gateway1"), "the gateway is not ready")
         check(cluster.s3(), "small")
         if name == "shares":  # later than that they go on by themselves
-            until_true("it is split", lambda: cluster.try_cli("master-key", "split", recovery))
-        until_true("no voter has them in clear", lambda: all(seals(data) for data in datas))
+            until("it is split", lambda: cluster.try_cli("master-key", "split", recovery))
+        until("no voter has them in clear", lambda: all(seals(data) for data in datas))
         for voter in again:
             voter.kill_group()
         bears_a_loss(datas, credentials["cluster_secret"])
@@ -453,12 +461,12 @@ def shares_follow_the_voters(_world):
         has(cluster.cli("master-key", "rotate", status=1), "2 of 3 voters answer", "a rotation without it")
         cluster.tool("add", "metadata")
         new = voters_of(cluster)[-1]
-        until_true("the new one is a member", lambda: len(metadata_list(cluster, leader["admin"])["members"]) == 4)
-        until_true("it is promoted", lambda: cluster.try_cli("metadata", "promote", new["name"]))
+        until("the new one is a member", lambda: len(metadata_list(cluster, leader["admin"])["members"]) == 4)
+        until("it is promoted", lambda: cluster.try_cli("metadata", "promote", new["name"]))
         cluster.cli("metadata", "remove", gone["name"])
         datas = [leader["data"], other["data"], new["data"]]
-        until_true("new shares", lambda: [cluster.status()["master_key"][name] for name in ("holders", "settled")] == [3, True]
-                   and seals(leader["data"], "shares")[0][1] != seals(gone["data"], "shares")[0][1])
+        until("new shares", lambda: [cluster.status()["master_key"][name] for name in ("holders", "settled")] == [3, True]
+              and seals(leader["data"], "shares")[0][1] != seals(gone["data"], "shares")[0][1])
         bears_a_loss(datas, credentials["cluster_secret"])
         equal([opens([gone["data"], data]) for data in datas], [None] * 3, "the removed voter and one other")
         equal(telling(new["data"], forms_of(credentials)), [], "files of the new voter with a secret")
@@ -473,7 +481,7 @@ def a_voter_takes_a_key_file(world):
         for options, wanted in ((("--master-key-file", key), "file"), (("--old-master-key-file", key), "clear")):
             options_set(cluster, voter["name"], *options)
             cluster.tool("restart", voter["name"])
-            until_true("it answers", lambda: cluster.try_cli("status"))
+            until("it answers", lambda: cluster.try_cli("status"))
             equal((cluster.status()["master_key"]["kept"], opens([voter["data"]]) is None), (wanted, wanted == "file"), "how they rest")
         cluster.tool("restart", "gateway1")
         true(cluster.ready("gateway1"), "the gateway is not ready")
@@ -486,14 +494,14 @@ def a_voter_takes_a_key_file(world):
 def no_core_file_unless_it_is_asked_for(world):
     hard = resource.getrlimit(resource.RLIMIT_CORE)[1]
     if hard == 0:
-        raise Skip("this machine allows no core files at all")
+        raise NeedsPrivilege("the hard limit allows no core files at all")
     wrap = ["prlimit", f"--core={'unlimited' if hard == resource.RLIM_INFINITY else hard}:"]
     up = world.up(world.dirs(1), wrap=wrap, env={"CAIRN_CORE_DUMPS": "on", "ASAN_OPTIONS": "disable_coredump=0"})
     equal(resource.prlimit(up.process.pid, resource.RLIMIT_CORE)[0], hard, "the limit where dumps are asked for")
     equal(up.stop(), 0, "exit status")
     up = world.up(world.dirs(1), wrap=["env", "--default-signal=QUIT", *wrap])  # a shell's background jobs ignore it
     up.process.send_signal(signal.SIGQUIT)
-    until_true("it ends", lambda: os.waitid(os.P_PID, up.process.pid, os.WEXITED | os.WNOWAIT | os.WNOHANG))
+    until("it ends", lambda: os.waitid(os.P_PID, up.process.pid, os.WEXITED | os.WNOWAIT | os.WNOHANG))
     equal(os.waitid(os.P_PID, up.process.pid, os.WEXITED | os.WNOWAIT).si_code, os.CLD_KILLED, "how it ended")
 
 
@@ -522,7 +530,7 @@ def customers_keys_are_in_no_record(world):
                                 env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
         s3 = up.s3()
         equal(s3.make_bucket("bucket").status, 200, "make bucket")
-        until_true("the trace runs", lambda: s3.get("bucket", "first") and "first" in trace.out)
+        until("the trace runs", lambda: s3.get("bucket", "first") and "first" in trace.out)
         equal(s3.request("PUT", "/bucket/object", headers=own, body=BODY).status, 200, "put")
         equal(s3.request("PUT", "/bucket/copy", headers={**own, **source, "x-amz-copy-source": "/bucket/object"}).status, 200, "copy")
         query = urllib.parse.urlencode({name: value for name, value in {**own, **source}.items() if name.startswith("x-amz")})
@@ -534,7 +542,7 @@ def customers_keys_are_in_no_record(world):
             client.request("GET", "/bucket/object", headers={**own, f"{SSE}-customer-key": text + "A"})
             client.request("GET", "/bucket/object", headers={**own, "x-forwarded-proto": "http"})
             client.request("POST", "/bucket", headers={"content-type": "multipart/form-data; boundary=b"}, body=form.encode())
-        until_true("the trace has all", lambda: s3.get("bucket", "last") and "last" in trace.out)
+        until("the trace has all", lambda: s3.get("bucket", "last") and "last" in trace.out)
         equal(up.cli("support", "bundle", "--output", "bundle.tar.gz", json_wanted=False)[0], 0, "support bundle")
         trace.stop()
         equal(up.stop(), 0, "exit status")
@@ -548,14 +556,12 @@ def customers_keys_are_in_no_record(world):
     equal(telling(world.base, [key, piece.encode(), key.hex().encode(), secret.encode(), bytes.fromhex(secret)]), [], "files with a key")
 
 
-FAST = [the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of_one_is_said, a_rotation_is_killed_at_each_step,
-        an_older_data_set_moves_and_is_killed_at_each_step, a_key_file_is_taken_changed_and_given_up, no_core_file_unless_it_is_asked_for,
-        customers_keys_are_in_no_record, a_damaged_share_is_mended]
-MORE = [a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
-        a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
-        a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step]
+CASES = (the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of_one_is_said, a_rotation_is_killed_at_two_steps,
+         a_rotation_is_killed_at_each_step, an_older_data_set_moves_and_is_killed_at_each_step, a_key_file_is_taken_changed_and_given_up,
+         no_core_file_unless_it_is_asked_for, customers_keys_are_in_no_record, a_damaged_share_is_mended,
+         a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
+         a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
+         a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step)
 
 if __name__ == "__main__":
-    chosen = FAST if IS_FAST else FAST + MORE
-    sys.argv = [word for word in sys.argv if word != "--fast"]
-    run_cases("master_key", {case.__name__: case for case in chosen})
+    run_cases("master_key", {case.__name__: case for case in CASES})

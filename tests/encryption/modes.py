@@ -36,8 +36,7 @@ from sse_world import (
 
 # isort: split
 from server_world import equal, run_cases, true
-
-from upkeep import until
+from waiting import until
 
 EXTENT = 1024 * UNIT
 MINE, OTHER = customer_mode("mine"), customer_mode("other")

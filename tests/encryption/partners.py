@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Sealed objects at other stores (docs/REPLICATION.md, docs/SITES.md): two real servers.
 
-    tests/encryption/partners.py [--fast | CASE...]
+    tests/encryption/partners.py [CASE...]
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
@@ -42,7 +42,6 @@ from sse_world import (
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
 
 from conda import programs
-from event_world import free_port, within
 from packing import metric
 from replica_world import (
     Link,
@@ -54,9 +53,11 @@ from replica_world import (
     status,
     versioned,
 )
+from ports import free_port
 from s3http import S3
 from server_world import crc32c, equal, has, run_cases, true
 from sites import join, reached
+from waiting import until
 
 CUSTOMER = customer_mode("customer")
 WORDS = b"to be read by nobody"
@@ -116,8 +117,8 @@ def pair(world, link=None, *options):
 
 def ends(here, key, mode, state, words=None):
     s3 = here.up.s3()
-    within(40, f"{key} is {state}",
-           lambda: s3.request("HEAD", f"/bucket/{key}", headers=mode.read).headers["x-amz-replication-status"] == state)
+    until(f"{key} is {state}",
+          lambda: s3.request("HEAD", f"/bucket/{key}", headers=mode.read).headers["x-amz-replication-status"] == state)
     if words:
         has(here.shown()["error"], words)
 
@@ -216,14 +217,14 @@ def minio_encrypts_once_it_has_a_key(world):
     replicate(s3, kms_rule("theirs"))
     with minio():
         ok(s3.put("bucket", "plain", b"x"), "put")
-        within(60, "MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
+        until("MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
         versioned(client(port, *names))
         fails(here, "early", S3_MODE, "have the other side offer that encryption")
     with minio(MINIO_KMS_SECRET_KEY=f"theirs:{b64(os.urandom(32))}"):
         modes = [S3_MODE, kms_modes(key_create(here.up))[0]]
         made = {**fill(s3, modes, in_parts=modes), "early": (S3_MODE, WORDS)}
         here.verb("replication", "resync", "bucket", "--failed")
-        here.becomes("current", seconds=90)
+        here.becomes("current")
         compare(s3, there, made, lambda mode: Mode("there", "aws:kms", "arn:aws:kms:theirs") if mode.arn else mode, ("x-amz-meta-said",))
         equal(files_with([command[-1]], bytes_of("first", 64)), [], "files there that tell")
 
@@ -266,7 +267,7 @@ def large_and_packed_objects_stay_sealed(world):
     upload.part(10000, b"")
     upload.complete()
     made["ends-empty"] = CUSTOMER, made["large"][1][:65 * MIB]
-    within(120, "some are packed", lambda: metric(first.up, "cairn_objects_packed_total") > 0)
+    until("some are packed", lambda: metric(first.up, "cairn_objects_packed_total") > 0)
     join(first, second)
     reached(second)
     compare(s3, second.up.s3(), made, lambda mode: mode if mode.is_sealed else S3_MODE)
@@ -301,9 +302,9 @@ def a_key_service_is_waited_for(world):
     context = {f"{SSE}-context": b64(b'{"of":"a client"}')}
     ok(s3.request("PUT", "/bucket/k", "", WORDS, {**mode.write, **context}), "put")
     service.cut()
-    within(20, "the cached key ends", lambda: s3.request("GET", "/bucket/k").status == 503)
+    until("the cached key ends", lambda: s3.request("GET", "/bucket/k").status == 503)
     link.cut(False)
-    within(150, "more tries than other versions get", lambda: here.shown()["failures"].get("source", 0) > 12)
+    until("more tries than other versions get", lambda: here.shown()["failures"].get("source", 0) > 12, 150)
     equal((here.shown()["state"], here.shown()["failed"]), ("waiting", 0), "meanwhile")
     has(here.shown()["error"], "outside")
     service.cut(False)
@@ -382,12 +383,10 @@ def a_forged_parcel_gives_nothing(world):
     store.stop()
 
 
-FAST = (rules_keep_objects_sealed, a_stand_by_reads_everything, a_forged_parcel_gives_nothing)
-CASES = {case.__name__: case for case in (*FAST, other_services_encrypt_or_get_nothing, large_and_packed_objects_stay_sealed,
+CASES = {case.__name__: case for case in (rules_keep_objects_sealed, a_stand_by_reads_everything, a_forged_parcel_gives_nothing,
+                                          other_services_encrypt_or_get_nothing, large_and_packed_objects_stay_sealed,
                                           minio_encrypts_once_it_has_a_key, a_key_service_is_waited_for,
                                           what_is_owed_is_sent_whatever_a_job_tags)}
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--fast"]:
-        sys.argv[1:] = [case.__name__ for case in FAST]
     run_cases("partners", CASES)

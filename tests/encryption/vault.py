@@ -7,18 +7,19 @@ VAULT_BINARY names another program, as OpenBao's.
 """
 import json
 import os
-import socket
 import ssl
 import subprocess
 import urllib.error
 import urllib.request
 
-from kms_world import file_of, get, lake, metric, put, until
+from kms_world import file_of, get, lake, metric, put
 
 # isort: split
 from conda import programs
 from iam_world import root_of, verb
+from ports import free_port
 from server_world import equal, has, run_cases, true
+from waiting import until
 
 RIGHTS = """
 path "transit/datakey/plaintext/cairn" { capabilities = ["update"] }
@@ -35,9 +36,7 @@ class Vault:
         self.ca, key = (os.path.join(world.base, name) for name in ("vault.pem", "vault.key"))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=vault",
                         "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", self.ca], check=True, capture_output=True)
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            address = f"127.0.0.1:{free.getsockname()[1]}"
+        address = f"127.0.0.1:{free_port()}"
         self.url = f"https://{address}"
         self.config = file_of(world, json.dumps({
             "storage": {"file": {"path": os.path.join(world.base, "vault")}}, "disable_mlock": True, "disable_clustering": True,

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Keys on the word of others: a mock of an OpenID Connect issuer, a real slapd, client certificates; `cairn idp` and `cairn login`.
 
-    tests/iam/federation.py [--fast | CASE...]      --fast: without the cases that mostly wait
+    tests/iam/federation.py [CASE...]
 """
 import concurrent.futures
 import configparser
@@ -12,7 +12,6 @@ import os
 import socket
 import ssl
 import subprocess
-import sys
 import threading
 import time
 
@@ -30,7 +29,6 @@ from federation_world import (
     policy_make,
     readable,
     sts,
-    wait_for,
     web,
     written,
 )
@@ -40,6 +38,7 @@ from server_world import binary, equal, has, run_cases, true
 
 # isort: split
 from cluster import with_cluster
+from waiting import until
 
 BAD, AWAY = "InvalidIdentityToken", "IDPCommunicationError"
 
@@ -177,10 +176,10 @@ def issuers_change_keys_and_misbehave(world):
     old = issuer.token()
     equal(web(up, old)["Code"], "ok", "the first key")
     issuer.keys = {"next": ec.generate_private_key(ec.SECP256R1())}
-    wait_for("the next key counts", lambda: web(up, issuer.token(kid="next"))["Code"] == "ok")
+    until("the next key counts", lambda: web(up, issuer.token(kid="next"))["Code"] == "ok")
     refused(web(up, old), BAD, "no key")
     issuer.misbehave = lambda handler: handler.say(b"", 503)
-    wait_for("it is seen to be away", lambda: web(up, old)["Code"] == AWAY)
+    until("it is seen to be away", lambda: web(up, old)["Code"] == AWAY)
     equal(web(up, issuer.token(kid="next"))["Code"], "ok", "a known key while the issuer is away")
 
     def drip(handler):
@@ -205,7 +204,7 @@ def issuers_change_keys_and_misbehave(world):
     silent.misbehave = lambda _: back.wait()
     with concurrent.futures.ThreadPoolExecutor(40) as pool:  # more than the server has threads for providers
         calls = [pool.submit(web, up, silent.token()) for _ in range(40)]
-        wait_for("all but six are sent away", lambda: sum(call.done() for call in calls) >= 34)
+        until("all but six are sent away", lambda: sum(call.done() for call in calls) >= 34)
         equal((web(up, well.token())["Code"], sum(call.done() for call in calls), len(silent.asked)), ("ok", 34, 1), "beside a silent one")
         back.set()
     equal(sorted(call.result()["Code"] for call in calls), [AWAY] * 6 + ["Throttling"] * 34, "those who waited for it")
@@ -256,7 +255,7 @@ def people_of_a_directory_log_in(world):
         away = f"127.0.0.1:{silent.getsockname()[1]}"
         verb(up, "idp", "set", "corp", f"url=ldaps://{away},ldap://{away},{slapd.url}", "timeout=1")
         # a second may be too short for slapd too, on a busy machine
-        wait_for("the third server answers", lambda: ldap(up, "bob", "password of bob")["Code"] == "ok")
+        until("the third server answers", lambda: ldap(up, "bob", "password of bob")["Code"] == "ok")
         shown = json.dumps(verb(up, "idp", "show", "corp")) + up.log
         true("password of" not in shown and SERVICE_PASSWORD not in shown, "a password is shown")
 
@@ -347,11 +346,9 @@ def every_gateway_goes_by_the_provider(_world):
     with_cluster(case, nodes=3, disks=1, gateways=2)
 
 
-FAST = (only_what_the_issuer_has_signed_for_us_counts, claims_lead_to_policies_and_roles, issuers_change_keys_and_misbehave,
-        people_of_a_directory_log_in, certificates_become_keys)
-CASES = {case.__name__: case for case in (*FAST, a_person_logs_in_at_the_terminal, every_gateway_goes_by_the_provider)}
+CASES = {case.__name__: case for case in (
+    only_what_the_issuer_has_signed_for_us_counts, claims_lead_to_policies_and_roles, issuers_change_keys_and_misbehave,
+    people_of_a_directory_log_in, certificates_become_keys, a_person_logs_in_at_the_terminal, every_gateway_goes_by_the_provider)}
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--fast"]:
-        sys.argv[1:] = [case.__name__ for case in FAST]
     run_cases("federation", CASES)

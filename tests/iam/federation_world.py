@@ -7,7 +7,6 @@ import os
 import re
 import socket
 import subprocess
-import time
 import urllib.parse
 
 from cryptography import x509
@@ -19,18 +18,12 @@ from iam_world import Caller, allow, outcome, policy, root_of, verb
 import debian
 
 from ports import free_ports
+from waiting import until
 
 BASE = "dc=example,dc=org"
 PEOPLE, GROUPS, SERVICE = f"ou=people,{BASE}", f"ou=groups,{BASE}", f"cn=service,{BASE}"
 SERVICE_PASSWORD = "the service's secret"
 KEYS = ("ann/a", "bob/a")
-
-
-def wait_for(what, condition, seconds=120):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < deadline, f"after {seconds} s still not: {what}"
-        time.sleep(0.05)
 
 
 def written(world, name, text):
@@ -134,7 +127,7 @@ class Slapd:
         subprocess.run([program, "-T", "add", "-f", config], input="\n\n".join(entries) + "\n", text=True, check=True, timeout=120, env=env)
         self.process = subprocess.Popen([program, "-d", "0", "-f", config, "-h", f"{self.url} {self.tls_url}"], env=env,
                                         stderr=subprocess.DEVNULL)
-        wait_for("slapd listens", self.listens)
+        until("slapd listens", self.listens)
         return self
 
     def listens(self):

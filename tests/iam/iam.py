@@ -6,7 +6,6 @@
 import json
 import os
 import re
-import time
 
 from iam_world import (
     ROOT_ACCOUNT,
@@ -24,6 +23,7 @@ from iam_world import (
     verb,
 )
 from server_world import equal, run_cases, true
+from waiting import until
 
 CANNED = "arn:aws:iam::aws:policy/"
 READS = policy(allow("s3:ListAllMyBuckets"))
@@ -75,10 +75,8 @@ def users_and_their_keys(world):
 
     true("LastUsedDate" not in iam.get_access_key_last_used(AccessKeyId=bob.access)["AccessKeyLastUsed"], "a new key")
     equal(outcome(bob.s3.list_buckets), "ok", "his key")
-    until = time.monotonic() + 120
-    while "LastUsedDate" not in iam.get_access_key_last_used(AccessKeyId=bob.access)["AccessKeyLastUsed"]:
-        true(time.monotonic() < until, "the use of his key is not noted")
-        time.sleep(0.05)
+    until("the use of his key is noted",
+          lambda: "LastUsedDate" in iam.get_access_key_last_used(AccessKeyId=bob.access)["AccessKeyLastUsed"])
     his = {"UserName": "bob", "AccessKeyId": bob.access}
     for status, wanted in (("Inactive", "InvalidAccessKeyId"), ("Active", "ok")):
         iam.update_access_key(Status=status, **his)

@@ -1,15 +1,12 @@
 #!/usr/bin/python3
 """Operators at the admin port, roles, accounts and sessions on the command line, last use, the access report, MinIO's service accounts.
 
-    tests/iam/operators.py [--fast | CASE...]
-
---fast leaves out `mc`, each of whose calls derives keys with Argon2.
+    tests/iam/operators.py [CASE...]
 """
 import json
 import os
 import re
 import subprocess
-import sys
 import time
 
 from iam_world import ROOT_ACCOUNT, Caller, allow, outcome, policy, root_of, user, verb
@@ -18,6 +15,7 @@ from server_world import ROOT, S3, equal, has, run_cases, true
 # isort: split
 from cluster import Cluster
 from conda import programs
+from waiting import until
 
 DAY_S = 86400
 
@@ -36,13 +34,6 @@ def keys_of(who):
 def refusal(up, who, *words):
     """What a verb complains of; "" if it is done."""
     return up.cli(*words, env=keys_of(who))[2]
-
-
-def until(what, holds, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not holds():
-        true(time.monotonic() < deadline, what)
-        time.sleep(0.05)
 
 
 def an_operator_may_what_his_policies_name(world):
@@ -251,6 +242,4 @@ CASES = {case.__name__: case for case in (
     service_accounts_with_mc, in_a_cluster)}
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--fast"]:
-        sys.argv[1:] = [name for name in CASES if name != "service_accounts_with_mc"]
     run_cases("operators", CASES)

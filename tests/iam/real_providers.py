@@ -23,7 +23,6 @@ from federation_world import (
     lake,
     ldap,
     readable,
-    wait_for,
     web,
     written,
 )
@@ -39,6 +38,7 @@ from ports import free_ports
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "kubernetes"))
 from control_plane import ControlPlane
+from waiting import until
 
 KEYCLOAK = "26.0.7"
 REALM = {
@@ -108,7 +108,7 @@ def people_of_keycloak_log_in(world):
         true(keycloak.poll() is None, text[-1500:])
         return "Listening on" in text
     try:
-        wait_for("Keycloak listens", listens, 600)
+        until("Keycloak listens", listens, 600)
         up, _ = lake(world)
         verb(up, "idp", "add", "keycloak", "oidc", issuer, f"client-id={CLIENT},PS256,ES256,EdDSA", f"login-client={CLIENT}",
              "name-claim=preferred_username", "refetch-seconds=1", "timeout=30")
@@ -119,7 +119,7 @@ def people_of_keycloak_log_in(world):
         for alg in ("PS256", "ES256", "EdDSA"):  # it makes a key when it first needs one
             form = {"grant_type": "password", "client_id": alg, "username": "ann", "password": "password of ann", "scope": "openid"}
             tokens = json.load(opener.open(issuer + "/protocol/openid-connect/token", urllib.parse.urlencode(form).encode(), timeout=120))
-            wait_for(f"a token with {alg} counts", lambda token=tokens["id_token"]: web(up, token)["Code"] == "ok", 30)
+            until(f"a token with {alg} counts", lambda token=tokens["id_token"]: web(up, token)["Code"] == "ok")
             equal(web(up, tokens["refresh_token"])["Code"], "InvalidIdentityToken", "a refresh token")
     finally:
         os.killpg(keycloak.pid, signal.SIGKILL)
