@@ -1,4 +1,5 @@
 """`cairn gateway --cache`, in a cluster of real processes. Each case gets the site with its cache running, and leaves it so."""
+import functools
 import json
 import os
 import random
@@ -10,8 +11,8 @@ from edge_world import (
     BINARY,
     EDGE,
     Load,
+    NeedsPrivilege,
     Site,
-    Skip,
     allow_stale,
     configure,
     equal,
@@ -24,8 +25,8 @@ from edge_world import (
     same,
     stale_tag,
     true,
-    until,
 )
+from waiting import until
 
 MIB = 1 << 20
 
@@ -42,9 +43,28 @@ def warm(site, size=3 * MIB + 17):
     return bucket, body
 
 
+class LateRead(Exception):
+    """A read of the cache took a second, so the gateway has asked the nodes instead, as docs/EDGE.md says."""
+
+
+def counts_misses(case):
+    """Misses prove nothing after a late read. The case then begins again, with a gateway whose counters are zero.
+
+    No failed assertion is repeated, and a gateway whose reads are always late fails the case."""
+    def is_through(site):
+        try:
+            case(site)
+        except LateRead:
+            print("   a read of the cache was late: the case begins again", flush=True)
+            site.edge_restart()
+            return False
+        return True
+    return functools.wraps(case)(lambda site: until("a run without a late read of the cache", lambda: is_through(site)))
+
+
 def missed(site):
     if site.count("late_reads_total") > 0:
-        raise Skip("this machine has held a read of the cache up for a second: misses prove nothing")
+        raise LateRead
     return site.count("miss_bytes_total")
 
 
@@ -61,6 +81,7 @@ def kept(site, bucket, key):
     until("an answer is kept", lambda: "age" in ok(site.edge.get(bucket, key)).headers)
 
 
+@counts_misses
 def second_reads_and_their_ranges_stay_near(site):
     bucket, body = warm(site)
     before, chance = missed(site), random.Random(1)
@@ -72,6 +93,7 @@ def second_reads_and_their_ranges_stay_near(site):
     equal(missed(site), before, "bytes from the nodes")
 
 
+@counts_misses
 def sealed_objects_lie_there_as_ciphertext(site):
     bucket, plain_body = warm(site, 300000)
     body, chance = noise("sealed", MIB + 17), random.Random(2)
@@ -100,6 +122,7 @@ def changes_elsewhere_are_seen_at_once(site):
     equal(site.edge.get(bucket, "k").status, 404, "deleted")
 
 
+@counts_misses
 def damage_costs_a_miss(site):
     def flip():
         with open(site.file, "r+b") as file:
@@ -214,7 +237,7 @@ def own_changes_of_permissions_are_seen_at_once(site):
 
 
 def a_stale_answer_holds_its_extents(site):
-    """Only the answer is at the edge, not the bytes; what was deleted before it is collected, its own extent only after it."""
+    """The extent of a deleted object is not freed at any time while the edge still answers with it, and is freed afterwards."""
     def freed():
         return sum(site.metric_of(name, "cairn_gc_extents_freed_total") for name in ("voter1", "gateway1", EDGE))
 
@@ -222,12 +245,22 @@ def a_stale_answer_holds_its_extents(site):
     bucket, body = site.bucket(), noise(5, MIB)
     ok(allow_stale(site.home, bucket, 25))
     ok(site.home.put(bucket, "k", body))
+    until("earlier deletions are collected", lambda: site.metric_of("voter1", "cairn_gc_queue_items") == 0)
     until("an answer is kept", lambda: "age" in ok(site.edge.stat(bucket, "k")).headers)
-    ok(site.home.delete(bucket, "k"))
-    time.sleep(18)  # the collector has its chance
     before = freed()
+    ok(site.home.delete(bucket, "k"))
     same(site.edge.get(bucket, "k"), body, "the deleted object")
-    until("it is gone", lambda: site.edge.get(bucket, "k").status == 404)
+
+    def is_gone():
+        """The counter is read first: if the answer is still given afterwards, nothing may have been freed."""
+        count, answer = freed(), site.edge.get(bucket, "k")
+        if answer.status == 404:
+            return True
+        same(answer, body, "the deleted object")
+        equal(count, before, "extents freed while the answer is kept")
+        return False
+
+    until("it is gone", is_gone)
     until("it is collected", lambda: freed() > before and site.count("answers_bytes") == 0)
 
 
@@ -248,6 +281,7 @@ def without_nodes_only_reads_are_served(site):
     until("both write again", lambda: all(s3.put(bucket, "again", body).status == 200 for s3 in (site.home, site.edge)))
 
 
+@counts_misses
 def the_cache_outlives_its_process(site):
     site.edge_restart()  # its label may have been cut off
     for how in "stop", "kill":
@@ -260,6 +294,7 @@ def the_cache_outlives_its_process(site):
     equal(fetched(site, bucket, body), len(body), "bytes from the nodes into a new folder")
 
 
+@counts_misses
 def the_size_holds_and_what_is_read_stays(site):
     site.edge_restart("16MiB")
     hot, hot_body = warm(site, MIB)
@@ -273,11 +308,12 @@ def the_size_holds_and_what_is_read_stays(site):
     site.edge_restart()
 
 
+@counts_misses
 def a_full_disk_costs_misses(site):
     usual, small = site.cache, os.path.join(site.folder, "small")
-    os.mkdir(small)
+    os.makedirs(small, exist_ok=True)
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", small], capture_output=True, check=False).returncode != 0:
-        raise Skip("no file system can be mounted here")
+        raise NeedsPrivilege("no file system can be mounted here")
     try:
         site.cache = small
         site.edge_restart()

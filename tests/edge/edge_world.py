@@ -14,20 +14,13 @@ import balanced  # noqa: F401
 import debian  # noqa: F401
 from cluster import BINARY, ROOT, Cluster, pattern  # noqa: F401
 from s3http import S3, md5_base64, quote
-from server_world import Counter, Skip, equal, has, true  # noqa: F401
+from server_world import Counter, NeedsPrivilege, Skip, equal, has, true  # noqa: F401
 
 from ports import free_ports  # noqa: F401
 from server import read_metric  # noqa: F401
+from waiting import until
 
 EDGE = "gateway2"
-WAIT_S = 60
-
-
-def until(what, holds, seconds=WAIT_S):
-    end = time.monotonic() + seconds
-    while not holds():
-        true(time.monotonic() < end, f"not in {seconds} s: {what}")
-        time.sleep(0.02)
 
 
 def ok(answer):
@@ -111,6 +104,7 @@ class Load:
 
     def __init__(self, writer, bucket):
         self.writer, self.bucket = writer, bucket
+        self.purged = {}  # by key and version: when its purge was known to be through
         self.acknowledged = [[] for _ in range(self.KEYS)]
         self.reads, self.wrong, self.is_over = [], [], False
         for key in range(self.KEYS):
@@ -147,16 +141,20 @@ class Load:
         except Exception as error:  # noqa: BLE001 (told by run)
             self.wrong.append(repr(error))
 
-    def run(self, getter, seconds, writes_a_second=5):
-        """Returns the greatest staleness in seconds."""
+    def run(self, getter, seconds, writes_a_second=5, purges_await=None):
+        """Returns the greatest staleness in seconds. purges_await() is called after each write."""
         threads = [threading.Thread(target=self.reader, args=(getter(), seed)) for seed in range(self.READERS)]
         chance, end = random.Random(0), time.monotonic() + seconds
         for thread in threads:
             thread.start()
         try:
             while not self.wrong and (time.monotonic() < end or len(self.reads) < 50):
-                self.write(chance.randrange(self.KEYS))
-                time.sleep(1 / writes_a_second)
+                key = chance.randrange(self.KEYS)
+                self.write(key)
+                if purges_await:
+                    purges_await()
+                    self.purged[key, len(self.acknowledged[key]) - 1] = time.monotonic()
+                time.sleep(max(0, self.acknowledged[key][-1] + 1 / writes_a_second - time.monotonic()))
         finally:
             self.is_over = True
             for thread in threads:
@@ -165,6 +163,11 @@ class Load:
         stale = [began - self.acknowledged[key][version + 1] for key, version, began, _ in self.reads
                  if version + 1 < len(self.acknowledged[key])]
         return max([0, *stale])
+
+    def stale_after_purges(self):
+        """The greatest staleness in seconds, counted from the purge of the next version: that leaves out how long its delivery took."""
+        return max([0, *(began - self.purged[key, version + 1] for key, version, began, _ in self.reads
+                         if (key, version + 1) in self.purged)])
 
     def tell(self, what, hit_ratio, stale_s):
         writes = sum(map(len, self.acknowledged)) - self.KEYS

@@ -2,12 +2,14 @@
 The first two are unpacked, not installed: their packages would start a service."""
 import glob
 import os
-import shutil
 import socket
 import subprocess
-import tempfile
 
-from edge_world import ROOT, Skip, balanced, debian, free_ports, true, until
+from edge_world import ROOT, Skip, balanced, debian, free_ports, true
+
+# isort: split
+import scratch
+from waiting import until
 
 GATEWAY = "10.0.0.11:9000"
 
@@ -24,7 +26,7 @@ class Proxy:
 
     def __init__(self, gateway=None):
         self.program = self.fetch()
-        self.folder = tempfile.mkdtemp(prefix="cairn-cdn-")
+        self.folder = scratch.make("cairn-cdn-")
         os.chmod(self.folder, 0o755)  # nginx gives up root
         self.port, self.process = free_ports(1)[0], None
         self.gateway = gateway or {"listen": "127.0.0.1:9000", "admin": "127.0.0.1:9001"}
@@ -60,7 +62,7 @@ class Proxy:
 
     def close(self):
         self.stop()
-        shutil.rmtree(self.folder, ignore_errors=True)
+        scratch.remove(self.folder)
 
     def __enter__(self):
         return self
