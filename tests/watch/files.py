@@ -19,13 +19,13 @@ from watch_world import (
     filled,
     program,
     read,
-    until,
     write,
     written,
 )
 
 # isort: split
 from server_world import ROOT, binary, equal, has, run_cases, true
+from waiting import until
 
 METRIC = re.compile(r"\b(?:cairn|process)_\w+")
 

@@ -7,24 +7,24 @@ Windows, `for` and thresholds that are times are shortened (watch_world.py); not
 for root. CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import contextlib
+import inspect
 import json
 import math
 import os
+import re
 import resource
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
 from watch_world import (
-    FIRED,
+    WAIT_S,
     Prometheus,
     alert_names,
     dashboards,
     filled,
     read,
-    until,
     write,
     written,
 )
@@ -41,8 +41,9 @@ from overload import slow_syncs
 from quotas import verb
 from replica_world import Store
 from scrub import flip
-from server_world import S3, Skip, binary, equal, has, run_cases, true
+from server_world import S3, NeedsPrivilege, binary, equal, has, run_cases, true
 from voters import leader_of
+from waiting import until
 
 NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate", "CairnKeyServiceFails"}  # rules_test.yml has them
 OLDER_COMMIT = "3f989965"  # the last one without the metrics that came with the dashboards
@@ -151,7 +152,7 @@ def a_quiet_night(world):
             true(statuses >= {200, 404, 503}, f"answers: {statuses}")
             for store in stores:
                 until(lambda store=store: f"all panels of {store} have numbers: {panels_without_numbers(prometheus, store)}",
-                      lambda store=store: not panels_without_numbers(prometheus, store))
+                      lambda store=store: not panels_without_numbers(prometheus, store), WAIT_S)
                 figures = [prometheus.panel(dashboard, title, store=store) for dashboard, title in (
                     ("overview", "Objects"), ("overview", "Stored"), ("disks", "Disks in service"), ("metadata", "Leaders"), ("tenant", "Stored"),
                     ("tenant", "Cost a month"), ("tenant", "Of its quota"), ("disks", "In service"))]
@@ -210,7 +211,7 @@ def disks_fill_up(world):
     with contextlib.ExitStack() as mounts:
         for path in dirs:
             if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600m", "tmpfs", path], capture_output=True, check=False).returncode != 0:
-                raise Skip("a tmpfs cannot be mounted here")
+                raise NeedsPrivilege("a tmpfs cannot be mounted here")
             mounts.callback(subprocess.run, ["umount", "--lazy", path], check=True)
         up = world.up(dirs)
         s3 = up.s3()
@@ -218,13 +219,19 @@ def disks_fill_up(world):
         with Prometheus(world, main=admin(up)) as prometheus:
             prometheus.silent()
             prometheus.fires("CairnStoreFillsUp", lambda: ok(s3.put("bucket", str(time.time()), bytes(MIB))))
-            for name, free_share in (("CairnDiskNearlyFull", 0.09), ("CairnDiskFull", 0.02)):
+
+            def fill_for(name, free_share):
                 prometheus.silent(name)
                 space = shutil.disk_usage(dirs[0])
                 with open(os.path.join(dirs[0], name), "wb") as file:  # of another program
                     os.posix_fallocate(file.fileno(), 0, space.free - int(free_share * space.total))
-                [summary] = prometheus.fires(name)
-                has(summary, dirs[0])
+
+            fill_for("CairnDiskNearlyFull", 0.09)
+            [summary] = prometheus.fires("CairnDiskNearlyFull")
+            has(summary, dirs[0])
+            fill_for("CairnDiskFull", 0.02)
+            [summary] = prometheus.fires("CairnDiskFull")
+            has(summary, dirs[0])
             os.remove(os.path.join(dirs[0], "CairnDiskNearlyFull"))
             prometheus.ends("CairnDiskNearlyFull", "CairnDiskFull")
 
@@ -407,10 +414,10 @@ def the_server_is_older(world):
 
 
 def no_alert_was_left_out(world):
-    unseen = set(alert_names(written(world))) - FIRED - NOT_STAGED
-    if unseen and (sys.argv[1:] or os.geteuid() != 0):
-        raise Skip(f"not every case has run: {sorted(unseen)}")
-    equal(unseen, set(), "alerts that no fault has fired")
+    """Cases may run in processes of their own, so this reads which alerts they wait for. They fail if one does not fire."""
+    source = "".join(inspect.getsource(case) for case in CASES.values())
+    staged = set(re.findall(r'prometheus\.fires\("(\w+)"', source))
+    equal(set(alert_names(written(world))) - staged - NOT_STAGED, set(), "alerts that no case fires")
 
 
 CASES = {case.__name__: case for case in (

@@ -16,9 +16,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 from cluster import BINARY, with_cluster
 from process import need
 from server_world import equal, has, run_cases, true
-from voters import until_true
 
 from ports import free_ports
+from waiting import until
 
 
 class Terminal:
@@ -32,7 +32,7 @@ class Terminal:
 
     def shows(self, pattern):
         try:
-            until_true(pattern, lambda: re.search(pattern, self.tmux("capture-pane", "-p"), re.MULTILINE))
+            until(pattern, lambda: re.search(pattern, self.tmux("capture-pane", "-p"), re.MULTILINE))
         except AssertionError:
             print(self.tmux("capture-pane", "-p"))
             raise

@@ -24,10 +24,10 @@ from cluster import with_cluster
 from reads import restart_with
 from s3http import quote
 from server_world import equal, has, run_cases, true
-from voters import until_true
 
 from ports import free_ports
 from server import Server, ServerFailed
+from waiting import until
 
 COLLECTOR = "v0.165.0"
 SERVER, CLIENT, ERROR = 2, 3, 2
@@ -109,7 +109,7 @@ def spans_of(collector, trace):
     """The request's span, which is sent last of those that it waited for, and the others."""
     def found():
         return [span for span in collector.spans() if span["traceId"] == trace]
-    until_true("the span of the request", lambda: any(span.get("parentSpanId") == PARENT for span in found()))
+    until("the span of the request", lambda: any(span.get("parentSpanId") == PARENT for span in found()))
     spans = found()
     (root,) = [span for span in spans if span["parentSpanId"] == PARENT]
     return root, [span for span in spans if span is not root]
@@ -176,15 +176,15 @@ def spans_wait_for_the_collector_and_requests_do_not(_world):
         s3 = server.s3()
         collector.status = 503
         equal(s3.make_bucket("bucket").status, 200, "a request while the collector is away")
-        until_true("it is asked", lambda: collector.refused)
+        until("it is asked", lambda: collector.refused)
         collector.status = 200
-        until_true("the span that waited", lambda: any(span["name"] == "CreateBucket" for span in collector.spans()))
+        until("the span that waited", lambda: any(span["name"] == "CreateBucket" for span in collector.spans()))
         root = next(span for span in collector.spans() if span["name"] == "CreateBucket")
         equal((root.get("parentSpanId"), root["service.name"]), (None, "cairn-server"), "a trace of its own")
 
         collector.status = 400
         refused, _ = traced(s3, "OPTIONS", "/")
-        until_true("it refuses", lambda: collector.has_refused(refused))
+        until("it refuses", lambda: collector.has_refused(refused))
         collector.status = 200
         last, missing = traced(s3, "GET", "/bucket/none")
         equal(server.stop(), 0, "exit status")

@@ -1,11 +1,11 @@
 """What `cairn support dashboards` writes, and Debian's Prometheus with it, in which hours are seconds."""
+import datetime
 import glob
 import json
 import os
 import re
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -20,6 +20,7 @@ from server_world import equal, true
 import debian
 
 from ports import free_ports
+from waiting import until
 
 WAIT_S = 180
 SCRAPE_S = 2
@@ -29,7 +30,6 @@ FOR = {"1m": "4s", "2m": "6s", "5m": "8s", "15m": "10s", "1h": "10s"}
 # Thresholds that are times. Days until full shrink as their window does.
 TIMES = {"deriv6h < 14": "deriv6h < 14 / 360", "48 * 3600": "40", "24 * 3600": "20", ") > 3600": ") > 20", ") > 900": ") > 30"}
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-FIRED = set()  # every alert that a case has seen begin
 
 
 def program(name):
@@ -65,14 +65,6 @@ def alert_names(folder):
 def filled(query, store="main", account="ann"):
     """As Grafana fills in its variables."""
     return query.replace("$store", store).replace("$account", account).replace("$__rate_interval", "30s")
-
-
-def until(what, ask, seconds=WAIT_S):
-    end = time.monotonic() + seconds
-    while not (found := ask()):
-        true(time.monotonic() < end, f"not within {seconds} s: {what() if callable(what) else what}")
-        time.sleep(0.5)
-    return found
 
 
 def shortened(rules):
@@ -149,7 +141,10 @@ class Prometheus:
         return {labels["alertname"] for labels, _ in self.query('count_over_time(ALERTS{alertstate="firing"}[1h])')}
 
     def silent(self, *names):
-        """So far; and every rule is evaluated without an error."""
+        """So far, which includes an evaluation that began after this call; and every rule is evaluated without an error."""
+        now = datetime.datetime.now(datetime.UTC)
+        until("every group of rules is evaluated",
+              lambda: all(datetime.datetime.fromisoformat(group["lastEvaluation"]) > now for group in self.ask("rules")["groups"]))
         equal(self.ever_fired() & set(names) if names else self.ever_fired(), set(), "alerts that have fired")
         equal([(rule["name"], rule["lastError"]) for group in self.ask("rules")["groups"] for rule in group["rules"] if rule.get("lastError")],
               [], "rules that fail")
@@ -160,12 +155,11 @@ class Prometheus:
             meanwhile()
             return self.firing(name)
         summaries = sorted(alert["annotations"]["summary"] for alert in
-                           until(lambda: f"{name} fires; there are {self.ask('alerts')['alerts']}", ask))
+                           until(lambda: f"{name} fires; there are {self.ask('alerts')['alerts']}", ask, WAIT_S, pause_seconds=0.5))
         true(not re.search("<no value>|error|NaN|%!", " ".join(summaries)), f"summary of {name}: {summaries}")
         print(f"   {name}: {summaries[0]}", flush=True)
-        FIRED.add(name)
         return summaries
 
     def ends(self, *names):
         for name in names:
-            until(f"{name} ends", lambda name=name: not self.firing(name))
+            until(f"{name} ends", lambda name=name: not self.firing(name), WAIT_S)
