@@ -12,17 +12,18 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
+import scratch
 from counter import Counter, equal, true
 from debian import folders
-from machines import Machines, isolate
+from machines import Machines, isolate, need_namespaces
 from s3http import S3, Broken
 
 from server import ROOT, binary
+from waiting import until
 
 with open(os.path.join(ROOT, "deploy", "as-code", "cairn.yaml"), encoding="utf-8") as example:
     EXAMPLE = example.read()
@@ -133,9 +134,12 @@ def goes_on_after_a_kill(place):
         said += line
     os.killpg(run.pid, signal.SIGKILL)
     run.communicate()
-    until = time.monotonic() + WAIT_S
-    while "another 'cairn apply'" in (said := place.apply(EXAMPLE, "--yes", status=None)) and time.monotonic() < until:
-        time.sleep(2)  # the turn of the killed one runs out
+
+    def has_its_turn():
+        said = place.apply(EXAMPLE, "--yes", status=None)
+        return "another 'cairn apply'" not in said and said
+
+    said = until("the turn of the killed run is over", has_its_turn, WAIT_S, pause_seconds=2)
     true("Done:" in said and "makes a new cluster" not in said, said)
     equal(place.voters(), ["m1", "m2", "m3"])
     equal(place.disks(), [f"m{machine}:d{disk}" for machine in (1, 2, 3) for disk in (1, 2)])
@@ -212,11 +216,12 @@ def goes_on_between_init_and_start(place):
 def prepare():
     """What needs the network, or this machine's own namespaces."""
     if not os.environ.get("CAIRN_TEST_ISOLATED"):
+        need_namespaces()
         os.environ["CAIRN_TEST_PACKAGE"] = subprocess.run(["tools/package_deb.sh"], cwd=ROOT, stdout=subprocess.PIPE, text=True,
                                                           check=True).stdout
     sshd = os.path.join(folders("openssh-server", ["usr/sbin/sshd"]), "usr/sbin/sshd")  # not installed: that would start a service
     isolate()
-    return Place(tempfile.mkdtemp(prefix="cairn-test-"), sshd, os.path.join(ROOT, os.environ["CAIRN_TEST_PACKAGE"].strip()))
+    return Place(scratch.make("cairn-test-"), sshd, os.path.join(ROOT, os.environ["CAIRN_TEST_PACKAGE"].strip()))
 
 
 def main():

@@ -5,13 +5,13 @@ One stand-in: systemctl, which runs the installed unit's ExecStart as its User a
 The caller is root, and alone in namespaces of network, mounts and processes (`isolate`): every address is its own, and all ends with it.
 """
 import os
-import shutil
 import socket
 import subprocess
 import sys
-import time
 
-from counter import Skip
+import scratch
+from counter import NeedsPrivilege, Skip
+from waiting import until
 
 SYSTEMCTL = """#!/usr/bin/python3
 # A stand-in: systemctl daemon-reload | enable --now UNIT | disable --now UNIT
@@ -72,16 +72,20 @@ install -m 644 "$KEYS/user.pub" /etc/authorized_keys
 exec "$@" -D -e -f /dev/null -h "$KEYS/host" -o "ListenAddress=$ADDRESS" -o AuthorizedKeysFile=/etc/authorized_keys -o PidFile=none
 """
 
+UNSHARE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+
+
+def need_namespaces() -> None:
+    if os.geteuid() != 0 or subprocess.run([*UNSHARE, "true"], capture_output=True, check=False).returncode != 0:
+        raise NeedsPrivilege("machines are namespaces, which only root can make, and not everywhere")
+
 
 def isolate() -> None:
     """Runs this program again in namespaces of its own; returns there."""
     if os.environ.get("CAIRN_TEST_ISOLATED"):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return
-    command = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    if os.geteuid() != 0 or subprocess.run([*command, "true"], capture_output=True, check=False).returncode != 0:
-        raise Skip("machines are namespaces, which only root can make, and not everywhere")
-    os.execvpe(command[0], [*command, sys.executable, *sys.argv], dict(os.environ, CAIRN_TEST_ISOLATED="1"))
+    os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], dict(os.environ, CAIRN_TEST_ISOLATED="1"))
 
 
 class Machines:
@@ -111,13 +115,16 @@ class Machines:
         with open(f"{own}/sshd.log", "wb") as log:
             process = subprocess.Popen(["unshare", "--mount", "sh", "-c", BOOT, "boot", *wrap, self.sshd], env=env, stdout=log, stderr=log)
         self.processes[name] = process
-        while process.poll() is None:
+
+        def listens() -> bool:
             with socket.socket() as sock:
-                if sock.connect_ex((address, 22)) == 0:
-                    return
-            time.sleep(0.05)
-        with open(f"{own}/sshd.log", encoding="utf-8") as said:
-            raise Skip(f"no machine can be made here: {said.read()[-300:]}")
+                return sock.connect_ex((address, 22)) == 0
+
+        until(f"sshd of {name} listens", lambda: process.poll() is not None or listens())
+        if process.poll() is not None:
+            with open(f"{own}/sshd.log", encoding="utf-8") as file:
+                said = file.read()
+            raise (NeedsPrivilege if "mount: " in said else Skip)(f"no machine can be made here: {said[-300:]}")
 
     def run(self, name: str, command: str) -> str:
         """As root there, past ssh."""
@@ -127,4 +134,4 @@ class Machines:
 
     def remove(self) -> None:
         subprocess.run(["umount", "--lazy", f"{self.base}/layers"], check=False)
-        shutil.rmtree(self.base, ignore_errors=True)
+        scratch.remove(self.base)

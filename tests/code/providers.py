@@ -14,17 +14,17 @@ import shutil
 import subprocess
 import sys
 import threading
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "clients"), os.path.join(HERE, "..", "clients", "lib")]
 import client_ansible
 from conda import programs
-from counter import Counter, equal, true
+from counter import Counter, choose, equal, true
 from process import run as execute
 
 from ports import free_ports
 from server import ROOT, Server
+from waiting import until
 
 EXAMPLES = os.path.join(ROOT, "deploy", "as-code")
 PAGE = b"<h1>Hello</h1>"
@@ -70,13 +70,6 @@ class Place:
         return answer
 
 
-def wait(what, condition):
-    until = time.monotonic() + WAIT_S
-    while not condition():
-        true(time.monotonic() < until, f"{what} does not come")
-        time.sleep(0.3)
-
-
 def companions_act(place):
     s3, origin = place.s3, "https://www.example.com"
     true("x-amz-version-id" in s3.put("site", "public/index.html", PAGE).headers, "versioning")
@@ -85,9 +78,9 @@ def companions_act(place):
     equal(place.stranger(place.server.port, "/site/public/index.html", {"Origin": origin}), (200, PAGE, origin), "policy and CORS")
     equal(place.stranger(place.server.port, "/site/drafts/a", {})[0], 403, "what the policy does not open")
     equal(place.stranger(place.website_port, "/public/", {"Host": "site"})[:2], (200, PAGE), "the website")
-    wait("the event", lambda: any(b"index.html" in body for body in place.hook.bodies))
-    wait("an access log", lambda: s3.list_all("site-reports", "access/"))
-    wait("the metric", lambda: s3.get("site", "public/index.html") and place.server.metric_or("cairn_bucket_requests_total", 0) > 0)
+    until("the event", lambda: any(b"index.html" in body for body in place.hook.bodies))
+    until("an access log", lambda: s3.list_all("site-reports", "access/"))
+    until("the metric", lambda: s3.get("site", "public/index.html") and place.server.metric_or("cairn_bucket_requests_total", 0) > 0)
 
 
 def tofu_install(folder):
@@ -123,7 +116,7 @@ def opentofu(counter, place):
         with subprocess.Popen([*tofu, "apply"], env=env, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT,
                               text=True) as first:  # it has the lock until it gets its answer
-            wait("the lock", lambda: first.poll() is not None or place.s3.stat("tofu-state", "site.tfstate.tflock").status == 200)
+            until("the lock", lambda: first.poll() is not None or place.s3.stat("tofu-state", "site.tfstate.tflock").status == 200, WAIT_S)
             second = subprocess.run([*tofu, "apply", "-auto-approve"], env=env, cwd=folder, capture_output=True, text=True, check=False)
             buckets = place.s3.request("GET", "/").values("Name")
             story = first.communicate("yes\n", timeout=2 * WAIT_S)[0]
@@ -135,8 +128,9 @@ def opentofu(counter, place):
         equal(place.s3.list_all("tofu-state"), ["site.tfstate"], "the state, without its lock")
 
     def more_act(other):
-        wait("the replica", lambda: other.s3().get("site-copy", "public/index.html").body == PAGE)
-        wait("an inventory", lambda: any(key.endswith("manifest.checksum") for key in place.s3.list_all("site-reports", "inventory/")))
+        until("the replica", lambda: other.s3().get("site-copy", "public/index.html").body == PAGE)
+        until("an inventory", lambda: any(key.endswith("manifest.checksum") for key in place.s3.list_all("site-reports", "inventory/")),
+              WAIT_S)
         version = place.s3.put("records", "a", b"x", {"x-amz-checksum-crc32": "jNwWgw=="}).headers["x-amz-version-id"]
         equal(place.s3.request("DELETE", "/records/a", f"versionId={version}").status, 403, "object lock")
 
@@ -173,10 +167,10 @@ def ansible(counter, place):
 
 
 def main():
-    counter = Counter("providers")
-    for name in sys.argv[1:] or ["opentofu", "ansible"]:
+    counter, tools = Counter("providers"), {"opentofu": opentofu, "ansible": ansible}
+    for name in choose(tools, sys.argv[1:]):
         with Place() as place:
-            {"opentofu": opentofu, "ansible": ansible}[name](counter, place)
+            tools[name](counter, place)
     counter.finish()
 
 

@@ -17,12 +17,13 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients", "lib"))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "server"))
 import process
-from control_plane import program, wait_for
+from control_plane import program
 from counter import equal, true
 from release import CHART
 from server_world import has, run_cases
 
 from ports import free_ports
+from waiting import until
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that
@@ -76,7 +77,7 @@ def contradictions_are_refused(_):
 
 
 def until_said(up, words):
-    wait_for(words, lambda: words in up.log or true(up.process.poll() is None or words in up.log, f"it has ended: {up.log}"))
+    until(words, lambda: words in up.log or true(up.process.poll() is None or words in up.log, f"it has ended: {up.log}"))
 
 
 class Voter:
@@ -122,7 +123,7 @@ def voters_find_one_another_by_name(world):
     stranger = Voter(world, "v-2").enter(first, second, KEYS | {"CAIRN_SECRET_KEY": "of-another-cluster"})
     equal(stranger.process.wait(60), 1, stranger.log)
     has(stranger.log, "root keys of that cluster")
-    wait_for("both vote", lambda: first.members() == sorted((f"{HOST}:{each.port}", "voter") for each in (first, second)))
+    until("both vote", lambda: first.members() == sorted((f"{HOST}:{each.port}", "voter") for each in (first, second)))
     equal(attendant.stop(), 0, attendant.log)
     waited = first.cairn("cluster", "resize", "--voters", "v=1", "--storage-nodes", "s=1", "--full-strength", "--wait", "1s")
     equal((waited.returncode, len(first.members())), (1, 2), waited.stderr)

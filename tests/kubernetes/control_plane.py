@@ -10,19 +10,18 @@ It has no nodes, so pods stay pending: workers.py adds real ones. Access is by R
 import json
 import os
 import secrets
-import shutil
 import ssl
 import subprocess
 import sys
-import tempfile
-import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
 import conda
 import process
+import scratch
 
 from ports import free_ports
+from waiting import until
 
 START_S = 300
 SERVICES = "10.96.0.0/16"
@@ -31,16 +30,6 @@ PACKAGES = {"etcd": "etcd", "kubectl": "kubernetes-client", "helm": "kubernetes-
 
 def program(name):
     return os.path.join(conda.programs(PACKAGES.get(name, "kubernetes-server")), name)
-
-
-def wait_for(what, condition, seconds=START_S):
-    """What the condition gives, as soon as that is true."""
-    end = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > end:
-            raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(0.5)
-    return result
 
 
 class ControlPlane:
@@ -53,7 +42,7 @@ class ControlPlane:
     def __enter__(self):
         for name in ("kube-apiserver", *PACKAGES):
             program(name)
-        self.base = tempfile.mkdtemp(prefix="cairn-kubernetes-")
+        self.base = scratch.make("cairn-kubernetes-")
         try:
             self._start()
         except BaseException:
@@ -64,7 +53,7 @@ class ControlPlane:
     def __exit__(self, *_):
         for name in reversed(list(self.children)):
             self.kill(name)
-        shutil.rmtree(self.base, ignore_errors=True)
+        scratch.remove(self.base)
 
     def path(self, *names):
         return os.path.join(self.base, *names)
@@ -135,13 +124,13 @@ class ControlPlane:
                    f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
                    "--service-account-issuer=https://kubernetes.default.svc", f"--service-cluster-ip-range={SERVICES}",
                    *on_loopback, *self.api_options)
-        wait_for("the API server is ready", self._is_ready)
+        until("the API server is ready", self._is_ready, START_S)
         alone = (f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0")
         self.spawn("kube-controller-manager", program("kube-controller-manager"), *alone, f"--root-ca-file={self.certificate}",
                    f"--service-account-private-key-file={key}", f"--flex-volume-plugin-dir={self.path('flex')}",
                    *self.controller_options)
         self.spawn("kube-scheduler", program("kube-scheduler"), *alone)
-        wait_for("the controllers work", lambda: self.assert_running() or self.get("serviceaccounts")["items"])
+        until("the controllers work", lambda: self.assert_running() or self.get("serviceaccounts")["items"], START_S)
 
     def _is_ready(self):
         self.assert_running()

@@ -11,13 +11,13 @@ import threading
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
 import process
 from balanced import Balanced
-from control_plane import wait_for
 from cosi_driver import Driver
 from counter import equal, true
 from s3http import S3, md5_base64
 
 from ports import free_ports
 from server import Server
+from waiting import until
 
 ALL_SETTINGS = {"objectLock": "true", "retentionMode": "GOVERNANCE", "retentionDays": "3", "quotaSize": "2Ki", "quotaObjects": "5k"}
 
@@ -203,7 +203,7 @@ def with_a_cluster_that_loses_a_voter(server, _):
                     refused(answer, "Unavailable", "not of a gateway")
             equal(client(cluster, granted).request("GET", "/spread").status, 200)
             cluster.tool("kill", cluster.of_role("metadata")[0]["name"])
-            wait_for("another voter serves", lambda: driver.revoke("spread", granted["accountId"]).get("code") != "Unavailable")
+            until("another voter serves", lambda: driver.revoke("spread", granted["accountId"]).get("code") != "Unavailable")
             equal(user_names(cluster), [])
             equal(client(cluster, granted).request("GET", "/spread").code, "InvalidAccessKeyId")
 

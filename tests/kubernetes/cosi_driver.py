@@ -9,9 +9,9 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
 import gomod
 import process
-from control_plane import wait_for
 
 from server import ROOT
+from waiting import until
 
 DRIVER_SOURCE = os.path.join(ROOT, "deploy", "cosi")
 PEER_SOURCE = os.path.join(ROOT, "tests", "kubernetes", "cosi_peer")
@@ -42,7 +42,7 @@ class Driver:
     def __enter__(self):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_for("the driver listens", self._listens)
+        until("the driver listens", self._listens)
         return self
 
     def __exit__(self, *_):

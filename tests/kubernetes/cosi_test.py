@@ -15,11 +15,12 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
 import cosi_calls
 import process
-from control_plane import ControlPlane, program, wait_for
+from control_plane import START_S, ControlPlane, program
 from cosi_driver import DRIVER_SOURCE, PEER_SOURCE, Driver, built, go
-from counter import Counter, Skip, equal, true
+from counter import Counter, NeedsPrivilege, equal, true
 
 from server import ROOT, Server
+from waiting import until
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
 ENABLED = "cosi.enabled=true,cosi.sidecarImage=objectstorage-sidecar"
@@ -64,7 +65,8 @@ class Team:
         return self.server.s3().request("HEAD", "/" + info["bucketName"]).status == 200
 
     def is_told(self, words):
-        wait_for(f"an event with {words!r}", lambda: words in self.kubectl("get", "events", "-A", "--field-selector", "type=Warning"))
+        until(f"an event with {words!r}", lambda: words in self.kubectl("get", "events", "-A", "--field-selector", "type=Warning"),
+              START_S)
 
 
 def manual_yaml():
@@ -87,7 +89,7 @@ def install(plane, driver):
         plane.kubectl("create", "--filename=-", stdin=plane.kubectl("annotate", "--local", "--overwrite", "-o", "json", approved,
                                                                     "--filename", os.path.join(kinds, name)))
     plane.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=280s")
-    wait_for("COSI's kinds are listed", lambda: API in plane.kubectl("api-versions"))
+    until("COSI's kinds are listed", lambda: API in plane.kubectl("api-versions"), START_S)
     for verb in ("install", "upgrade"):
         plane.helm(verb, "cairn", CHART, "--set", ENABLED, "--no-hooks")
     helm_refuses(plane, "twin", "The release default/cairn runs a COSI driver named cosi.cairn already")
@@ -172,7 +174,7 @@ def a_claim_that_goes_first_ends_its_keys(team, _):
 def the_image_runs(server, _):
     """As an engine would unpack and start it."""
     if os.geteuid() != 0:
-        raise Skip("runc needs root")
+        raise NeedsPrivilege("runc needs root")
     image = process.run([os.path.join(ROOT, "tools", "cosi_image.sh")], None, timeout=3600).strip()
     layout, bundle = os.path.join(server.base, "layout"), os.path.join(server.base, "bundle")
     os.mkdir(layout)

@@ -3,10 +3,10 @@ import base64
 import json
 import os
 
-from control_plane import wait_for
 from s3http import S3
 
 from server import ROOT
+from waiting import until
 
 CHART = os.path.join(ROOT, "deploy", "helm", "cairn")
 WAIT_S = 900
@@ -70,7 +70,7 @@ class Release:
         def all_are():
             wanted = sum(each["spec"]["replicas"] for each in self.get("statefulsets")["items"])
             return [is_ready(pod) for pod in self.pods().values()] == [True] * wanted
-        wait_for("all pods are ready", all_are, WAIT_S)
+        until("all pods are ready", all_are, WAIT_S)
 
     def story(self):
         """For somebody who has to find out what went wrong."""

@@ -19,14 +19,15 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import process
 import schemas
 from chart import EVERYTHING
-from control_plane import ControlPlane, wait_for
+from control_plane import START_S, ControlPlane
 from counter import Counter, Skip, equal, true
 from load import Load
 from release import CHART, WAIT_S, Release, is_ready
 from s3http import S3
-from workers import API, Workers, isolate
+from workers import API, Workers, isolate, need_privileges
 
 from server import ROOT, binary
+from waiting import until
 
 ZONES = "abca"
 API_OPTIONS = ["--kubelet-preferred-address-types=InternalIP"]  # machines have no names that it could look up
@@ -93,11 +94,11 @@ def one_server(world):
     equal(s3.put("logs", "one", b"kept").status, 200, "the first object")
     equal(s3.put("logs", "two", b"too many").code, "QuotaExceeded", "the second one")
     release.deploy("upgrade", {"buckets.logs": {"owner": "ann", "quota": {"objects": 2}}})
-    wait_for("the new quota holds", lambda: release.connector("cairn-user-ann", https)().put("logs", "two", b"fits").status == 200)
+    until("the new quota holds", lambda: release.connector("cairn-user-ann", https)().put("logs", "two", b"fits").status == 200, START_S)
     for values in ({"mode": "cluster"}, {"single.volume.size": "60Gi"}):
         true("cannot become" in release.refusal(values), f"{values} is refused with a sentence")
     renewed = certificate_put(release, "second")
-    wait_for("the renewed certificate is served", lambda: is_trusted(release.connector(kind=renewed)))
+    until("the renewed certificate is served", lambda: is_trusted(release.connector(kind=renewed)), START_S)
     equal(release.uids(), uids, "pods")
     release.helm("uninstall")
     release.deploy("install", {})
@@ -122,7 +123,7 @@ def installs(world):
     true("cannot become" in release.refusal({"erasure": "1+1"}), "another code is refused with a sentence")
     world.load = Load(release.connector("cairn-user-ann"), "logs")
     with world.load:
-        wait_for("some objects", lambda: len(world.load.acknowledged) >= 60 or world.load.wrong)
+        until("some objects", lambda: len(world.load.acknowledged) >= 60 or world.load.wrong, START_S)
 
 
 def lose_and_bring_back(world, machine):
@@ -133,9 +134,10 @@ def lose_and_bring_back(world, machine):
     with world.load:
         world.workers.power_off(machine)
         try:
-            wait_for("its pods alone are not ready", lambda: {name for name, pod in release.pods().items() if not is_ready(pod)} == there)
+            until("its pods alone are not ready", lambda: {name for name, pod in release.pods().items() if not is_ready(pod)} == there,
+                  START_S)
             written = len(world.load.acknowledged)
-            wait_for("writes go on", lambda: len(world.load.acknowledged) >= written + 20)
+            until("writes go on", lambda: len(world.load.acknowledged) >= written + 20, START_S)
         finally:
             world.workers.power_on(machine)
         release.wait_ready()
@@ -162,8 +164,8 @@ def evicts_one_at_a_time(world):
 
     with world.load:
         for component in ("storage", "voter"):
-            wait_for("the budget allows one",
-                     lambda name=f"cairn-{component}": release.get("pdb", name)["status"]["disruptionsAllowed"] == 1)
+            until("the budget allows one",
+                  lambda name=f"cairn-{component}": release.get("pdb", name)["status"]["disruptionsAllowed"] == 1, START_S)
             evict(f"cairn-{component}-1")
             evict(f"cairn-{component}-2", status=1)
         release.wait_ready()
@@ -179,11 +181,11 @@ def upgrades(world):
     with world.load:
         release.cairn("repair", "pause")
         upgrade = in_background(release.deploy, "upgrade", {"image.tag": image.split(":")[1] + "-next"})
-        wait_for("voters and gateways are new", lambda: upgrade.done() or all(
+        until("voters and gateways are new", lambda: upgrade.done() or all(
             pod["metadata"]["uid"] != before[name] and is_ready(pod) for name, pod in release.pods("voter,gateway").items()) and
             len(release.pods("voter,gateway")) == 5, WAIT_S)
-        wait_for("the first storage node waits",
-                 lambda: "are crowded" in release.kubectl("logs", "cairn-storage-2", "-c", "attend", status=None))
+        until("the first storage node waits",
+              lambda: "are crowded" in release.kubectl("logs", "cairn-storage-2", "-c", "attend", status=None), START_S)
         equal([name for name, uid in release.uids("storage").items() if uid != before[name]], ["cairn-storage-2"], "new storage nodes")
         release.cairn("repair", "resume")
         while not upgrade.done():
@@ -204,7 +206,7 @@ def scales_up(world):
     before = release.uids()
     with world.load:
         release.deploy("upgrade", {"storage.replicas": 4, "gateways.replicas": 3})
-        wait_for("the new node has shards", lambda: shards_on(release, "cairn-storage-3") > 0)
+        until("the new node has shards", lambda: shards_on(release, "cairn-storage-3") > 0, START_S)
     assert_whole(release, storage_nodes=4)
     true(before.items() <= release.uids().items(), "a pod that was there has been restarted")
 
@@ -215,7 +217,7 @@ def a_rollback_times_out(world):
     deployed = json.loads(world.plane.helm("status", "cairn", "--namespace=cairn", "--output=json"))["version"]
     release.cairn("repair", "pause")
     world.plane.helm("rollback", "cairn", "--namespace=cairn", "--wait", "--timeout=2s", status=1)
-    wait_for("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare-back", status=None))
+    until("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare-back", status=None), START_S)
     true("is in progress" in release.refusal({}), "helm says why it does not upgrade")
     release.cairn("repair", "resume")
     release.helm("rollback", str(deployed))
@@ -228,7 +230,7 @@ def scales_down(world):
     with world.load:
         release.cairn("repair", "pause")
         upgrade = in_background(release.deploy, "upgrade", {"storage.replicas": 3, "gateways.replicas": 2, "voters.replicas": 1})
-        wait_for("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare", status=None))
+        until("the drain waits", lambda: "cairn-storage-3 still has" in release.kubectl("logs", "job/cairn-prepare", status=None), START_S)
         true(is_ready(release.pods()["cairn-storage-3"]), "the node that is drained serves")
         release.cairn("repair", "resume")
         upgrade.result()
@@ -337,12 +339,17 @@ IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, 
            loses_a_machine_for_good)
 
 
+def skip_cases(counter, cases, reason):
+    for case in cases:
+        counter.skip(case.__name__.replace("_", " "), reason)
+
+
 def run_cases(counter, world, wanted):
     for case in wanted:
         if not counter.case(case.__name__.replace("_", " "), case, world):
             print(world.release.story() if world.release else "", flush=True)
             if case in IN_TURN:  # the next one would only tell the same
-                counter.add(0, 0, len(wanted) - wanted.index(case) - 1)
+                skip_cases(counter, wanted[wanted.index(case) + 1:], Skip(f"it depends on {case.__name__}, which did not pass"))
                 return
 
 
@@ -356,6 +363,7 @@ def main():
         wanted.insert(sum(case in ALONE for case in wanted), installs)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the machines are taken down on the way out
     try:
+        need_privileges()
         image = os.environ.get("CAIRN_IMAGE") or os.path.join(ROOT, process.run(["tools/image.sh"], None, ROOT, WAIT_S).strip())
         if kubeconform_agrees in wanted:
             schemas.kubeconform()  # fetched while there is a network
@@ -363,8 +371,7 @@ def main():
         with ControlPlane(API, api_options=API_OPTIONS) as plane, Workers(plane, ZONES, [image]) as workers:
             run_cases(counter, World(plane, workers), wanted)
     except Skip as reason:
-        print(f"SKIPPED kubernetes: {reason}")
-        counter.add(0, 0, len(wanted))
+        skip_cases(counter, wanted, reason)
     counter.finish()
 
 

@@ -16,11 +16,12 @@ import tarfile
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "clients", "lib"))
 import gomod
 import process
-from control_plane import PACKAGES, ControlPlane, program, wait_for
-from counter import Counter, Skip, equal, true
+from control_plane import PACKAGES, START_S, ControlPlane, program
+from counter import Counter, NeedsPrivilege, equal, true
 
 from ports import free_ports
 from server import Server
+from waiting import until
 
 VERSION, PLUGIN_VERSION = "v1.18.3", "v1.14.3"
 # Kopia as Velero's go.mod has it. cli-runtime prints its tables: not every module proxy has the release that Velero names.
@@ -71,8 +72,8 @@ def install(plane, server):
                 f"AWS_SHARED_CREDENTIALS_FILE={keys}", "AWS_EC2_METADATA_DISABLED=true", velero_program(), "server",
                 "--plugin-dir", plane.path("plugins"), "--metrics-address", f"127.0.0.1:{free_ports(1)[0]}", "--profiler-address=",
                 "--backup-sync-period=5s")
-    wait_for("Velero finds its bucket",
-             lambda: plane.assert_running() or status(plane, "backupstoragelocations", "default").get("phase") == "Available")
+    until("Velero finds its bucket",
+          lambda: plane.assert_running() or status(plane, "backupstoragelocations", "default").get("phase") == "Available", START_S)
 
 
 def back_up(plane, server):
@@ -98,7 +99,7 @@ def restore(plane, server):
     server.kill()
     server.start()
     plane.kubectl("delete", "backups.velero.io", "monday", "--namespace=velero")
-    wait_for("Velero learns of the backup from the bucket", lambda: plane.get("backups.velero.io", "--namespace=velero")["items"])
+    until("Velero learns of the backup from the bucket", lambda: plane.get("backups.velero.io", "--namespace=velero")["items"], START_S)
     equal(shop(plane), {}, "the deleted namespace")
     velero(plane, "restore", "create", "back", "--from-backup", "monday", "--wait")
     equal(status(plane, "restores", "back")["phase"], "Completed")
@@ -108,18 +109,18 @@ def restore(plane, server):
 def delete(plane, server):
     true(server.s3().list_all("backups"), "the bucket is empty already")
     velero(plane, "backup", "delete", "monday", "--confirm")
-    wait_for("the bucket is empty", lambda: not server.s3().list_all("backups"))
+    until("the bucket is empty", lambda: not server.s3().list_all("backups"), START_S)
 
 
 def enter_namespace():
     """Fetches all that is needed first: in there is no network."""
+    if subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
+        raise NeedsPrivilege("no network namespace can be made here")
     process.need("ip")
     for name in ("kube-apiserver", *PACKAGES):
         program(name)
     velero_program()
     plugin_program()
-    if subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
-        raise Skip("no network namespace can be made here")
     os.execvp(ISOLATED[0], [*ISOLATED, sys.executable, __file__, "--isolated"])
 
 

@@ -21,8 +21,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import conda
 import debian
 import process
-from control_plane import program, wait_for
-from counter import Skip
+from control_plane import START_S, program
+from counter import NeedsPrivilege
+from waiting import until
 
 API = "10.200.0.1"
 CGROUPS = "/sys/fs/cgroup"
@@ -36,12 +37,16 @@ def containerd(name):
     return os.path.join(debian.folders("containerd", ["usr/bin"]), "usr", "bin", name)
 
 
+def need_privileges():
+    if os.geteuid() != 0:
+        raise NeedsPrivilege("only root can run a kubelet")
+    if not os.path.isdir(os.path.join(CGROUPS, "memory")):
+        raise NeedsPrivilege("the machines of this test are made of cgroups of version 1, and this kernel has version 2 only")
+
+
 def isolate():
     """Fetches the programs while there is a network to fetch them from."""
-    if os.geteuid() != 0:
-        raise Skip("only root can run a kubelet")
-    if not os.path.isdir(os.path.join(CGROUPS, "memory")):
-        raise Skip("the machines of this test are made of cgroups of version 1, and this kernel has version 2 only")
+    need_privileges()
     for name in ("runc", "iptables", "conntrack", "ip", "unshare", "cc", "/usr/lib/cni/ptp"):
         process.need(name)
     for name in ("kubelet", "etcd", "kubectl", "helm"):
@@ -49,7 +54,7 @@ def isolate():
     containerd("ctr")
     conda.programs("coredns")
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
-        raise Skip(f"no network namespace: {os.strerror(ctypes.get_errno())}")
+        raise NeedsPrivilege(f"no network namespace: {os.strerror(ctypes.get_errno())}")
     ip("link set lo up", f"address add {API}/32 dev lo", f"route add default dev lo src {API}")
     with open("/proc/sys/net/ipv4/ip_forward", "w", encoding="ascii") as f:
         f.write("1")
@@ -109,10 +114,10 @@ class Workers:
                          self.plane.path(name), str(number), os.path.dirname(containerd("ctr")), os.path.dirname(program("kubelet")),
                          *(f"{hierarchy}={os.path.join(parent, f'{self.cgroup}-{name}')}" for hierarchy, parent in cgroups.items()))
         pid = self.plane.children[name].pid
-        wait_for("a network of its own", lambda: os.readlink(f"/proc/{pid}/ns/net") != os.readlink("/proc/self/ns/net"))
+        until("a network of its own", lambda: os.readlink(f"/proc/{pid}/ns/net") != os.readlink("/proc/self/ns/net"), START_S)
         ip(f"link add {name} type veth peer name eth0 netns {pid}", f"address add 10.200.{number}.1/24 dev {name}", f"link set {name} up",
            f"route replace 10.244.{number}.0/24 via 10.200.{number}.2")
-        wait_for(f"containerd of {name}", lambda: self.plane.assert_running() or "Server" in self._ctr(name, "version", status=None))
+        until(f"containerd of {name}", lambda: self.plane.assert_running() or "Server" in self._ctr(name, "version", status=None), START_S)
 
     def power_off(self, name):
         """Nobody is told: what is sent to it vanishes. What it had written and not synced is not lost, as it would be."""
@@ -211,5 +216,5 @@ cni.conf_dir = "{plane.path(name, 'cni')}"
         plane.spawn("kube-proxy", program("kube-proxy"), "--config", proxy, "--hostname-override", "w1")
         for path in (self._pause_image(), *self.images):
             self.add_image(path)
-        wait_for("the machines are ready",
-                 lambda: plane.assert_running() or plane.kubectl("get", "nodes").count(" Ready") == len(self.zones))
+        until("the machines are ready",
+              lambda: plane.assert_running() or plane.kubectl("get", "nodes").count(" Ready") == len(self.zones), START_S)
