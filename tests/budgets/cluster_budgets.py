@@ -7,7 +7,6 @@ How many reads a socket takes is the scheduler's choice, so these are bounds of 
 """
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 
@@ -18,7 +17,7 @@ sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib"), os.path.join(ROOT
 from counter import Counter, Skip, equal, true  # noqa: E402
 from local_cluster import Cluster  # noqa: E402
 from meters import Calls, Memory, threads  # noqa: E402
-from run_budgets import LIBRARY  # noqa: E402
+from run_budgets import LIBRARY, need_library  # noqa: E402
 from s3http import S3  # noqa: E402
 
 MIB = 32
@@ -58,7 +57,7 @@ def calls(meter, cluster, s3, verb):
 
 def main():
     counter = Counter("cluster budgets")
-    subprocess.run([os.path.join(ROOT, "tools", "build.sh"), "release", "cairn", "budget_counters"], check=True)
+    need_library()
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
         memory = Memory(folder, LIBRARY)
         with Cluster("--voters", "1", "--disks", "1", "--gateways", "1", environment=memory.server["env"]) as cluster:

@@ -6,19 +6,28 @@
  *
  * Counted are calls from outside the C library: not what it does within itself, and not a copy so small that the compiler
  * wrote it in place.
+ *
+ * The library also stops the monotonic clocks for good once the first byte of the file CAIRN_CLOCK_STOP is not zero. No timer fires after
+ * that, so whatever is counted was caused by a request, however long the request takes.
  */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
+#include <time.h>
 #include <unistd.h>
 
 #define ROWS 1024u /* threads beyond share the last row */
+#define SECOND_NS 1000000000
+#define UPTIME_SECONDS_MAX 1000000000 /* a later deadline is one of the wall clock */
 
 enum counter { ALLOCATIONS, COPIED_BYTES, SYNCS, COUNTERS };
 
@@ -29,7 +38,9 @@ struct row {
 
 static struct row nobody;
 static struct row *rows; /* of the file, once it is there */
+static const atomic_uchar *clock_stop;
 static _Thread_local struct row *own __attribute__((tls_model("initial-exec")));
+static _Thread_local bool is_queueing __attribute__((tls_model("initial-exec"))); /* inside uv_write() */
 
 /* The allocator under its other names: dlsym() itself allocates. */
 void *__libc_malloc(size_t bytes);
@@ -37,15 +48,22 @@ void *__libc_calloc(size_t count, size_t bytes);
 void *__libc_realloc(void *p, size_t bytes);
 void *__libc_memalign(size_t alignment, size_t bytes);
 
+static void *map_file(const char *variable, size_t bytes)
+{
+    const char *path = getenv(variable);
+    int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
+    if (fd < 0) {
+        return NULL;
+    }
+    void *shared = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    (void)close(fd);
+    return shared != MAP_FAILED ? shared : NULL;
+}
+
 __attribute__((constructor)) static void counters_open(void)
 {
-    const char *path = getenv("CAIRN_COUNTERS");
-    int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;
-    if (fd >= 0) {
-        void *shared = mmap(NULL, ROWS * sizeof(struct row), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-        rows = shared != MAP_FAILED ? shared : NULL;
-        (void)close(fd);
-    }
+    rows = map_file("CAIRN_COUNTERS", ROWS * sizeof(struct row));
+    clock_stop = map_file("CAIRN_CLOCK_STOP", sizeof(*clock_stop));
 }
 
 static struct row *row_take(void)
@@ -62,6 +80,9 @@ static struct row *row_take(void)
 
 static void count(enum counter counter, size_t by)
 {
+    if (is_queueing) {
+        return;
+    }
     if (own == NULL) {
         own = rows != NULL ? row_take() : NULL;
     }
@@ -161,4 +182,72 @@ int fsync(int fd)
 int fdatasync(int fd)
 {
     return sync_real("fdatasync", fd);
+}
+
+typedef int write_call(void *request, void *stream, const void *parts, unsigned part_count, void (*done)(void));
+write_call uv_write;
+
+/* libuv copies the list of parts that a full socket did not take. How often a socket is full depends on the client's speed. */
+int uv_write(void *request, void *stream, const void *parts, unsigned part_count, void (*done)(void))
+{
+    static _Atomic(write_call *) real;
+    write_call *call = atomic_load_explicit(&real, memory_order_relaxed);
+    if (call == NULL) {
+        call = (write_call *)(uintptr_t)dlsym(RTLD_NEXT, "uv_write");
+        atomic_store_explicit(&real, call, memory_order_relaxed);
+    }
+    is_queueing = true;
+    int rc = call(request, stream, parts, part_count, done);
+    is_queueing = false;
+    return rc;
+}
+
+/* ---- the clock ---- */
+
+typedef int clock_call(clockid_t clock, struct timespec *ret_time);
+
+static bool clock_is_stopped(void)
+{
+    return clock_stop != NULL && atomic_load(clock_stop) != 0;
+}
+
+static int clock_real(clockid_t clock, struct timespec *ret_time)
+{
+    static _Atomic(clock_call *) real;
+    clock_call *call = atomic_load_explicit(&real, memory_order_relaxed);
+    if (call == NULL) {
+        call = (clock_call *)(uintptr_t)dlsym(RTLD_NEXT, "clock_gettime");
+        atomic_store_explicit(&real, call, memory_order_relaxed);
+    }
+    return call(clock, ret_time);
+}
+
+/* A clock stops at the latest time that any thread was told, so it never runs backwards. */
+int clock_gettime(clockid_t clock, struct timespec *ret_time)
+{
+    static _Atomic(int64_t) latest[CLOCK_BOOTTIME + 1];
+    int rc = clock_real(clock, ret_time);
+    if (rc != 0 || clock_stop == NULL || (clock != CLOCK_MONOTONIC && clock != CLOCK_MONOTONIC_COARSE && clock != CLOCK_BOOTTIME)) {
+        return rc;
+    }
+    int64_t now_ns = clock_is_stopped() ? 0 : ret_time->tv_sec * SECOND_NS + ret_time->tv_nsec;
+    int64_t told_ns = atomic_load(&latest[clock]);
+    while (told_ns < now_ns && !atomic_compare_exchange_weak(&latest[clock], &told_ns, now_ns)) {
+    }
+    told_ns = told_ns < now_ns ? now_ns : told_ns;
+    *ret_time = (struct timespec){ told_ns / SECOND_NS, told_ns % SECOND_NS };
+    return 0;
+}
+
+/* The kernel's clock goes on, so threads and loops that wait for a timer must wait without a time-out. */
+int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *until)
+{
+    clockid_t clock = until->tv_sec < UPTIME_SECONDS_MAX ? CLOCK_MONOTONIC : CLOCK_REALTIME;
+    return clock == CLOCK_MONOTONIC && clock_is_stopped() ? pthread_cond_wait(condition, mutex)
+                                                          : pthread_cond_clockwait(condition, mutex, clock, until);
+}
+
+int epoll_wait(int fd, struct epoll_event *events, int count_max, int timeout_ms)
+{
+    return epoll_pwait(fd, events, count_max, timeout_ms > 0 && clock_is_stopped() ? -1 : timeout_ms, NULL);
 }

@@ -14,7 +14,8 @@ import subprocess
 import time
 from collections import Counter
 
-from counter import Skip
+from counter import NeedsPrivilege
+from waiting import until
 
 BACKGROUND = ("admin", "cairn", "callgrind", "disk-care", "fsck", "meta-copy", "meta-read", "rocksdb", "server")
 
@@ -36,6 +37,20 @@ def threads(pid):
         if not name.startswith(BACKGROUND):
             found[thread] = re.sub(r"-\d+$", "", name.strip())
     return found
+
+
+class Clock:
+    """The monotonic clock of one server, which counters.c stops: timers would add to a request in proportion to its duration."""
+
+    def __init__(self, folder, library):
+        self.path = os.path.join(folder, "clock")
+        with open(self.path, "wb") as f:
+            f.write(b"\0")
+        self.environment = {"LD_PRELOAD": library, "CAIRN_CLOCK_STOP": self.path}
+
+    def stop(self):
+        with open(self.path, "r+b") as f:
+            f.write(b"\1")
 
 
 class Memory:
@@ -74,7 +89,7 @@ class Calls:
     WHAT = ("calls", "wakes")
     needs = "strace"
     # How often they are needed is the scheduler's choice; writev: the rest of an answer, when the client is slow to read it.
-    WAITS = ("epoll_wait", "restart_syscall", "sched_yield", "writev")
+    WAITS = ("epoll_pwait", "epoll_wait", "restart_syscall", "sched_yield", "writev")
     LOG = ("write(2<", "poll([{fd=2<")  # by the clock, for all requests of 20 ms
 
     def __init__(self, folder):
@@ -85,10 +100,10 @@ class Calls:
         strace = subprocess.Popen(["strace", "-f", "-qq", "-ttt", "-y", "-s0", "-e", "signal=none", "-o", self.log, "-p", str(pid)],
                                   stderr=subprocess.PIPE, text=True)
         try:
-            while any("TracerPid:\t0\n" in status for _, status in each_thread(pid, "status")):
-                if strace.poll() is not None:
-                    raise Skip(f"strace cannot attach: {strace.stderr.read().strip()}")
-                time.sleep(0.01)
+            until("strace has attached or ended",
+                  lambda: strace.poll() is not None or all("TracerPid:\t0\n" not in status for _, status in each_thread(pid, "status")))
+            if strace.poll() is not None:
+                raise NeedsPrivilege(f"strace cannot attach: {strace.stderr.read().strip()}")
             names, ends = threads(pid), [time.time()]
             for _ in range(times):
                 send()
@@ -100,11 +115,15 @@ class Calls:
 
     def split(self, names, ends):
         found = [Counter() for _ in ends]
+        is_blocked = {}  # by thread: its last epoll_ctl asked for room in a socket, which is waiting too
         with open(self.log, encoding="ascii", errors="replace") as lines:
             for line in lines:
                 thread, when, what = line.split(None, 2)
                 call = what.split("(")[0]
                 is_call = call.isidentifier()  # not: <... resumed>, +++ exited +++
+                if call == "epoll_ctl":
+                    was_blocked, is_blocked[thread] = is_blocked.get(thread), "EPOLLOUT" in what
+                    is_call = not was_blocked and not is_blocked[thread]
                 if int(thread) in names and is_call and call not in self.WAITS and not what.startswith(self.LOG):
                     request = sum(float(when) >= end for end in ends)  # 0 and the last: outside of all
                     column = "wakes" if call == "futex" or "<anon_inode:[eventfd]>" in what else "calls"
@@ -119,9 +138,16 @@ class Instructions:
     THREADS = ("s3", "meta")  # those of the disks work by the clock as well, for scrub, and valgrind makes that much of it
     SERIES = 3
 
-    def __init__(self, folder):
-        self.out = os.path.join(folder, "callgrind")
-        self.server = {"wrap": ["valgrind", "-q", "--tool=callgrind", "--separate-threads=yes", f"--callgrind-out-file={self.out}"]}
+    def __init__(self, folder, library):
+        self.out, self.library = os.path.join(folder, "callgrind"), os.path.basename(library)
+        self.server = {"wrap": ["valgrind", "-q", "--tool=callgrind", "--separate-threads=yes", "--compress-strings=no",
+                                f"--callgrind-out-file={self.out}"]}
+
+    def in_library(self, profile):
+        """Instructions of counters.c itself, which is preloaded for its clock. The line after calls= is the cost of the callee."""
+        parts = re.split(r"^ob=(.*)$", re.sub(r"^calls=.*\n.*\n", "", profile, flags=re.M), flags=re.M)
+        return sum(int(count) for name, costs in zip(parts[1::2], parts[2::2]) if os.path.basename(name) == self.library
+                   for count in re.findall(r"^[-+*\d]\S* (\d+)$", costs, re.M))
 
     def read(self, names):
         """Since the last time."""
@@ -130,16 +156,17 @@ class Instructions:
         for path in glob.glob(self.out + ".*"):
             name = names.get(int(path.rsplit("-", 1)[-1]))
             with open(path, encoding="utf-8", errors="replace") as f:
-                total = re.search(r"^(?:summary|totals): (\d+)", f.read(), re.M)
+                profile = f.read()
+            total = re.search(r"^(?:summary|totals): (\d+)", profile, re.M)
             if name and total:
-                found["instructions", name] += int(total.group(1))
+                found["instructions", name] += int(total.group(1)) - self.in_library(profile)
             os.remove(path)
         return found
 
     def ask(self, *words):
         asked = subprocess.run(["vgdb", f"--pid={self.pid}", *words], capture_output=True, text=True, timeout=120)
         if asked.returncode != 0:
-            raise Skip(f"valgrind does not answer: {asked.stderr.strip()}")
+            raise NeedsPrivilege(f"vgdb cannot reach valgrind, for which it needs ptrace: {asked.stderr.strip()}")
         return asked.stdout
 
     def each(self, pid, send, times):

@@ -3,12 +3,11 @@
 
     tests/budgets/run_budgets.py [WORD...]      only rows of budgets.txt that hold each WORD: run_budgets.py PUT 4KiB
 
-Requests follow one another on one connection; of the counts of each thread the lower quartile is taken, so that what is done by the
-clock falls out, and what a busy machine adds.
+Requests follow one another on one connection, with the server's clock stopped so that no timer fires. Of the counts of each thread the
+lower quartile is taken, so that occasional work falls out, such as a new segment or a contended lock.
 """
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 
@@ -18,7 +17,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 sys.path[:0] = [os.path.join(ROOT, "tests", "clients", "lib")]
 
 from counter import Counter, Skip, equal, true  # noqa: E402
-from meters import Calls, Instructions, Memory  # noqa: E402
+from meters import Calls, Clock, Instructions, Memory  # noqa: E402
 from server import Server  # noqa: E402
 
 BUDGETS = os.path.join(HERE, "budgets.txt")
@@ -84,16 +83,19 @@ class Suite:
         self.figures = {row: {} for row in self.budgets}
         self.counter = Counter("budgets")
 
-    def measure(self, meter):
+    def measure(self, meter, clock):
         """Every row that has a budget for what this meter counts, on a server of its own."""
         rows = [row for row, budget in self.budgets.items() if meter.WHAT[0] in budget]
         if not rows:
             return
+        if isinstance(meter, Instructions):
+            rows.sort(key=lambda row: row[0] != "GET")  # the keys of earlier PUTs would lengthen a GET's search in RocksDB's table
         if meter.needs and not shutil.which(meter.needs):
             self.counter.case(", ".join(meter.WHAT), missing, meter.needs)
             return
-        with Server(**meter.server) as server:
+        with Server(wrap=meter.server.get("wrap", ()), env=clock.environment | meter.server.get("env", {})) as server:
             requests = Requests(server)
+            clock.stop()
             for verb, size in rows:
                 self.counter.case(f"{verb} {size}: {', '.join(meter.WHAT)}", self.check, meter, requests, verb, size)
             if "instructions" in self.figures.get(("PUT", "4KiB"), ()) and isinstance(meter, Instructions):
@@ -134,12 +136,17 @@ def missing(program):
     raise Skip(f"{program} is not installed")
 
 
+def need_library():
+    if not os.path.exists(LIBRARY):
+        sys.exit(f"{LIBRARY} is not built: tools/build.sh release cairn budget_counters")
+
+
 def main():
     suite = Suite(sys.argv[1:])
-    subprocess.run([os.path.join(ROOT, "tools", "build.sh"), "release", "cairn", "budget_counters"], check=True)
+    need_library()
     with tempfile.TemporaryDirectory(prefix="cairn-budgets-") as folder:
-        for meter in Memory(folder, LIBRARY), Calls(folder), Instructions(folder):
-            suite.measure(meter)
+        for meter in Memory(folder, LIBRARY), Calls(folder), Instructions(folder, LIBRARY):
+            suite.measure(meter, Clock(folder, LIBRARY))
     suite.finish()
 
 
