@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 
 #include <string.h>
 #include <time.h>
@@ -298,6 +299,12 @@ void env_fault_hang(struct env_fault *fault, enum fault_kind kind, uint64_t at)
     atomic_store(&fault->failed, 0);
     atomic_store(&fault->hangs, true);
     atomic_store(&fault->kind, (int)kind);
+}
+
+void env_fault_await_checks(struct env_fault *fault, unsigned count)
+{
+    uint64_t before = atomic_load(&fault->counts[FAULT_SPACE]);
+    WAIT_UNTIL(atomic_load(&fault->counts[FAULT_SPACE]) > before + count);
 }
 
 void env_fault_disarm(struct env_fault *fault)

@@ -48,6 +48,8 @@ struct env_fault {
 void env_fault_init(struct env_fault *fault, struct env *inner, const char *path_prefix);
 void env_fault_arm(struct env_fault *fault, enum fault_kind kind, uint64_t at, bool sticky, enum errc code);
 void env_fault_hang(struct env_fault *fault, enum fault_kind kind, uint64_t at); /* `failed` counts those that hang */
+/* Waits until so many of the checks that a disk runs every second have begun and ended. Each one asks for the free space. */
+void env_fault_await_checks(struct env_fault *fault, unsigned count);
 void env_fault_disarm(struct env_fault *fault);
 
 #endif

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -148,10 +149,7 @@ unsigned wire_world_refused(struct wire_world *world, struct error *ret_last)
 
 void wire_world_await_refused(struct wire_world *world, unsigned count, struct error *ret_last)
 {
-    for (unsigned i = 0; i < 1000 && wire_world_refused(world, ret_last) < count; i++) {
-        struct timespec pause = { 0, 10 * 1000 * 1000 };
-        (void)nanosleep(&pause, NULL);
-    }
+    WAIT_UNTIL(wire_world_refused(world, ret_last) >= count);
     ASSERT(wire_world_refused(world, ret_last) == count);
 }
 
@@ -314,7 +312,7 @@ enum errc wire_call_wait(struct wire_call *call)
 {
     struct timespec limit;
     (void)clock_gettime(CLOCK_REALTIME, &limit);
-    limit.tv_sec += 60;
+    limit.tv_sec += PATIENCE_MS / 1000;
     int failed = sem_timedwait(&call->done, &limit);
     ASSERT(failed == 0);
     (void)sem_destroy(&call->done);

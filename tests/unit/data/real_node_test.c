@@ -11,6 +11,7 @@
 #include "storage-node/superblock.h"
 #include "tests/lib/fake_meta.h"
 #include "tests/lib/fake_node.h"
+#include "tests/lib/waiting.h"
 #include "upkeep/extent_rebuild.h"
 
 #include <setjmp.h>
@@ -142,9 +143,7 @@ static int world_open(void **state)
     struct error e = ERROR_INIT;
     enum errc opened = node_open(&config, &w.node, &e);
     ASSERT(opened == ERRC_OK);
-    for (unsigned i = 0; i < 10000 && atomic_load(&w.online) < DISKS; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&w.online) >= DISKS);
     ASSERT(atomic_load(&w.online) == DISKS);
     fake_meta_init(&w.meta_service, w.loop);
     fake_meta_disks(&w.meta_service, DISKS);

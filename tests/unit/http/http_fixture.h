@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/http/http_front.h"
 #include "common/io/loop.h"
+#include "tests/lib/waiting.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -63,6 +64,10 @@ static inline void fixture_start(struct fixture *f, void (*on_request)(void *, s
         assert_int_equal(loop_create(env_real(), "http", &f->loops[i], &e), ERRC_OK);
         assert_int_equal(loop_start(f->loops[i], &e), ERRC_OK);
     }
+    uint32_t *deadlines[] = { &options->head_deadline_ms, &options->body_deadline_ms, &options->idle_deadline_ms, &options->linger_ms };
+    for (size_t i = 0; i < sizeof(deadlines) / sizeof(deadlines[0]); i++) { /* only those that a test names can pass */
+        *deadlines[i] = *deadlines[i] != 0 ? *deadlines[i] : NEVER_MS;
+    }
     options->env = env_real();
     options->loops = f->loops;
     options->loop_count = f->loop_count;
@@ -88,6 +93,13 @@ static inline void fixture_stop(struct fixture *f, uint32_t drain_ms)
     }
     http_front_destroy(f->front);
     (void)sem_destroy(&f->drained);
+}
+
+static inline struct http_front_stats fixture_stats(const struct fixture *f)
+{
+    struct http_front_stats stats;
+    http_front_stats(f->front, &stats);
+    return stats;
 }
 
 static inline int client_connect(const struct fixture *f)
@@ -147,7 +159,7 @@ static inline size_t client_ask(const struct fixture *f, const char *text, size_
 {
     int fd = client_connect(f);
     (void)client_send(fd, text, len);
-    size_t got = client_read(fd, target, capacity, capacity, 1000, ret_eof);
+    size_t got = client_read(fd, target, capacity, capacity, PATIENCE_MS, ret_eof);
     (void)close(fd);
     return got;
 }

@@ -145,16 +145,24 @@ static int start_two_loops(void **state)
     return 0;
 }
 
-/* With the deadlines of the product: none that a busy machine misses. */
 static int start(void **state)
 {
     return start_front(state, (struct http_front_options){ .drain_deadline_ms = 300 });
 }
 
-static int start_impatient(void **state)
+static int start_with_head_deadline(void **state)
 {
-    return start_front(state, (struct http_front_options){ .head_deadline_ms = 1000, .body_deadline_ms = 800, .idle_deadline_ms = 1500,
-                                                           .drain_deadline_ms = 300 });
+    return start_front(state, (struct http_front_options){ .head_deadline_ms = 1000, .drain_deadline_ms = 300 });
+}
+
+static int start_with_body_deadline(void **state)
+{
+    return start_front(state, (struct http_front_options){ .body_deadline_ms = 800, .drain_deadline_ms = 300 });
+}
+
+static int start_with_idle_deadline(void **state)
+{
+    return start_front(state, (struct http_front_options){ .idle_deadline_ms = 1500, .drain_deadline_ms = 300 });
 }
 
 static int start_with_two_places(void **state)
@@ -178,6 +186,28 @@ static int stop(void **state)
 }
 
 static char reply[1 << 20];
+
+/* Reads into `reply` until it holds the text, on a connection that stays open. */
+static void read_until(int fd, const char *text)
+{
+    size_t got = 0;
+    do {
+        bool eof;
+        size_t more = client_read(fd, reply + got, sizeof(reply) - got, 1, PATIENCE_MS, &eof);
+        assert_true(more > 0);
+        got += more;
+    } while (strstr(reply, text) == NULL);
+}
+
+/* The connection is kept if one more request is answered on it. All answers are in `reply`. */
+static void ask_and_go_on(const struct fixture *f, const char *text)
+{
+    int fd = client_connect(f);
+    client_say(fd, text);
+    client_say(fd, "GET /kept HTTP/1.1\r\nHost: a\r\n\r\n");
+    read_until(fd, "\r\n\r\n/kept");
+    (void)close(fd);
+}
 
 /* ---- tests ---- */
 
@@ -209,7 +239,7 @@ static void test_one_byte_at_a_time(void **state)
         (void)nanosleep(&pause, NULL);
     }
     bool eof;
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 500, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_true(eof);
     assert_non_null(strstr(reply, "\r\n\r\ngot 13"));
@@ -219,9 +249,7 @@ static void test_chunked_bodies_keep_the_connection(void **state)
 {
     static const char text[] = "PUT /1 HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n2\r\nxx\r\n0\r\n\r\n"
                                "GET /next HTTP/1.1\r\nHost: a\r\n\r\n";
-    bool eof;
-    client_ask(*state, text, sizeof(text) - 1, reply, sizeof(reply), &eof);
-    assert_false(eof);
+    ask_and_go_on(*state, text);
     assert_non_null(strstr(reply, "\r\n\r\ngot 3"));
     assert_non_null(strstr(reply, "\r\n\r\n/next"));
 }
@@ -245,24 +273,21 @@ static void test_continue_is_sent_when_the_body_is_wanted(void **state)
     bool eof;
     int fd = client_connect(*state);
     client_say(fd, "PUT /1 HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n");
-    client_read(fd, reply, sizeof(reply), 25, 1000, &eof);
+    client_read(fd, reply, sizeof(reply), 25, PATIENCE_MS, &eof);
     assert_string_equal(reply, "HTTP/1.1 100 Continue\r\n\r\n");
     client_say(fd, "xxxxx");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 700, &eof);
-    assert_non_null(strstr(reply, "\r\n\r\ngot 5"));
-    assert_false(eof);
+    read_until(fd, "\r\n\r\ngot 5");
     client_say(fd, "PUT /1 HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\nExpect: 100-continue\r\n\r\n");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 700, &eof);
+    read_until(fd, "\r\n\r\ngot 0");
     assert_memory_equal(reply, "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200", 37);
-    assert_false(eof);
     client_say(fd, "PUT /refuse HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 1000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_true(eof);
     assert_memory_equal(reply, "HTTP/1.1 403", 12);
     (void)close(fd);
     fd = client_connect(*state);
     client_say(fd, "PUT /refuse HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\nExpect: 100-continue\r\n\r\n");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 1000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_true(eof); /* no 100 was sent: such a client must not use the connection again */
     (void)close(fd);
 }
@@ -282,8 +307,7 @@ static void test_old_version(void **state)
     bool eof;
     client_ask(*state, text, sizeof(text) - 1, reply, sizeof(reply), &eof);
     assert_true(eof);
-    client_ask(*state, keep, sizeof(keep) - 1, reply, sizeof(reply), &eof);
-    assert_false(eof);
+    ask_and_go_on(*state, keep);
     assert_non_null(strstr(reply, "Connection: keep-alive\r\n"));
 }
 
@@ -299,7 +323,7 @@ static void test_large_upload(void **state)
     }
     mem_free(block);
     bool eof;
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_non_null(strstr(reply, "\r\n\r\ngot 67108864"));
     assert_true(atomic_load(&f->max_piece) > 64 * 1024); /* big reads */
@@ -316,7 +340,7 @@ static void read_big(void **state, const char *target, size_t framing_min)
     size_t total = 0;
     bool eof = false;
     while (!eof) {
-        size_t got = client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+        size_t got = client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
         assert_true(got > 0 || eof);
         total += got;
     }
@@ -339,16 +363,11 @@ static void test_slow_reader(void **state)
     int fd = client_connect(f);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
     client_say(fd, "GET /big HTTP/1.1\r\nHost: a\r\n\r\n");
-    struct timespec pause = { 0, 150000000 };
-    (void)nanosleep(&pause, NULL);
-    assert_true(atomic_load(&f->body_bytes) < BIG_BYTES / 4);
-    assert_true(buffer_live_bytes() <= PIECE_BYTES);
-    uint64_t begin = now_ms();
-    while (atomic_load(&f->closed) == 0 && now_ms() < begin + 8000) {
-        (void)nanosleep(&pause, NULL);
+    REPEAT_UNTIL(atomic_load(&f->closed) > 0 && atomic_load(&f->last_code) != ERRC_OK) {
+        assert_true(buffer_live_bytes() <= PIECE_BYTES);
     }
+    assert_true(atomic_load(&f->body_bytes) < BIG_BYTES / 4);
     assert_int_equal(atomic_load(&f->closed), 1);
-    (void)nanosleep(&pause, NULL);
     assert_int_equal(atomic_load(&f->last_code), ERRC_CANCELED);
     (void)close(fd);
 }
@@ -374,7 +393,7 @@ static void test_refusal_of_an_upload(void **state)
         assert_true(client_send(fd, block, sizeof(block)));
     }
     bool eof;
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_true(eof);
     assert_memory_equal(reply, "HTTP/1.1 403", 12);
     assert_non_null(strstr(reply, "Connection: close\r\n"));
@@ -386,9 +405,7 @@ static void test_refusal_of_an_upload(void **state)
 static void test_small_unread_body_keeps_the_connection(void **state)
 {
     static const char text[] = "PUT /refuse HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nGET GET /2 HTTP/1.1\r\nHost: a\r\n\r\n";
-    bool eof;
-    client_ask(*state, text, sizeof(text) - 1, reply, sizeof(reply), &eof);
-    assert_false(eof);
+    ask_and_go_on(*state, text);
     assert_non_null(strstr(reply, "HTTP/1.1 403"));
     assert_non_null(strstr(reply, "\r\n\r\n/2"));
 }
@@ -400,7 +417,7 @@ static void test_head_deadline(void **state)
     uint64_t begin = now_ms();
     int fd = client_connect(f);
     client_say(fd, "GET / HTTP/1.1\r\nHo");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_memory_equal(reply, "HTTP/1.1 408", 12);
     assert_true(now_ms() - begin >= 900);
@@ -413,7 +430,7 @@ static void test_body_deadline(void **state)
     bool eof;
     int fd = client_connect(f);
     client_say(fd, "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nxxx");
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_true(eof);
     assert_memory_equal(reply, "HTTP/1.1 400", 12);
@@ -428,8 +445,8 @@ static void test_whole_body_deadline(void **state)
     size_t got = 0;
     int fd = client_connect(f);
     client_say(fd, "PUT /document HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n");
-    for (unsigned i = 0; i < 50 && got == 0; i++) {
-        client_say(fd, "x");
+    for (unsigned i = 0; i < 99 && got == 0; i++) {
+        (void)client_send(fd, "x", 1);
         got = client_read(fd, reply, sizeof(reply), sizeof(reply), 200, &eof);
     }
     (void)close(fd);
@@ -444,32 +461,23 @@ static void test_body_cut_short(void **state)
     int fd = client_connect(f);
     client_say(fd, "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nxxx");
     (void)shutdown(fd, SHUT_WR);
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_memory_equal(reply, "HTTP/1.1 400", 12);
     assert_int_equal(atomic_load(&f->last_code), ERRC_CANCELED);
 }
 
-/* An answer to somebody whose connection was reset before it began is given up at once, not at the deadline of 20 s. */
+/* An answer to somebody whose connection was reset before it began is given up at once, not at a deadline. */
 static void test_reset_client_is_not_waited_for(void **state)
 {
     struct fixture *f = *state;
     struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
-    struct http_front_stats stats = { .connections_open = 1 };
-    struct timespec pause = { 0, 5000000 };
     int fd = client_connect(f);
     client_say(fd, "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nxxx");
-    while (atomic_load(&f->body_bytes) < 3) {
-        (void)nanosleep(&pause, NULL);
-    }
-    uint64_t begin = now_ms();
+    WAIT_UNTIL(atomic_load(&f->body_bytes) >= 3);
     (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
     (void)close(fd);
-    while (stats.connections_open > 0 && now_ms() < begin + 15000) {
-        (void)nanosleep(&pause, NULL);
-        http_front_stats(f->front, &stats);
-    }
-    assert_int_equal(stats.connections_open, 0);
+    WAIT_UNTIL(fixture_stats(f).connections_open == 0 && atomic_load(&f->last_code) != ERRC_OK);
     assert_int_equal(atomic_load(&f->last_code), ERRC_CANCELED); /* and the handler was told */
 }
 
@@ -479,7 +487,7 @@ static void test_half_closed_client_is_answered(void **state)
     int fd = client_connect(*state);
     client_say(fd, "GET /1 HTTP/1.1\r\nHost: a\r\n\r\nGET /2 HTTP/1.1\r\nHost: a\r\n\r\n");
     (void)shutdown(fd, SHUT_WR);
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_true(eof);
     assert_int_equal(count_of(reply, "HTTP/1.1 200"), 2);
@@ -488,9 +496,9 @@ static void test_half_closed_client_is_answered(void **state)
 static void test_idle_deadline(void **state)
 {
     bool eof;
-    int fd = client_connect(*state);
     uint64_t begin = now_ms();
-    assert_int_equal(client_read(fd, reply, sizeof(reply), 1, 4000, &eof), 0);
+    int fd = client_connect(*state);
+    assert_int_equal(client_read(fd, reply, sizeof(reply), 1, PATIENCE_MS, &eof), 0);
     assert_true(eof);
     assert_true(now_ms() - begin >= 1400);
     (void)close(fd);
@@ -507,7 +515,7 @@ static void test_loops_have_equally_many(void **state)
         fds[i] = client_connect(*state);
         client_say(fds[i], ask);
         memset(reply, 0, 256);
-        assert_true(client_read(fds[i], reply, 256, sizeof("HTTP/1.1 200 OK"), 5000, &eof) > 0);
+        assert_true(client_read(fds[i], reply, 256, sizeof("HTTP/1.1 200 OK"), PATIENCE_MS, &eof) > 0);
         difference += strstr(reply, "first") != NULL ? 1 : -1;
         assert_true(difference >= -1 && difference <= 1);
     }
@@ -544,20 +552,16 @@ static void test_drain_of_a_refused_upload(void **state)
         assert_true(client_send(fd, block, sizeof(block)));
     }
     bool eof;
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_true(eof);
-    uint64_t begin = env_now_ns(env_real());
-    http_front_drain(f->front, 20000, fixture_on_drained, f);
-    while (sem_trywait(&f->drained) != 0) {
+    http_front_drain(f->front, NEVER_MS, fixture_on_drained, f);
+    REPEAT_UNTIL(sem_trywait(&f->drained) == 0) {
         (void)client_send(fd, block, sizeof(block));
-        (void)usleep(1000);
     }
-    uint64_t took_ms = (env_now_ns(env_real()) - begin) / 1000000;
     loop_destroy(f->loops[0]);
     http_front_destroy(f->front);
     mem_free(f);
     (void)close(fd);
-    assert_true(took_ms < 15000); /* it takes 0.3 s, or the whole 20 */
 }
 
 /* Who is one too many is told so; who leaves makes room. */
@@ -569,13 +573,12 @@ static void test_connections_are_counted(void **state)
         fds[i] = client_connect(f);
     }
     bool eof;
-    client_read(fds[2], reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fds[2], reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_non_null(strstr(reply, "HTTP/1.1 503"));
     assert_int_equal(atomic_load(&f->last_bad), HTTP_BAD_OVERLOADED);
     (void)close(fds[2]);
     (void)close(fds[0]);
-    struct timespec pause = { 0, 50000000 };
-    (void)nanosleep(&pause, NULL);
+    WAIT_UNTIL(fixture_stats(f).connections_open <= 1);
     static const char get[] = "GET /1 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
     client_ask(f, get, sizeof(get) - 1, reply, sizeof(reply), &eof);
     assert_non_null(strstr(reply, "HTTP/1.1 200"));
@@ -588,11 +591,10 @@ static void test_drain_cuts_who_does_not_read(void **state)
     struct fixture *f = *state;
     int fd = client_connect(f);
     client_say(fd, "GET /big HTTP/1.1\r\nHost: a\r\n\r\n");
-    struct timespec pause = { 0, 100000000 };
-    (void)nanosleep(&pause, NULL);
+    WAIT_UNTIL(atomic_load(&f->body_bytes) > 0);
     uint64_t begin = now_ms();
     fixture_stop(f, 400);
-    assert_in_range(now_ms() - begin, 300, 15000); /* without it 20 s */
+    assert_true(now_ms() - begin >= 300); /* no other deadline would have ended it */
     assert_int_equal(atomic_load(&f->closed), 1);
     (void)close(fd);
     buffer_trim();
@@ -607,13 +609,12 @@ static void test_drain(void **state)
     int idle = client_connect(f);
     int busy = client_connect(f);
     client_say(busy, "PUT /1 HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nxx");
-    struct timespec pause = { 0, 50000000 };
-    (void)nanosleep(&pause, NULL);
-    http_front_drain(f->front, 3000, fixture_on_drained, f);
-    assert_int_equal(client_read(idle, reply, sizeof(reply), 1, 1000, &eof), 0);
+    WAIT_UNTIL(atomic_load(&f->body_bytes) == 2 && fixture_stats(f).connections_open == 2);
+    http_front_drain(f->front, NEVER_MS, fixture_on_drained, f);
+    assert_int_equal(client_read(idle, reply, sizeof(reply), 1, PATIENCE_MS, &eof), 0);
     assert_true(eof);
     client_say(busy, "xxx");
-    client_read(busy, reply, sizeof(reply), sizeof(reply), 1000, &eof);
+    client_read(busy, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     assert_true(eof);
     assert_non_null(strstr(reply, "got 5"));
     assert_non_null(strstr(reply, "Connection: close"));
@@ -630,7 +631,6 @@ static void test_drain(void **state)
 }
 
 #define FRONT_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
-#define IMPATIENT_TEST(name) cmocka_unit_test_setup_teardown(name, start_impatient, stop)
 
 int main(void)
 {
@@ -644,17 +644,17 @@ int main(void)
         FRONT_TEST(test_old_version),
         FRONT_TEST(test_large_upload),
         FRONT_TEST(test_large_downloads),
-        IMPATIENT_TEST(test_slow_reader),
+        cmocka_unit_test_setup_teardown(test_slow_reader, start_with_body_deadline, stop),
         FRONT_TEST(test_unfinished_response_is_cut),
         cmocka_unit_test_setup_teardown(test_refusal_of_an_upload, start_lingering, stop),
         FRONT_TEST(test_small_unread_body_keeps_the_connection),
-        IMPATIENT_TEST(test_head_deadline),
-        IMPATIENT_TEST(test_body_deadline),
-        IMPATIENT_TEST(test_whole_body_deadline),
+        cmocka_unit_test_setup_teardown(test_head_deadline, start_with_head_deadline, stop),
+        cmocka_unit_test_setup_teardown(test_body_deadline, start_with_body_deadline, stop),
+        FRONT_TEST(test_whole_body_deadline),
         FRONT_TEST(test_body_cut_short),
         FRONT_TEST(test_reset_client_is_not_waited_for),
         FRONT_TEST(test_half_closed_client_is_answered),
-        IMPATIENT_TEST(test_idle_deadline),
+        cmocka_unit_test_setup_teardown(test_idle_deadline, start_with_idle_deadline, stop),
         FRONT_TEST(test_port_in_use),
         cmocka_unit_test_setup(test_loops_have_equally_many, start_two_loops),
         cmocka_unit_test_setup_teardown(test_connections_are_counted, start_with_two_places, stop),

@@ -289,7 +289,7 @@ static void test_nothing_after_an_error_is_a_request(void **state)
     static char reply[65536];
     static const char behind[] = "GET /smuggled HTTP/1.1\r\nHost: a\r\n\r\n";
     struct fixture f = { 0 };
-    struct http_front_options options = { .drain_deadline_ms = 200, .head_deadline_ms = 1000 };
+    struct http_front_options options = { .drain_deadline_ms = 200 };
     (void)state;
     fixture_start(&f, on_request, &options);
     size_t count = sizeof(bad_heads) / sizeof(bad_heads[0]);
@@ -298,7 +298,7 @@ static void test_nothing_after_an_error_is_a_request(void **state)
         int fd = client_connect(&f);
         (void)client_send(fd, bad_heads[i].text, bad_heads[i].len);
         (void)client_send(fd, behind, sizeof(behind) - 1);
-        client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+        client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
         (void)close(fd);
         if (!eof || strncmp(reply, "HTTP/1.1 400 Bad Request\r\n", 26) != 0 || count_of(reply, "HTTP/1.1") != 1) {
             fail_msg("case %zu (%s): %s", i, bad_heads[i].text, reply);
@@ -332,7 +332,10 @@ static void test_sizes(void **state)
             len += (size_t)snprintf(text + len, 16, "X: v\r\n");
         }
         memcpy(text + len, "\r\n", 2);
-        client_ask(&f, text, len + 2, reply, sizeof(reply), &eof);
+        int fd = client_connect(&f);
+        (void)client_send(fd, text, len + 2);
+        client_read(fd, reply, sizeof(reply), 12, PATIENCE_MS, &eof);
+        (void)close(fd);
         assert_int_equal(strncmp(reply, "HTTP/1.1 200", 12) == 0, fields == HTTP_HEADERS_MAX);
     }
     client_ask(&f, "GET / HTTP/2.0\r\n\r\n", 18, reply, sizeof(reply), &eof);

@@ -146,7 +146,6 @@ struct clock_test {
     struct timer timers[5];
     unsigned order[8];
     unsigned fired;
-    uint64_t begin_ns;
     sem_t done;
 };
 
@@ -172,10 +171,13 @@ static void on_begin(struct task *task)
 {
     struct clock_test *self = container_of(task, struct clock_test, begin);
     static const unsigned delays_ms[5] = { 30, 60, 0, 50, 70 };
-    self->begin_ns = env_now_ns(env_real());
-    for (unsigned i = 0; i < 5; i++) {
+    static const unsigned starts[5] = { 2, 0, 1, 3, 4 }; /* a delay between two starts does not change the expected order */
+    for (unsigned turn = 0; turn < 5; turn++) {
+        unsigned i = starts[turn];
+        uint64_t before_ns = env_now_ns(env_real());
         self->timers[i].task.run = on_fire;
         timer_start(self->executor, &self->timers[i], delays_ms[i]);
+        assert_in_range(self->timers[i].deadline_ns - delays_ms[i] * UINT64_C(1000000), before_ns, env_now_ns(env_real()));
     }
 }
 
@@ -192,7 +194,6 @@ static void check_timers(struct executor *executor)
     assert_int_equal(test.order[1], 0);
     assert_int_equal(test.order[2], 4);
     assert_int_equal(test.order[3], 1);
-    assert_true(env_now_ns(env_real()) - test.begin_ns < 1000000000u);
     (void)sem_destroy(&test.done);
 }
 

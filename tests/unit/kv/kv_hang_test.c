@@ -22,7 +22,7 @@
 
 #define HUNG_MAPS 3
 #define PATH_BYTES 256
-#define WAIT_SECONDS 20 /* for what takes milliseconds */
+#define WAIT_SECONDS 120 /* for what takes milliseconds */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;

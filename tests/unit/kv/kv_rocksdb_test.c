@@ -5,6 +5,7 @@
  */
 #include "common/base/kv.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -545,7 +546,11 @@ static uint64_t disk_bytes(struct kv *kv)
 
 static void compactions_end(struct kv *kv)
 {
-    uint64_t before = 0;
+    struct kv_sizes sizes = { .compact_bytes = 1 };
+    REPEAT_UNTIL(sizes.compact_bytes == 0) {
+        kv->vt->sizes(kv, &sizes);
+    }
+    uint64_t before = 0; /* that estimate leaves out compactions that are not for size */
     for (unsigned i = 0; i < 100 && before != disk_bytes(kv); i++) {
         before = disk_bytes(kv);
         usleep(100000);
@@ -601,6 +606,7 @@ static void replaced_values_give_their_space_back(void **state)
     }
     compactions_end(f.kv);
     uint64_t live = (uint64_t)(rounds * 10 + BLOB_KEYS - 10) * BLOB_BYTES;
+    WAIT_UNTIL(disk_bytes(f.kv) <= 4 * live);
     assert_in_range(disk_bytes(f.kv), live, 4 * live); /* eighteen times as much was written */
     fixture_done(&f);
 }
@@ -679,12 +685,11 @@ static void deletions_are_cleaned_up(bool flushed)
         assert_int_equal(sizes.flushed_files, 1);
     }
     assert_true(disk_bytes(f.kv) > 0); /* nothing is compacted for nobody */
-    for (unsigned i = 0; i < 300 && disk_bytes(f.kv) > 0; i++) {
+    REPEAT_UNTIL(disk_bytes(f.kv) == 0) {
         struct kv_iterator *it = f.kv->vt->iterate(f.kv, SLICE_EMPTY, SLICE_EMPTY);
         f.kv->vt->iterator_seek(it, SLICE_EMPTY);
         assert_false(f.kv->vt->iterator_valid(it));
         f.kv->vt->iterator_destroy(it);
-        usleep(100000);
     }
     assert_int_equal(disk_bytes(f.kv), 0);
     fixture_done(&f);
@@ -719,9 +724,7 @@ static void deleted_large_values_leave_a_map_at_rest(void **state)
         assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
         assert_true(deletes == 1 || disk_bytes(f.kv) > 200 * sizeof(value));
     }
-    for (unsigned i = 0; i < 300 && disk_bytes(f.kv) > sizeof(value); i++) {
-        usleep(100000);
-    }
+    WAIT_UNTIL(disk_bytes(f.kv) <= sizeof(value));
     assert_true(disk_bytes(f.kv) <= sizeof(value));
     fixture_done(&f);
 }

@@ -12,6 +12,7 @@
 #include "common/messages/metadata_messages.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -264,10 +265,10 @@ static struct voter_status *status_of(struct bench *bench)
     return &status;
 }
 
-/* The disk leaves and another takes its place: two generations. Reads meanwhile, at most ten seconds. */
+/* The disk leaves and another takes its place: two generations. Reads meanwhile. */
 static void mirror_exchange(struct bench *bench, unsigned lost)
 {
-    uint64_t end_ns = env_now_ns(bench->env) + 10000000000u;
+    uint64_t end_ns = env_now_ns(bench->env) + PATIENCE_MS * UINT64_C(1000000);
     uint64_t generation = status_of(bench)->generation;
     voter_mirror_failed(bench->voter, disk_of(lost), "test");
     do {

@@ -6,6 +6,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/env_fault.h"
 #include "tests/lib/node_fixture.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -234,9 +235,7 @@ static void open_shards_on_a_full_disk_expire(void **state)
     assert_int_equal(open_shard(&f, 1), ERRC_OK);
     env_fault_arm(&fault, FAULT_SPACE, 1, true, ERRC_NO_SPACE);
     atomic_fetch_add(&fault.ahead_ns, 7ull * 60 * 60 * 1000 * 1000 * 1000);
-    for (unsigned i = 0; i < 1000 && node_client_opens(&f.client) > 0; i++) {
-        pause_ms(10);
-    }
+    WAIT_UNTIL(node_client_opens(&f.client) <= 0);
     assert_int_equal(node_client_opens(&f.client), 0);
     env_fault_disarm(&fault);
     node_fixture_done(&f);
@@ -263,9 +262,7 @@ static void a_check_asks_the_disk(void **state)
     atomic_store(&f.client.corrupt_count, 0);
     atomic_store(&fault.rotten, true);
     assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 100u << 20), ERRC_OK);
-    for (unsigned i = 0; i < 2000 && atomic_load(&f.client.corrupt_count) < 2; i++) {
-        pause_ms(10);
-    }
+    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) >= 2);
     assert_true(atomic_load(&f.client.corrupt_count) >= 2);
     node_fixture_done(&f);
 }

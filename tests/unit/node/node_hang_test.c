@@ -6,6 +6,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/env_fault.h"
 #include "tests/lib/node_fixture.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +22,6 @@
 #define HANG_MS 600
 #define SLOW_NAMES 1000 /* NODE_FREE_MAX at most, */
 #define SLOW_MS 2       /* each: together more than HANG_MS */
-#define WAIT_MS 20000
 
 static const struct kv_vt *inner_vt;
 static atomic_bool write_hangs, get_is_slow, flush_hangs;
@@ -103,9 +103,7 @@ static void hang_init(struct hang *h)
 
 static bool state_comes(struct node_fixture *f, enum disk_state state)
 {
-    for (unsigned i = 0; i < WAIT_MS && node_disk_state(f->client.node, f->client.disk) != state; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(node_disk_state(f->client.node, f->client.disk) == state);
     return node_disk_state(f->client.node, f->client.disk) == state;
 }
 
@@ -251,9 +249,7 @@ static void caller_start(struct caller *caller, const struct node_fixture *f)
 
 static int caller_wait(const struct caller *caller)
 {
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&caller->rc) == -1; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&caller->rc) != -1);
     return atomic_load(&caller->rc);
 }
 
@@ -263,7 +259,7 @@ static void those_behind_are_answered(enum fault_kind kind, unsigned first, uint
 {
     struct hang h = { .work = work_nothing };
     hang_init(&h);
-    h.f.options.hang_ms = 10 * WAIT_MS;
+    h.f.options.hang_ms = NEVER_MS;
     h.f.options.stall_ms = HANG_MS;
     h.f.options.queue_bytes_max = callers[0].call == node_client_put ? CALLERS * 61000 : 0; /* these fill it: the next finds no room */
     assert_int_equal(node_fixture_start(&h.f), DISK_ONLINE);
@@ -274,9 +270,7 @@ static void those_behind_are_answered(enum fault_kind kind, unsigned first, uint
     for (unsigned i = 0; i < first; i++) {
         caller_start(&callers[i], &h.f);
     }
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h.fault.failed) < failed; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h.fault.failed) >= failed);
     for (unsigned i = first; i < CALLERS; i++) {
         caller_start(&callers[i], &h.f);
     }
@@ -293,9 +287,8 @@ static void those_behind_are_answered(enum fault_kind kind, unsigned first, uint
         assert_int_equal(pthread_join(callers[i].thread, NULL), 0);
         assert_int_equal(atomic_load(&callers[i].rc), i < first ? ERRC_OK : ERRC_UNAVAILABLE);
     }
-    for (unsigned i = 0; i < WAIT_MS && node_client_read(&h.f.client, &callers[0].shard) == ERRC_UNAVAILABLE; i++) {
-        pause_ms(1); /* the check of each second may not have returned yet */
-    }
+    /* The check of each second may not have returned yet. */
+    WAIT_UNTIL(node_client_read(&h.f.client, &callers[0].shard) != ERRC_UNAVAILABLE);
     for (unsigned i = 0; i < CALLERS; i++) {
         if (i >= first) {
             assert_int_equal(callers[i].call(&h.f.client, &callers[i].shard), ERRC_OK);
@@ -333,9 +326,7 @@ static void calls_behind_one_that_hangs_are_answered(void **state)
 static void tick_wait(struct hang *h)
 {
     uint64_t before = atomic_load(&h->fault.counts[FAULT_SPACE]);
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h->fault.counts[FAULT_SPACE]) == before; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h->fault.counts[FAULT_SPACE]) != before);
 }
 
 /* The process stood still with a call under way and another behind it, and ticks before the first one has returned. */
@@ -350,13 +341,9 @@ static void a_pause_is_no_hang(void **state)
     tick_wait(&h);
     env_fault_hang(&h.fault, FAULT_FDATASYNC, 1);
     caller_start(&callers[0], &h.f);
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h.fault.failed) == 0; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h.fault.failed) != 0);
     caller_start(&callers[1], &h.f);
-    for (unsigned i = 0; i < WAIT_MS && node_client_status(&h.f.client).write_queue_bytes < 2 * 60000; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(node_client_status(&h.f.client).write_queue_bytes >= 2 * 60000);
     tick_wait(&h);
     atomic_fetch_add(&h.fault.ahead_ns, 40ull * 1000 * 1000 * 1000);
     tick_wait(&h);
@@ -410,9 +397,7 @@ static void a_disk_that_hangs_while_closing_is_named(void **state)
     atomic_store(&flush_hangs, true);
     atomic_store(&h.f.client.state, 0);
     node_close(h.f.client.node, on_closed, &closed);
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h.f.client.state) == 0; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h.f.client.state) != 0);
     bool is_closed = atomic_load(&closed);
     int told = atomic_load(&h.f.client.state);
     atomic_store(&flush_hangs, false);
@@ -438,16 +423,12 @@ static void a_disk_that_opens_late_is_scrubbed(void **state)
     node_fixture_stop(&h.f);
     env_fault_hang(&h.fault, FAULT_SPACE, 1);
     node_fixture_begin(&h.f);
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h.fault.failed) == 0; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h.fault.failed) != 0);
     assert_int_equal(node_scrub_start(h.f.client.node, h.f.client.disk, 100u << 20), ERRC_OK);
     pause_ms(20); /* its executor has taken note, and found the disk not open */
     env_fault_disarm(&h.fault);
     assert_int_equal(node_client_wait_state(&h.f.client), DISK_ONLINE);
-    for (unsigned i = 0; i < WAIT_MS && node_client_status(&h.f.client).scrub_age_ms == UINT64_MAX; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(node_client_status(&h.f.client).scrub_age_ms != UINT64_MAX);
     assert_true(node_client_status(&h.f.client).scrub_age_ms != UINT64_MAX); /* a pass has ended */
     node_fixture_done(&h.f);
 }
@@ -472,7 +453,7 @@ static void a_shard_that_is_being_freed_is_not_whole(void **state)
     (void)state;
     struct hang h = { .work = work_free };
     hang_init(&h);
-    h.f.options.hang_ms = WAIT_MS;
+    h.f.options.hang_ms = NEVER_MS;
     assert_int_equal(node_fixture_start(&h.f), DISK_ONLINE);
     struct test_shard shard = shard_of(1);
     assert_int_equal(node_client_put(&h.f.client, &shard), ERRC_OK);
@@ -480,9 +461,7 @@ static void a_shard_that_is_being_freed_is_not_whole(void **state)
     pthread_t frees, disarms;
     env_fault_hang(&h.fault, FAULT_FDATASYNC, 1);
     assert_int_equal(pthread_create(&frees, NULL, work_run, &h), 0);
-    for (unsigned i = 0; i < WAIT_MS && atomic_load(&h.fault.failed) == 0; i++) {
-        pause_ms(1);
-    }
+    WAIT_UNTIL(atomic_load(&h.fault.failed) != 0);
     assert_int_equal(pthread_create(&disarms, NULL, disarm_soon, &h), 0);
     enum errc rc = node_client_name(&h.f.client, RPC_NODE_SHARD_VERIFY, 1);
     assert_int_equal(pthread_join(disarms, NULL), 0);

@@ -6,6 +6,7 @@
 #include "storage-node/node_record.h"
 #include "tests/lib/env_fault.h"
 #include "tests/lib/node_fixture.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -179,12 +180,6 @@ static void a_segment_without_gaps_is_marked(void **state)
     node_fixture_done(&f);
 }
 
-static void pause_ms(long ms)
-{
-    struct timespec rest = { ms / 1000, ms % 1000 * 1000000 };
-    (void)nanosleep(&rest, NULL);
-}
-
 static unsigned segment_files(const struct node_fixture *f)
 {
     char path[300];
@@ -219,7 +214,10 @@ static void a_rebuilt_index_lets_go_of_segments(void **state)
     struct node_fixture f;
     const uint64_t again = LARGE_FIRST;
     const uint64_t all[] = { LARGE_FIRST, LARGE_FIRST + 1 };
+    struct env_fault fault;
+    env_fault_init(&fault, env_real(), NULL);
     init(&f);
+    f.env = &fault.env; /* from the next start on */
     for (uint64_t id = 1; id <= 50; id++) {
         struct test_shard shard = small(id);
         assert_int_equal(node_client_put(&f.client, &shard), ERRC_OK);
@@ -230,7 +228,7 @@ static void a_rebuilt_index_lets_go_of_segments(void **state)
     assert_int_equal(node_client_free(&f.client, &again, 1), ERRC_OK);
     restart(&f);
     stream(&f, again);
-    pause_ms(5000); /* compaction */
+    env_fault_await_checks(&fault, 4); /* compaction */
     node_fixture_stop(&f);
     char command[300];
     (void)snprintf(command, sizeof(command), "rm -rf %s/index", f.dir);
@@ -239,9 +237,7 @@ static void a_rebuilt_index_lets_go_of_segments(void **state)
     restart(&f);
     unsigned before = segment_files(&f);
     assert_int_equal(node_client_free(&f.client, all, 2), ERRC_OK);
-    for (unsigned i = 0; i < 200 && segment_files(&f) + 2 > before; i++) {
-        pause_ms(100);
-    }
+    WAIT_UNTIL(segment_files(&f) + 2 <= before);
     assert_true(segment_files(&f) + 2 <= before);
     assert_int_equal(atomic_load(&f.client.corrupt_count), 0);
     node_fixture_done(&f);

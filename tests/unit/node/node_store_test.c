@@ -7,6 +7,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/env_fault.h"
 #include "tests/lib/node_fixture.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -163,10 +164,7 @@ static void the_free_end_of_a_data_segment_is_given_back(void **state)
     assert_true(segment_bytes_allocated(&f) < 10 * 720000 + 2 * (1u << 20));
     node_fixture_stop(&f);
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
-    for (unsigned i = 0; i < 50 && segment_bytes_allocated(&f) >= 10 * 740000; i++) {
-        struct timespec pause = { .tv_nsec = 100000000 };
-        (void)nanosleep(&pause, NULL);
-    }
+    WAIT_UNTIL(segment_bytes_allocated(&f) < 10 * 740000);
     assert_true(segment_bytes_allocated(&f) < 10 * 740000);
     for (uint64_t id = 1; id <= 10; id++) {
         struct test_shard shard = large(id);
@@ -466,12 +464,6 @@ static void an_index_that_cannot_be_read_fences(void **state)
     node_fixture_done(&f);
 }
 
-static void pause_ms(long ms)
-{
-    struct timespec pause = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000 };
-    (void)nanosleep(&pause, NULL);
-}
-
 static unsigned segment_count(const struct node_fixture *f)
 {
     char path[256];
@@ -500,9 +492,7 @@ static unsigned segments_open(const struct node_fixture *f)
 
 static bool few_stay_open(const struct node_fixture *f, unsigned most)
 {
-    for (unsigned i = 0; i < 100 && segments_open(f) > most; i++) {
-        pause_ms(100);
-    }
+    WAIT_UNTIL(segments_open(f) <= most);
     return segments_open(f) <= most;
 }
 
@@ -551,9 +541,7 @@ static void the_segments_of_another_disk_are_left_alone(void **state)
     shell_in(&f, "mv segments own && cp -a own segments");
     uint64_t id = 1;
     (void)node_client_free(&f.client, &id, 1); /* refused if the disk is out of service before the reply */
-    for (unsigned i = 0; i < 1000 && node_disk_state(f.client.node, f.client.disk) != DISK_FENCED; i++) {
-        pause_ms(10);
-    }
+    WAIT_UNTIL(node_disk_state(f.client.node, f.client.disk) == DISK_FENCED);
     assert_int_equal(node_disk_state(f.client.node, f.client.disk), DISK_FENCED);
     shell_in(&f, "for s in $(ls own | head -n 1); do cmp own/$s segments/$s; done");
     node_fixture_done(&f);
@@ -607,9 +595,7 @@ static void dead_segments_go_and_the_living_move(void **state)
         }
     }
     assert_int_equal(node_client_free(&f.client, ids, count), ERRC_OK);
-    for (unsigned i = 0; i < 200 && segment_count(&f) > 3; i++) {
-        pause_ms(100);
-    }
+    WAIT_UNTIL(segment_count(&f) <= 3);
     assert_true(segment_count(&f) <= 3);
     for (unsigned round = 0; round < 2; round++) {
         for (uint64_t id = 1; id <= 600; id++) {
@@ -629,7 +615,9 @@ static void a_name_written_again_outlives_a_copied_tombstone(void **state)
 {
     (void)state;
     struct node_fixture f;
-    node_fixture_init(&f, "/tmp", NULL);
+    struct env_fault fault;
+    env_fault_init(&fault, env_real(), NULL);
+    node_fixture_init(&f, "/tmp", &fault.env);
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
     puts_small(&f, 1, 100); /* fills the segments in which 7 lies first; most of it stays */
     puts_small(&f, 101, 20);
@@ -639,6 +627,7 @@ static void a_name_written_again_outlives_a_copied_tombstone(void **state)
         puts_small(&f, again[i], 1);
     }
     puts_small(&f, 201, 100);
+    uint64_t unlinks = atomic_load(&fault.counts[FAULT_UNLINK]);
     uint64_t ids[120];
     uint32_t count = 0;
     for (uint64_t id = 101; id < 301; id = id == 120 ? 201 : id + 1) {
@@ -646,11 +635,8 @@ static void a_name_written_again_outlives_a_copied_tombstone(void **state)
     }
     assert_int_equal(node_client_free(&f.client, ids, count), ERRC_OK);
     puts_small(&f, 301, 100);
-    unsigned before = segment_count(&f);
-    for (unsigned i = 0; i < 100 && segment_count(&f) >= before; i++) {
-        pause_ms(100);
-    }
-    pause_ms(3000); /* every segment that is to be compacted has been */
+    WAIT_UNTIL(atomic_load(&fault.counts[FAULT_UNLINK]) > unlinks); /* a segment has gone */
+    env_fault_await_checks(&fault, 3); /* each begins to compact another segment, if there is one */
     for (unsigned round = 0; round < 3; round++) {
         reads_small(&f, 1, 100, ERRC_OK);
         reads_small(&f, 201, 100, ERRC_NOT_FOUND);
@@ -670,7 +656,9 @@ static void tombstones_come_to_rest(void **state)
 {
     (void)state;
     struct node_fixture f;
-    node_fixture_init(&f, "/dev/shm", NULL);
+    struct env_fault fault;
+    env_fault_init(&fault, env_real(), NULL);
+    node_fixture_init(&f, "/dev/shm", &fault.env);
     f.options.segment_bytes = 64u << 10;
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
     uint64_t ids[1000];
@@ -688,13 +676,13 @@ static void tombstones_come_to_rest(void **state)
     char before[256] = "";
     char path[256] = "";
     unsigned quiet = 0;
-    for (unsigned i = 0; i < 120 && quiet < 4; i++) { /* seconds; some are enough where nothing else runs */
-        pause_ms(1000);
+    for (unsigned i = 0; i < 60 && quiet < 3; i++) {
+        env_fault_await_checks(&fault, 1);
         bool found = segment_file(&f, segment_count(&f) - 1, path, sizeof(path)); /* or one was deleted between the two */
         quiet = found && strcmp(path, before) == 0 ? quiet + 1 : 0;
         memcpy(before, path, sizeof(before));
     }
-    assert_int_equal(quiet, 4);
+    assert_int_equal(quiet, 3);
     node_fixture_done(&f);
 }
 
@@ -746,9 +734,7 @@ static void frees(struct node_fixture *f, uint64_t first, uint64_t end)
 
 static void segment_goes(const char *path)
 {
-    for (unsigned i = 0; i < 100 && access(path, F_OK) == 0; i++) {
-        pause_ms(100);
-    }
+    WAIT_UNTIL(access(path, F_OK) != 0);
     assert_int_not_equal(access(path, F_OK), 0);
 }
 
@@ -775,9 +761,7 @@ static uint64_t damage_halfway(struct node_fixture *f, uint64_t *next)
     assert_true(frame_offsets(path, offsets, 64, &size) > last && last > 4);
     flip(path, offsets[last - 1] + 64 + 96 + 20);
     frees(f, 2, last);
-    for (unsigned i = 0; i < 100 && atomic_load(&f->client.corrupt_count) == 0; i++) {
-        pause_ms(100);
-    }
+    WAIT_UNTIL(atomic_load(&f->client.corrupt_count) != 0);
     assert_true(atomic_load(&f->client.corrupt_count) > 0);
     return last;
 }
@@ -955,6 +939,13 @@ static void a_vanished_folder_fences_the_disk(void **state)
     node_fixture_done(&f);
 }
 
+/* The node looks at its disks once a second, by a timer of its home. */
+static void wait_for_ticks(const struct node_fixture *f)
+{
+    wait_for_timers(f->home, 1001);
+    wait_for_timers(f->home, 1001);
+}
+
 /* Again and again: each life has executors and an index of its own. The scrub goes on by the server's word, not by itself. */
 static void a_folder_that_returns_is_opened_anew(void **state)
 {
@@ -972,7 +963,7 @@ static void a_folder_that_returns_is_opened_anew(void **state)
         assert_int_equal(node_client_wait_state(&f.client), DISK_FENCED);
         struct test_shard shard = small(first + 5);
         assert_int_equal(node_client_put(&f.client, &shard), ERRC_IO);
-        pause_ms(1500); /* it is looked at while it is away, too */
+        wait_for_ticks(&f); /* it is looked at while it is away, too */
         atomic_store(&f.client.state, 0);
         (void)snprintf(command, sizeof(command), "mv %s.away %s", f.dir, f.dir);
         assert_int_equal(system(command), 0);
@@ -1000,10 +991,8 @@ static void a_removed_disk_does_not_return(void **state)
     assert_int_equal(node_disk_remove(f.client.node, f.client.disk), ERRC_OK);
     (void)snprintf(command, sizeof(command), "mv %s.away %s", f.dir, f.dir);
     assert_int_equal(system(command), 0);
-    for (unsigned i = 0; i < 300 && node_disk_state(f.client.node, f.client.disk) != DISK_ABSENT; i++) {
-        pause_ms(10);
-    }
-    pause_ms(2500);
+    WAIT_UNTIL(node_disk_state(f.client.node, f.client.disk) == DISK_ABSENT);
+    wait_for_ticks(&f);
     assert_int_equal(node_disk_state(f.client.node, f.client.disk), DISK_ABSENT);
     node_fixture_done(&f);
 }
@@ -1025,9 +1014,7 @@ static void scrub_finds_a_flipped_bit(void **state)
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
     assert_int_equal(node_client_status(&f.client).scrub_age_ms, UINT64_MAX);
     assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 100u << 20), ERRC_OK);
-    for (unsigned i = 0; i < 100 && node_client_status(&f.client).scrub_age_ms == UINT64_MAX; i++) {
-        pause_ms(20);
-    }
+    WAIT_UNTIL(node_client_status(&f.client).scrub_age_ms != UINT64_MAX);
     assert_true(node_client_status(&f.client).scrub_age_ms < 60000);
     assert_true(atomic_load(&f.client.corrupt_count) >= 1);
     node_fixture_done(&f);
@@ -1134,9 +1121,7 @@ static void a_removed_disk_keeps_no_threads(void **state)
         assert_true(thread_count() > before);
         remove_disk(&f);
     }
-    for (unsigned i = 0; i < 100 && thread_count() > before; i++) {
-        pause_ms(10); /* the kernel forgets a joined thread a moment later */
-    }
+    WAIT_UNTIL(thread_count() <= before); /* the kernel forgets a joined thread a moment later */
     assert_int_equal(thread_count(), before);
     assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1), ERRC_NOT_FOUND);
     node_fixture_done(&f);

@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
@@ -22,16 +23,43 @@ static struct raw_proxy proxy;
 static struct tls_context *tls;
 static struct rpc_client *client;
 
-static int open_world(void **state)
+static void open_with(struct env *env, uint32_t connect_ms)
 {
-    (void)state;
     wire_world_open(&world, ROLE_STORAGE_NODE, NULL);
     raw_proxy_open(&proxy, world.address);
     tls = wire_context(&world.ca, ROLE_GATEWAY, 7, -10, 3600);
     struct rpc_client_config config = wire_client_config(&world, tls, 7);
     config.address = proxy.address;
-    config.connect_ms = 1000;
+    config.env = env;
+    config.connect_ms = connect_ms;
     client = rpc_client_create(&config);
+}
+
+static int open_world(void **state)
+{
+    (void)state;
+    open_with(env_real(), NEVER_MS);
+    return 0;
+}
+
+static atomic_uint_fast64_t client_now_ns;
+
+static uint64_t client_clock(struct env *env)
+{
+    (void)env;
+    return atomic_load(&client_now_ns);
+}
+
+/* The client's clock, by which it pauses between attempts, moves only when the test moves it. Timers run as always. */
+static int open_impatient_world(void **state)
+{
+    static struct env_vt vt;
+    static struct env env = { .vt = &vt };
+    (void)state;
+    vt = *env_real()->vt;
+    vt.now_ns = client_clock;
+    atomic_store(&client_now_ns, env_now_ns(env_real()));
+    open_with(&env, 1000);
     return 0;
 }
 
@@ -49,9 +77,7 @@ static int close_world(void **state)
 
 static void await_calls(unsigned count)
 {
-    for (unsigned i = 0; i < 2000 && atomic_load(&world.calls) < count; i++) {
-        (void)usleep(10000);
-    }
+    WAIT_UNTIL(atomic_load(&world.calls) >= count);
     assert_int_equal(atomic_load(&world.calls), count);
 }
 
@@ -162,13 +188,10 @@ static void silent_connection(void **state)
     struct wire_call blocked = { 0 };
     wire_call_start(&blocked, &world, client, RPC_NODE_SHARD_STAT, "e", 200);
     assert_int_equal(wire_call_wait(&blocked), ERRC_UNAVAILABLE); /* the new connection gets no further: not sent */
-    assert_int_equal(atomic_load(&proxy.accepted), 2);
+    WAIT_UNTIL(atomic_load(&proxy.accepted) >= 2);
     atomic_store(&proxy.frozen, false);
-    enum errc status = wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL);
-    bool stalled = status == ERRC_UNAVAILABLE; /* the machine: for longer than the 3 s in which a connection must be up */
-    status = stalled ? wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL) : status;
-    assert_int_equal(status, ERRC_OK);
-    assert_int_equal(atomic_load(&proxy.accepted), stalled ? 3 : 2);
+    assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
+    assert_int_equal(atomic_load(&proxy.accepted), 2);
 }
 
 /* What no caller waits for any more does not reach the peer when the network is back: it may have been repeated elsewhere since,
@@ -218,12 +241,11 @@ static void no_handshake(void **state)
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", &e), ERRC_UNAVAILABLE);
     assert_non_null(strstr(e.text, "no connection within 1000 ms"));
     error_clear(&e);
-    uint64_t start = env_now_ns(env_real());
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", &e), ERRC_UNAVAILABLE);
-    assert_true(env_now_ns(env_real()) - start < UINT64_C(900000000));
     atomic_store(&proxy.frozen, false);
-    (void)usleep(100000); /* beyond the first pause */
+    atomic_fetch_add(&client_now_ns, RPC_BACKOFF_MS_MIN * UINT64_C(1000000)); /* the first pause */
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
+    assert_int_equal(atomic_load(&proxy.accepted), 2); /* the call during the pause made no attempt */
 }
 
 int main(void)
@@ -231,7 +253,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
     const struct CMUnitTest tests[] = {
         TEST(retry_classes), TEST(one_repeat),        TEST(server_killed),
-        TEST(deadlines),     TEST(silent_connection), TEST(no_handshake),
+        TEST(deadlines),     TEST(silent_connection),
+        cmocka_unit_test_setup_teardown(no_handshake, open_impatient_world, close_world),
         TEST(broken_connection), TEST(nothing_arrives_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

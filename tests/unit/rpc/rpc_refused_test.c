@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
@@ -325,8 +326,7 @@ static void an_idle_node_that_was_removed(void **state)
     rpc_server_bar(world.server, &removed, 1);
     wire_world_await_refused(&world, 1, &e);
     assert_int_equal(e.code, ERRC_DENIED);
-    for (unsigned i = 0; i < 1000 && status.connections > 0; i++) {
-        (void)usleep(10000);
+    REPEAT_UNTIL(status.connections == 0) {
         rpc_client_status(client, &status);
     }
     assert_int_equal(status.connections, 0);
@@ -473,13 +473,9 @@ static void cut_frame(void **state)
         raw_tls_close(ssl);
         must_be_refused((unsigned)(len - (RPC_HEADER_BYTES - 1)) + 1, ERRC_IO, "in the midst of a frame");
     }
-    struct rpc_server_status status;
-    for (unsigned i = 0; i < 1000; i++) {
+    struct rpc_server_status status = { .connections = 1 };
+    REPEAT_UNTIL(status.connections == 0) {
         rpc_server_status(world.server, &status);
-        if (status.connections == 0) {
-            break;
-        }
-        (void)usleep(10000);
     }
     assert_int_equal(status.connections, 0);
     assert_int_equal(status.bytes, 0);

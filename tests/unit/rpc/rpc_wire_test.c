@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
@@ -47,12 +48,10 @@ static void close_all(void)
     client = NULL;
 }
 
-/* Until the service has had so many calls, at most 20 s. */
+/* Until the service has had so many calls. */
 static void await_calls(unsigned count)
 {
-    for (unsigned i = 0; i < 2000 && atomic_load(&world.calls) < count; i++) {
-        (void)usleep(10000);
-    }
+    WAIT_UNTIL(atomic_load(&world.calls) >= count);
     assert_int_equal(atomic_load(&world.calls), count);
 }
 
@@ -191,9 +190,7 @@ static void order_is_kept(void **state)
         calls[i].call.payloads[0] = i * 7 % 5 < 2 ? large : small;
         calls[i].call.payload_count = 1;
         wire_call_start(&calls[i], &world, client, RPC_NODE_SHARD_WRITE, heads[i], 60000);
-        for (unsigned turn = 0; i == ORDERS && turn < 1000 && connections() < 2; turn++) {
-            (void)usleep(10000); /* the second one takes a while */
-        }
+        WAIT_UNTIL(i != ORDERS || connections() >= 2); /* the second one takes a while */
     }
     for (unsigned i = 0; i < ORDERED; i++) {
         assert_int_equal(wire_call_wait(&calls[i]), ERRC_OK);
@@ -281,6 +278,7 @@ static void slow_reader(void **state)
         raw_tls_send(ssl, enc_slice(&bytes));
     }
     enc_free(&bytes);
+    WAIT_UNTIL(atomic_load(&world.calls) > 0);
     (void)usleep(500000);
     struct rpc_server_status status;
     rpc_server_status(world.server, &status);
@@ -501,8 +499,7 @@ static void idle_connections_end(void **state)
     open_with(NULL, &config);
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
     struct rpc_server_status status = { .connections = 1 };
-    for (unsigned i = 0; i < 1000 && status.connections > 0; i++) {
-        (void)usleep(10000);
+    REPEAT_UNTIL(status.connections == 0) {
         rpc_server_status(world.server, &status);
     }
     assert_int_equal(status.connections, 0);

@@ -7,7 +7,8 @@
 struct calls {
     struct fixture f; /* first: the fixture's handler has it */
     struct executor *worker;
-    atomic_uint late;
+    atomic_uint asked, late; /* calls of /late: begun, answered */
+    atomic_bool is_held;     /* their answers wait */
 };
 
 struct late_reply {
@@ -27,7 +28,7 @@ static void late_on_loop(struct task *task)
 static void late_on_worker(struct task *task)
 {
     struct late_reply *late = container_of(task, struct late_reply, task);
-    (void)usleep(100000);
+    WAIT_UNTIL(!atomic_load(&late->calls->is_held));
     late->task.run = late_on_loop;
     executor_post(late->call->http->executor, &late->task);
 }
@@ -40,6 +41,7 @@ static void on_call(void *data, struct admin_call *call)
     if (slice_equal_str(request->path, "/late")) {
         struct late_reply *late = mem_zalloc(sizeof(*late));
         *late = (struct late_reply){ { late_on_worker, NULL }, calls, call };
+        atomic_fetch_add(&calls->asked, 1);
         executor_post(calls->worker, &late->task);
         return;
     }
@@ -51,7 +53,9 @@ static void on_call(void *data, struct admin_call *call)
 
 static void on_request(void *data, struct http_request *http)
 {
-    admin_call_read(http, on_call, data);
+    struct calls *calls = data;
+    admin_call_read(http, on_call, calls);
+    atomic_fetch_add(&calls->f.requests, 1);
 }
 
 static int start_with(void **state, uint32_t body_deadline_ms)
@@ -126,7 +130,7 @@ static void ask_largest(struct calls *calls, unsigned more, const char *wanted)
     client_say(fd, head);
     (void)client_send(fd, body, ADMIN_BODY_BYTES_MAX + more);
     (void)client_send(fd, "\r\n0\r\n\r\n", 7);
-    client_read(fd, reply, sizeof(reply), sizeof(reply), 5000, &eof);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
     (void)close(fd);
     assert_non_null(strstr(reply, wanted));
 }
@@ -141,32 +145,50 @@ static void test_late_answers(void **state)
 {
     struct calls *calls = *state;
     ask(calls, "GET /late HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n", "\r\n\r\nlate");
+    atomic_store(&calls->is_held, true);
     int fd = client_connect(&calls->f); /* leaves before the answer */
     client_say(fd, "GET /late HTTP/1.1\r\nHost: h\r\n\r\n");
-    (void)usleep(30000);
+    WAIT_UNTIL(atomic_load(&calls->asked) == 2);
     (void)close(fd);
     fd = client_connect(&calls->f); /* leaves before the end of its body: nobody is asked */
     client_say(fd, "POST /late HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nab");
-    (void)usleep(30000);
+    WAIT_UNTIL(atomic_load(&calls->f.requests) == 3);
     (void)close(fd);
-    (void)usleep(300000);
+    atomic_store(&calls->is_held, false);
+    WAIT_UNTIL(atomic_load(&calls->late) >= 2 && fixture_stats(&calls->f).requests_active == 0);
+    assert_int_equal(atomic_load(&calls->asked), 2);
     assert_int_equal(atomic_load(&calls->late), 2);
 }
 
 /* A verb may take minutes: deadlines are for clients. */
 static void test_slow_verb_is_waited_for(void **state)
 {
-    ask(*state, "POST /late HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}", "\r\n\r\nlate");
+    struct calls *calls = *state;
+    bool eof;
+    atomic_store(&calls->is_held, true);
+    int fd = client_connect(&calls->f);
+    client_say(fd, "POST /late HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}");
+    WAIT_UNTIL(atomic_load(&calls->asked) == 1);
+    for (unsigned i = 0; i < 5; i++) { /* the loop has looked at its deadlines, after the body's would have passed */
+        wait_for_timers(loop_executor(calls->f.loops[0]), 20);
+    }
+    atomic_store(&calls->is_held, false);
+    client_read(fd, reply, sizeof(reply), sizeof(reply), PATIENCE_MS, &eof);
+    (void)close(fd);
+    assert_non_null(strstr(reply, "\r\n\r\nlate"));
 }
 
 /* The port is gone before the answer, which is then given to nobody. */
 static void test_answer_after_the_end(void **state)
 {
     struct calls *calls = *state;
+    atomic_store(&calls->is_held, true);
     int fd = client_connect(&calls->f);
     client_say(fd, "GET /late HTTP/1.1\r\nHost: h\r\n\r\n");
-    (void)usleep(30000);
+    WAIT_UNTIL(atomic_load(&calls->asked) == 1);
     http_front_drain(calls->f.front, 1, fixture_on_drained, calls);
+    WAIT_UNTIL(fixture_stats(&calls->f).connections_open == 0);
+    atomic_store(&calls->is_held, false);
     assert_int_equal(sem_wait(&calls->f.drained), 0);
     http_front_destroy(calls->f.front);
     executor_destroy(calls->worker);

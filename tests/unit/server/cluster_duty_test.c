@@ -3,6 +3,7 @@
  */
 #include "common/base/list.h"
 #include "server/cluster/cluster_duty.h"
+#include "tests/lib/waiting.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,7 +18,7 @@
 
 struct worker {
     struct cluster_duty duty;
-    struct timer answer;      /* ends work that takes its time */
+    struct timer answer;      /* ends work that takes its time, once a stop waits for it */
     uint64_t answer_ms;       /* 0: the work is done when it returns */
     uint64_t sleep_ms;
     atomic_uint begun, ended;
@@ -31,7 +32,12 @@ static void work_end(struct worker *worker)
 
 static void on_answer(struct task *task)
 {
-    work_end(container_of(task, struct worker, answer.task));
+    struct worker *worker = container_of(task, struct worker, answer.task);
+    if (worker->duty.stopping) {
+        work_end(worker);
+    } else {
+        timer_start(worker->duty.executor, &worker->answer, worker->answer_ms);
+    }
 }
 
 static void work(struct cluster_duty *duty)
@@ -61,12 +67,10 @@ static void it_works_until_it_is_stopped(void **state)
     (void)state;
     struct worker worker = { .sleep_ms = 1 };
     struct executor *executor = begin(&worker);
-    while (atomic_load(&worker.begun) < 5) {
-        (void)usleep(1000);
-    }
+    WAIT_UNTIL(atomic_load(&worker.begun) >= 5);
     cluster_duty_stop(&worker.duty);
     unsigned begun = atomic_load(&worker.begun);
-    (void)usleep(20000);
+    wait_for_timers(executor, 20);
     assert_int_equal(atomic_load(&worker.begun), begun);
     executor_destroy(executor);
 }
@@ -89,7 +93,7 @@ static void a_stop_waits_for_the_work(void **state)
     assert_int_equal(atomic_load(&worker.ended), 0);
     cluster_duty_stop(&worker.duty);
     assert_int_equal(atomic_load(&worker.ended), 1);
-    (void)usleep(20000);
+    wait_for_timers(executor, 20);
     assert_int_equal(atomic_load(&worker.begun), 1);
     executor_destroy(executor);
 }
