@@ -233,10 +233,11 @@ for what, method, path in (("success", "GET", "/"), ("an error", "GET", "/case-n
                                                                                                     "/case-not-there-at-all")):
     @case("ListBuckets", f"{what} carries x-amz-request-id, x-amz-id-2, Date and Server", "API_CommonResponseHeaders")
     def frame(world, method=method, path=path):
+        before = time.time()
         headers = world.raw.request(method, path).headers
         true(re.match(r"[0-9A-Z]{16}$", headers.get("x-amz-request-id", "")), f"x-amz-request-id: {headers.get('x-amz-request-id')}")
         true(len(headers.get("x-amz-id-2", "")) >= 16, "x-amz-id-2")
-        true(abs(email.utils.parsedate_to_datetime(headers["date"]).timestamp() - time.time()) < 5, f"Date: {headers['date']}")
+        true(before - 5 < email.utils.parsedate_to_datetime(headers["date"]).timestamp() <= time.time(), f"Date: {headers['date']}")
         true(headers.get("server"), "Server")
 
 

@@ -2,8 +2,8 @@
 import base64
 import hashlib
 import json
+import socket
 import threading
-import time
 
 from access_cases import grants
 from s3_post_form import BOUNDARY, part, send
@@ -25,24 +25,29 @@ def stranger(world):
 
 # ---- authorised at one time, done at another ----
 
+def send_head(client, method, target, headers):
+    """Returns once the server has decided: True if it asks for the body, False if it has answered without it."""
+    client.connect().sendall(client.head(method, target, {**headers, "Expect": "100-continue"}))
+    return client.sock.recv(12, socket.MSG_PEEK) == b"HTTP/1.1 100"  # read_response() passes over it
+
+
 @case("PutObjectAcl", "of an object that came while the request was under way, nobody sets the ACL who may not", ACL_PAGE)
 def acl_of_object_to_be(world):
     alice = world.user("alice").client
     bucket = world.bucket(alice, ACL="public-read")
     body = f"<AccessControlPolicy><AccessControlList>{EVERYBODY}</AccessControlList></AccessControlPolicy>".encode()
     client = stranger(world)
-    client.connect().sendall(client.head("PUT", f"/{bucket}/k?acl", {"Host": "localhost", "Content-Length": str(len(body))}))
-    time.sleep(0.5)  # it waits for its body, authorised
+    wants_body = send_head(client, "PUT", f"/{bucket}/k?acl", {"Host": "localhost", "Content-Length": str(len(body))})
     alice.put_object(Bucket=bucket, Key="k", Body=b"abc")
-    client.sock.sendall(body)
+    if wants_body:  # it may refuse at once
+        client.sock.sendall(body)
     answered(client.read_response("PUT"), 403, "AccessDenied")
     equal(len(grants(alice.get_object_acl(Bucket=bucket, Key="k"))), 1, "grants")
 
 
 def sent_late(alice, bucket, client, method, target, headers, body):
     """The answer to a request whose body is sent only after alice has put the object k."""
-    client.connect().sendall(client.head(method, f"/{bucket}/{target}", headers))
-    time.sleep(0.5)  # it waits for its body, authorised
+    true(send_head(client, method, f"/{bucket}/{target}", headers), "the head is refused")
     alice.put_object(Bucket=bucket, Key="k", Body=b"abc")
     client.sock.sendall(body)
     answered(client.read_response(method), 403, "AccessDenied")
@@ -96,8 +101,7 @@ def versioning_of_another(world):
     body = b"<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
     client = bob.raw
     headers = client.sign("PUT", f"/{bucket}", "versioning", {"content-length": str(len(body))}, "UNSIGNED-PAYLOAD")
-    client.connect().sendall(client.head("PUT", f"/{bucket}?versioning", headers))
-    time.sleep(0.5)  # it waits for its body, authorised
+    true(send_head(client, "PUT", f"/{bucket}?versioning", headers), "the head is refused")
     bob.client.delete_bucket(Bucket=bucket)
     alice.create_bucket(Bucket=bucket)
     alice.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})

@@ -3,6 +3,7 @@ import datetime
 import json
 import time
 
+import waiting  # several cases have a variable named until
 from document_cases import tree
 from s3_world import answered, case, equal, refused, true
 from s3http import md5_base64
@@ -333,11 +334,18 @@ def hold_holds(world):
 
 @case("DeleteObject", "a version whose retention has ended can be deleted", LOCK)
 def retention_ends(world):
-    bucket, until = locked_bucket(world), soon(seconds=6)
-    version = put(world, bucket, retained("COMPLIANCE", until))
-    answered(delete(world, bucket, version), 403, "AccessDenied")
-    time.sleep(max(0, until.timestamp() + 0.5 - time.time()))
-    answered(delete(world, bucket, version), 204)
+    bucket, end = locked_bucket(world), soon(seconds=6)
+    version = put(world, bucket, retained("COMPLIANCE", end))
+
+    def is_deleted():
+        asked, answer = time.time(), delete(world, bucket, version)
+        if answer.status == 204:
+            return True
+        answered(answer, 403, "AccessDenied")
+        true(asked < end.timestamp() + 0.5, "it is refused after its retention has ended")
+        return False
+    waiting.until("the version is deleted", is_deleted)
+    true(time.time() >= end.timestamp(), "it was deleted before its retention ended")
 
 
 @case("DeleteObject", "P4: x-amz-bypass-governance-retention means nothing in a bucket without object lock", "API_DeleteObject",

@@ -1,7 +1,8 @@
 """Tags of buckets through S3 Control: what Terraform's AWS provider and Crossplane ask for every bucket."""
+import os
 import urllib.parse
 
-from counter import Skip
+from counter import NotApplicable
 from s3_world import answered, case, equal, refused, true
 from sdk import SESSION, Config
 
@@ -97,8 +98,8 @@ def botocore(world):
     bucket, alice = tagged(world), world.user("alice")
     control = SESSION.create_client("s3control", endpoint_url=world.server.url, region_name="us-east-1", aws_access_key_id=alice.access,
                                     aws_secret_access_key=alice.secret, config=Config(retries={"max_attempts": 1}))
-    if not hasattr(control, "tag_resource"):
-        raise Skip("this botocore does not know TagResource; the current one does (CAIRN_BOTOCORE)")
+    if os.environ.get("CAIRN_BOTOCORE") != "current" and not hasattr(control, "tag_resource"):
+        raise NotApplicable("this botocore does not know TagResource; the run with CAIRN_BOTOCORE=current has this case")
     named = {"AccountId": alice.shown["account"], "ResourceArn": f"arn:aws:s3:::{bucket}"}
 
     def by_address(request, **_):  # the account's label stands before an address that no name server knows
