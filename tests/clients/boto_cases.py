@@ -19,7 +19,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.dont_write_bytecode = True
 sys.path.append(os.path.join(HERE, "lib"))
 
-from counter import Counter, Skip, equal, true  # noqa: E402
+from counter import Counter, NotApplicable, Skip, equal, true  # noqa: E402
 
 WHICH = sys.argv[1] if len(sys.argv) > 1 else "boto3"
 MIB = 1 << 20
@@ -47,7 +47,7 @@ def load():
 try:
     CREATE, CONFIG = load()
 except Skip as reason:
-    print(f"SKIPPED {WHICH}: {reason}")
+    print(f"SKIPPED {WHICH}: installed: {reason}")
     print("cases: 0 passed, 0 failed, 1 skipped")
     sys.exit(0)
 
@@ -365,7 +365,7 @@ def multipart_checksums():
 @case
 def multipart_full_object_checksum():
     if WHICH != "current":
-        raise Skip("this botocore does not know ChecksumType")
+        raise NotApplicable("this botocore does not know ChecksumType; the client botocore_current has this case")
     a, b = b"a" * (5 * MIB), b"bbb"
     for algorithm, whole in (("CRC32", "ZQQbhw=="), ("CRC32C", "C4opTQ=="), ("CRC64NVME", "CxcEn00EQkg=")):
         upload = C.create_multipart_upload(Bucket=B, Key="mpf", ChecksumAlgorithm=algorithm, ChecksumType="FULL_OBJECT")
@@ -589,7 +589,7 @@ def what_is_not_offered_says_so():
 @case
 def transfer_manager():
     if WHICH != "boto3":
-        raise Skip("boto3 only")
+        raise NotApplicable("only boto3 has a transfer manager")
     data = os.urandom(20 * MIB + 5)
     C.upload_fileobj(io.BytesIO(data), B, "managed")
     out = io.BytesIO()

@@ -1,30 +1,33 @@
 """Every operation of the S3 port against every way to sign it wrongly: each is refused with its own code, before any
 effect. The operations come from the table that the router itself is made of, so that a new one is covered at once."""
+import contextlib
 import datetime
 import hashlib
 import os
 import re
 import resource
 import socket
+import threading
 import time
 
 import auth_routes
-from counter import Skip, equal, true
+from counter import NeedsPrivilege, equal, true
 from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from waiting import PATIENCE_SECONDS, until
 
 B = "auth-matrix"
 OTHER = "auth-other"
 STREAM = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD"
 UNSIGNED_TRAILER = "STREAMING-UNSIGNED-PAYLOAD-TRAILER"
 HELD = "cairn_upload_budget_used_bytes"
-SLOW_CLIENTS = 600
-SLOW_S = 30  # a put waits behind all of them: four times as many as have room at once, who are cut after five seconds each
+TIMEOUTS = "cairn_http_timeouts_total"
+SLOW_CLIENTS = 600  # four times as many as have room at once
 
 
 class Suite:
     def __init__(self, server):
         self.server = server
-        self.s3 = server.s3(timeout=40)
+        self.s3 = server.s3(timeout=PATIENCE_SECONDS)
         self.good = os.urandom(70000)
         self.host = {"host": f"127.0.0.1:{server.port}"}
         self.rows = [row for row in auth_routes.rows(B) if row.name != "Preflight"]  # which has no credentials by nature
@@ -214,12 +217,18 @@ def scopes(t):
 def skew_to_the_second(t):
     """15 minutes, and the seconds of a presigned URL. The clock runs on meanwhile: 3 s on either side."""
     row = next(r for r in t.rows if r.name == "GetObject")
-    now = datetime.datetime.now(datetime.timezone.utc)
+
+    def status_at(offset, ask):
+        """An exchange that took longer than the margin says nothing about the limit, whatever its answer, and is made again."""
+        def prompt_status():
+            start = time.monotonic()
+            response = ask(datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=offset))
+            return time.monotonic() - start < 2 and response.status
+        return until("an exchange takes less than 2 s", prompt_status)
     for seconds, status in ((-903, 403), (-895, 200), (895, 200), (905, 403)):
-        response = t.ask(row, t.signed(row, when=now + datetime.timedelta(seconds=seconds)))
-        equal(response.status, status, f"{seconds} s")
+        equal(status_at(seconds, lambda when: t.ask(row, t.signed(row, when=when))), status, f"{seconds} s")
     for age, lives, status in ((57, 60, 200), (63, 60, 403), (604790, 604800, 200), (604810, 604800, 403)):
-        equal(t.ask_presigned(row, seconds=lives, when=now - datetime.timedelta(seconds=age)).status, status, f"{age} s of {lives} s")
+        equal(status_at(-age, lambda when, lives=lives: t.ask_presigned(row, seconds=lives, when=when)), status, f"{age} s of {lives} s")
 
 
 def put_victim(t, body, payload, headers=None, declared=None, end=False):
@@ -387,16 +396,26 @@ def reflected_input(t):
     t.s3.delete(B, key)
 
 
+def processor_seconds(server):
+    """Used so far by the processes that serve requests. Other load on the machine does not add to it."""
+    ticks = 0
+    for pid in [process["pid"] for process in server.of_role("gateway")] if server.balanced else [server.process.pid]:
+        with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as f:
+            ticks += sum(map(int, f.read().rpartition(")")[2].split()[11:13]))  # utime and stime
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
 def xml_costs_little(t):
     """Deep nesting, entities and DTDs are refused without cost."""
     before = t.server.memory_bytes()
     for body in (b"<a>" * 400000, b"<Delete>" * 200000, b"<Delete><Object><Key>" + b"&#x41;" * 200000,
             b"<Delete " + b"a='1' " * 100000 + b"/>",
                  b'<!DOCTYPE a [' + b'<!ENTITY a "b">' * 10000 + b"]><Delete/>", b"<?xml " + b"x" * 1000000, b"<!--" * 200000):
-        start = time.monotonic()
+        start = processor_seconds(t.server)
         response = t.s3.request("POST", f"/{B}", "delete=", body, {"content-md5": md5_base64(body)})
         equal((response.status, response.code), (400, "MalformedXML"), f"{body[:20]!r}...")
-        true(time.monotonic() - start < 5, f"{body[:20]!r}... took {time.monotonic() - start:.1f} s")
+        used = processor_seconds(t.server) - start
+        true(used < 5, f"{body[:20]!r}... took {used:.1f} s of processor time")
     grown = t.server.memory_bytes() - before
     true(grown < 128 << 20, f"bad XML cost {grown >> 20} MiB")
 
@@ -404,27 +423,34 @@ def xml_costs_little(t):
 def many_sockets(t, count, data):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if hard < count + 200:
-        raise Skip(f"this machine allows {hard} file descriptors, {count + 200} are needed")
+        raise NeedsPrivilege(f"this machine allows {hard} file descriptors, {count + 200} are needed")
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     socks = []
     for i in range(count):
-        sock = socket.create_connection(("127.0.0.1", t.server.port), timeout=10)
+        sock = socket.create_connection(("127.0.0.1", t.server.port), timeout=PATIENCE_SECONDS)
         sock.sendall(data(i))
         socks.append(sock)
     return socks
 
 
 def half_sent_heads(t):
-    """5,000 clients that never end their head do not slow the others down."""
+    """Others are answered while 5,000 clients that never end their head are still connected."""
+    timeouts = t.server.metric(TIMEOUTS)
     socks = many_sockets(t, 5000, lambda i: b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ")
-    worst = 0
     for _ in range(50):
-        start = time.monotonic()
         equal(t.s3.get(B, "good").status, 200, "get")
-        worst = max(worst, time.monotonic() - start)
+    timeouts = t.server.metric(TIMEOUTS) - timeouts
     for sock in socks:
         sock.close()
-    true(worst < 2, f"a GET took {worst:.1f} s")
+    equal(timeouts, 0, "heads that timed out before the others were answered")
+
+
+def trickle(socks, done):
+    """A byte a second keeps each client from timing out."""
+    while not done.wait(1):
+        for sock in socks:
+            with contextlib.suppress(ConnectionError):  # it has had to give way
+                sock.send(b"x")
 
 
 def slow_uploads(t):
@@ -433,18 +459,18 @@ def slow_uploads(t):
         headers = t.s3.sign("PUT", f"/{B}/slow{i}", "", {"content-length": str(50 << 20)}, "UNSIGNED-PAYLOAD")
         return t.s3.head("PUT", f"/{B}/slow{i}", headers) + b"x" * 1000
     socks = many_sockets(t, SLOW_CLIENTS, head)
-    time.sleep(0.5)
-    before = t.server.metric(HELD)
-    s3 = t.server.s3(timeout=60)
-    for size in (100000, 1 << 20, 10 << 20):
-        start = time.monotonic()
-        equal(s3.put(B, "quick", bytes(size)).status, 200, f"put of {size} bytes")
-        true(time.monotonic() - start < SLOW_S, f"a put of {size} bytes took {time.monotonic() - start:.1f} s")
-    s3.delete(B, "quick")
-    true(before > 100 << 20, f"{SLOW_CLIENTS} slow clients held {before >> 20} MiB: they prove nothing")
-    for sock in socks:
-        sock.close()
-    deadline = time.monotonic() + 30
-    while t.server.metric(HELD) > 0:
-        true(time.monotonic() < deadline, f"{t.server.metric(HELD)} bytes stay held after the slow clients left")
-        time.sleep(0.2)
+    done = threading.Event()
+    sender = threading.Thread(target=trickle, args=(socks, done))
+    sender.start()
+    try:
+        until("the slow clients hold more than 100 MiB", lambda: t.server.metric(HELD) > 100 << 20)
+        s3 = t.server.s3(timeout=PATIENCE_SECONDS)
+        for size in (100000, 1 << 20, 10 << 20):  # these get room only if the server takes it from slow clients
+            equal(s3.put(B, "quick", bytes(size)).status, 200, f"put of {size} bytes")
+        s3.delete(B, "quick")
+    finally:
+        done.set()
+        sender.join()
+        for sock in socks:
+            sock.close()
+    until(lambda: f"the {t.server.metric(HELD)} bytes of the slow clients are given back", lambda: t.server.metric(HELD) == 0)

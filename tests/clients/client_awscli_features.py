@@ -9,7 +9,7 @@ import sys
 import urllib.parse
 
 from client_awscli_current import folder
-from counter import Skip, equal, true
+from counter import NotApplicable, equal, true
 from ports import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -227,7 +227,7 @@ def cors(cli):
 @feature("website")  # userguide/HostingWebsiteOnS3Setup
 def website(cli):
     if cli.server.balanced:
-        raise Skip("the gateways of the cluster have no website endpoint")
+        raise NotApplicable("the gateways of the cluster have no website endpoint")
     b = cli.bucket("site")
     cli.aws("s3", "website", f"s3://{b}/", "--index-document", "index.html", "--error-document", "error.html")
     equal(cli.api("get-bucket-website", b), {"IndexDocument": {"Suffix": "index.html"}, "ErrorDocument": {"Key": "error.html"}}, "site")

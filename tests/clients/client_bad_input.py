@@ -4,20 +4,21 @@ import hashlib
 import os
 import resource
 import socket
-import time
 
-from counter import Skip, equal, true
+from counter import NeedsPrivilege, equal, true
 from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
+from waiting import PATIENCE_SECONDS, until
 
 B = "bad-input"
 HELD = "cairn_download_budget_used_bytes"
+TIMEOUTS = "cairn_http_timeouts_total"
 STREAM = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD"
 
 
 class Suite:
     def __init__(self, server, counter):
         self.server, self.counter = server, counter
-        self.s3 = server.s3(timeout=40)
+        self.s3 = server.s3(timeout=PATIENCE_SECONDS)
         self.good = os.urandom(70000)
 
     def refused(self, response, code, status):
@@ -390,7 +391,7 @@ def expect_continue(t):
                          hashlib.sha256(body).hexdigest())
     sock = t.s3.connect()
     sock.sendall(head)
-    sock.settimeout(10)
+    sock.settimeout(PATIENCE_SECONDS)
     interim = sock.recv(1000)
     true(interim.startswith(b"HTTP/1.1 100 "), f"no 100: {interim[:60]!r}")
     sock.sendall(body)
@@ -412,12 +413,12 @@ def idle_connections(t):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = 7000 if t.server.balanced else 10000  # the balancer takes 8,000
     if hard < wanted + 200:
-        raise Skip(f"this machine allows {hard} file descriptors, {wanted + 200} are needed")
+        raise NeedsPrivilege(f"this machine allows {hard} file descriptors, {wanted + 200} are needed")
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     socks = []
     try:
         for _ in range(wanted):
-            socks.append(socket.create_connection(("127.0.0.1", t.server.port), timeout=10))
+            socks.append(socket.create_connection(("127.0.0.1", t.server.port), timeout=PATIENCE_SECONDS))
         alive(t)
     finally:
         for sock in socks:
@@ -433,11 +434,12 @@ def client_that_stops_reading(t):
     before = t.server.memory_bytes()
     socks = []
     for _ in range(8):
-        sock = socket.create_connection(("127.0.0.1", t.server.port), timeout=10)
+        sock = socket.create_connection(("127.0.0.1", t.server.port), timeout=PATIENCE_SECONDS)
         sock.sendall(t.signed_head("GET", f"/{B}/large", {}, EMPTY))
         sock.recv(1000)
         socks.append(sock)
-    time.sleep(3)
+    # While it sends all of it to one more client, a server without a limit would read all of it for these too.
+    equal(len(t.s3.get(B, "large").body), size, "bytes for a client that reads")
     alive(t)
     grown = t.server.memory_bytes() - before
     for sock in socks:
@@ -450,29 +452,23 @@ def clients_that_stop_reading(t):
     """200 of them hold all the memory for downloads; others go on, and each is cut and gives back what it held."""
     body = os.urandom(1 << 20) * 32
     equal(t.s3.request("PUT", f"/{B}/large", body=body, payload="UNSIGNED-PAYLOAD").status, 200, "put")
-    socks = []
+    socks, timeouts = [], t.server.metric(TIMEOUTS)
     try:
         for _ in range(200):
             sock = socket.socket()
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            sock.settimeout(10)
+            sock.settimeout(PATIENCE_SECONDS)
             sock.connect(("127.0.0.1", t.server.port))
             sock.sendall(t.signed_head("GET", f"/{B}/large", {}, EMPTY))
             socks.append(sock)
-        deadline = time.monotonic() + 10
-        while (held := t.server.metric(HELD)) <= 200 << 20:
-            true(time.monotonic() < deadline, f"they hold {held >> 20} MiB: they prove nothing")
-            time.sleep(0.1)
-        s3 = t.server.s3(timeout=60)
+        until("they hold more than 200 MiB", lambda: t.server.metric(HELD) > 200 << 20)
+        s3 = t.server.s3(timeout=PATIENCE_SECONDS)
         for i in range(5):
-            start = time.monotonic()
             true(s3.get(B, "large").body == body, f"get {i} while others do not read")
-            took = time.monotonic() - start
-            true(took < 18, f"get {i} took {took:.1f} s: it waited until the others were cut for their silence, at 20")
-        deadline = time.monotonic() + 60  # 20 s without progress, and nobody presses them any more
-        while t.server.metric(HELD) > 0:
-            true(time.monotonic() < deadline, f"{t.server.metric(HELD) >> 20} MiB stay held by clients that do not read")
-            time.sleep(0.5)
+        # Once nobody needs their memory, the rest is cut after 20 s without progress.
+        until(lambda: f"the {t.server.metric(HELD) >> 20} MiB that they hold are given back", lambda: t.server.metric(HELD) == 0)
+        timeouts = t.server.metric(TIMEOUTS) - timeouts
+        true(timeouts < len(socks), "none had to give way: the gets waited until the others were cut for their silence")
         for sock in socks:
             true(read_until_cut(sock) < len(body), "one that did not read got everything")
     finally:
@@ -499,13 +495,10 @@ def client_that_vanishes(t):
         sock.sendall(head + os.urandom(5 << 20))
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\x01\x00\x00\x00\x00\x00\x00\x00")
         t.s3.close()  # RST
-    time.sleep(1)
+    until("the server has ended their uploads", lambda: t.server.metric("cairn_upload_budget_used_bytes") == 0)
     t.absent()
-    deadline = time.monotonic() + 60
-    used = None
-    while time.monotonic() < deadline:  # what was written of them is taken back
-        used = sum(d["used_bytes"] - d["dead_bytes"] for d in t.server.cli("disk", "list")["disks"])
-        if used < 60 << 20:
-            return
-        time.sleep(1)
-    raise AssertionError(f"{used >> 20} MiB stay in use after 20 clients vanished with 100 MiB")
+
+    def used():
+        return sum(d["used_bytes"] - d["dead_bytes"] for d in t.server.cli("disk", "list")["disks"])
+    until(lambda: f"what 20 clients wrote of 100 MiB is freed; {used() >> 20} MiB are in use", lambda: used() < 60 << 20, pause_seconds=1)
+    t.absent()

@@ -3,7 +3,7 @@ import os
 import re
 import subprocess
 
-from counter import Skip, true
+from counter import NotApplicable, Skip, true
 from process import need
 from server import ROOT
 
@@ -43,7 +43,7 @@ def run(server, counter):
         for verdict, name in lines:
             def judge(verdict=verdict, name=name):
                 if verdict == "SKIP":
-                    raise Skip("the suite's own word")
+                    raise NotApplicable("the driver's own suite leaves it out")
                 detail = text[max(0, text.find(name)):][:600]
                 true(verdict == "PASS", f"{verdict}: {detail}")
             counter.case(f"docker-registry: {name}", judge)

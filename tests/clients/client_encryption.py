@@ -1,10 +1,8 @@
-"""Server-side encryption through real clients, over TLS. Each case looks at what the server has stored, beside what the client says.
-aws-cli, restic and a second rclone come only in a run that names this client."""
+"""Server-side encryption through real clients, over TLS. Each case looks at what the server has stored, beside what the client says."""
 import os
 import random
 import re
 import subprocess
-import sys
 
 import client_boto3_newest
 import client_rclone_current
@@ -146,7 +144,6 @@ def run(server, counter):
         file.write(BIG)
     arn = kms_key(server)
     boto3(server, counter, arn)
-    quick = [("rclone", rclone, False), ("mc", mc), ("Nextcloud's requests, imitated", nextcloud)]
-    slow = [("aws-cli", awscli), ("a current rclone", rclone, True), ("restic", restic)]
-    for name, *call in quick + (slow if "encryption" in sys.argv else []):
+    for name, *call in [("rclone", rclone, False), ("mc", mc), ("Nextcloud's requests, imitated", nextcloud), ("aws-cli", awscli),
+                        ("a current rclone", rclone, True), ("restic", restic)]:
         counter.case(f"encryption: {name}", call[0], server, arn, *call[1:])

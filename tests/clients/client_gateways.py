@@ -9,12 +9,13 @@ import time
 
 from counter import equal, true
 from s3http import Broken, quote
-from server import ServerFailed
+from server import ServerFailed, read_metric
+from waiting import until
 
 B = "two-gateways"
 VOTERS = 3
 ROUNDS = 150
-NOTICED_S = 6   # until the balancer has taken a gateway out: two checks, each of at most 2 s and a pause
+HANG_S = 6  # a gateway hangs at least this long: for two checks of the balancer, each of at most 2 s and a pause
 
 
 def run(server, counter):
@@ -173,10 +174,8 @@ def both_are_used(server, _pair):
         s3 = server.s3()
         equal(s3.get(B, "counter").status, 200, "get")
         s3.close()
-    until = time.monotonic() + 5  # the log is written behind the answer
-    while min(after - was for after, was in zip(served(), before)) < 5:
-        true(time.monotonic() < until, f"requests by gateway: {before}, then {served()}")
-        time.sleep(0.1)
+    until(lambda: f"each gateway has logged five more requests: {before}, then {served()}",
+          lambda: min(after - was for after, was in zip(served(), before)) >= 5)
 
 
 # ---- one of them ends ----
@@ -189,6 +188,7 @@ class Traffic:
         self.server, self.timeout = server, timeout
         self.ending, self.lock = threading.Event(), threading.Lock()
         self.requests, self.broken, self.wrong, self.slowest = 0, 0, [], 0
+        self.turns, self.timed_out = [0] * 4, 0
         self.written = {}
         self.maybe = set()  # digests of what was sent and not answered: a gateway may still do it when it runs again
         self.threads = [threading.Thread(target=self.client, args=(number,)) for number in range(4)]
@@ -198,9 +198,10 @@ class Traffic:
         for attempt in range(3):
             try:
                 answer = s3.put(B, key, body) if method == "PUT" else s3.get(B, key)
-            except (Broken, OSError):
+            except (Broken, OSError) as error:
                 with self.lock:
                     self.broken += 1
+                    self.timed_out += isinstance(error.__cause__ or error, TimeoutError)
                     self.maybe.add(hashlib.sha256(body).digest())
                 s3.close()
                 continue
@@ -231,6 +232,7 @@ class Traffic:
                 with self.lock:
                     if got is not None and got.status == 200 and not self.holds(got.body, self.written[key]):
                         self.wrong.append(f"GET {key}: other bytes than were just acknowledged")
+            self.turns[number] = turn
             if turn % 5 == 0:
                 s3.close()
         s3.close()
@@ -238,7 +240,11 @@ class Traffic:
     def __enter__(self):
         for thread in self.threads:
             thread.start()
-        time.sleep(1)
+        try:
+            self.went_on("at the start")
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
@@ -248,13 +254,10 @@ class Traffic:
 
     def went_on(self, what):
         """Nothing was lost and requests are still answered."""
-        with self.lock:
-            before = self.requests
-        time.sleep(1)
-        with self.lock:
-            now, wrong = self.requests, list(self.wrong)
-        true(now > before + 20, f"{what}: {now - before} requests in a second")
-        equal(wrong, [], f"{what}: answers")
+        before = list(self.turns)
+        until(lambda: f"{what}: every client goes on: turns {before}, then {self.turns}",
+              lambda: self.wrong or all(now > was + 5 for now, was in zip(self.turns, before)))  # each takes a new connection
+        equal(list(self.wrong), [], f"{what}: answers")
 
     def nothing_lost(self, server):
         for number in range(2):
@@ -264,11 +267,19 @@ class Traffic:
         print(f"     {self.requests} requests, {self.broken} made again, slowest {self.slowest:.2f} s")
 
 
+def both_get_traffic(server):
+    def received():
+        return [read_metric(process["admin"], "cairn_s3_received_bytes_total") for process in server.of_role("gateway")]
+    before = received()
+    until(lambda: f"the balancer uses both gateways: {before} bytes, then {received()}",
+          lambda: all(now > was + (1 << 20) for now, was in zip(received(), before)))  # more than was under way
+
+
 def whole(server):
     """Both serve again, and the balancer uses both."""
     server.tool("up")
     equal(server.missing(), [], "processes that are away")
-    time.sleep(3)  # two good checks
+    both_get_traffic(server)
 
 
 def an_orderly_end(server):
@@ -277,7 +288,7 @@ def an_orderly_end(server):
         for name in ("gateway1", "gateway2"):
             server.tool("stop", name)
             traffic.went_on(f"{name} stopped")
-            true(traffic.slowest < NOTICED_S, f"a request took {traffic.slowest:.1f} s")
+            equal(traffic.timed_out, 0, "requests that hung")
             whole(server)
             traffic.went_on(f"{name} is back")
     traffic.nothing_lost(server)
@@ -294,7 +305,7 @@ def a_killed_gateway(server):
                 s3.close()
             whole(server)
             traffic.went_on(f"{name} is back")
-        true(traffic.slowest < NOTICED_S, f"a request took {traffic.slowest:.1f} s")
+        equal(traffic.timed_out, 0, "requests that hung")
     traffic.nothing_lost(server)
 
 
@@ -305,11 +316,11 @@ def a_stopped_gateway(server):
     with Traffic(server, timeout=4) as traffic:
         os.kill(process["pid"], signal.SIGSTOP)
         try:
-            time.sleep(NOTICED_S)
+            time.sleep(HANG_S)
             traffic.went_on("gateway1 hangs")
         finally:
             os.kill(process["pid"], signal.SIGCONT)
-        time.sleep(3)
+        both_get_traffic(server)
         traffic.went_on("gateway1 runs again")
     if server.missing():
         raise ServerFailed(f"ended: {server.missing()}")

@@ -7,11 +7,10 @@ import os
 import socket
 import threading
 
-from counter import Skip, true
+from counter import NeedsPrivilege, true
 from process import need, run as execute
 
 SERVER_ARGS = ["--any-region"]
-HOST = "127.0.0.77"
 
 
 def pump(source, target):
@@ -26,14 +25,14 @@ def pump(source, target):
         pass
 
 
-def forward(port):
-    """Port 80 of HOST to the server; the listener, for its end."""
+def forward(host, port):
+    """Port 80 of the host to the server; the listener, for its end."""
     listener = socket.socket()
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     try:
-        listener.bind((HOST, 80))
-    except OSError as error:
-        raise Skip(f"port 80 of {HOST} cannot be had ({error.strerror}), and git-annex signs for no other") from error
+        listener.bind((host, 80))
+    except PermissionError as error:
+        raise NeedsPrivilege("this user may not listen on port 80, and git-annex signs for no other") from error
     listener.listen(50)
 
     def serve():
@@ -57,15 +56,15 @@ def run(server, counter):
     env = dict(server.client_environment(), GIT_AUTHOR_NAME="t", GIT_AUTHOR_EMAIL="t@t", GIT_COMMITTER_NAME="t",
                GIT_COMMITTER_EMAIL="t@t", LANG="C.UTF-8")
 
-    listeners = []
-    if not counter.case("git-annex: reachable on port 80", lambda: listeners.append(forward(server.port))):
+    host, listeners = f"127.77.{server.port >> 8}.{server.port & 255}", []  # no other run has this port, and so this address
+    if not counter.case("git-annex: reachable on port 80", lambda: listeners.append(forward(host, server.port))):
         return
 
     def make():
         execute(["git", "init", "-q", repo], env)
         execute(["git", "annex", "init", "test"], env, cwd=repo)
         execute(["git", "config", "annex.security.allowed-ip-addresses", "all"], env, cwd=repo)
-        execute(["git", "annex", "initremote", "cairn", "type=S3", f"host={HOST}", "port=80",
+        execute(["git", "annex", "initremote", "cairn", "type=S3", f"host={host}", "port=80",
                  "protocol=http", "requeststyle=path", "signature=v4", "datacenter=US", "bucket=annex-b",
                  "encryption=none", "partsize=6MiB", "autoenable=false"], env, cwd=repo)
 

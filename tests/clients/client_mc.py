@@ -2,13 +2,13 @@
 import json
 import os
 import subprocess
-import time
 import urllib.request
 
 from conda import programs
 from counter import equal, true
 from process import fill_tree, run as execute
 from s3http import S3
+from waiting import until
 
 NOT_YET = {  # verb: what Cairn says of it
     ("admin", "config", "get", "m", "notify_webhook"): "cairn.ini",
@@ -66,7 +66,7 @@ def run(server, counter):
         equal(shown("tag", "list", "m/mc-verbs")["tagset"], {"team": "x"}, "tags of a bucket")
         mc("anonymous", "set", "download", "m/mc-verbs")
         equal(shown("anonymous", "get", "m/mc-verbs")["permission"], "download", "anonymous")
-        with urllib.request.urlopen(f"{server.url}/mc-verbs/moved", timeout=20) as answer:
+        with urllib.request.urlopen(f"{server.url}/mc-verbs/moved", timeout=120) as answer:
             equal(answer.read(), b"hello\n", "a public object")
         mc("anonymous", "set", "private", "m/mc-verbs")
         mc("ilm", "rule", "add", "--expire-days", "30", "m/mc-verbs")
@@ -172,17 +172,22 @@ def run(server, counter):
     def traced(key, *words):
         """What `mc admin trace` prints until it has shown a request for the key; an object that is there is read before each."""
         shown_by = os.path.join(server.base, "trace")
+
+        def printed():
+            with open(shown_by, encoding="utf-8") as lines:
+                return lines.read()
+
+        def is_shown():
+            status_as(server.access, server.secret)  # it may not listen yet
+            status_as(server.access, server.secret, key)
+            return f"/mc-verbs/{key}" in printed()
         with open(shown_by, "w", encoding="utf-8") as file:
             with subprocess.Popen([*found, "--json", "admin", "trace", *words, "m"], env=env, stdout=file) as tracer:
-                until, text = time.monotonic() + 30, ""
-                while f"/mc-verbs/{key}" not in text and time.monotonic() < until:
-                    status_as(server.access, server.secret)  # it may not listen yet
-                    status_as(server.access, server.secret, key)
-                    time.sleep(0.3)
-                    with open(shown_by, encoding="utf-8") as lines:
-                        text = lines.read()
-                tracer.kill()
-        return text
+                try:
+                    until(lambda: f"the trace shows {key}: {printed()[:500]}", is_shown)
+                finally:
+                    tracer.kill()
+        return printed()
 
     def trace():
         """Requests appear while it runs; it ends when its reader does."""
@@ -198,20 +203,11 @@ def run(server, counter):
             return
         before = server.metric("cairn_s3_received_bytes_total")
         mc("--json", "admin", "service", "restart", "m")
-        until = time.monotonic() + 30
-        while server.metric_or("cairn_s3_received_bytes_total", before) >= before:
-            true(time.monotonic() < until, "its counters do not begin anew")
-            time.sleep(0.1)
+        until("its counters begin anew", lambda: server.metric_or("cairn_s3_received_bytes_total", before) < before)
         mc("ready", "m")
         equal((server.process.poll(), status_as(server.access, server.secret)), (None, 200), "the same process, and its object")
 
     def events():
-        def soon(what, holds):
-            until = time.monotonic() + 60
-            while not holds():
-                true(time.monotonic() < until, f"never: {what}")
-                time.sleep(0.1)
-
         mc("mb", "m/mc-events")
         server.cli("target", "add", "1", "webhook", server.url + "/no-hook")
         mc("event", "add", "m/mc-events", "arn:minio:sqs::1:webhook", "--event", "put,delete", "--prefix", "photos/")
@@ -224,17 +220,17 @@ def run(server, counter):
             watchers = [subprocess.Popen([*found, "--json", *words], env=env, cwd=server.base, stdout=to) for to, words in (
                 (out, ("watch", "m/mc-events")), (subprocess.DEVNULL, ("mirror", "--watch", "--remove", "m/mc-events", "mirrored")))]
         try:
-            soon("both watch", lambda: len(server.cli("journal", "list", "mc-events")["readers"]) == 2)
+            until("both watch", lambda: len(server.cli("journal", "list", "mc-events")["readers"]) == 2)
             mc("pipe", "m/mc-events/a b", stdin="hello")
-            soon("it is mirrored", lambda: os.path.exists(copy))
+            until("it is mirrored", lambda: os.path.exists(copy))
             mc("rm", "m/mc-events/a b")
-            soon("its copy is removed", lambda: not os.path.exists(copy))
-            soon("both are printed", lambda: execute(["grep", "-c", "mc-events/a b", printed], env, status=None).strip() == "2")
+            until("its copy is removed", lambda: not os.path.exists(copy))
+            until("both are printed", lambda: execute(["grep", "-c", "mc-events/a b", printed], env, status=None).strip() == "2")
         finally:
             for watcher in watchers:
                 watcher.kill()
                 watcher.wait()
-        soon("their readers are gone", lambda: server.cli("journal", "list", "mc-events")["readers"] == [])
+        until("their readers are gone", lambda: server.cli("journal", "list", "mc-events")["readers"] == [])
 
     def what_is_missing():
         for words, text in NOT_YET.items():

@@ -5,7 +5,7 @@ import re
 import subprocess
 import tempfile
 
-from counter import Skip, true
+from counter import NotApplicable, Skip, true
 from process import need
 from server import ROOT
 
@@ -64,7 +64,7 @@ def run(server, counter):
             story = f"{name}: " + " ".join(str(entry[k]) for k in ("message", "error", "alert") if k in entry)
             for pattern, reason in DIFFERENT.items():
                 if re.match(pattern, story):
-                    raise Skip(reason)
+                    raise NotApplicable(reason)
             raise AssertionError(story[:400])
         counter.case(f"minio-go: {name}", judge)
     counter.case("minio-go: comes to its end", lambda: true(seen > 10, (done.stdout + done.stderr)[-1500:]))

@@ -1,14 +1,13 @@
 """OpenTofu with its state on S3 and the lock beside it (use_lockfile): of two at once, one gets it. Building the program takes many
-minutes, so only a run that names this client does that; later ones find it built."""
+minutes; later runs find it built."""
 import json
 import os
 import subprocess
-import sys
-import time
 
-from counter import Skip, equal, true
+from counter import equal, true
 from gomod import build, program
 from process import run as execute
+from waiting import until
 
 NAME, VERSION, PACKAGE = "tofu", "v1.11.0", "github.com/opentofu/opentofu/cmd/tofu"
 REPLACE = ["github.com/hashicorp/hcl/v2 v2.20.1 => github.com/opentofu/hcl/v2 v2.20.2-0.20251021132045-587d123c2828"]  # as its go.mod
@@ -40,8 +39,6 @@ output "who" {
 
 
 def fetch():
-    if "opentofu" not in sys.argv and not os.path.exists(program(NAME, VERSION)):
-        raise Skip("it is not built yet: `run_clients.py opentofu` does that, and takes minutes")
     build(NAME, PACKAGE, VERSION, REPLACE)
 
 
@@ -76,8 +73,7 @@ def run(server, counter):
     def one_gets_it():
         first = apply(folders[0], "first", f"touch {ready}; while [ ! -e {go} ]; do sleep 0.1; done")
         try:
-            while not os.path.exists(ready) and first.poll() is None:
-                time.sleep(0.1)
+            until("the first one works or has ended", lambda: os.path.exists(ready) or first.poll() is not None)
             equal(s3.list_all("tofu"), ["network/terraform.tfstate.tflock"], "objects while it works")
             true("Error acquiring the state lock" in end(apply(folders[1], "second"), 1), "another reason")
         finally:

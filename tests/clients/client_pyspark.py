@@ -1,9 +1,7 @@
 """Spark, and so Parquet's own Java library, reads inventories."""
 import os
-import sys
 
-from conda import CACHE, programs
-from counter import Skip
+from conda import programs
 from inventory_readers import read_back
 from process import need
 
@@ -11,8 +9,6 @@ TYPES = {"text": "string", "truth": "boolean", "count": "bigint", "time": "times
 
 
 def fetch():
-    if "pyspark" not in sys.argv and not os.path.isdir(os.path.join(CACHE, "conda-pyspark")):
-        raise Skip("it is not here yet: `run_clients.py pyspark` fetches it, 600 MB")
     need("java")
     return programs("pyspark")
 

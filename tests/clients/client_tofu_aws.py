@@ -1,11 +1,10 @@
 """OpenTofu with the AWS provider: a bucket with each companion that has a resource. A second plan finds no difference, and all is taken
-away again. Both programs come from conda-forge, 350 MB, so only a run that names this client fetches them; later ones find them there."""
+away again. Both programs come from conda-forge (350 MB)."""
 import glob
 import os
-import sys
 
-from conda import CACHE, programs
-from counter import Skip, equal, true
+from conda import programs
+from counter import equal, true
 from process import run as execute
 
 B = "tofu-aws"
@@ -147,9 +146,7 @@ resource "aws_s3_object" "page" {
 """
 
 
-def fetch(client="tofu_aws"):
-    if client not in sys.argv and not os.path.isdir(os.path.join(CACHE, "conda-" + PROVIDER)):
-        raise Skip(f"it is not here yet: `run_clients.py {client}` fetches it, 350 MB")
+def fetch():
     plugins = os.path.join(os.path.dirname(programs(PROVIDER)), "plugins", "**", PROVIDER + "*")
     return os.path.join(programs("opentofu"), "tofu"), os.path.dirname(glob.glob(plugins, recursive=True)[0])
 

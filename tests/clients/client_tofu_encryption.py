@@ -48,7 +48,7 @@ resource "aws_s3_object" "o" {
 
 def run(server, counter):
     found = []
-    if not counter.case("tofu_encryption: fetched", lambda: found.extend(fetch("tofu_encryption"))):
+    if not counter.case("tofu_encryption: fetched", lambda: found.extend(fetch())):
         return
     (program, provider), arn, rc = found, kms_key(server), os.path.join(server.base, "rc")
     env = dict(server.client_environment(), CHECKPOINT_DISABLE="1", TF_CLI_CONFIG_FILE=rc)
