@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(
 
 from links import DROP, both_ways  # noqa: E402
 from ports import cluster_ports  # noqa: E402
+from waiting import PATIENCE_SECONDS, until  # noqa: E402
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
@@ -76,14 +77,19 @@ class ChaosCluster(local_cluster.Cluster):
         """May strace hold on to a process that it did not start?"""
         if shutil.which("strace") is None:
             return False
-        with subprocess.Popen(["sleep", "20"]) as other:
+        with subprocess.Popen(["sleep", "infinity"]) as other:
             tracer = subprocess.Popen(["strace", "-qq", "-o", "/dev/null", "-p", str(other.pid)], stderr=subprocess.DEVNULL)
-            time.sleep(0.3)
-            can = tracer.poll() is None
-            tracer.terminate()
-            tracer.wait()
-            other.kill()
-        return can
+
+            def is_traced():
+                with open(f"/proc/{other.pid}/status", encoding="ascii") as status:
+                    return "TracerPid:\t0\n" not in status.read()
+            try:
+                until("strace has attached or ended", lambda: is_traced() or tracer.poll() is not None)
+                return tracer.poll() is None
+            finally:
+                tracer.terminate()
+                tracer.wait()
+                other.kill()
 
     def clock_library(self):
         """Builds it. False: there is no compiler."""
@@ -202,15 +208,19 @@ class ChaosCluster(local_cluster.Cluster):
         self.meant[name] = False
         self.signal(process, signal.SIGTERM)
         self.wait_gone(process)
-        until = time.monotonic() + 30
-        while True:  # it is refused while the node was heard of lately
+        refusals = []
+
+        def is_removed():  # it is refused while the node was heard of lately
             try:
                 self.cli("node", "remove", name, "--json")
-                break
-            except local_cluster.Failed:
-                if time.monotonic() > until:
-                    raise
-                time.sleep(0.5)
+            except local_cluster.Failed as refusal:
+                refusals.append(refusal)
+                return False
+            return True
+        try:
+            until(f"{name} is removed", is_removed, seconds=30, pause_seconds=0.5)
+        except AssertionError:
+            raise refusals[-1] from None  # the nemesis tries again later
         self.state["processes"].remove(process)
         self.save()
 
@@ -269,14 +279,16 @@ class ChaosCluster(local_cluster.Cluster):
 
     def await_status(self, wanted, seconds):
         """(reached, the last status)"""
-        until = time.monotonic() + seconds
-        while True:
+        status = None
+
+        def is_reached():
+            nonlocal status
             status = self.status()
-            if status is not None and wanted(status):
-                return True, status
-            if time.monotonic() > until:
-                return False, status
-            time.sleep(0.5)
+            return status is not None and wanted(status)
+        try:
+            return until("the status is as wanted", is_reached, seconds, pause_seconds=0.5), status
+        except AssertionError:
+            return False, status
 
     def close(self):
         self.links.heal()
@@ -285,10 +297,10 @@ class ChaosCluster(local_cluster.Cluster):
         for process in self.state["processes"]:
             self.resume(process["name"])
             self.signal(process, signal.SIGTERM)
-        until = time.monotonic() + 45
+        deadline = time.monotonic() + PATIENCE_SECONDS
         late = []
         for process in self.state["processes"]:
-            while self.alive(process) and time.monotonic() < until:
+            while self.alive(process) and time.monotonic() < deadline:
                 time.sleep(0.05)
                 self.reap(process)
             if self.alive(process):

@@ -155,7 +155,7 @@ class _Search:
                     work.append((state, placed, used))
         while work:
             self.steps += 1
-            if self.steps % 256 == 0 and time.monotonic() > self.deadline:
+            if self.steps % 256 == 0 and time.process_time() > self.deadline:
                 raise TimeoutError
             for state, placed, used in self._next(*work.pop()):
                 if placed & bit:
@@ -168,14 +168,14 @@ class _Search:
 
 
 def check(history, model=register, initial=ABSENT, seconds=10.0):
-    """The verdict on one key's history."""
+    """The verdict on one key's history. All limits here are seconds of processor time, so that other load changes no verdict."""
     history = simplified(history) if model is register else history
     events = []
     for number, each in enumerate(history):
         events.append((each.call, 0, number))  # a call and a return at one instant count as concurrent: the call goes first
         if each.back is not None:
             events.append((each.back, 1, number))
-    search = _Search(history, model, initial, time.monotonic() + seconds)
+    search = _Search(history, model, initial, time.process_time() + seconds)
     try:
         for _, kind, number in sorted(events):
             if kind == 1:
@@ -216,10 +216,10 @@ def _may_go(each, history):
 
 def minimal(history, model=register, initial=ABSENT, seconds=20.0):
     """A violation's history, shortened as far as time allows; it still violates, and so does whatever holds it."""
-    deadline = time.monotonic() + seconds
+    deadline = time.process_time() + seconds
 
     def violates(some):
-        left = deadline - time.monotonic()
+        left = deadline - time.process_time()
         return left > 0 and check(some, model, initial, min(left, 2.0)) == VIOLATION
 
     backs = sorted(each.back for each in history if each.back is not None)
@@ -233,8 +233,8 @@ def minimal(history, model=register, initial=ABSENT, seconds=20.0):
     cut = _cut(history, backs[low]) if backs else history
     history = cut if violates(cut) else history
     size, position = max(1, len(history) // 2), 0
-    while size >= 1 and time.monotonic() < deadline:
-        while position < len(history) and time.monotonic() < deadline:
+    while size >= 1 and time.process_time() < deadline:
+        while position < len(history) and time.process_time() < deadline:
             gone = [each for each in history[position:position + size] if _may_go(each, history)]
             fewer = [each for each in history if each not in gone] if gone else None
             if fewer is not None and violates(fewer):
@@ -266,7 +266,7 @@ def check_set(adds, deletes, listings, seconds=10.0):
     adds, deletes: {key: (call, back or None)}; listings: [(call, back, set of keys)]. Each key is a register of its own that
     every listing reads."""
     findings = []
-    deadline = time.monotonic() + seconds
+    deadline = time.process_time() + seconds
     listings = sorted(listings, key=lambda one: one[0])
     strangers = set().union(*(keys for _, _, keys in listings)) - set(adds) if listings else set()
     for key in sorted(strangers):
@@ -278,7 +278,7 @@ def check_set(adds, deletes, listings, seconds=10.0):
             history.append(op(*deletes[key], "delete", None, None, "delete"))
         history += [op(begin, end, "get", None, "there" if key in keys else ABSENT, "listing")
                     for begin, end, keys in _telling(listings, key, history)]
-        verdict = check(history, seconds=max(0.1, deadline - time.monotonic()))
+        verdict = check(history, seconds=max(0.1, deadline - time.process_time()))
         if verdict != OK:
             findings.append((verdict, key, history))
     return findings

@@ -15,7 +15,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(os.path.dirname(HERE), "clients", "lib")]
 
-from counter import Counter, equal, true  # noqa: E402
+from counter import Counter, choose, equal, true  # noqa: E402
 import history  # noqa: E402
 import linear  # noqa: E402
 from linear import ABSENT, OK, UNKNOWN_VERDICT, VIOLATION, op  # noqa: E402
@@ -251,9 +251,9 @@ def a_search_that_takes_too_long_is_unknown():
     for i in range(1, 24):
         history += [get(100 + 4 * i, 101 + 4 * i, i % 24), get(102 + 4 * i, 103 + 4 * i, 23 - i)]
     history.append(get(900, 901, "x"))
-    start = time.monotonic()
+    start = time.process_time()
     equal(linear.check(history, seconds=0.5), UNKNOWN_VERDICT, "verdict")
-    true(time.monotonic() - start < 5, "it gives up in time")
+    true(time.process_time() - start < 5, "it gives up in time")
 
 
 def a_violation_is_shortened():
@@ -308,7 +308,7 @@ CASES = [files_of_workers, answers_without_a_majority, registers, deletes, unkno
 
 if __name__ == "__main__":
     counter = Counter("linear")
-    for case in CASES:
-        if len(sys.argv) < 2 or case.__name__ in sys.argv[1:]:
-            counter.case(case.__name__.replace("_", " "), case)
+    cases = {case.__name__: case for case in CASES}
+    for name in choose(list(cases), sys.argv[1:]):
+        counter.case(name, cases[name])
     counter.finish()

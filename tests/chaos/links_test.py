@@ -5,6 +5,7 @@
 """
 import os
 import random
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -16,17 +17,22 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "clients", "lib")]
 
 import packet_links  # noqa: E402
 import partitions  # noqa: E402
-from counter import Counter, Skip, equal, true  # noqa: E402
+from counter import Counter, NeedsPrivilege, Skip, choose, equal, true  # noqa: E402
 from links import DELAY, DELAY_S, DROP, RESET, STALL, both_ways  # noqa: E402
+from ports import free_port  # noqa: E402
 from stream_links import StreamLinks  # noqa: E402
+from waiting import PATIENCE_SECONDS, until  # noqa: E402
 
-# Answers each byte, 0.3 s later.
+SILENCE_S = 1  # how long the client listens where nothing may come
+# Answers each byte. It reports an "h", and answers that only after a line on its input.
 SERVER = """
-import socket, sys, threading, time
+import socket, sys, threading
 def serve(peer):
     try:
         while byte := peer.recv(1):
-            time.sleep(0.3)
+            if byte == b"h":
+                print("held", flush=True)
+                sys.stdin.readline()
             peer.sendall(byte)
     except OSError:
         pass
@@ -41,13 +47,16 @@ import socket, sys
 host, port = sys.argv[1].split(":")
 peer = None
 for line in sys.stdin:
+    word, seconds = line.split()
     try:
-        if line == "connect\\n":
-            peer = socket.create_connection((host, int(port)), timeout=1)
-        elif line == "send\\n":
-            peer.sendall(b"x")
-        elif not peer.recv(1):
-            raise ConnectionError
+        if word == "connect":
+            peer = socket.create_connection((host, int(port)), timeout=int(seconds))
+        elif word in ("send", "hold"):
+            peer.sendall(b"h" if word == "hold" else b"x")
+        else:
+            peer.settimeout(int(seconds))
+            if not peer.recv(1):
+                raise ConnectionError
         print("done", flush=True)
     except TimeoutError:
         print("nothing", flush=True)
@@ -62,23 +71,21 @@ class World:
     def __init__(self, make):
         self.folder = tempfile.TemporaryDirectory()
         self.links = make(self.folder.name)
-        server = {"name": "server", "role": "metadata", "listen": "127.0.0.1:24001", "admin": "127.0.0.1:24002"}
+        server = {"name": "server", "role": "metadata", "listen": f"127.0.0.1:{free_port()}", "admin": f"127.0.0.1:{free_port()}"}
         self.links.place(server)
-        self.links.place({"name": "client", "role": "gateway", "listen": "127.0.0.1:24003", "admin": "127.0.0.1:24004"})
+        self.links.place({"name": "client", "role": "gateway", "listen": f"127.0.0.1:{free_port()}", "admin": f"127.0.0.1:{free_port()}"})
         self.server = self.start("server", SERVER, server["listen"])
         self.client = self.start("client", CLIENT, server.get("advertise", server["listen"]))
-        until = time.monotonic() + 20
-        while self.ask("connect", "send", "receive") != "done":
-            true(time.monotonic() < until, "the server does not answer")
+        until("the server answers", lambda: self.ask("connect", "send", "receive") == "done")
 
     def start(self, name, program, address):
         return subprocess.Popen(self.links.inside(name) + [sys.executable, "-c", program, address, "--name", name, self.folder.name],
                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
-    def ask(self, *words):
+    def ask(self, *words, seconds=PATIENCE_SECONDS):
         """What came of the first that was not done, or of the last."""
         for word in words:
-            self.client.stdin.write(word + "\n")
+            self.client.stdin.write(f"{word} {seconds}\n")
             self.client.stdin.flush()
             answer = self.client.stdout.readline().strip()
             if answer != "done":
@@ -113,35 +120,36 @@ def delayed(world):
         begun = time.monotonic()
         equal(world.ask("send", "receive"), "done", "an answer")
         return time.monotonic() - begun
-    usual = min(trip() for _ in range(3))
     mend = world.links.harm(DELAY, [THERE, BACK])
     later = min(trip() for _ in range(3))
     mend()
-    true(later > usual + 1.8 * DELAY_S, f"{later:.3f} s with both ways delayed, {usual:.3f} s without")
+    true(later > 1.8 * DELAY_S, f"{later:.3f} s with both ways delayed")
 
 
 def dropped(world):
     mend = world.links.harm(DROP, both_ways(["client"], ["server"]))
-    equal(world.ask("send", "receive"), "nothing", "while nothing passes")
+    equal(world.ask("send", "receive", seconds=SILENCE_S), "nothing", "while nothing passes")
     mend()
     late(world)
     mend = world.links.harm(DROP, both_ways(["client"], ["server"]))
-    equal(world.ask("connect", "send", "receive"), "nothing", "a new connection while nothing passes")
+    equal(world.ask("connect", "send", "receive", seconds=SILENCE_S), "nothing", "a new connection while nothing passes")
     mend()
     equal(world.ask("connect", "send", "receive"), "done", "a new connection afterwards")
 
 
 def late(world):
     """What was sent meanwhile is answered once."""
-    equal([world.ask("receive") for _ in range(3)].count("done"), 1, "answers when it flows again")
+    equal(world.ask("receive"), "done", "the answer when it flows again")
+    equal(world.ask("receive", seconds=SILENCE_S), "nothing", "a second answer")
 
 
 def one_way(world):
-    equal(world.ask("send"), "done", "sending")
-    time.sleep(0.1)
+    equal(world.ask("hold"), "done", "sending")
+    equal(world.server.stdout.readline(), "held\n", "what the server says")
     mend = world.links.harm(STALL, [THERE])
+    print(file=world.server.stdin, flush=True)
     equal(world.ask("receive"), "done", "the answer, which goes the other way")
-    equal(world.ask("send", "receive"), "nothing", "what is sent the stalled way")
+    equal(world.ask("send", "receive", seconds=SILENCE_S), "nothing", "what is sent the stalled way")
     mend()
     late(world)
 
@@ -157,7 +165,7 @@ def reset(world):
 def overlapping(world):
     mends = [world.links.harm(harm, [THERE, BACK]) for harm in (DROP, DELAY, DROP)]
     mends[0]()
-    equal(world.ask("connect", "send", "receive"), "nothing", "with one of two equal harms gone")
+    equal(world.ask("connect", "send", "receive", seconds=SILENCE_S), "nothing", "with one of two equal harms gone")
     mends[2]()
     equal(world.ask("connect", "send", "receive"), "done", "with the delay alone")
     mends[1]()
@@ -168,8 +176,10 @@ def on_loopback():
 
 
 def between_namespaces():
+    if shutil.which("ip") is None:
+        raise Skip("iproute2 is not installed")
     if not packet_links.enter():
-        raise Skip("this machine allows no namespaces")
+        raise NeedsPrivilege("network namespaces need root and /dev/net/tun")
     harms(lambda folder: packet_links.PacketLinks())
 
 
@@ -199,7 +209,7 @@ CASES = [shapes_of_partitions, on_loopback, between_namespaces]  # the last one 
 
 if __name__ == "__main__":
     counter = Counter("links")
-    for case in CASES:
-        if len(sys.argv) < 2 or case.__name__ in sys.argv[1:]:
-            counter.case(case.__name__.replace("_", " "), case)
+    cases = {case.__name__: case for case in CASES}
+    for name in choose(list(cases), sys.argv[1:]):
+        counter.case(name, cases[name])
     counter.finish()

@@ -20,7 +20,6 @@ import secrets
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 
 sys.dont_write_bytecode = True
@@ -33,10 +32,12 @@ import linear  # noqa: E402
 import nemesis  # noqa: E402
 import packet_links  # noqa: E402
 import schedule  # noqa: E402
+import scratch  # noqa: E402
 import stream_links  # noqa: E402
 from chaos_cluster import ChaosCluster  # noqa: E402
-from counter import Counter, Skip, true  # noqa: E402
+from counter import Counter, NeedsPrivilege, Skip, true  # noqa: E402
 from s3http import S3, Broken  # noqa: E402
+from waiting import PATIENCE_SECONDS, until  # noqa: E402
 from workload import BUCKET, NO_ANSWER, Odd, Worker, run_worker  # noqa: E402
 
 NODES, DISKS, GATEWAYS, BUDGET = 6, 2, 2, 2  # 4+2
@@ -65,7 +66,7 @@ def arguments():
 class Run:
     def __init__(self, options):
         self.options = options
-        self.folder = tempfile.mkdtemp(prefix="cairn-chaos-")
+        self.folder = scratch.make("cairn-chaos-")
         self.cluster = self.nemesis = self.shown = None
         self.missing = {}   # kind of fault: why this machine has none
         self.findings, self.operations, self.unknown, self.late = [], 0, 0, []
@@ -92,6 +93,7 @@ class Run:
         if not self.cluster.can_fail_calls():
             self.missing["fail-calls"] = "strace may not trace"
         if not self.cluster.clock_library():
+            true(shutil.which("cc") is None, "clock_shift.c does not compile")
             self.missing["skew-node"] = self.missing["skew-voter"] = "no C compiler"
         self.shown = self.cluster.up(lambda name: None)
         self.cluster.all_started()
@@ -99,15 +101,15 @@ class Run:
         made = self.client(0).make_bucket(BUCKET)
         true(made.status == 200, f"make bucket: {made}")
 
-    def client(self, number, timeout=30):
+    def client(self, number, timeout=PATIENCE_SECONDS):
         return S3(*self.gateways[number], self.shown["access_key"], self.shown["secret_key"], timeout=timeout)
 
     def serves(self, seconds):
         """Does every gateway write and read within this time?"""
-        until, waiting = time.monotonic() + seconds, list(range(GATEWAYS))
-        while waiting and time.monotonic() < until:
+        deadline, waiting = time.monotonic() + seconds, list(range(GATEWAYS))
+        while waiting and time.monotonic() < deadline:
             try:
-                client = self.client(waiting[0], timeout=max(1.0, until - time.monotonic()))
+                client = self.client(waiting[0], timeout=max(1.0, deadline - time.monotonic()))
                 if client.put(BUCKET, "probe", PROBE).status == 200 and client.get(BUCKET, "probe").body == PROBE:
                     waiting.pop(0)
                     continue
@@ -142,6 +144,7 @@ class Run:
             time.sleep(max(0.0, start + later + options.seconds - time.monotonic()))
             self.cluster.heal()
             time.sleep(CALM_S)
+            until("the workers have done enough to judge", lambda: self.recorded() > options.seconds)
             self.watch()
         finally:
             self.cluster.heal()  # once more: an error may have left a process stopped
@@ -152,6 +155,14 @@ class Run:
                     self.late.append(number)
                     worker.kill()
         true(not self.late, f"workers {self.late} did not end in order: their histories have no end")
+
+    def recorded(self):
+        """Lines that the workers have written so far."""
+        count = 0
+        for path in filter(os.path.exists, self.files):
+            with open(path, "rb") as file:
+                count += file.read().count(b"\n")
+        return count
 
     def whole_again(self):
         """Every stripe at full strength."""
@@ -164,19 +175,22 @@ class Run:
         true(reached, f"not whole {bound} s after healing: {self.nemesis.brief(status)}")
 
     def machine_has_all(self):
+        absent = [program for program in ("cc", "ip", "strace") if shutil.which(program) is None]
+        if self.missing and absent:
+            raise Skip(f"not installed: {', '.join(absent)}")
         if self.missing:
-            raise Skip("; ".join(f"no {kind}: {why}" for kind, why in self.missing.items()))
+            raise NeedsPrivilege("; ".join(f"no {kind}: {why}" for kind, why in self.missing.items()))
 
     def fsck_is_clean(self):
         """What was being moved or freed is a finding for some minutes."""
-        begun = time.monotonic()
-        while True:
+        begun, found = time.monotonic(), None
+
+        def is_clean():
+            nonlocal found
             found = self.cluster.cli_any("fsck", "--json")
-            if found is not None and found["clean"]:
-                self.say(f"fsck is clean after {time.monotonic() - begun:.1f} s")
-                return
-            true(time.monotonic() < begun + WHOLE_S, f"fsck, {WHOLE_S} s after healing: {json.dumps(found)[:3000]}")
-            time.sleep(2)
+            return found is not None and found["clean"]
+        until(lambda: f"fsck is clean after healing: {json.dumps(found)[:3000]}", is_clean, WHOLE_S, pause_seconds=2)
+        self.say(f"fsck is clean after {time.monotonic() - begun:.1f} s")
 
     def read_all(self):
         """Every key that was ever named, through every gateway; the reads are part of the histories."""
@@ -204,8 +218,8 @@ class Run:
                 self.final_read(clients, (number + self.options.seed + 1) % GATEWAYS, key, keys[key])
 
     def final_read(self, clients, number, key, operations):
-        until, answer = time.monotonic() + 60, None
-        while time.monotonic() < until:
+        deadline, answer = time.monotonic() + PATIENCE_SECONDS, None
+        while time.monotonic() < deadline:
             call = time.monotonic_ns()
             try:
                 answer = clients[number].get(BUCKET, key)
@@ -219,10 +233,10 @@ class Run:
                 self.violation(key, f"the read at the end: {odd}")
                 return
             time.sleep(0.5)
-        self.violation(key, f"not readable through gateway {number + 1} for 60 s after healing: {answer}")
+        self.violation(key, f"not readable through gateway {number + 1} for {PATIENCE_SECONDS} s after healing: {answer}")
 
     def in_order(self):
-        severed = [(f"g{name[len('gateway'):]}", begun, until) for name, begun, until in self.nemesis.severed]
+        severed = [(f"g{name[len('gateway'):]}", begun, end) for name, begun, end in self.nemesis.severed]
         found = self.odd + history.check(self.keys, self.listings, KEY_S) + history.answered_alone(self.keys, severed, LEASE_NS)
         self.findings += found
         answered, self.unknown = history.outcomes(self.keys)
@@ -299,7 +313,7 @@ def main():
         run.say(f"kept {run.folder}: faults, worker*.jsonl, c/*/log. Again: {again}")
     run.log.close()
     if not counter.failed and not options.keep:
-        shutil.rmtree(run.folder, ignore_errors=True)
+        scratch.remove(run.folder)
     counter.finish()
 
 
