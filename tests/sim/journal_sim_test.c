@@ -312,7 +312,11 @@ static void run(uint64_t seed)
 static void every_event_comes_and_in_order(void **state)
 {
     const char *one = getenv("JOURNAL_SEED");
+    const char *count = getenv("JOURNAL_SEEDS");
     unsigned seeds = asserts_slow ? SEEDS / 20 : SEEDS;
+    if (count != NULL) {
+        seeds = (unsigned)strtoul(count, NULL, 10);
+    }
     (void)state;
     for (uint64_t seed = 1; seed <= (one != NULL ? 1 : seeds); seed++) {
         run(one != NULL ? strtoull(one, NULL, 10) : seed);
