@@ -51,6 +51,7 @@ const struct job_kind *job_kind_of(enum job_kind_number number);
 struct job_metrics { /* of one process, since its start */
     _Atomic uint64_t seen[JOB_KIND_END], bytes[JOB_KIND_END], results[JOB_KIND_END][ROW_RESULT_COUNT];
     _Atomic uint64_t lifecycle_removed;
+    _Atomic uint64_t checks; /* of the list of jobs for work */
     _Atomic unsigned runs;
 };
 

@@ -28,7 +28,7 @@ struct job_planner {
     void *stop_data;
     struct rule_clock clock;
     uint64_t wall_ms; /* at the beginning of the round */
-    _Atomic uint64_t day_waits_ms;
+    _Atomic uint64_t day_waits_ms, rounds;
     struct job_round round;
     unsigned plan_at;
     void *states[PLAN_COUNT];
@@ -69,6 +69,9 @@ static void rest(struct job_planner *planner)
 
 static void plan_begin(struct job_planner *planner)
 {
+    if (planner->plan_at == PLAN_COUNT) {
+        (void)atomic_fetch_add(&planner->rounds, 1);
+    }
     if (planner->plan_at == PLAN_COUNT || level_of(planner) < META_JOB_STEP_LEVEL) {
         rest(planner);
         return;
@@ -276,4 +279,9 @@ void job_planner_stop(struct job_planner *planner, void (*done)(void *data), voi
 uint64_t job_planner_day_waits_ms(const struct job_planner *planner)
 {
     return atomic_load(&planner->day_waits_ms);
+}
+
+uint64_t job_planner_rounds(const struct job_planner *planner)
+{
+    return atomic_load(&planner->rounds);
 }

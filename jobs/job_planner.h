@@ -29,6 +29,8 @@ void job_planner_agreed(struct job_planner *planner, bool agreed);
 void job_planner_stop(struct job_planner *planner, void (*done)(void *data), void *data); /* freed before done */
 /* So far has the wall clock jumped ahead of the rules'; 0: it has not. Any thread. */
 uint64_t job_planner_day_waits_ms(const struct job_planner *planner);
+/* Rounds in which every plan had its turn. Any thread. */
+uint64_t job_planner_rounds(const struct job_planner *planner);
 
 /* ---- for plans ---- */
 

@@ -141,6 +141,7 @@ static void answered(struct meta_op *op)
     if (goes_on) {
         look(worker);
     } else {
+        (void)atomic_fetch_add(&worker->shop.metrics.checks, 1);
         timer_start(worker->shop.caller.executor, &worker->timer, worker->kicked ? 0 : LOOK_MS);
     }
 }

@@ -80,9 +80,14 @@ static void worker_sleep(struct repair_worker *worker)
     timer_start(worker->config.executor, &worker->timer, delay_ms);
 }
 
+static bool is_responsible(const struct repair_worker *worker)
+{
+    return worker->config.may == NULL || worker->config.may(worker->config.may_data);
+}
+
 static bool may_work(const struct repair_worker *worker)
 {
-    return !worker->paused && (worker->config.may == NULL || worker->config.may(worker->config.may_data));
+    return !worker->paused && is_responsible(worker);
 }
 
 static void op_begin(struct repair_worker *worker, void (*done)(struct meta_op *op))
@@ -346,6 +351,11 @@ static void timer_run(struct task *task)
 {
     struct repair_worker *worker = container_of(container_of(task, struct timer, task), struct repair_worker, timer);
     worker->busy = true;
+    if (is_responsible(worker)) {
+        spin_lock_take(&worker->lock);
+        worker->progress.checks++;
+        spin_lock_give(&worker->lock);
+    }
     if (!may_work(worker)) {
         worker->idle_ms = worker->config.idle_ms; /* it costs nothing to ask again */
         worker_sleep(worker);

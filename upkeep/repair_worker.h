@@ -35,6 +35,7 @@ struct repair_progress {
     uint64_t marked;               /* extents marked by sweeps of replaced disks */
     uint64_t waiting;              /* passed over for want of disks, over all passes */
     uint64_t passes;               /* through the whole queue */
+    uint64_t checks;               /* times that a pass was due here, also if it was left out because repair is paused */
     unsigned under_way;            /* extents that are being rebuilt or moved */
     bool idle;                     /* the last pass found nothing that could be done */
     bool paused;

@@ -266,3 +266,8 @@ void meta_op_release(struct meta_op *op)
     rpc_call_release(&op->call);
     enc_free(&op->head);
 }
+
+uint64_t metadata_client_follower_failures(const struct metadata_client *client)
+{
+    return client->failover != NULL ? failover_follower_failures(client->failover) : 0;
+}

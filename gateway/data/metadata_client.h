@@ -134,4 +134,7 @@ void meta_session_renew(struct metadata_client *client, struct meta_op *op, uint
 /* After done: drops the reply; the answer's slices end here. The op may then be used again. */
 void meta_op_release(struct meta_op *op);
 
+/* Reads that a follower did not answer. Any thread. */
+uint64_t metadata_client_follower_failures(const struct metadata_client *client);
+
 #endif

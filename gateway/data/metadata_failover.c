@@ -22,6 +22,7 @@ struct metadata_failover {
     struct env *env;
     uint8_t client[META_CLIENT_BYTES];
     struct spin_lock lock;                  /* guards what follows */
+    uint64_t follower_failures;
     unsigned voter_count, leader;
     struct metadata_voter voters[METADATA_VOTERS_MAX];
     uint64_t shunned_ns[METADATA_VOTERS_MAX]; /* gets no read before this, and then one to try it; 0: it answers */
@@ -289,6 +290,7 @@ static bool read_again(struct metadata_failover *failover, struct meta_op *op)
     bool again = op->call.status != ERRC_OK && (op->until_ns == 0 || now_ns < op->until_ns);
     spin_lock_take(&failover->lock);
     failover->shunned_ns[op->voter] = op->call.status != ERRC_OK ? now_ns + SHUNNED_MS * NS_PER_MS : 0;
+    failover->follower_failures += op->call.status != ERRC_OK ? 1 : 0;
     op->voter = (uint8_t)failover->leader;
     spin_lock_give(&failover->lock);
     if (!again) {
@@ -338,4 +340,12 @@ bool failover_again(struct metadata_failover *failover, struct meta_op *op)
         return false;
     }
     return true;
+}
+
+uint64_t failover_follower_failures(struct metadata_failover *failover)
+{
+    spin_lock_take(&failover->lock);
+    uint64_t failures = failover->follower_failures;
+    spin_lock_give(&failover->lock);
+    return failures;
 }

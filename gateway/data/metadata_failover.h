@@ -36,5 +36,7 @@ void failover_begin(struct metadata_failover *failover, struct meta_op *op);
 /* An attempt has ended: true if another one is under way or will be. False: the op ends with its call's status, which
  * this may have made TIMEOUT because an earlier attempt may have been done. */
 bool failover_again(struct metadata_failover *failover, struct meta_op *op);
+/* Reads that a follower did not answer. */
+uint64_t failover_follower_failures(struct metadata_failover *failover);
 
 #endif

@@ -13,6 +13,7 @@
 #include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/kms/kms.h"
+#include "server/proof/disk_logs.h"
 #include "server/proof/fsck.h"
 #include "server/server.h"
 #include "server/users/users_directory.h"
@@ -167,6 +168,8 @@ static void data_write(struct server *server, struct enc *text)
            progress.rebuilt_bytes);
     single(text, "cairn_repair_extents_failed_total", "counter", "Repairs that failed and are tried again.",
            progress.failed_extents);
+    single(text, "cairn_repair_checks_total", "counter", "Times that repair was due at the leader, also while it is paused.",
+           progress.repair_checks);
     single(text, "cairn_gc_extents_freed_total", "counter", "Deleted extents whose shards were freed.",
            progress.freed_extents);
     single(text, "cairn_sweep_shards_freed_total", "counter", "Orphaned shards of ended sessions that were freed.",
@@ -190,6 +193,24 @@ static void fsck_write(struct server *server, struct enc *text)
     if (known) {
         enc_format(text, "cairn_fsck_findings %llu\n", (unsigned long long)findings);
     }
+}
+
+/* This process's own view of the cluster, which may lag behind the leader's. */
+static void cluster_write(struct server *server, struct enc *text)
+{
+    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
+    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    unsigned absent = 0;
+    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+        absent += disks[i].map_state != META_DISK_REMOVED && disks[i].state == DISK_ABSENT ? 1 : 0;
+    }
+    mem_free(disks);
+    single(text, "cairn_map_revision", "gauge", "Revision of the cluster map that this process uses.", cluster_map_revision(server->map));
+    single(text, "cairn_map_disks_absent", "gauge", "Disks of that map that this process considers absent.", absent);
+    single(text, "cairn_map_checks_total", "counter", "Times that the leader has compared the map with the nodes' reports.",
+           atomic_load(&server->cluster->topology.checks));
+    single(text, "cairn_metadata_follower_failures_total", "counter", "Reads of this process that a follower did not answer.",
+           metadata_client_follower_failures(&server->meta));
 }
 
 static void front_write(struct server *server, struct enc *text)
@@ -257,6 +278,8 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         metadata_write(server, text);
         stored_write(view, text);
         fsck_write(server, text);
+        single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded how far every disk's log is.",
+               disk_logs_checks(server->proof.disk_logs));
         single(text, "cairn_writes_refused", "gauge", "1 while a new object would find no place.", server_writes_refused(server) != NULL);
         name_watch_write(server->admin.names, names, text);
         price_write(names ? server->options.cost_per_gib_month : 0, text);
@@ -266,6 +289,9 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
+    }
+    if (server->cluster != NULL && atomic_load(&server->ready) && server->map != NULL) {
+        cluster_write(server, text);
     }
     server_jobs_metrics_write(atomic_load(&server->jobs), text);
     kms_metrics_write(server, text);

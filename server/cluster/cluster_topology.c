@@ -336,6 +336,7 @@ static void topology_run(struct task *task)
         if (map_follow(server, &op.cluster) || op.cluster.revision != cluster_map_revision(server->map)) {
             cluster_map_refresh(server->map, NULL, NULL);
         }
+        (void)atomic_fetch_add(&cluster->topology.checks, 1);
     } else {
         (void)pthread_mutex_lock(&cluster->guard);
         cluster->topology.posted = false;

@@ -13,6 +13,7 @@ struct server;
 
 /* Written by cluster_topology.c. */
 struct cluster_topology {
+    _Atomic uint64_t checks; /* of the map against the nodes' reports, as the leader; read by any thread */
     /* under the cluster's guard */
     uint64_t changed_ns;           /* when a disk or a node's state last changed in the map; 0: groups are planned */
     bool posted;

@@ -306,6 +306,7 @@ void background_progress(struct server_background *background, struct background
         .swept_shards = orphan_sweep_freed(background->sweep),
         .packed_objects = packer_packed(background->packer),
         .unpacked_objects = packer_unpacked(background->packer),
+        .repair_checks = repair.checks,
         .repair_paused = repair.paused,
         .walk = repair.walk,
         .moved_bytes_per_second = moved_rate,

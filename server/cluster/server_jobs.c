@@ -150,6 +150,8 @@ static void worker_write(const struct job_metrics *metrics, struct enc *text)
 {
     family_write(text, "cairn_job_ranges", "gauge", "Ranges of jobs that this process works on.");
     enc_format(text, "cairn_job_ranges %u\n", atomic_load(&metrics->runs));
+    family_write(text, "cairn_job_checks_total", "counter", "Times that this process has checked the list of jobs for work.");
+    enc_format(text, "cairn_job_checks_total %llu\n", (unsigned long long)atomic_load(&metrics->checks));
     kinds_write(text, "cairn_job_rows_seen_total", "Versions and uploads that jobs have looked at in this process.", metrics->seen);
     kinds_write(text, "cairn_job_bytes_total", "Sizes of the versions that jobs have done something with in this process.", metrics->bytes);
     family_write(text, "cairn_job_rows_total", "counter", "Versions that jobs had something to do about in this process, by what came of it.");
@@ -173,6 +175,9 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
         family_write(text, "cairn_lifecycle_day_waits_seconds", "gauge",
                      "How far the wall clock has jumped ahead of the day that lifecycle rules go by; 0: it has not.");
         enc_format(text, "cairn_lifecycle_day_waits_seconds %llu\n", (unsigned long long)server_jobs_day_waits_ms(jobs) / 1000);
+        family_write(text, "cairn_job_planner_rounds_total", "counter",
+                     "Times that this process has checked which scheduled jobs are due.");
+        enc_format(text, "cairn_job_planner_rounds_total %llu\n", (unsigned long long)job_planner_rounds(jobs->planner));
     }
     if (metrics != NULL) {
         worker_write(metrics, text);

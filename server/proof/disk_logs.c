@@ -34,6 +34,7 @@ struct disk_logs {
     struct server *server;
     struct task task;
     atomic_bool looking;
+    _Atomic uint64_t checks;       /* looks that left nothing to be written */
     bool loaded;                   /* since this voter leads */
     bool changed, urgent;          /* not written yet; and more than that disks went on */
     uint64_t written_ns;
@@ -359,6 +360,14 @@ static void look(struct disk_logs *logs)
     if (logs->urgent || (logs->changed && env_now_ns(server->env) - logs->written_ns >= WRITE_NS)) {
         setting_write(logs);
     }
+    if (!logs->changed) {
+        (void)atomic_fetch_add(&logs->checks, 1);
+    }
+}
+
+uint64_t disk_logs_checks(const struct disk_logs *logs)
+{
+    return logs != NULL ? atomic_load(&logs->checks) : 0;
 }
 
 static void look_run(struct task *task)

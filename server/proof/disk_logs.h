@@ -26,6 +26,8 @@ void disk_logs_destroy(struct disk_logs *logs); /* NULL is fine; after admin_job
 void disk_logs_kick(struct server *server);
 /* Disks of which it is not known yet what they lack; `disk`: that one only. On admin_jobs. */
 unsigned disk_logs_doubts(const struct disk_logs *logs, const struct disk_id *disk);
+/* Looks after which the metadata held everything that the disks had reported. Any thread; NULL is fine. */
+uint64_t disk_logs_checks(const struct disk_logs *logs);
 /* What the disks of this process say: {"disks": [{"id", "opened_ms", "found", "written", "damage_unnamed"}]}. Any thread. */
 json_t *disk_logs_own(struct server *server);
 
