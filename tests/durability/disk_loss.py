@@ -4,9 +4,10 @@ import os
 import shutil
 import subprocess
 import threading
-import time
 
-from faults_common import MIB, Broken, Server, ServerFailed, Skip, equal, is_root, mount_tmpfs, seeded, true, unmount
+from faults_common import MIB, Broken, Server, ServerFailed, equal, is_root, mount_tmpfs, seeded, true, unmount
+from process import need
+from waiting import until
 
 BUCKET = "loss"
 SIZES = [0, 1, 4096, 30000, 300000, 2 * MIB, 9 * MIB + 5]
@@ -32,6 +33,11 @@ def compare(server, wrote):
         equal(response.status, 200, f"get {key}: {response}")
         true(hashlib.sha256(response.body).hexdigest() == digest, f"{key}: wrong bytes")
     equal(sorted(set(s3.list_all(BUCKET)) & set(wrote)), sorted(wrote), "listing")
+
+
+def await_disks(server, count):
+    """A server goes on reading its open files until it notices that their directory is gone."""
+    until(f"{count} disks are in service", lambda: server.metric("cairn_disk_up") == count)
 
 
 class Traffic(threading.Thread):
@@ -62,9 +68,13 @@ class Traffic(threading.Thread):
                 self.s3.close()
             self.count += 1
 
+    def await_rounds(self, count):
+        before = self.count
+        until(f"{count} more reads and writes", lambda: self.count >= before + count)
+
     def end(self):
         self.stopping = True
-        self.join(60)
+        self.join()
         true(self.failure is None, f"{self.failure} (request {self.count})")
         true(self.count > 5, "no traffic")
 
@@ -79,11 +89,12 @@ def removed_under_traffic(counter, disks, m):
         wrote.update(fill(server, source, "before"))
         traffic = Traffic(server, wrote)
         traffic.start()
-        time.sleep(0.5)
+        traffic.await_rounds(10)
         for disk in server.disks[:m]:
             shutil.rmtree(disk)
-            time.sleep(0.7)
-        time.sleep(1.5)
+            traffic.await_rounds(10)
+        await_disks(server, disks - m)
+        traffic.await_rounds(10)
         wrote.update(fill(server, source, "during", 1))
         traffic.end()
         wrote.update(traffic.new)
@@ -114,7 +125,7 @@ def removed_under_traffic(counter, disks, m):
         """Only what was really rebuilt survives the loss of m others."""
         for disk in server.disks[m:2 * m]:
             shutil.rmtree(disk)
-        time.sleep(1)
+        await_disks(server, disks - m)
         compare(server, wrote)
 
     wrote = {}
@@ -136,7 +147,7 @@ def replaced_while_running(counter):
         wrote = fill(server, source, "a")
         for disk in server.disks[:2]:
             shutil.rmtree(disk)
-        time.sleep(2)
+        await_disks(server, 4)
         wrote.update(fill(server, source, "b", 1))
         for disk in server.disks[:2]:
             os.makedirs(disk)
@@ -144,7 +155,7 @@ def replaced_while_running(counter):
         server.wait_repaired(120)
         for disk in server.disks[2:4]:  # only what was rebuilt survives this
             shutil.rmtree(disk)
-        time.sleep(1)
+        await_disks(server, 4)
         compare(server, wrote)
 
 
@@ -159,8 +170,8 @@ def too_many(counter):
         wrote.update(fill(server, source, "all", 1))
         for disk in server.disks[:3]:
             os.rename(disk, disk + ".aside")
-        time.sleep(3)
-        s3 = server.s3(timeout=30)
+        await_disks(server, 3)
+        s3 = server.s3()
         for key, digest in wrote.items():
             response = s3.get(BUCKET, key)
             true(response.status in (200, 503), f"{key}: {response} (3 of 6 directories renamed away under the server)")
@@ -180,7 +191,7 @@ def too_many(counter):
                 true(server.process.returncode != 0, "an unreadable cluster that ends with status 0")
                 return  # refusing to start is an honest answer too
             # it runs and is not ready: asked below
-        s3 = server.s3(timeout=30)
+        s3 = server.s3()
         for key in wrote:
             response = s3.get(BUCKET, key)
             true(response.status in (200, 503), f"{key}: {response} (with 3 of 6 disks gone, a 4+2)")
@@ -203,16 +214,16 @@ def too_many(counter):
 
 
 def unreadable(counter):
-    """chmod 000, where we are not root (root reads it all the same)."""
-    if is_root():
-        raise Skip("root reads a directory of mode 000 all the same")
-    server = Server(4)
+    """chmod 000. Under root the server gives up the capabilities that would let it ignore the mode."""
+    capabilities = "-dac_override,-dac_read_search"
+    server = Server(4, wrap=[need("setpriv"), f"--bounding-set={capabilities}", f"--inh-caps={capabilities}"] if is_root() else [])
     with server:
         source = seeded("chmod 000")
         server.s3().make_bucket(BUCKET)
         wrote = fill(server, source, "a", 1)
         os.chmod(server.disks[0], 0)
         wrote.update(fill(server, source, "b", 1))
+        await_disks(server, 3)
         compare(server, wrote)
 
 
@@ -227,7 +238,7 @@ def unmounted(counter):
             server.s3().make_bucket(BUCKET)
             wrote = fill(server, source, "a", 1)
             unmount(path, lazy=True)
-            time.sleep(2)
+            await_disks(server, 3)
             wrote.update(fill(server, source, "b", 1))
             compare(server, wrote)
             server.stop()
@@ -246,7 +257,7 @@ def refusals(counter):
         before = snapshot(old)
         server.spawn()
         try:
-            status = server.process.wait(20)
+            status = server.process.wait(60)
         except subprocess.TimeoutExpired:
             server.kill()
             raise AssertionError(f"{what}: the server runs") from None
@@ -281,7 +292,7 @@ def refusals(counter):
         server.start()
         second = Server(server.disks)
         second.spawn()
-        true(second.process.wait(20) != 0, "two servers on the same directories")
+        true(second.process.wait(60) != 0, "two servers on the same directories")
         second.disks = []
         second.remove()
         server.stop()

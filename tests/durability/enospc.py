@@ -1,9 +1,9 @@
 """Really full file systems: writes are refused with 503 or 507, reads and deletes work, and space comes back."""
 import hashlib
 import os
-import time
 
 from faults_common import MIB, Server, equal, mount_tmpfs, seeded, true, unmount
+from waiting import until
 
 BUCKET = "full"
 DISK_MIB = 160
@@ -38,17 +38,10 @@ def scenario(server):
         response = s3.delete(BUCKET, key)
         equal(response.status, 204, f"a delete on full disks: {response}")
         del wrote[key]
-    deadline = time.monotonic() + 180
-    done = 0
-    while done < len(victims) // 3:
-        body = source.randbytes(OBJECT)
-        response = s3.put(BUCKET, f"again{done}", body)
-        if response.status == 200:
-            wrote[f"again{done}"] = hashlib.sha256(body).hexdigest()
-            done += 1
-        else:
-            true(time.monotonic() < deadline, f"space does not come back: {done} of {len(victims) // 3}, {response}")
-            time.sleep(1)
+    for number in range(len(victims) // 3):
+        key, body = f"again{number}", source.randbytes(OBJECT)
+        until(f"there is room for {key}", lambda: s3.put(BUCKET, key, body).status == 200, 180, pause_seconds=1)
+        wrote[key] = hashlib.sha256(body).hexdigest()
     equal(server.stop(), 0, "exit status")
     server.start()
     s3 = server.s3()

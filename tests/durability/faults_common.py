@@ -9,7 +9,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "clients", "lib")]
 
-from counter import Counter, Skip, equal, true  # noqa: E402,F401
+from counter import Counter, NeedsPrivilege, Skip, equal, true  # noqa: E402,F401
 from s3http import Broken, S3  # noqa: E402,F401
 from server import Server, ServerFailed  # noqa: E402,F401
 
@@ -33,13 +33,13 @@ def is_root():
 
 
 def mount_tmpfs(path, mib):
-    """A small file system on path; Skip where that is not allowed."""
+    """A small file system on path; NeedsPrivilege where that is not allowed."""
     os.makedirs(path, exist_ok=True)
     if not is_root():
-        raise Skip("mounting needs root")
+        raise NeedsPrivilege("mounting needs root")
     done = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", path], capture_output=True, text=True)
     if done.returncode != 0:
-        raise Skip(f"mount: {done.stderr.strip()}")
+        raise NeedsPrivilege(f"mount: {done.stderr.strip()}")
 
 
 def unmount(path, lazy=False):

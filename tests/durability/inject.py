@@ -6,12 +6,12 @@ makes every N-th call of one kind fail with EIO on the running server.
 import hashlib
 import os
 import shutil
-import time
 
 from faults_common import Broken, Server, ServerFailed, Skip, equal, seeded, true
 
 BUCKET = "inject"
-# A call that does not occur on the path counts as skipped only if strace never saw it.
+WRITES = 150
+WRITES_MAX = 3000  # for a fault that has not struck after WRITES
 # The number counts calls of one thread, as strace does; the first failure comes between it and twice as many calls.
 FAULTS = [
     ("fdatasync", "EIO", 40), ("pwritev", "EIO", 60), ("fsync", "EIO", 2), ("write", "EIO", 10),
@@ -36,14 +36,14 @@ def one(calls, error, every):
         equal(server.stop(), 0, "exit status")
         server.wrap = wrap
         try:
-            server.start(20)
+            server.start()
         except ServerFailed:
             if not hit(trace):
                 raise
             server.kill()  # the fault struck the start itself: it must refuse, and the next start must be whole
             server.wrap = []
             server.start()
-        may = traffic(server, source)
+        may = traffic(server, source, trace)
         struck = hit(trace)
         # A fault that lasts from the first write on rightly has every one refused; without one, all must go well.
         true(struck > 0 or all(len(allowed) == 1 for allowed in may.values()), "a write failed although no call did")
@@ -57,8 +57,7 @@ def one(calls, error, every):
             found = hashlib.sha256(response.body).hexdigest() if response.status == 200 else None
             true(found in allowed, f"{key} holds {found}, allowed {allowed} after {struck} failed calls")
         equal(server.stop(), 0, "exit status")
-        if struck == 0:
-            raise Skip(f"{calls} never came to its turn on this path")
+        true(struck > 0, f"no call of {calls} failed in {WRITES_MAX} writes")
         print(f"inject: {calls} failed {struck} times with {error}; {len(may)} keys hold", flush=True)
 
 
@@ -70,12 +69,11 @@ def hit(trace):
         return 0
 
 
-def traffic(server, source):
+def traffic(server, source, trace):
     """Key -> digests (None: absent) that it may hold."""
-    s3, may = server.s3(timeout=30), {}
-    failures, deadline = 0, time.monotonic() + 12
-    number = 0
-    while number < 150 and time.monotonic() < deadline and failures < 30:
+    s3, may = server.s3(), {}
+    failures = number = 0
+    while failures < 30 and (number < WRITES or (number < WRITES_MAX and not hit(trace))):
         key = f"k{number % 40}"
         body = source.randbytes(source.choice([10, 4096, 60000, 400000]))
         digest = hashlib.sha256(body).hexdigest()

@@ -8,14 +8,18 @@ import hashlib
 import json
 import multiprocessing
 import os
+import re
 import time
+from pathlib import Path
 
 from faults_common import Broken, MIB, S3, Server, ServerFailed, seeded, size_of, true
+from waiting import until
 
 WRITERS = 4
 KEYS = 12  # of a writer: overwritten again and again
 BUCKET = "kill"
 ABSENT = "absent"
+ACKNOWLEDGED_PER_ROUND = 10  # at least, on average
 
 
 def body_of(seed, size):
@@ -26,7 +30,7 @@ def body_of(seed, size):
 def writer(port, access, secret, number, seed, journal_path, stop):
     import random
     source = random.Random(seed)
-    s3 = S3("127.0.0.1", port, access, secret, timeout=30)
+    s3 = S3("127.0.0.1", port, access, secret)
     with open(journal_path, "a", encoding="ascii") as journal:
         def note(**entry):
             journal.write(json.dumps(entry) + "\n")
@@ -108,6 +112,8 @@ def run(counter, rounds, disks=6):
                 server.port, server.access, server.secret, w, source.getrandbits(48), journal(w), stop), daemon=True)
             process.start()
             writers.append(process)
+        until("enough requests are acknowledged",
+              lambda: expected.acknowledged + acknowledged_in_this_round() >= ACKNOWLEDGED_PER_ROUND * number)
         time.sleep(source.choice([0.05, 0.2, 0.5, 1.0, 2.0]) * (0.5 + source.random()))
         server.kill()
         stop.set()
@@ -126,6 +132,10 @@ def run(counter, rounds, disks=6):
     def journal(w):
         return os.path.join(server.base, f"journal{w}")
 
+    def acknowledged_in_this_round():
+        paths = [Path(journal(w)) for w in range(WRITERS)]
+        return sum(len(re.findall(r'"status": 20[04]}\n', path.read_text())) for path in paths if path.exists())
+
     with server:
         true(server.s3().make_bucket(BUCKET).status == 200, "make bucket")
         good = 0
@@ -135,7 +145,7 @@ def run(counter, rounds, disks=6):
                 break  # the state is no longer what it should be: later rounds would say the same
             good += 1
         counter.case("kill -9: enough was acknowledged to mean something",
-                     lambda: true(expected.acknowledged >= 10 * good, f"{expected.acknowledged} in {good} rounds"))
+                     lambda: true(expected.acknowledged >= ACKNOWLEDGED_PER_ROUND * good, f"{expected.acknowledged} in {good} rounds"))
         counter.case("kill -9: full strength in the end", lambda: server.wait_repaired(120))
         counter.case("kill -9: exit status 0 on SIGTERM", lambda: true(server.stop() == 0, server.log_tail()))
     print(f"kill9: {expected.acknowledged} acknowledged requests over {good} rounds", flush=True)
