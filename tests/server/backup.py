@@ -15,10 +15,11 @@ import time
 import urllib.request
 from urllib.parse import quote
 
-from cluster import BINARY, SIZES, Cluster, check, fill, pattern
+from cluster import BINARY, SILENT_S, SIZES, Cluster, check, fill, pattern
 from s3http import md5_base64
 from server_world import equal, has, run_cases, true
-from voters import until_true, voters_of
+from voters import voters_of
+from waiting import until
 
 LARGE = [size for size in SIZES if size >= 70000]  # on disks, not in the metadata
 PLACE = "s3://backups/site-1"
@@ -78,7 +79,7 @@ class Site:
         for process in self.cluster.state()["processes"]:
             if process["role"] != "metadata" and process["name"] != without:
                 self.cluster.tool("restart", process["name"])
-        until_true("the gateway answers", lambda: self.cluster.s3().get("bucket", "a100").status == 200)
+        until("the gateway answers", lambda: self.cluster.s3().get("bucket", "a100").status == 200)
 
 
 def all_voters_are_lost(world):
@@ -113,7 +114,7 @@ def all_voters_are_lost(world):
         third = site.backup()
         true(third["index"] > second["index"], "the new history's backup is the newest")
         cluster.tool("restart", voter["name"])
-        until_true("it starts again", lambda: cluster.s3().get("bucket", "c100").status == 200)
+        until("it starts again", lambda: cluster.s3().get("bucket", "c100").status == 200)
         check(cluster, "c")
 
 
@@ -152,11 +153,11 @@ def newer_objects_come_back(world):
         equal(s3.get("bucket", "named").status, 404, "newer than the backup")
         cluster.tool("stop", "node1")
         for more in ([], ["--discard"], ["--partial", "--discard"]):
-            until_true("refused with a node away", lambda words=more: "disks are away" in site.try_cairn("metadata", "salvage", *words))
+            until("refused with a node away", lambda words=more: "disks are away" in site.try_cairn("metadata", "salvage", *words))
         cluster.tool("start", "node1")
         salvages_are_killed(site, voter)
         said = [""]
-        until_true("the node is back", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
+        until("the node is back", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
         back = json.loads(said[-1])
         equal(back["state"], "done", "salvage")
         equal((back["disks_away"], back["state"]), (0, "done"), f"salvage: {back}")
@@ -172,14 +173,14 @@ def newer_objects_come_back(world):
         for process in cluster.state()["processes"]:  # a sweep begins soon after a start
             if process["role"] != "storage-node":
                 cluster.tool("restart", process["name"])
-        until_true("nothing is left over", lambda: fsck_clean(site))
+        until("nothing is left over", lambda: fsck_clean(site))
         check_late(cluster, named, etag)
 
 
 def salvages_are_killed(site, voter):
     """The voter dies while one runs; what it had committed stays, and the next one goes on."""
     for after in (0.02, 0.1):
-        time.sleep(3)  # until the voter has heard of the nodes
+        until("the voter has heard of the nodes", lambda: max(site.cluster.heartbeat_ages().values()) < SILENT_S - 1)
         argv = [BINARY, "metadata", "salvage", "--admin", site.cluster.shown["admin"]]
         child = subprocess.Popen(argv, env=site.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         time.sleep(after)
@@ -200,7 +201,7 @@ def newer_objects_come_back_without_a_node(world):
         cluster.tool("kill", "node2")
         shutil.rmtree(os.path.dirname(cluster.process("node2")["data"]))
         site.begin_again(voter, without="node2")
-        until_true("the node's absence is known", lambda: "disks are away" in site.try_cairn("metadata", "salvage"))
+        until("the node's absence is known", lambda: "disks are away" in site.try_cairn("metadata", "salvage"))
         back = json.loads(site.cairn("metadata", "salvage", "--partial", "--json"))
         true(back["disks_away"] == 1 and back["objects_back"] == len(LARGE), f"what is back: {back}")
         check(cluster, "a")
@@ -226,7 +227,7 @@ def versions_listed(s3, bucket, key):
 def salvaged(site):
     """Once every disk is seen."""
     said = [""]
-    until_true("all disks are seen", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
+    until("all disks are seen", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
     return json.loads(said[-1])
 
 
@@ -301,21 +302,22 @@ def damage_has_names(world):
         gone = [("/bucket/a70000", ""), ("/bucket/multi", ""), ("/archive/k", f"versionId={older}")]
         for path, query in gone:
             equal(s3.request("DELETE", path, query).status, 204, f"delete {path}")
-        until_true("their space is free", lambda: metric(site, "cairn_gc_extents_freed_total") >= 4)
+        until("their space is free", lambda: metric(site, "cairn_gc_extents_freed_total") >= 4)
         voter = site.lose_voters()
         site.rebuild(voter, "--i-accept-data-loss")
         site.begin_again(voter)
         s3 = cluster.s3()
         salvaged(site)
-        until_true("fsck tells repair", lambda: fsck_clean(site) or json.loads(site.cairn("status", "--json"))["state"] == "unreadable data")
-        time.sleep(5)
+        until("fsck tells repair", lambda: fsck_clean(site) or json.loads(site.cairn("status", "--json"))["state"] == "unreadable data")
+        until("repair has marked what fsck reported", lambda: site.try_cairn("fsck", "--json").count('"object_unreadable"') > len(gone),
+              pause_seconds=1)  # the kind appears once more in the totals
         found = json.loads(site.cairn("fsck", "--json", status=1).partition("\ncairn:")[0])
         named = sorted(finding["text"].split(":")[0] for finding in found["findings"] if finding["kind"] == "object_unreadable")
         equal(named, [f"archive/k (version {older})", "bucket/a70000", "bucket/multi"], f"what cannot be read: {found}")
         for path, query in gone:
             equal(s3.request("DELETE", path, query).status, 204, f"delete {path} again")
-        until_true("nothing is left to name", lambda: fsck_clean(site))
-        until_true("all is well", lambda: json.loads(site.cairn("status", "--json"))["state"] == "ok")
+        until("nothing is left to name", lambda: fsck_clean(site))
+        until("all is well", lambda: json.loads(site.cairn("status", "--json"))["state"] == "ok")
 
 
 PACKED_BYTES = 4096  # some thirty to an extent
@@ -323,7 +325,7 @@ PACKED_BYTES = 4096  # some thirty to an extent
 
 def metric(site, name):
     """Of the only voter."""
-    with urllib.request.urlopen(f"http://{voters_of(site.cluster)[0]['admin']}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://{voters_of(site.cluster)[0]['admin']}/metrics", timeout=60) as answer:
         return int(float([line.split()[1] for line in answer.read().decode().splitlines() if line.startswith(f"{name} ")][0]))
 
 
@@ -352,14 +354,14 @@ def newer_places_of_small_objects_are_found(world):
         new = [f"pnew{number:03}" for number in range(60)]
         kept = old[::3]
         small_put(s3, old)
-        until_true("they are packed", lambda: metric(site, "cairn_objects_packed_total") >= 80)
+        until("they are packed", lambda: metric(site, "cairn_objects_packed_total") >= 80)
         site.backup()
         for name in set(old) - set(kept):
             equal(s3.delete("bucket", name).status, 204, f"delete {name}")
         small_put(s3, new)
-        until_true("extents were emptied and freed", lambda: metric(site, "cairn_objects_unpacked_total") >= 20 and
-                   metric(site, "cairn_gc_extents_freed_total") >= 3)
-        until_true("what was left is packed anew", lambda: packed(site, kept) == kept)
+        until("extents were emptied and freed", lambda: metric(site, "cairn_objects_unpacked_total") >= 20 and
+              metric(site, "cairn_gc_extents_freed_total") >= 3)
+        until("what was left is packed anew", lambda: packed(site, kept) == kept)
         back = packed(site, new)
         true(len(back) >= 30, f"newer ones are packed too: {back}")
         voter = site.lose_voters()
@@ -369,7 +371,7 @@ def newer_places_of_small_objects_are_found(world):
         true(len(small_missing(s3, kept)) >= 20, "their old extents are gone")
         equal(small_missing(s3, new), new, "newer than the backup")
         said = [""]
-        until_true("all disks are seen", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
+        until("all disks are seen", lambda: said.append(site.try_cairn("metadata", "salvage", "--json")) or said[-1].startswith("{"))
         done = json.loads(said[-1])
         true(done["objects_back"] >= len(back) + 20 and done["disks_away"] == 0, f"salvage: {done}")
         equal(small_missing(s3, kept + back), [], "what does not come back")
@@ -390,7 +392,7 @@ def newer_classes_are_found(world):
         site.cairn("class", "set", "COPIES", "1+2")
         site.backup()
         site.cairn("batch", "change-class", "--from", "s3://bucket/m/", "--class", "COPIES", "--wait")
-        until_true("the old extents are freed", lambda: metric(site, "cairn_gc_extents_freed_total") >= 3)
+        until("the old extents are freed", lambda: metric(site, "cairn_gc_extents_freed_total") >= 3)
         voter = site.lose_voters()
         site.rebuild(voter, "--i-accept-data-loss")
         site.begin_again(voter)
@@ -401,7 +403,7 @@ def newer_classes_are_found(world):
         for key, body in wanted.items():
             got = s3.get("bucket", key)
             true(got.body == body and got.headers["x-amz-storage-class"] == "COPIES", f"{key}: {got}")
-        until_true("fsck is clean", lambda: fsck_clean(site))
+        until("fsck is clean", lambda: fsck_clean(site))
 
 
 def fsck_clean(site):

@@ -17,22 +17,35 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.request
 
 from server_world import S3, equal, has, run_cases, true
 import scratch
-from ports import cluster_environment, free_ports
+from ports import cluster_environment, exclusive, free_ports
+from server import read_metric
+from waiting import PATIENCE_SECONDS, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get("CAIRN_BINARY", os.path.join(ROOT, "build", "release", "cairn"))
 SIZES = (0, 100, 4096, 70000, 1 << 20, 5 << 20, 70 << 20)
-STRENGTH_S = 120
+SILENT_S = 3.5  # CLUSTER_SILENT_NS
 
 
 def pattern(name, size):
     return (hashlib.sha256(f"{name} {size}".encode()).digest() * (size // 32 + 1))[:size]
+
+
+def await_checks(admin, counter, count=2):
+    """Until a periodic task has run from start to end: the first run that is counted may have begun before this call."""
+    before = read_metric(admin, counter)
+    until(f"{counter} at {admin} rises by {count}", lambda: read_metric(admin, counter) >= before + count)
+
+
+def await_idle_job_worker(admin):
+    """Until the process has looked for jobs and finished whatever it found."""
+    await_checks(admin, "cairn_job_checks_total")
+    until(f"{admin} works on no job", lambda: read_metric(admin, "cairn_job_ranges") == 0)
 
 
 class Cluster:
@@ -94,33 +107,40 @@ class Cluster:
         process = self.process(name)
         argv = [BINARY, "gateway", "--data", process["data"], "--name", name, "--s3-listen", process["listen"],
                 "--admin-listen", process["admin"]]
-        return subprocess.Popen(argv, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with open(process["log"], "ab") as log:
+            return subprocess.Popen(argv, stdout=log, stderr=log)
 
     def ready(self, name):
         address = self.process(name)["admin"]
-        until = time.monotonic() + 30
-        while time.monotonic() < until:
+
+        def answers():
             try:
-                with urllib.request.urlopen(f"http://{address}/readyz", timeout=2) as reply:
+                with urllib.request.urlopen(f"http://{address}/readyz", timeout=PATIENCE_SECONDS) as reply:
                     return reply.status == 200
             except OSError:
-                time.sleep(0.1)
-        return False
+                return False
+        return until(f"{name} is ready", answers)
 
     def await_whole(self):
-        until = time.monotonic() + STRENGTH_S
-        while True:
-            degraded = self.status()["degraded_stripes"]
-            if degraded == 0:
-                return
-            true(time.monotonic() < until, f"{degraded} stripes are degraded after {STRENGTH_S} s")
-            time.sleep(0.5)
+        until(lambda: f"no stripe is degraded: {self.status()}", lambda: self.status()["degraded_stripes"] == 0, pause_seconds=0.5)
 
-    def await_log(self, name, text, seconds=30):
-        until = time.monotonic() + seconds
-        while text not in self.log(name):
-            true(time.monotonic() < until, f"'{text}' is not in the log of {name} after {seconds} s")
-            time.sleep(0.2)
+    def await_log(self, name, text, seconds=PATIENCE_SECONDS):
+        until(f"'{text}' is in the log of {name}", lambda: text in self.log(name), seconds)
+
+    def await_map(self, absent_disks=0):
+        """Until every gateway uses the current map, and knows how many of its disks are absent."""
+        host, port = self.shown["admin"].split(",")[0].split(":")
+        voter = S3(host, int(port), self.shown["access_key"], self.shown["secret_key"])
+        revision = until("the voter shows its map", lambda: json.loads(voter.request("GET", "/admin/v1/topology").body).get("revision"))
+        for admin in [process["admin"] for process in self.state()["processes"] if process["role"] == "gateway"]:
+            until(f"the gateway at {admin} has map {revision} with {absent_disks} absent disks",
+                  lambda: read_metric(admin, "cairn_map_revision") >= revision and
+                  read_metric(admin, "cairn_map_disks_absent") == absent_disks)
+
+    def heartbeat_ages(self):
+        """Seconds by storage node; infinite for one that the leader has never heard."""
+        return {node["name"]: float("inf") if node["heartbeat_age_seconds"] is None else node["heartbeat_age_seconds"]
+                for node in json.loads(self.cli("node", "list", "--json"))["nodes"] if node["role"] == "storage-node"}
 
     def homes(self):
         """Name of the process that has it, by disk."""
@@ -132,24 +152,16 @@ class Cluster:
 
     def await_nothing_on(self, names, prefix):
         """All shards of these objects are whole, and none is on a disk of these nodes."""
-        until = time.monotonic() + STRENGTH_S
-        while True:
+        def wrong():
             homes = self.homes()
             shards = [shard for extent in self.extents(prefix) for shard in extent["shards"]]
-            wrong = [shard for shard in shards if homes.get(shard["disk"], "gone") in names or shard["state"] != "ok"]
-            if not wrong:
-                return
-            true(time.monotonic() < until, f"after {STRENGTH_S} s there are {len(wrong)} of {len(shards)} shards to move: {wrong[:3]}")
-            time.sleep(0.5)
+            return [shard for shard in shards if homes.get(shard["disk"], "gone") in names or shard["state"] != "ok"]
+        until(lambda: f"no shard is left to move: {wrong()[:3]}", lambda: not wrong(), pause_seconds=0.5)
 
     def await_disks(self, count):
-        until = time.monotonic() + 30
-        while True:
-            disks = json.loads(self.cli("disk", "list", "--json"))["disks"]
-            if sum(disk["state"] == "online" for disk in disks) == count:
-                return
-            true(time.monotonic() < until, f"not {count} disks are online after 30 s: {disks}")
-            time.sleep(0.2)
+        def disks():
+            return json.loads(self.cli("disk", "list", "--json"))["disks"]
+        until(lambda: f"{count} disks are online: {disks()}", lambda: sum(disk["state"] == "online" for disk in disks()) == count)
 
     def state(self):
         with open(os.path.join(self.folder, "c", "cluster.json"), encoding="utf-8") as file:
@@ -216,7 +228,7 @@ def certificate_ends(cluster):
     ends = {}
     for process in cluster.state()["processes"]:
         text = subprocess.run(["openssl", "x509", "-noout", "-enddate", "-in", os.path.join(process["data"], "node.pem")],
-                              capture_output=True, text=True, timeout=10, check=True).stdout
+                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True).stdout
         ends[process["name"]] = ssl.cert_time_to_seconds(text.strip().partition("=")[2])
     return ends
 
@@ -226,9 +238,9 @@ def renewals(cluster):
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
     before = certificate_ends(cluster)
     true(all(end - time.time() <= LIFE_S for end in before.values()), f"longer lives than asked for: {before}")
-    until = time.monotonic() + 2.5 * LIFE_S
+    end_of_traffic = time.monotonic() + 2.5 * LIFE_S  # every certificate ends twice
     calls = 0
-    while time.monotonic() < until:
+    while time.monotonic() < end_of_traffic:
         name, size = f"t{calls}", SIZES[calls % 5]
         put = s3.put("bucket", name, pattern(name, size))
         equal(put.status, 200, f"put {name} of {size}: {put.body}")
@@ -242,7 +254,7 @@ def renewals(cluster):
         true(cluster.log(name).count("certificate_renewed") >= 2, f"{name}: renewed less than twice")
         equal(cluster.log(name).count("certificate_not_renewed"), 0, f"{name}: failed renewals")
     admin = cluster.state()["processes"][-1]["admin"]
-    with urllib.request.urlopen(f"http://{admin}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://{admin}/metrics", timeout=PATIENCE_SECONDS) as answer:
         line = [one for one in answer.read().decode().splitlines() if one.startswith("cairn_certificate_expiry_seconds ")]
     true(len(line) == 1 and time.time() < float(line[0].split()[1]) <= time.time() + LIFE_S, f"metric: {line}")
     # All are down until their certificates have ended: the voter issues its own, the others need a new token and keep all.
@@ -288,7 +300,8 @@ def losses(cluster):
     check(cluster, "a")
     cluster.tool("kill", "node5")
     check(cluster, "a")
-    time.sleep(5)  # until the voter counts them as silent and the gateways have heard of it
+    cluster.await_disks(8)
+    cluster.await_map(absent_disks=4)
     fill(cluster, "b", gateway=1)
     check(cluster, "b")
     # In full strength, on the disks of the other four nodes, none of which holds more than two shards of an extent.
@@ -313,9 +326,11 @@ def losses(cluster):
     equal(cluster.s3().get("bucket", "never-there").status, 503, "get of nothing without a voter")
     # A gateway that starts meanwhile waits for one.
     cluster.tool("kill", "gateway2")
+    waits = cluster.log("gateway2").count("waits_for_metadata")
     gateway = cluster.spawn("gateway2")
     try:
-        time.sleep(3)
+        until("the gateway has found no voter",
+              lambda: gateway.poll() is not None or cluster.log("gateway2").count("waits_for_metadata") > waits)
         true(gateway.poll() is None, "a gateway ended because no voter answered")
         cluster.tool("start", "voter1")
         equal(cluster.ready("gateway2"), True, "ready with the voter")
@@ -323,13 +338,10 @@ def losses(cluster):
         gateway.terminate()
         equal(gateway.wait(60), 0, "end of the gateway")
     cluster.tool("start", "gateway2")
-    until = time.monotonic() + 30
-    while cluster.s3().get("bucket", "a100").status != 200:
-        true(time.monotonic() < until, "no answer 30 s after the voter's return")
-        time.sleep(0.2)
+    until("a read succeeds after the voter's return", lambda: cluster.s3().get("bucket", "a100").status == 200)
     # It has not heard of all nodes yet, and says of none that it is away.
-    until = time.monotonic() + 4
-    while time.monotonic() < until:
+    end_of_grace = time.monotonic() + SILENT_S + 0.5
+    while time.monotonic() < end_of_grace:
         for gateway in range(2):
             equal(cluster.s3(gateway).get("bucket", "a100").status, 200, "get soon behind the voter's return")
         time.sleep(0.05)
@@ -351,10 +363,7 @@ def who_may_join(_world):
 
 def await_address(cluster, address):
     """A node that moved is taken for one only when the former process of its id has been silent for 3.5 s."""
-    until = time.monotonic() + 30
-    while not any(n["address"] == address for n in json.loads(cluster.cli("node", "list", "--json"))["nodes"]):
-        true(time.monotonic() < until, f"no node is at {address} after 30 s")
-        time.sleep(0.2)
+    until(f"a node is at {address}", lambda: any(node["address"] == address for node in known_nodes(cluster)))
 
 
 def joins(cluster):
@@ -373,8 +382,8 @@ def joins(cluster):
     has(cluster.join("gateway", other, *gateway), "unknown", "a token with another secret")
     foreign = f"{head}.gateway.{token_id}.{secret}.{'0' * len(ca_hash)}"
     has(cluster.join("gateway", foreign, *gateway), "joining at", "a token of another cluster's CA")
-    made = time.monotonic()
     ended = json.loads(cluster.cli("token", "create", "--role", "gateway", "--expires", "1", "--json"))["token"]
+    made = time.monotonic()
     equal(cluster.join("gateway", "cairn-token-1.gateway.zz", *gateway, expect=1).count("not a token"), 1, "no token at all")
     equal(known_nodes(cluster), before, "nothing has joined")
     true(not os.path.exists(os.path.join(stranger, "identity")), "an identity was left by a refused join")
@@ -406,14 +415,15 @@ def joins(cluster):
     moved = subprocess.Popen(again, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         await_address(cluster, f"127.0.0.1:{ports[0]}")
-        time.sleep(3)  # until everybody has that map
+        cluster.await_disks(6)
+        cluster.await_map()
     finally:
         moved.terminate()
         equal(moved.wait(60), 0, "end of the moved node")
     cluster.tool("start", "node1")  # and back to where it was
     await_address(cluster, cluster.process("node1")["listen"])
     cluster.await_disks(6)
-    time.sleep(3)  # until the gateway has the map
+    cluster.await_map()
     before_fill = len(cluster.log("gateway1"))
     fill(cluster, "back")
     calls = [line for line in cluster.log("gateway1")[before_fill:].splitlines() if "shard_call_failed" in line]
@@ -451,8 +461,7 @@ def joins(cluster):
         "another role", "a gateway's token for a voter")
     has(cluster.cli("disk", "replace", cluster.folder, status=1), "name the disk", "disk replace of a cluster, without --for")
     # The port of the other processes: no TLS, no word.
-    with socket.create_connection((cluster.voter.split(":")[0], int(cluster.voter.split(":")[1])), 10) as plain:
-        plain.settimeout(10)
+    with socket.create_connection((cluster.voter.split(":")[0], int(cluster.voter.split(":")[1])), PATIENCE_SECONDS) as plain:
         plain.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
         try:
             answer = plain.recv(4096)
@@ -549,11 +558,38 @@ def a_node_joins_anew_with_its_disks(_world):
     with_cluster(joins_anew, nodes=3, disks=2, gateways=1)
 
 
+def disks_of_a_live_node_are_refused(cluster):
+    """A newcomer offers copies of node2's disks while node2 goes on sending heartbeats."""
+    dirs = cluster.process("node2")["dirs"]
+    copied = [os.path.join(cluster.folder, f"copied-disk{number}") for number in range(len(dirs))]
+    cluster.tool("stop", "node2")
+    for source, target in zip(dirs, copied):
+        subprocess.run(["cp", "-a", source, target], check=True)
+    cluster.tool("start", "node2")
+    started = time.monotonic()
+    until("the voter hears node2 again", lambda: cluster.heartbeat_ages()["node2"] + 1 < time.monotonic() - started)
+    cluster.await_disks(6)
+    token = json.loads(cluster.cli("token", "create", "--role", "storage-node", "--json"))["token"]
+    argv = [BINARY, "storage-node", "--data", os.path.join(cluster.folder, "newcomer"), "--name", "newcomer", "--listen",
+            f"127.0.0.1:{free_ports(1)[0]}", "--join", cluster.voter, "--token", token, *copied]
+    with open(os.path.join(cluster.folder, "newcomer.log"), "wb") as log:
+        newcomer = subprocess.Popen(argv, stdout=log, stderr=log)
+    try:
+        until("the voter decides about the disks", lambda: any(event in cluster.log("voter1") for event in ("disk_refused", "disk_moves")))
+        await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
+        true("disk_moves" not in cluster.log("voter1"), "the disks were taken from a node that is not silent")
+    finally:
+        newcomer.terminate()
+        equal(newcomer.wait(60), 0, "end of the newcomer")
+    until("the newcomer is silent", lambda: cluster.heartbeat_ages()["newcomer"] > SILENT_S)
+    cluster.cli("node", "remove", "newcomer")
+
+
 def joins_anew(cluster):
     fill(cluster, "a")
     equal(cluster.status()["degraded_stripes"], 0, "degraded at first")
     before = sorted(disk["id"] for disk in json.loads(cluster.cli("disk", "list", "--json"))["disks"])
-    started = time.monotonic()
+    disks_of_a_live_node_are_refused(cluster)
     cluster.tool("kill", "node2")
     path = os.path.join(cluster.folder, "c", "cluster.json")
     with open(path, encoding="utf-8") as file:
@@ -564,18 +600,11 @@ def joins_anew(cluster):
     with open(path, "w", encoding="utf-8") as file:
         json.dump(state, file)
     cluster.tool("start", "node2")
-    quick = time.monotonic() - started < 1.5
-    until = time.monotonic() + 30
-    while cluster.log("voter1").count("disk_moves") < 2:
-        true(time.monotonic() < until, f"the disks have not moved after 30 s: {cluster.log('voter1')}")
-        time.sleep(0.2)
+    until("both disks have moved", lambda: cluster.log("voter1").count("disk_moves") >= 2)
     cluster.await_disks(6)
     cluster.await_whole()
     equal(sorted(disk["id"] for disk in json.loads(cluster.cli("disk", "list", "--json"))["disks"]), before, "disks")
-    log = cluster.log("voter1")
-    if quick:  # the old process counts as alive until it has been silent for a while
-        true(0 <= log.find("disk_refused") < log.find("disk_moves"), "the disks were taken from a node that is not silent")
-    time.sleep(3)  # until the gateway has the map
+    cluster.await_map()
     check(cluster, "a")
     fill(cluster, "b")
     check(cluster, "b")
@@ -613,7 +642,7 @@ def drained(cluster):
     cluster.await_whole()
     has(cluster.cli("node", "remove", node, status=1), "running", "removing a node that runs")
     cluster.tool("stop", node)
-    time.sleep(5)  # until it counts as silent
+    until(f"{node} is silent", lambda: cluster.heartbeat_ages()[node] > SILENT_S)
     cluster.cli("node", "remove", node)
     # It returns with all that it had: nobody hears it, it says so, and nothing changes.
     nodes = json.loads(cluster.cli("node", "list", "--json"))["nodes"]
@@ -653,8 +682,11 @@ def two_operators(cluster):
         true(len(lines) == 5 and all("peer=127.0.0.1:" in line for line in lines), f"who asked voter{number + 1}: {lines}")
 
 
+REPAIR_WAIT_S = 6
+
+
 def lost_disks_are_rebuilt(_world):
-    with_cluster(disks_are_lost, nodes=6, disks=2, gateways=1, repair_wait="6s")
+    with_cluster(disks_are_lost, nodes=6, disks=2, gateways=1, repair_wait=f"{REPAIR_WAIT_S}s")
 
 
 def disks_are_lost(cluster):
@@ -677,9 +709,10 @@ def disks_are_lost(cluster):
     check(cluster, "a")
     # A silent node: its shards are made again on the others after the wait, on disks of other nodes.
     given_up = cluster.log("voter1").count("disk_given_up")
+    killed = time.monotonic()
     cluster.tool("kill", "node2")
-    time.sleep(3)
-    equal(cluster.log("voter1").count("disk_given_up"), given_up, "disks given up before the wait is over")
+    until("a disk is given up", lambda: cluster.log("voter1").count("disk_given_up") > given_up)
+    true(time.monotonic() - killed >= REPAIR_WAIT_S, "disks given up before the wait is over")
     cluster.await_nothing_on({"node2"}, "a")
     cluster.await_whole()
     fill(cluster, "b")
@@ -698,7 +731,7 @@ def disks_are_lost(cluster):
         cluster.tool("kill", name)
     cluster.await_log("voter1", "repair_held")
     given_up = cluster.log("voter1").count("disk_given_up")
-    time.sleep(3)
+    await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
     equal(cluster.log("voter1").count("disk_given_up"), given_up, "disks given up while half of the nodes are silent")
     for name in ("node3", "node4", "node5"):
         cluster.tool("start", name)
@@ -722,11 +755,12 @@ def said(argv):
 
 
 def a_cluster_is_made_once(_world):
-    folder = tempfile.mkdtemp(prefix="cairn-cluster-")
+    folder = scratch.make("cairn-cluster-")
     data = os.path.join(folder, "data")
-    argv = [BINARY, "cluster", "init", "--data", data, "--listen", "127.0.0.1:7000"]
+    voter, node = (f"127.0.0.1:{port}" for port in free_ports(2))
+    argv = [BINARY, "cluster", "init", "--data", data, "--listen", voter]
     try:
-        with contextlib.ExitStack() as stack:
+        with exclusive("the default ports"), contextlib.ExitStack() as stack:
             with contextlib.suppress(OSError):  # in use by somebody else: as good
                 stack.enter_context(socket.create_server(("127.0.0.1", 9001)))
             done = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)  # it serves nothing there
@@ -747,15 +781,15 @@ def a_cluster_is_made_once(_world):
         for words, text in ((["gateway", "--data", data], "belongs to a metadata"),
                             (["gateway", "--data", os.path.join(folder, "new")], "--join and --token"),
                             (["metadata", "--data", data], "--listen"),
-                            (["storage-node", "--data", data, "--listen", "127.0.0.1:7001"], "directory"),
-                            (["metadata", "--data", data, "--listen", "127.0.0.1:7000", "x"], "unexpected argument")):
+                            (["storage-node", "--data", data, "--listen", node], "directory"),
+                            (["metadata", "--data", data, "--listen", voter, "x"], "unexpected argument")):
             if words[0] == "gateway":
                 words += ["--s3-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0"]
             refused = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=60, check=False)
             true(refused.returncode in (1, 2), f"{words}: {refused.returncode}")
             has(refused.stderr, text, str(words))
     finally:
-        shutil.rmtree(folder, ignore_errors=True)
+        scratch.remove(folder)
 
 
 def root_keys_are_changed(_world):
@@ -849,15 +883,11 @@ def runaway(cluster):
         del os.environ["LD_PRELOAD"]
     try:
         true(cluster.ready("gateway2"), "the gateway is not ready")
-        until = time.monotonic() + 40
-        while not cluster.status()["clocks_off"]:
-            true(time.monotonic() < until, "status says nothing of the clock after 40 s")
-            time.sleep(0.5)
-        off = cluster.status()["clocks_off"]
+        off = until("status names a clock that is off", lambda: cluster.status()["clocks_off"])
         true(len(off) == 1 and off[0]["node"] == "gateway2" and 198 <= off[0]["seconds"] <= 202, f"clocks: {off}")
         has(cluster.cli("status"), "gateway2 is", "status")
         for name, words in (("gateway1", "ready\n"), ("gateway2", "ready\nclock: ")):
-            with urllib.request.urlopen(f"http://{cluster.process(name)['admin']}/readyz", timeout=5) as reply:
+            with urllib.request.urlopen(f"http://{cluster.process(name)['admin']}/readyz", timeout=PATIENCE_SECONDS) as reply:
                 has(reply.read().decode(), words, f"/readyz of {name}")
         equal(cluster.s3(1).make_bucket("bucket").status, 200, "it serves all the same")
     finally:

@@ -10,11 +10,11 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 
 from server_world import S3, Skip, binary, equal, has, listing, run_cases, true
 from ports import free_ports
 from cluster import pattern
+from waiting import until
 
 SIZES = (0, 100, 70000, 5 << 20)
 KEYS = ("rootrootroot", "secretsecretsecret")
@@ -50,12 +50,6 @@ class Roles:
             equal(done.returncode, status, f"cairn {words}: {done.stderr}")
         return done.stdout
 
-    def until(self, what, wanted, seconds=120):
-        end = time.monotonic() + seconds
-        while not wanted():
-            true(time.monotonic() < end, f"not within {seconds} s: {what}")
-            time.sleep(0.2)
-
     def token(self, role):
         path = os.path.join(self.world.base, f"token-{role}-{len(self.processes)}")
         with open(path, "w", encoding="utf-8") as file:
@@ -64,7 +58,7 @@ class Roles:
 
     def voter(self, data):
         self.start("metadata", "--data", data, "--listen", self.listen, "--admin-listen", self.admin)
-        self.until("the voter leads", lambda: self.cairn("status", "--json", status=None))
+        until("the voter leads", lambda: self.cairn("status", "--json", status=None))
 
     def node(self, name, dirs):
         port = free_ports(1)[0]
@@ -74,7 +68,7 @@ class Roles:
     def gateway(self):
         self.start("gateway", "--data", os.path.join(self.world.base, "gateway"), "--join", self.listen, "--token-file",
                    self.token("gateway"), "--s3-listen", self.s3_listen, "--admin-listen", "127.0.0.1:0")
-        self.until("the gateway serves", self.serves)
+        until("the gateway serves", self.serves)
 
     def serves(self):
         try:
@@ -162,11 +156,11 @@ def a_server_becomes_a_cluster(world):
         equal(s3.request("POST", "/bucket/late", f"uploadId={upload}", body).status, 200, "the upload goes on")
         true(s3.get("bucket", "late").body == pattern("part", 5 << 20) + b"end", "the upload's object")
         put_some(s3, "b")
-        roles.until("everything is whole", lambda: roles.status()["degraded_stripes"] == 0)
+        until("everything is whole", lambda: roles.status()["degraded_stripes"] == 0)
         for number in range(5):
             roles.node(f"new{number}", [world.dir(f"n{number}")])
-        roles.until("one shard a node", lambda: spread(roles), 240)
-        roles.until("nothing is left over", lambda: roles.cairn("fsck", status=None).endswith("Findings       0\n"))
+        until("one shard a node", lambda: spread(roles), 240)
+        until("nothing is left over", lambda: roles.cairn("fsck", status=None).endswith("Findings       0\n"))
         for prefix in "ab":
             check_some(s3, prefix)
 

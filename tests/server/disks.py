@@ -11,9 +11,9 @@ import shutil
 import subprocess
 import time
 
-from cluster import check, fill, pattern, with_cluster
+from cluster import await_checks, check, fill, pattern, with_cluster
 from server_world import equal, has, run_cases, true
-from upkeep import until
+from waiting import until
 
 
 def disks(cluster):
@@ -68,7 +68,7 @@ def replaced(cluster):
     cluster.await_whole()
     now = disks(cluster)
     equal((len(now), now[name]["id"], now[name]["state"]), (12, done["id"], "online"), "disks afterwards")
-    until("shards on the new disk, as its node says once a second", lambda: disks(cluster)[name]["shards"] > 0, 10)
+    until("shards on the new disk, as its node says once a second", lambda: disks(cluster)[name]["shards"] > 0)
     check(cluster, "a")
     # The old one at another path: never taken for one of the cluster's again.
     has(cluster.cli("disk", "add", "node2", path + ".lost", status=1), ["replaced", "empty it"], "the replaced disk")
@@ -135,7 +135,7 @@ def added(cluster):
     equal(disks(cluster)[name]["placement"], "in", "in again")
     cluster.cli("disk", "drain", name)
     fill(cluster, "e")
-    until("it can be removed", lambda: cluster.try_cli("disk", "remove", name, "--dry-run"), 120)
+    until("it can be removed", lambda: cluster.try_cli("disk", "remove", name, "--dry-run"))
     cluster.cli("disk", "remove", name)
     true(name not in disks(cluster), "the removed disk is listed")
     cluster.await_whole()
@@ -175,7 +175,8 @@ def unmounted(cluster):
     has(cluster.log("node1"), f"dir_not_mounted path={paths['node1']}", "the node's log")
     has(cluster.cli("status"), ["mount the disk", f"cairn disk replace --for {name}"], "what status says")
     fill(cluster, "b")
-    time.sleep(8)  # groups are planned 3 s after a disk joins, and repair looks
+    await_checks(cluster.process("voter1")["admin"], "cairn_map_checks_total")
+    until("groups are planned", lambda: not json.loads(cluster.cli("rebalance", "status", "--json"))["planning"])
     equal({disk["id"] for disk in disks(cluster).values()}, {disk["id"] for disk in before.values()}, "the disks of the cluster")
     equal(cluster.log("voter1").count("disk_taken_over"), 0, "disks taken over")
     mount(paths["node1"])  # while the node runs
@@ -221,7 +222,7 @@ def taken_back(cluster):
     until("both are taken back", lambda: cluster.log("voter1").count("disk_taken_back") == 2)
     cluster.await_disks(6)
     equal({name: disk["id"] for name, disk in disks(cluster).items()}, {name: disk["id"] for name, disk in before.items()}, "disks")
-    time.sleep(3)  # the gateway asks for the new map with its next heartbeat, one a second
+    cluster.await_map()
     for node in ("node3", "node4"):
         cluster.tool("kill", node)
     check(cluster, "a")
@@ -297,7 +298,7 @@ def last_week(cluster):
     cluster.await_disks(6)
     fill(cluster, "b")
     cluster.await_whole()
-    time.sleep(4)  # voters ask every 3 s
+    await_checks(cluster.process("voter1")["admin"], "cairn_disk_log_checks_total")
     cluster.tool("kill", "node1")
     shutil.rmtree(path)
     os.rename(path + ".old", path)
@@ -326,7 +327,7 @@ def new_disks_of_one_server_get_their_share(world):
         plan = up.cli("rebalance", "plan")[1]
         return plan["shards_to_move"] == 0 and plan["moved_shards"] > 0
 
-    until("all is where it belongs", settled, 120)
+    until("all is where it belongs", settled)
     shards = {disk["path"]: disk["shards"] for disk in up.status()["disks"]}
     true(all(shards.values()), f"a disk without shards: {shards}")
     for number in range(60):

@@ -14,15 +14,16 @@ import http.client
 import json
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
-import time
 
 from server_world import ROOT, S3, binary, equal, has, listing, run_cases, true  # first: it says where the next two are
 from conda import programs
 from minio_sealed import seal, unseal
 from ports import free_ports
+from waiting import PATIENCE_SECONDS, until
 
 PAGE = os.path.join(ROOT, "docs", "FROM-MINIO.md")
 TYPED_S = 300
@@ -33,7 +34,7 @@ KEYS = {"MINIO_ROOT_USER": "oldadmin", "MINIO_ROOT_PASSWORD": "oldsecret123"}
 
 def get(up, path, method="GET", headers=None):
     """An unsigned request to the S3 port: (status, body)."""
-    connection = http.client.HTTPConnection("127.0.0.1", up.port, timeout=20)
+    connection = http.client.HTTPConnection("127.0.0.1", up.port, timeout=PATIENCE_SECONDS)
     connection.request(method, path, headers=headers or {})
     answer = connection.getresponse()
     body = answer.read().decode()
@@ -186,7 +187,7 @@ def strangers_bodies_are_not_kept(world):
     """Who has not signed the head has the answer before the body: it would be a MiB for each connection."""
     up = start(world, *world.dirs(2))
     for port, method, path in ((up.port, "PUT", "/minio/admin/v3/add-user?accessKey=a"), (up.admin_port, "POST", "/admin/v1/users")):
-        with socket.create_connection(("127.0.0.1", port), timeout=10) as connection:
+        with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS) as connection:
             connection.sendall(f"{method} {path} HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000\r\n\r\n".encode())
             has(connection.recv(100).decode(), "HTTP/1.1 403 ", path)
     equal(up.stop(), 0, "exit status")
@@ -441,14 +442,13 @@ def the_afternoon(world):
         shells_end(world)
 
 
-def health_without_metadata(world, url):
-    """The voters stand still: the gateway lives, and says so at once; the cluster takes no writes."""
-    def status(path):
-        words = ["curl", "-s", "-m", "5", "-o", "/dev/null", "-w", "%{http_code} %{time_total}", url + path]
-        done = subprocess.run(words, capture_output=True, text=True, check=False)
-        code, seconds = done.stdout.split()
-        return int(code), float(seconds)
-    equal(status("cluster")[0], 200, "cluster before")
+def health_without_metadata(world, host, port):
+    """The voters stand still: the gateway says that it lives while it is still waiting for them; the cluster takes no writes."""
+    def ask(path):
+        connection = http.client.HTTPConnection(host, port, timeout=PATIENCE_SECONDS)
+        connection.request("GET", f"/minio/health/{path}")
+        return connection
+    equal(ask("cluster").getresponse().status, 200, "cluster before")
     voters = []
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
@@ -461,9 +461,10 @@ def health_without_metadata(world, url):
     try:
         for pid in voters:
             os.kill(pid, signal.SIGSTOP)
-        code, seconds = status("live")
-        true(code == 200 and seconds < 0.9, f"live: {code} after {seconds} s")
-        equal(status("cluster")[0], 503, "cluster")
+        cluster, live = ask("cluster"), ask("live")
+        answered = select.select([cluster.sock, live.sock], [], [], PATIENCE_SECONDS)[0]
+        true(live.sock in answered, "the liveness check waits for the voters as long as the check of the cluster does")
+        equal((live.getresponse().status, cluster.getresponse().status), (200, 503), "live and cluster")
     finally:
         for pid in voters:
             os.kill(pid, signal.SIGCONT)
@@ -492,7 +493,7 @@ def what_machines_are_told_makes_a_cluster(world):
         first, last = (S3(f"127.0.0.{i}", ports["9000"], *KEYS.values()) for i in (1, 4))
         equal(first.put("first", "k", b"v" * 100000).status, 200, "put into the default bucket")
         true(last.get("first", "k").body == b"v" * 100000, "through another gateway")
-        health_without_metadata(world, f"http://127.0.0.4:{ports['9000']}/minio/health/")
+        health_without_metadata(world, "127.0.0.4", ports["9000"])
     finally:
         shells_end(world)
 
@@ -510,19 +511,13 @@ def gateways_make_default_users_together(world):
     data = ["--data", world.dir("voter"), "--listen", voter]
     equal(world.cairn("cluster", "init", *data, "--erasure", "1+1", env=keys).returncode, 0, "cluster init")
     world.spawn_any(["metadata", *data, "--admin-listen", admin])
-    deadline = time.monotonic() + 60
-    while world.cairn("metadata", "list", "--admin", admin, env=keys).returncode != 0:
-        true(time.monotonic() < deadline, "the voter does not lead")
-        time.sleep(0.1)
+    until("the voter leads", lambda: world.cairn("metadata", "list", "--admin", admin, env=keys).returncode == 0)
     world.spawn_any(["storage-node", "--listen", node, *joined("storage-node"), *world.dirs(2)])
     words = [["gateway", "--s3-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0", *joined("gateway", i)] for i in range(4)]
     env = {"CAIRN_DEFAULT_USERS": ",".join(f"{name}:secret-of-{name}" for name in names)}
     gateways = [world.spawn_any(one, env=env) for one in words]
-    deadline = time.monotonic() + 60
-    while not all(" runs" in gateway.out for gateway in gateways):
-        true(all(gateway.process.poll() is None for gateway in gateways), f"one has ended: {[gateway.log[-300:] for gateway in gateways]}")
-        true(time.monotonic() < deadline, "a gateway is not ready")
-        time.sleep(0.1)
+    until("each gateway runs or has ended", lambda: all(" runs" in one.out or one.process.poll() is not None for one in gateways))
+    true(all(gateway.process.poll() is None for gateway in gateways), f"one has ended: {[gateway.log[-300:] for gateway in gateways]}")
     made = [name for gateway in gateways for name in re.findall(r"default_user_made user=(\S+)", gateway.log)]
     equal(sorted(made), sorted(names), "users that were made")
 

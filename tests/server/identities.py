@@ -13,6 +13,7 @@ import time
 
 from server_world import ROOT, S3, equal, has, run_cases, true
 from cluster import with_cluster
+from waiting import until
 
 ALLOW_ALL = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]})
 DENY_PUT = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*"}]})
@@ -36,11 +37,15 @@ def status_of(s3, path="/"):
 
 
 def until_status(s3, wanted, what, path="/"):
-    """Within ENDS_S, and not just once."""
+    """Not just once, and for every request that is sent after ENDS_S, however long its answer takes."""
     start = time.monotonic()
-    while status_of(s3, path) != wanted:
-        true(time.monotonic() - start < ENDS_S, f"{what}: still {status_of(s3, path)} after {ENDS_S} s")
-        time.sleep(0.02)
+
+    def has_changed():
+        is_late = time.monotonic() - start > ENDS_S
+        status = status_of(s3, path)
+        true(status == wanted or not is_late, f"{what}: still {status} after {ENDS_S} s")
+        return status == wanted
+    until(what, has_changed, pause_seconds=0.02)
     equal(status_of(s3, path), wanted, what)
 
 
@@ -108,9 +113,15 @@ def keys_come_and_go(world):
     equal(status_of(old), (200, ""), "an enabled key")
     ask(up, "key", "delete", "old-key")
     equal(status_of(old), (403, "InvalidAccessKeyId"), "a deleted key")
-    short = ask(up, "key", "create", "ann", "--expires", "3s")
-    equal(status_of(client(up, short)), (200, ""), "a key that has not expired")
-    time.sleep(3.1)
+    for life in (3, 15, 75):  # an answer that arrives after the key's end proves nothing, whatever it is
+        asked = time.monotonic()
+        short = ask(up, "key", "create", "ann", "--expires", f"{life}s")
+        made, fresh = time.monotonic(), status_of(client(up, short))
+        if time.monotonic() - asked < life - 1:
+            break
+        ask(up, "key", "delete", short["access_key"])
+    equal(fresh, (200, ""), "a key that has not expired")
+    time.sleep(max(0, made + life + 0.1 - time.monotonic()))
     equal(status_of(client(up, short)), (403, "InvalidAccessKeyId"), "a key that has expired")
     equal({k["access_key"]: k["state"] for k in ask(up, "key", "list", "ann")["keys"]},
           {ann["access_key"]: "enabled", "older-key": "enabled", short["access_key"]: "expired"}, "keys")

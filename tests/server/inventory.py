@@ -15,13 +15,13 @@ import re
 import signal
 import time
 
-from cluster import with_cluster
+from cluster import await_checks, await_idle_job_worker, with_cluster
 from inventories import FIELDS, ODD_KEYS, configuration, configure, csv_rows, delivered, document_put, every_kind, rows_wanted, same_rows
 from jobs import ask, batch, counts, fill
 from lifecycle import FIRST_RELEASE, program, versioned, versions
 from past_program import program_of
 from server_world import equal, has, run_cases, true
-from upkeep import until
+from waiting import until
 
 MANY = 10000
 UUID = "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}"
@@ -48,6 +48,7 @@ def ended(up, name):
 def files_and_fields(world):
     up, s3 = started(world, buckets=("reports", "empty"))
     every_kind(s3, "bucket")
+    configured = time.time()
     configure(s3, "bucket", "all", versions="All", fields=reversed(FIELDS), prefix='in "quotes"')
     configure(s3, "bucket", "some", only="a", prefix="slash/", often="Weekly")
     configure(s3, "bucket", "now", fields=["Size", "LifecycleExpirationDate"])
@@ -57,7 +58,7 @@ def files_and_fields(world):
     key, manifest, files = delivered(s3, folder)
     same_rows(csv_rows(manifest, files), wanted)
     began = datetime.datetime.fromtimestamp(int(manifest["creationTimestamp"]) / 1000, datetime.timezone.utc)
-    true(abs(began.timestamp() - time.time()) < 60, f"it began at {began}")
+    true(configured - 1 <= began.timestamp() <= time.time(), f"it began at {began}")
     equal({name: value for name, value in manifest.items() if name not in ("files", "creationTimestamp")},
           {"sourceBucket": "bucket", "destinationBucket": "arn:aws:s3:::reports", "version": "2016-11-30", "fileFormat": "CSV",
            "fileSchema": ", ".join(["Bucket", "Key", "VersionId", "IsLatest", "IsDeleteMarker", *FIELDS])}, "manifest")
@@ -88,13 +89,15 @@ def again_and_again(world):
 
     def made(name):
         return len(s3.list_all("reports", f"bucket/{name}/data/"))
-    until("four days have had one", lambda: made("daily") >= 4)
+    until("four days have had one", lambda: made("daily") >= 4 and made("weekly"))
     true(1 <= made("weekly") < made("daily"), f"{made('weekly')} weekly ones")
     jobs = [job["id"] for job in ask(up, "job", "list")["jobs"] if job["target"]["prefix"] == "bucket/daily/"]
     true(len(jobs) <= 2, f"jobs {jobs} have not taken each other's place")  # one may end while the list is read
     equal(s3.request("DELETE", "/bucket", "id=daily&inventory=").status, 204, "delete")
     before = made("daily")
-    time.sleep(2.2)
+    time.sleep(1)  # the next day begins
+    await_checks(f"127.0.0.1:{up.admin_port}", "cairn_job_planner_rounds_total")
+    await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
     equal((made("daily"), list(listed(up))), (before, ["weekly"]), "after the delete")
     equal(up.stop(), 0, "end")
 
@@ -222,12 +225,11 @@ def killed_in_a_cluster(_world):
 def begun(s3, name):
     """A new inventory, as soon as its first range has saved its first file; gives the files so far."""
     configure(s3, "bucket", name, fields=["Size"], often="Weekly")
-    end = time.monotonic() + 60
-    while True:
-        first = s3.list_all("reports", f"bucket/{name}/data/")
-        if any(key.endswith("010000000001.csv.gz") for key in first):
-            return first
-        true(time.monotonic() < end, "no data files")
+
+    def files_with_the_first():
+        keys = s3.list_all("reports", f"bucket/{name}/data/")
+        return any(key.endswith("010000000001.csv.gz") for key in keys) and keys
+    return until("the first data file is there", files_with_the_first, pause_seconds=0)
 
 
 def job_of(cluster, name):

@@ -13,15 +13,14 @@ import threading
 import time
 import urllib.parse
 
-from cluster import pattern, with_cluster
+from cluster import await_idle_job_worker, pattern, with_cluster
 from lifecycle import DAY, expires, rule, rules_put, versioned, versions
 from packing import clean, packed
 from s3http import S3, md5_base64
 from scrub import flip
 from server_world import equal, has, run_cases, true
 from voters import leader_of
-
-from upkeep import until
+from waiting import until
 
 ODD_KEYS = ["a b", "a+b", "a,b", 'a"b', "a%2Fb", "größe/ü", "line\nbreak"]
 PAGE = 1000
@@ -132,8 +131,10 @@ def lists(world):
     job = batch(up, "delete", "--from", list_write(world, f"\ufeffBucket,Key\r\n{lines}\r\n"), status=1)
     equal((counts(job), s3.list_all("bucket")), (("done", len(ODD_KEYS), {"missing": len(many)}), ["stays"]), "delete")
 
+    began = time.monotonic()
     number = str(ask(up, "batch", "verify", "--from", list_write(world, lines), "--rate", "10")["id"])
-    true(until("it has begun", lambda: ask(up, "job", "show", number)["seen"]) < PAGE / 2, "a list goes faster than its rate")
+    seen = until("it has begun", lambda: ask(up, "job", "show", number)["seen"])
+    true(seen < max(PAGE / 2, 20 * (time.monotonic() - began)), "a list goes faster than its rate")
     ask(up, "job", "cancel", number)
     job = batch(up, "verify", "--from", list_write(world, "\n".join(many[:PAGE + 1])), "--bucket", "bucket", "--rate", "900",
                 "--report", "s3://bucket/report", status=1)
@@ -274,11 +275,11 @@ def pause_cancel_and_restart(world):
     left = s3.list_all("bucket")
     true(0 < len(left) < 300, f"{len(left)} are left")
     equal(s3.put("bucket", left[-1], b"newer").status, 200, "put")
-    time.sleep(2)
+    await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
     up.kill_group()
     up = world.up(dirs)
     s3 = up.s3()
-    time.sleep(2)
+    await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
     equal((ask(up, "job", "show", number)["state"], s3.list_all("bucket")), ("paused", left), "during the pause")
     ask(up, "job", "resume", number)
     job = ask(up, "job", "wait", number)

@@ -5,6 +5,7 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
+import datetime
 import json
 import os
 import re
@@ -12,12 +13,13 @@ import subprocess
 import time
 from unittest import mock
 
-from cluster import pattern, with_cluster
+from cluster import await_checks, await_idle_job_worker, pattern, with_cluster
 from past_program import program_of
 from s3http import md5_base64
+from server import read_metric
 from server_world import ROOT, equal, has, run_cases, true
-from upkeep import until
 from voters import leader_of, voters_of
+from waiting import until
 
 FIRST_RELEASE = "fccdcf1"
 EXPIRES_ONLY = "dd1076c"
@@ -58,6 +60,18 @@ def days_pass(count):
     time.sleep(count * DAY_S)
 
 
+def await_later_pass(up, *buckets):
+    """Until each bucket's rules have finished a pass that began at least a day from now."""
+    earliest = time.time() + DAY_S
+
+    def has_ended(bucket):
+        rules = up.cli("bucket", "show", bucket)[1]["lifecycle_rules"]
+        return rules["pass_ended"] and datetime.datetime.fromisoformat(rules["pass_began"]).timestamp() >= earliest
+    days_pass(1)
+    for bucket in buckets:
+        until(f"a later pass over {bucket} has ended", lambda: has_ended(bucket))
+
+
 def removed(up, bucket):
     """By each rule, and what was freed."""
     return {entry["id"]: entry["removed"] for entry in up.cli("bucket", "show", bucket)[1]["lifecycle_rules"]["rules"]}
@@ -68,24 +82,24 @@ def objects_uploads_and_counters(world):
     up = world.up(world.dirs(1), *DAY)
     s3 = up.s3()
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
+    began = time.time()
     for number in range(20):
         equal(s3.put("bucket", f"tmp/{number:02}", b"x" * 100).status, 200, "put")
         tags = {"x-amz-tagging": "keep=no"} if number < 5 else {"x-amz-tagging": "keep=yes"}
         equal(s3.request("PUT", f"/bucket/data/{number:02}", body=b"x" * (number + 1), headers=tags).status, 200, "put")
     equal(s3.request("POST", "/bucket/upload", "uploads=").status, 200, "begin an upload")
-    began = time.time()
     rules_put(s3, "bucket", rule("tmp", expires(1), "<Prefix>tmp/</Prefix>"),
               rule("tagged", expires(1), "<Tag><Key>keep</Key><Value>no</Value></Tag>"),
               rule("large", expires(2), "<And><Prefix>data/</Prefix><ObjectSizeGreaterThan>19</ObjectSizeGreaterThan></And>"),
               rule("uploads", "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>"))
     wanted = [f"data/{number:02}" for number in range(5, 19)]
     until("what is due has gone", lambda: keys(s3, "bucket") == wanted)
-    true(time.time() - began > DAY_S, "a rule of two days took less than one")
+    true(time.time() - began > 2 * DAY_S, "a rule of two days acted too early")
     equal(s3.request("GET", "/bucket", "uploads=").values("UploadId"), [], "uploads")
     until("the rules have said what they did", lambda: removed(up, "bucket") == {"tmp": 20, "tagged": 5, "large": 1, "uploads": 1})
     shown = up.cli("bucket", "show", "bucket")[1]
     equal((shown["objects"], shown["bytes"]), (14, sum(range(6, 20))), "objects and bytes of the bucket")
-    days_pass(2)
+    await_later_pass(up, "bucket")
     equal(keys(s3, "bucket"), wanted, "what no rule names")
     true("cairn_lifecycle_removed_total 27" in up.http("/metrics")[1], "the metric")
     has(up.log, "lifecycle_day_is_short", "log")
@@ -108,7 +122,7 @@ def versions_markers_and_locks(world):
     rules_put(s3, "locked", rule("all", expires(1) + older.format("")))
     until("but three versions have gone", lambda: len(versions(s3, "bucket")) == 3)
     until("all but the held version and its marker has gone", lambda: len(versions(s3, "locked")) == 2)
-    days_pass(2)
+    await_later_pass(up, "bucket", "locked")
     equal((len(versions(s3, "bucket")), s3.get("bucket", "k").body), (3, b"x"), "what the rule spares")
     got = s3.request("GET", "/locked/k", f"versionId={held.headers['x-amz-version-id']}")
     equal((got.status, got.body), (200, b"held"), "the held version")
@@ -281,7 +295,8 @@ def agreed(cluster, ahead):
 
     restart(first, ahead)
     leads_in_the_end("the day waits", lambda: "lifecycle_day_waits" in cluster.log(first), [second, third])
-    days_pass(1)
+    until("the leader has planned its jobs", lambda: read_metric(cluster.process(first)["admin"], "cairn_job_planner_rounds_total"))
+    await_idle_job_worker(cluster.process("gateway1")["admin"])
     equal(keys(s3, "bucket"), ["k"], "objects")
     restart(second, ahead)
     leads_in_the_end("the object has gone", lambda: s3.get("bucket", "k").status == 404, [third])
@@ -300,7 +315,9 @@ def asleep_after_an_upgrade(world):
         equal(up.stop(), 0, "end")
     up = world.up(dirs, *DAY)
     s3 = up.s3()
-    days_pass(4)
+    days_pass(2)  # the objects are due
+    await_checks(f"127.0.0.1:{up.admin_port}", "cairn_job_planner_rounds_total")
+    await_idle_job_worker(f"127.0.0.1:{up.admin_port}")
     equal((keys(s3, "forgotten"), keys(s3, "again")), (["k"], ["k"]), "objects under rules that sleep")
     equal(sorted(up.status()["lifecycle_asleep"]), ["again", "forgotten"], "status")
     has(up.cli("status", json_wanted=False)[1], ["rules of 2 buckets sleep", "forgotten"], "status")

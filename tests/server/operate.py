@@ -7,6 +7,7 @@ rotate certificates, stop it; and what every admin verb says when something is w
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import contextlib
+import errno
 import json
 import os
 import re
@@ -16,11 +17,15 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
+from pathlib import Path
 
 import boto3
 
-from server_world import S3, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from server_world import S3, NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from cluster import await_checks
+from ports import free_port
+from server import read_metric
+from waiting import PATIENCE_SECONDS, until
 
 BODY = os.urandom(1 << 20) + b"tail"
 
@@ -122,6 +127,10 @@ def uploads_go_on_while_a_disk_is_replaced(world):
             answers.append((key, s3.put("bucket", key, BODY * 3)))
             count += 1
 
+    def await_uploads():
+        before = len(answers)
+        until("more uploads are answered", lambda: len(answers) >= before + 20)
+
     for path in dirs[:2]:
         shutil.rmtree(path)
         up.wait_status("one disk lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 5)
@@ -129,15 +138,15 @@ def uploads_go_on_while_a_disk_is_replaced(world):
         threads = [threading.Thread(target=write, args=(f"{os.path.basename(path)}-{i}",)) for i in range(4)]
         for thread in threads:
             thread.start()
-        time.sleep(1)
-        before = len(answers)
-        code, _, err = up.cli("disk", "replace", path)
-        equal(code, 0, f"replace: {err}")
-        time.sleep(1)
-        stop.set()
-        for thread in threads:
-            thread.join()
-        true(len(answers) > before + 4, "nothing was written meanwhile")
+        try:
+            await_uploads()
+            code, _, err = up.cli("disk", "replace", path)
+            equal(code, 0, f"replace: {err}")
+            await_uploads()
+        finally:
+            stop.set()
+            for thread in threads:
+                thread.join()
         refused = [f"{key}: {answer} {answer.body}" for key, answer in answers if answer.status != 200]
         equal(refused, [], f"of {len(answers)} uploads")
         up.wait_status("whole again", whole)
@@ -201,19 +210,22 @@ def an_interrupted_replacement_goes_on(world):
 
 @contextlib.contextmanager
 def hanging(up, calls, paths):
-    """Calls of the server that name these files do not return."""
+    """Calls of the server that name these files do not return. Yields a function that waits until one is held."""
     if shutil.which("strace") is None:
         raise Skip("strace is not installed")
     named = [word for path in paths for word in ("-P", path)]
-    tracer = subprocess.Popen(["strace", "-f", "-qq", "-o", "/dev/null", "-p", str(up.process.pid), *named, "-e", f"trace={calls}",
-                               "-e", f"inject={calls}:delay_enter=300s"], stderr=subprocess.DEVNULL)
+    trace = Path(up.world.base, "held-calls")
+    tracer = subprocess.Popen(["strace", "-f", "-qq", "-o", trace, "-p", str(up.process.pid), *named, "-e", f"trace={calls}",
+                               "-e", "signal=none", "-e", f"inject={calls}:delay_enter=3600s"], stderr=subprocess.DEVNULL)
+
+    def is_attached():
+        if tracer.poll() is not None:
+            raise NeedsPrivilege("strace may not attach to a running process")
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a thread has just ended
+            return all("TracerPid:\t0" not in path.read_text() for path in Path(f"/proc/{up.process.pid}/task").glob("*/status"))
     try:
-        until = time.monotonic() + 20
-        while "TracerPid:\t0" in open(f"/proc/{up.process.pid}/status").read():
-            if tracer.poll() is not None or time.monotonic() > until:
-                raise Skip("strace may not attach here")
-            time.sleep(0.05)
-        yield
+        until("strace has attached to every thread", is_attached)
+        yield lambda: until(f"a call of {calls} is held", trace.read_text)
     finally:
         tracer.kill()
         tracer.wait()
@@ -226,11 +238,11 @@ def a_disk_that_hangs_is_replaced(world):
     fill(up, count=2)
     paths = [path for path in open_files(up.process.pid) if path.startswith(dirs[1] + "/segments")]
     true(paths, "no open segments")
-    with hanging(up, "pwritev,pwritev2,pwrite64,fdatasync", paths):
+    with hanging(up, "pwritev,pwritev2,pwrite64,fdatasync", paths) as await_held_call:
         putters = [threading.Thread(target=lambda i=i: up.s3().put("bucket", f"late{i}", BODY)) for i in range(2)]
         for putter in putters:
             putter.start()
-        time.sleep(1)
+        await_held_call()
         os.rename(dirs[1], os.path.join(world.base, "gone"))
         up.wait_status("one lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 3)
         code, _, err = up.cli("disk", "replace", world.dir("spare"))
@@ -274,7 +286,7 @@ def disks_that_others_fill(world):
         for folder in dirs:
             done = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600m", "none", folder], capture_output=True, check=False)
             if done.returncode != 0:
-                raise Skip("this machine lets nobody mount a tmpfs")
+                raise NeedsPrivilege("this machine lets nobody mount a tmpfs")
             mounted.append(folder)
         up = world.up(dirs)
         fill(up, count=2)
@@ -283,14 +295,14 @@ def disks_that_others_fill(world):
             space = os.statvfs(folder)
             size = space.f_bavail * space.f_bsize - (16 << 20)
             subprocess.run(["fallocate", "-l", str(size), os.path.join(folder, "others")], check=True)
-        status = up.wait_status("noticed", lambda s: s["writes_refused"] and {d["state"] for d in s["disks"]} == {"full"}, seconds=15)
+        status = up.wait_status("noticed", lambda s: s["writes_refused"] and {d["state"] for d in s["disks"]} == {"full"})
         equal(status["state"], "degraded", "state")
         has(up.cli("status", json_wanted=False)[1], ["writes are refused", "full"], "status")
         equal(up.s3().put("bucket", "new", BODY).status, 507, "a PUT")
         check(up, count=2)
         for folder in dirs:
             os.remove(os.path.join(folder, "others"))
-        up.wait_status("room again", lambda s: s["state"] == "ok", seconds=30)
+        up.wait_status("room again", lambda s: s["state"] == "ok")
         fill(up, count=2, prefix="new")
         equal(up.stop(), 0, "exit status")
     finally:
@@ -309,12 +321,12 @@ def a_directory_of_last_week(world):
     up = world.up(dirs)
     fill(up, count=8, prefix="new")
     equal(up.s3().delete("bucket", "k0").status, 204, "delete")
-    time.sleep(12)  # disks that only went on are noted every 10 s
+    await_checks(f"127.0.0.1:{up.admin_port}", "cairn_disk_log_checks_total")
     equal(up.stop(signal.SIGKILL), -signal.SIGKILL, "exit status")
     shutil.rmtree(dirs[0])
     os.rename(old, dirs[0])
     up = world.up(dirs)
-    status = up.wait_status("noticed", lambda s: s["state"] != "ok", seconds=20)
+    status = up.wait_status("noticed", lambda s: s["state"] != "ok")
     has(up.log, ["disk_in_doubt", "older than the records"], "log")
     equal(status["state"], "degraded", "state")
     has(up.cli("status", json_wanted=False)[1], "may lack what the records have", "status")
@@ -342,9 +354,7 @@ def a_damaged_log_is_looked_through(world):
             file.seek(4096)
             file.write(bytes(2048))
     up = world.up(dirs)
-    until = time.monotonic() + 20
-    while "disk_in_doubt" not in up.log and time.monotonic() < until:
-        time.sleep(0.2)
+    until("a disk is in doubt", lambda: "disk_in_doubt" in up.log)
     has(up.log, ["disk_in_doubt", "its log is damaged"], "log")
     up.wait_status("whole", lambda s: s["state"] == "ok" and s["disks_in_doubt"] == 0)
     equal(up.cli("fsck")[0], 0, "fsck")
@@ -361,14 +371,14 @@ def directories_that_join_become_metadata_mirrors(world):
     dirs = world.dirs(4)
     up = world.up(dirs, "--erasure", "2+2")
     equal(up.status()["metadata_replicas"], 3, "mirrors wanted")
-    status = up.wait_status("joined", lambda s: s["metadata_replicas_behind"] == 0, seconds=20)
+    status = up.wait_status("joined", lambda s: s["metadata_replicas_behind"] == 0)
     equal([m["state"] for m in status["mirrors"]], ["current"] * 3, f"mirrors: {status['mirrors']}")
     joined = {m["path"] for m in status["mirrors"]} - set(dirs[:2])
     equal(len(joined), 1, f"one that joined is a mirror: {status['mirrors']}")
     shutil.rmtree(dirs[0])
     check(up)
     status = up.wait_status("the fourth stands in", lambda s: s["metadata_replicas_behind"] == 0 and
-                            dirs[0] not in [m["path"] for m in s["mirrors"] if m["state"] == "current"], seconds=30)
+                            dirs[0] not in [m["path"] for m in s["mirrors"] if m["state"] == "current"])
     current = [m["path"] for m in status["mirrors"] if m["state"] == "current"]
     equal(sorted(current), sorted(dirs[1:]), "mirrors")
     check(up)
@@ -399,10 +409,10 @@ def a_replaced_disk_comes_back(world):
 
 def remove(path):
     """The server goes on writing into what it does not know to be gone: a file may come back while the rest is removed."""
-    until = time.monotonic() + 10
-    while os.path.exists(path):
-        true(time.monotonic() < until, f"{path} cannot be removed")
+    def is_removed():
         shutil.rmtree(path, ignore_errors=True)
+        return not os.path.exists(path)
+    until(f"{path} is removed", is_removed, pause_seconds=0)
 
 
 def metadata_mirrors_move(world):
@@ -558,11 +568,9 @@ def disks_change_places_under_the_server(world):
     # A disk that is out of service may hang: nothing but its own threads waits for it.
     os.rename(dirs[2], away[2])
     up.wait_status("one gone", lambda s: [d["state"] for d in s["disks"]].count("online") == 3)
-    with hanging(up, "openat", [os.path.join(dirs[2], "disk")]):
-        time.sleep(3)
-        begun = time.monotonic()
-        up.status()
-        true(time.monotonic() - begun < 5, "status waits for a disk that hangs")
+    with hanging(up, "openat", [os.path.join(dirs[2], "disk")]) as await_held_call:
+        await_held_call()
+        up.status()  # answered while the call is still held
     os.rename(away[2], dirs[2])
     up.wait_status("back", whole)
     # Exchanged at once; then one after the other, so that the first is in the place of one that is nowhere.
@@ -600,10 +608,7 @@ def every_metadata_mirror_gone_and_back(world):
     equal(up.http("/readyz"), (200, "ready\n"), "/readyz")
     for path in paths:
         os.rename(path, path + ".away")
-    until = time.monotonic() + 30
-    while up.http("/readyz")[0] == 200:
-        true(time.monotonic() < until, f"ready without metadata: {up.log[-2000:]}")
-        time.sleep(0.1)
+    until("it is not ready without metadata", lambda: up.http("/readyz")[0] != 200)
     equal(up.http("/readyz"), (503, "not ready\n"), "/readyz")
     has(up.http("/metrics")[1], "\ncairn_ready 0\n", "/metrics")
     what = "too few of the directories that keep the metadata answer"
@@ -616,10 +621,7 @@ def every_metadata_mirror_gone_and_back(world):
     has(err, what, "cairn status")
     for path in paths:
         os.rename(path + ".away", path)
-    until = time.monotonic() + 30
-    while up.http("/readyz")[0] != 200:
-        true(time.monotonic() < until, f"not ready with the metadata back: {up.log[-2000:]}")
-        time.sleep(0.1)
+    until("it is ready with the metadata back", lambda: up.http("/readyz")[0] == 200)
     equal(up.s3().get("bucket", "none").status, 404, "a key that never was")
     up.wait_status("whole without a restart", whole)
     check(up)
@@ -672,6 +674,7 @@ def small_classes_of_an_experiment(world):
 def admin_verbs(world):
     up = world.up(world.dirs(6))
     fill(up, count=2)
+    nobody = f"127.0.0.1:{free_port()}"
     for args in (["status"], ["disk", "list"], ["bucket", "list"], ["explain", "bucket", "k0"]):
         code, out, err = up.cli(*args)
         equal(code, 0, f"{args}: {err}")
@@ -682,9 +685,9 @@ def admin_verbs(world):
         wrong = up.cli(*args, env={"CAIRN_SECRET_KEY": "wrong"})
         equal(wrong[0], 1, f"{args} with a wrong key")
         has(wrong[2], "denied", "message")
-        down = world.cairn(*args, "--admin", "127.0.0.1:1", env={"CAIRN_ACCESS_KEY": "A", "CAIRN_SECRET_KEY": "B"})
+        down = world.cairn(*args, "--admin", nobody, env={"CAIRN_ACCESS_KEY": "A", "CAIRN_SECRET_KEY": "B"})
         equal(down.returncode, 1, f"{args} without a server")
-        has(down.stderr, ["127.0.0.1:1", "running"], "message")
+        has(down.stderr, [nobody, "running"], "message")
         keyless = world.cairn(*args)
         equal(keyless.returncode, 2, f"{args} without keys")
         has(keyless.stderr, "CAIRN_ACCESS_KEY", "message")
@@ -692,9 +695,8 @@ def admin_verbs(world):
         equal((help_text.returncode, help_text.stderr), (0, ""), f"{args} --help")
         has(help_text.stdout, ["Usage: cairn", "--json", "--admin"], "--help")
         equal(up.cli(*args, "--nonsense", json_wanted=False)[0], 2, "unknown option")
-    begun = time.monotonic()
-    wrong = up.cli("status", "--wait", "60s", env={"CAIRN_SECRET_KEY": "wrong"})
-    equal((wrong[0], "denied" in wrong[2], time.monotonic() - begun < 10), (1, True, True), "status --wait with a wrong key")
+    wrong = up.cli("status", "--wait", "3600s", env={"CAIRN_SECRET_KEY": "wrong"})  # it must give up without waiting
+    equal((wrong[0], "denied" in wrong[2]), (1, True), "status --wait with a wrong key")
     for args, words in ((["explain", "bucket", "nothing"], "no such object"), (["explain", "nobucket", "k"], "no such bucket"),
                         (["explain", "bucket", "k0", "--version-id", "zz"], "version")):
         code, _, err = up.cli(*args)
@@ -745,7 +747,7 @@ def certificate(world, name):
 def tls_get(port, cert, path, connection="close"):
     """(status line, name of the certificate) of a GET over TLS that trusts only `cert`."""
     context = ssl.create_default_context(cafile=cert)
-    with socket.create_connection(("127.0.0.1", port), timeout=10) as plain, \
+    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS) as plain, \
             context.wrap_socket(plain, server_hostname="127.0.0.1") as sock:
         sock.sendall(f"GET {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: {connection}\r\n\r\n".encode())
         line = sock.makefile("rb").readline().decode()
@@ -773,17 +775,13 @@ def tls_on_both_ports(world):
     shutil.copy(second[0], cert)
     shutil.copy(second[1], key)
     up.process.send_signal(signal.SIGHUP)
-    deadline = time.monotonic() + 10
-    while "tls_reloaded" not in up.log and time.monotonic() < deadline:
-        time.sleep(0.05)
+    until("the certificate is reloaded", lambda: "tls_reloaded" in up.log)
     for port, path in ((up.port, "/"), (up.admin_port, "/healthz")):
         equal(tls_get(port, second[0], path)[1], "second", "certificate after SIGHUP")
     with open(cert, "w") as f:
         f.write("broken")
     up.process.send_signal(signal.SIGHUP)
-    while "tls_reload_failed" not in up.log and time.monotonic() < deadline:
-        time.sleep(0.05)
-    has(up.log, "tls_reload_failed", "log")
+    until("the failed reload is logged", lambda: "tls_reload_failed" in up.log)
     equal(tls_get(up.port, second[0], "/")[1], "second", "after a failed reload")
     tls_get(up.admin_port, second[0], "/healthz", "keep-alive")  # who leaves without the end of TLS is not waited for
     equal(up.stop(), 0, "exit status")
@@ -871,19 +869,18 @@ def sigterm_lets_requests_finish(world):
     body = os.urandom(3 << 20)
     headers = s3.sign("PUT", "/bucket/slow", "", {"content-length": str(len(body))}, "UNSIGNED-PAYLOAD")
     head = "PUT /bucket/slow HTTP/1.1\r\n" + "".join(f"{n}: {v}\r\n" for n, v in headers.items()) + "\r\n"
-    with socket.create_connection(("127.0.0.1", up.port), timeout=30) as sock:
+    with socket.create_connection(("127.0.0.1", up.port), timeout=PATIENCE_SECONDS) as sock:
         sock.sendall(head.encode() + body[:1 << 20])
-        time.sleep(0.3)
+        until("the request is under way", lambda: read_metric(f"127.0.0.1:{up.admin_port}", "cairn_s3_requests_active") == 1)
         ended = []
         thread = threading.Thread(target=lambda: ended.append(up.stop()))
         thread.start()
-        time.sleep(0.5)
+
+        def refuses_connections():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", up.port)) == errno.ECONNREFUSED
+        until("new connections are refused while it drains", refuses_connections)
         equal(ended, [], "it ended with a request under way")
-        try:
-            socket.create_connection(("127.0.0.1", up.port), timeout=5).close()
-            true(False, "new connections are taken while it drains")
-        except ConnectionRefusedError:
-            pass
         sock.sendall(body[1 << 20:])
         has(sock.makefile("rb").readline().decode(), "200", "answer of the request under way")
         thread.join(60)
@@ -906,7 +903,7 @@ def health_and_metrics(world):
     for path in ("/healthz", "/readyz", "/metrics"):
         equal(up.http(path, "HEAD"), (200, ""), f"HEAD {path}")
     equal(up.http("/healthz", "POST")[0], 405, "POST /healthz")
-    time.sleep(4)  # a poll of the disks
+    until("a poll has seen the objects", lambda: "\ncairn_objects 3\n" in up.http("/metrics")[1])
     code, text = up.http("/metrics")
     equal(code, 200, "/metrics")
     types, names = {}, set()
@@ -954,7 +951,7 @@ def access_log(world):
     request_id = s3.get("bucket", "k0").headers["x-amz-request-id"]
     missing = s3.get("bucket", 'no "key"\n').headers["x-amz-request-id"]
     S3("127.0.0.1", up.port, up.access, "wrong").get("bucket", "k0")
-    time.sleep(0.3)
+    until("the requests are logged", lambda: all(word in up.log for word in (request_id, missing, "SignatureDoesNotMatch")))
     lines = [line for line in up.log.splitlines() if f"id={request_id}" in line]
     equal(len(lines), 1, "lines of one request")
     has(lines[0], ["op=GetObject", "bucket=bucket", "key=k0", "status=200", f"sent={len(BODY)}", " ms=", f"principal={up.access}",

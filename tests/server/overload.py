@@ -13,11 +13,12 @@ import subprocess
 import time
 
 from server_world import ROOT, binary, equal, run_cases, true
+from server import read_metric
+from waiting import until
 
 SYNC_SECONDS = 2
 LOOPS = 2
 ROOM = 256  # OVERLOAD_ROOM_MIN: so many of each loop may always wait
-ENDS_SECONDS = 60
 
 
 def slow_syncs(world):
@@ -39,9 +40,11 @@ def refused(up):
     return int(re.search(r"^cairn_s3_requests_refused_total (\d+)", up.http("/metrics")[1], re.M)[1])
 
 
-def timed(call):
-    begin = time.monotonic()
-    return call(), time.monotonic() - begin
+def with_commits(up, call):
+    """The call's result, and how many log entries were committed while it ran."""
+    admin = f"127.0.0.1:{up.admin_port}"
+    before = read_metric(admin, "cairn_raft_commit_index")
+    return call(), read_metric(admin, "cairn_raft_commit_index") - before
 
 
 def slow_metadata_refuses_writes_at_once(world):
@@ -57,29 +60,29 @@ def slow_metadata_refuses_writes_at_once(world):
                             env=world.environment({"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret}))
     answers = []
     while load.poll() is None:
-        answers.append(timed(lambda: s3.put("bucket", "k", b"meanwhile")))
+        answers.append(with_commits(up, lambda: s3.put("bucket", "k", b"meanwhile")))
         equal(s3.get("bucket", "k").status, 200, "a read meanwhile")
         equal(up.http("/healthz")[0], 200, "the admin port meanwhile")
         time.sleep(0.1)
     found = json.load(load.stdout)
     true(found["refused"] > 0 and found["requests"] > 0 and found["failed"] == 0, f"of {clients} clients: {found}")
-    early = [(answer, seconds) for answer, seconds in answers if answer.status != 200]
+    early = [(answer, commits) for answer, commits in answers if answer.status != 200]
     true(early, "nobody else was refused")
     for answer, _ in early:
         true(answer.status == 503 and b"<Code>SlowDown</Code>" in answer.body and answer.headers["retry-after"] == "1", f"refused: {answer}")
-    true(min(seconds for _, seconds in early) < SYNC_SECONDS / 2, f"refused after {[seconds for _, seconds in early]} s")
+    true(any(commits == 0 for _, commits in early), "every refusal waited for a sync")
     equal(refused(up), found["refused"] + len(early), "cairn_s3_requests_refused_total")
     loops = set(re.findall(r"event=overload_begins loop=(\d+) waiting=commands", up.log))
     equal(len(re.findall("event=overload_begins", up.log)), len(loops), "lines: one for each loop")
 
     set_seconds(0)
-    deadline = time.monotonic() + ENDS_SECONDS
-    while len(re.findall("event=overload_ends", up.log)) < len(loops):  # each connection belongs to one loop
-        true(time.monotonic() < deadline, f"it never ends: {up.log[-1500:]}")
+
+    def has_ended():
         clients = [up.s3() for _ in range(8)]  # open at once: of single ones the same loop may take each
         for client in clients:
             equal(client.put("bucket", "k", b"after").status, 200, "put")
-        time.sleep(0.1)
+        return len(re.findall("event=overload_ends", up.log)) >= len(loops)  # each connection belongs to one loop
+    until("the overload ends in every loop", has_ended)
 
 
 CASES = {"slow_metadata_refuses_writes_at_once": slow_metadata_refuses_writes_at_once}

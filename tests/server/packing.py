@@ -11,7 +11,7 @@ import re
 
 from cluster import pattern, with_cluster
 from server_world import equal, run_cases, true
-from upkeep import until
+from waiting import until
 
 OBJECTS = 400
 SIZES = (1024, 3000, 4096, 8000)  # all inline at first

@@ -8,6 +8,7 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import json
 import os
 import re
+import socket
 import tarfile
 import threading
 import time
@@ -16,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cluster import pattern, with_cluster
 from disks import clean
 from server_world import S3, equal, has, run_cases, true
+from waiting import until
 
 MIB = 1 << 20
 
@@ -48,14 +50,6 @@ def refused_by(answer):
 
 def used(shown):
     return {f"{quota['scope']} {quota['name']}": quota["bytes"] for quota in shown["quotas"]}
-
-
-def within(seconds, what, holds):
-    """For what is promised within a time, not at once."""
-    until = time.monotonic() + seconds
-    while not holds():
-        true(time.monotonic() < until, f"not within {seconds} s: {what}")
-        time.sleep(0.05)
 
 
 def sample(metrics, line):
@@ -125,7 +119,7 @@ def lists_have_pages(world):
     equal([quota["name"] for quota in verb(up, "quota", "list")["quotas"]], names, "quota list")
     has(text(up, "quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
     has(text(up, "status"), ["many-0019 is full", "and 990 more"], "status")
-    within(10, "all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
+    until("all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
         body = json.dumps({"scope": "bucket", "name": names[0], "max_bytes": limit}).encode()
         equal(S3(**admin).request("POST", "/admin/v1/quotas", body=body).status, 400, f"a limit of {limit!r}")
@@ -175,22 +169,25 @@ def soft_limits_warn(world):
     ann = user(up, "ann")
     filled(ann, "bucket", 100)
     verb(up, "quota", "set", "account", "ann", "--soft-size", "100", "--size", "8MiB")
-    known = time.monotonic() + 2  # to gateways, as docs/QUOTAS.md says
     equal((up.status()["quota_warnings"], "Quotas" in text(up, "status")), ([], False), "at the soft limit")
     equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
     has(text(up, "status"), ["State         ok", "Quotas        account ann is beyond its soft limit: 101 B of 8.0 MiB"], "status")
-    within(10, "the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
+    until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     head = ann.sign("PUT", "/bucket/large", "", {"content-length": str(8 * MIB)}, "UNSIGNED-PAYLOAD")
-    ann.timeout = 5
-    time.sleep(max(0, known - time.monotonic()))
+
+    def is_refused_by_its_head():
+        with socket.create_connection((ann.host, ann.port), ann.timeout) as probe:
+            probe.sendall(ann.head("PUT", "/bucket/large", {**head, "expect": "100-continue"}))
+            return b" 403 " in probe.makefile("rb").readline()
+    until("the gateway knows that there are quotas", is_refused_by_its_head)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
     metrics = metrics_of(up)
     equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}')
            for name in ("used_bytes", "soft_limit_bytes", "limit_bytes", "used_objects", "limit_objects")],
           [101, 100, 8 * MIB, 2, None], "metrics")
-    equal((sample(metrics, 'cairn_quotas{state="soft"}'), sample(metrics, 'cairn_s3_quota_refused_total{scope="account"}')), (1, 1))
+    equal((sample(metrics, 'cairn_quotas{state="soft"}'), sample(metrics, 'cairn_s3_quota_refused_total{scope="account"}')), (1, 2))
     equal(ann.delete("bucket", "more").status, 204, "delete")
-    within(10, "the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
+    until("the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
     equal(up.log.count("quota_soft_limit_passed"), 1, "warnings")
 
 
@@ -210,7 +207,7 @@ def names_are_not_for_everybody(world):
         equal(up.stop(), 0, "stop")
         again = world.up(world.dirs(1), *args, env=env)
         equal(again.s3(ann.access, ann.secret).get("her-bucket", "first").status, 200, "get")
-        within(10, "all are named to the root keys", lambda: named(metrics_of(again)) == names)
+        until("all are named to the root keys", lambda: named(metrics_of(again)) == names)
         return again
     up = restarted(MINIO_PROMETHEUS_AUTH_TYPE="public")
     s3 = up.s3()
@@ -230,10 +227,10 @@ def a_stop_lets_slowed_transfers_end(world):
     up = world.up(world.dirs(1))
     filled(up.s3(), "bucket", MIB)
     verb(up, "rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
-    within(5, "the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
+    until("the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
     with ThreadPoolExecutor(2) as pool:
         get, put = pool.submit(up.s3().get, "bucket", "first"), pool.submit(up.s3().put, "bucket", "second", bytes(MIB))
-        within(5, "both are under way", lambda: sample(metrics_of(up), "cairn_s3_requests_active") == 2)
+        until("both are under way", lambda: sample(metrics_of(up), "cairn_s3_requests_active") == 2)
         equal(up.stop(), 0, "stop")
         equal((len(get.result().body), put.result().status), (MIB, 200), "answers")
 
@@ -310,9 +307,16 @@ class Load:
             self.answers.append((time.monotonic(), answer))
 
     def passed_per_second(self, seconds):
-        began = time.monotonic()
-        time.sleep(seconds)
-        return sum(began <= when < began + seconds and answer.status == 200 for when, answer in list(self.answers)) / seconds
+        """Measured over so many seconds in which the rate was the limit, and not the machine: between refusals that are close together."""
+        first = len(self.answers)
+
+        def measured():
+            refusals = [(number, when) for number, (when, answer) in enumerate(self.answers[first:]) if answer.status != 200]
+            spans = [(j - i - 1, end - begin) for (i, begin), (j, end) in zip(refusals, refusals[1:]) if end - begin < 0.5]
+            passed, elapsed = sum(count for count, _ in spans), sum(length for _, length in spans)
+            return elapsed >= seconds and (passed, elapsed)
+        passed, elapsed = until(f"the rate has limited the clients for {seconds} s", measured)
+        return passed / elapsed
 
     def __enter__(self):
         return self
@@ -331,7 +335,7 @@ def a_rate_is_the_clusters(cluster):
         return [sample(gateway_metrics(cluster, i), 'cairn_rate_share{scope="account",name="slow",kind="requests"}') for i in gateways]
     with Load([client(cluster, 0, fast), client(cluster, 1, fast)]) as other, Load([client(cluster, 0, slow) for _ in range(2)]) as first:
         with Load([client(cluster, 1, slow) for _ in range(2)]) as second:
-            within(10, "each gateway has half", lambda: shares(0, 1) == [20, 20])
+            until("each gateway has half", lambda: shares(0, 1) == [20, 20])
             with ThreadPoolExecutor(2) as pool:
                 both = sum(pool.map(lambda load: load.passed_per_second(3), (first, second)))
             true(28 <= both <= 54, f"{both} requests a second at two gateways")  # 40, and a second that may be saved up
@@ -339,7 +343,7 @@ def a_rate_is_the_clusters(cluster):
             other.runs[1].result()
             second.ended.set()
         cluster.tool("kill", "gateway2")  # while it wants its half
-        within(10, "the other has all", lambda: shares(0) == [40])
+        until("the other has all", lambda: shares(0) == [40])
         alone = first.passed_per_second(2)
         true(28 <= alone <= 61, f"{alone} requests a second at one")
     equal({answer.status for _, answer in other.answers}, {200}, "the other account")
@@ -352,7 +356,7 @@ def bytes_are_slowed(cluster):
     keys = cluster_user(cluster, "bytes")
     other = json.loads(cluster.cli("key", "create", "bytes", "--json"))
     cluster.cli("rate", "set", "key", keys["access_key"], "--bytes-in", "1MiB", "--bytes-out", "1MiB")
-    within(5, "the gateway knows", lambda: f'name="{keys["access_key"]}"' in gateway_metrics(cluster, 0))
+    until("the gateway knows", lambda: f'name="{keys["access_key"]}"' in gateway_metrics(cluster, 0))
     body = pattern("body", 3 * MIB)
     equal(client(cluster, 0, other).put("bytes", "there", body).status, 200, "by the other key")
 

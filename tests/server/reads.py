@@ -13,7 +13,8 @@ import time
 from cluster import with_cluster
 from server import read_metric
 from server_world import equal, has, run_cases, true
-from voters import leader_of, until_true, voters_of
+from voters import leader_of, voters_of
+from waiting import until
 
 PROCESSES = {"voters": 3, "nodes": 2, "disks": 1, "gateways": 2}
 ROUNDS = 90
@@ -41,7 +42,7 @@ def write_and_read(cluster):
 
 def prepare(cluster):
     equal(cluster.s3().make_bucket("bucket").status, 200, "make bucket")
-    until_true("the cluster has its level", lambda: cluster.status()["links"]["follower_reads"])
+    until("the cluster has its level", lambda: cluster.status()["links"]["follower_reads"])
     has(cluster.cli("status"), ["TLS 1.3 in user space", "reads by all voters"], "status")
 
 
@@ -49,21 +50,20 @@ def spread(cluster):
     prepare(cluster)
     equal(sum(write_and_read(cluster).values()), 0, "reads at followers while little is asked")
     restart_with(cluster, "gateway1", "--metadata-reads", "spread")
-    until_true("a third of the reads at each follower", lambda: sorted(write_and_read(cluster).values()) == [0, ROUNDS // 3, ROUNDS // 3])
+    until("a third of the reads at each follower", lambda: sorted(write_and_read(cluster).values()) == [0, ROUNDS // 3, ROUNDS // 3])
     follower = next(voter for voter in voters_of(cluster) if voter["name"] != leader_of(cluster)["name"])
-    reader, slow = cluster.s3(0), 0
+    reader, gateway = cluster.s3(0), cluster.process("gateway1")["admin"]
+    begun, before = time.monotonic(), read_metric(gateway, "cairn_metadata_follower_failures_total")
     os.kill(follower["pid"], signal.SIGSTOP)
     try:
         equal(cluster.s3(1).put("bucket", "k", b"new").status, 200, "put")
-        begun = time.monotonic()
         for _ in range(ROUNDS):
-            start = time.monotonic()
             equal(reader.get("bucket", "k").body, b"new", "get beside a follower that hangs")
-            slow += time.monotonic() - start > 0.9
-        true(1 <= slow <= 2 + (time.monotonic() - begun) / 5, f"{slow} reads waited for it")
+        slow = read_metric(gateway, "cairn_metadata_follower_failures_total") - before
+        true(1 <= slow <= 2 + (time.monotonic() - begun) / 5, f"{slow} reads waited for it")  # it is tried again every 5 s
     finally:
         os.kill(follower["pid"], signal.SIGCONT)
-    until_true("it answers again", lambda: write_and_read(cluster)[follower["name"]] > 0)
+    until("it answers again", lambda: write_and_read(cluster)[follower["name"]] > 0)
 
 
 def reads_are_spread_and_a_follower_may_hang(_world):
@@ -77,7 +77,7 @@ def near(cluster):
     restart_with(cluster, "gateway1", "--zone", "far")
     equal({node["name"]: node["zone"] for node in json.loads(cluster.cli("node", "list", "--json"))["nodes"]}["voter4"], "far", "its zone")
     wanted = {"voter1": 0, "voter2": 0, "voter3": 0, "voter4": ROUNDS}
-    until_true("all reads at the stand-by", lambda: write_and_read(cluster) == wanted)
+    until("all reads at the stand-by", lambda: write_and_read(cluster) == wanted)
     cluster.tool("kill", "voter4")
     equal(cluster.s3(0).get("bucket", "k").status, 200, "get without it")
 

@@ -5,6 +5,8 @@ import struct
 import subprocess
 import tempfile
 
+from process import need
+
 MEGABYTES = 400
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_FLUSH = 2
@@ -56,6 +58,7 @@ def offered() -> bool:
     """Whether this machine lets us have them."""
     if os.geteuid() != 0:
         return False
+    need("mkfs.ext4")
     with tempfile.TemporaryDirectory() as folder:
         try:
             disk = RealDisk(os.path.join(folder, "disk"))

@@ -22,12 +22,12 @@ import shutil
 import subprocess
 import sys
 import threading
-import time
 
 from cluster import pattern
 from real_disks import RealDisk, offered
 from ports import free_ports
-from server_world import ROOT, S3, Skip, World, binary, equal, has, run_cases, true
+from server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, has, run_cases, true
+from waiting import until
 
 PAGE = os.path.join(ROOT, "docs", "OPERATIONS.md")
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
@@ -283,7 +283,7 @@ class Load(threading.Thread):
     """Puts objects until it is ended; what was acknowledged must be there."""
 
     def __init__(self, s3):
-        super().__init__()
+        super().__init__(daemon=True)
         self.s3, self.ended, self.put = s3, threading.Event(), []
         self.start()
 
@@ -295,10 +295,14 @@ class Load(threading.Thread):
                 self.put.append((key, SIZES[number % 3]))
             number += 1
 
+    def await_puts(self):
+        before = len(self.put)
+        until("more objects are put", lambda: len(self.put) > before + 10)
+
     def end(self):
+        self.await_puts()
         self.ended.set()
         self.join()
-        true(len(self.put) > 10, f"{len(self.put)} objects were put")
         for key, size in self.put:
             got = self.s3.get("bucket", key)
             equal((got.status, got.body == pattern(key, size)), (200, True), key)
@@ -324,17 +328,11 @@ def first_cluster(_world):
 
 def add_a_node(_world):
     site().run("Add a node")
-    until = time.monotonic() + 30
-    while len(site().cairn("disk", "list", "--json")["disks"]) != 14:  # the page says "within seconds"
-        true(time.monotonic() < until, "the new node's disks are not in the list")
-        time.sleep(0.2)
+    until("the new node's disks are in the list", lambda: len(site().cairn("disk", "list", "--json")["disks"]) == 14)
 
 
-def until_state(name, states, seconds=30):
-    until = time.monotonic() + seconds
-    while site().disk(name)["state"] not in states:
-        true(time.monotonic() < until, f"{name} is {site().disk(name)['state']}, not {states}")
-        time.sleep(0.2)
+def until_state(name, states):
+    until(lambda: f"{name} is one of {states}: {site().disk(name)}", lambda: site().disk(name)["state"] in states)
 
 
 def replace_a_disk(_world):
@@ -344,7 +342,7 @@ def replace_a_disk(_world):
     def disk_is_lost():
         disk = site().real.get("s2/d1")
         load = Load(site().s3("g1"))
-        time.sleep(1)
+        load.await_puts()
         if disk:
             disk.fail()
         else:
@@ -360,17 +358,15 @@ def replace_a_disk(_world):
 def empty_a_node(_world):
     def is_empty():
         """What was moved is freed where it was once no read can know it."""
-        until = time.monotonic() + 60
-        while any(disk["shards"] for disk in site().cairn("disk", "list", "--json")["disks"] if disk["node"] == "s2"):
-            true(time.monotonic() < until, "shards on s2, a minute after nothing was to be moved")
-            time.sleep(0.5)
+        until("no shard is on s2",
+              lambda: not any(disk["shards"] for disk in site().cairn("disk", "list", "--json")["disks"] if disk["node"] == "s2"))
     site().run("Empty a node", {1: is_empty})
 
 
 def a_disk_that_others_fill(_world):
     """Writes go on beside it; it says what it is, and serves again when there is room."""
     if not site().real:
-        raise Skip("no mounts here")
+        raise NeedsPrivilege("this user may not mount loop devices")
     name = f"s4:{site().path('s4', 'srv', 'd2')}"
     filler = site().real["s4/d2"].fill()
     until_state(name, ("full",))
@@ -426,7 +422,7 @@ def every_runbook_is_run(_world):
     done = sorted(site().done)
     while SITE:
         SITE.pop().close()
-    if len(sys.argv) == 1:
+    if set(sys.argv[1:] or CASES) == set(CASES):
         equal(done, sorted(runbooks()), "runbooks of the page, and those that a case ran")
 
 
@@ -436,6 +432,6 @@ CASES = {case.__name__: case for case in (first_cluster, add_a_node, replace_a_d
 
 if __name__ == "__main__":
     has("".join(runbooks()), "First cluster", "the section of the page")
-    if len(sys.argv) > 1 and "every_runbook_is_run" not in sys.argv:
+    if sys.argv[1:] not in ([], ["--list"]) and "every_runbook_is_run" not in sys.argv:
         sys.argv.append("every_runbook_is_run")
     run_cases("runbooks", CASES)

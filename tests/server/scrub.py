@@ -10,7 +10,7 @@ import os
 
 from cluster import check, fill, pattern, with_cluster
 from server_world import equal, has, run_cases, true
-from upkeep import until
+from waiting import until
 
 
 def flip(folder, shard):
@@ -36,7 +36,8 @@ def cluster_mended(cluster):
     shown = json.loads(cluster.cli("scrub", "status", "--json"))["disks"]
     equal(sorted(disk["node"] for disk in shown), [f"node{n}" for n in range(1, 7)], "whose disks")
     true(all(disk["shards"] > 0 and disk["damaged_shards"] == 0 for disk in shown), f"at first: {shown}")
-    until("every disk was read once", lambda: all(d["age_seconds"] is not None for d in json.loads(cluster.cli("scrub", "status", "--json"))["disks"]), 120)
+    until("every disk was read once",
+          lambda: all(d["age_seconds"] is not None for d in json.loads(cluster.cli("scrub", "status", "--json"))["disks"]))
     extents = json.loads(cluster.cli("explain", "bucket", f"a{5 << 20}", "--json"))["extents"]
     shard = extents[0]["shards"][1]
     node = cluster.homes()[shard["disk"]]
@@ -44,8 +45,8 @@ def cluster_mended(cluster):
     flip(cluster.process(node)["dirs"][0], shard)
     has(cluster.cli("scrub", "start", "0123456789", status=1), "no disk", "an unknown disk")
     has(cluster.cli("scrub", "start", shard["disk"]), "1 disks", "scrub start")
-    cluster.await_log(node, "shard_corrupt", 120)
-    until("it is rebuilt", lambda: rebuilt(cluster) > before, 60)
+    cluster.await_log(node, "shard_corrupt")
+    until("it is rebuilt", lambda: rebuilt(cluster) > before)
     cluster.await_whole()
     now = json.loads(cluster.cli("explain", "bucket", f"a{5 << 20}", "--json"))["extents"]
     equal([s["state"] for s in now[0]["shards"]], ["ok"] * 6, "the shards afterwards")
@@ -66,7 +67,7 @@ def damage_of_a_server_is_mended(world):
     flip(path, shard)
     code, out, err = up.cli("scrub", "start")
     equal((code, len(out["disks"])), (0, 3), f"scrub start: {err}")
-    until("it is found", lambda: [d for d in up.cli("scrub", "status")[1]["disks"] if d["damaged_shards"] > 0], 60)
+    until("it is found", lambda: [d for d in up.cli("scrub", "status")[1]["disks"] if d["damaged_shards"] > 0])
     up.wait_status("it is whole", lambda status: status["repair"]["rebuilt_extents"] > 0 and status["degraded_stripes"] == 0)
     true(s3.get("bucket", "a").body == pattern("a", 5 << 20), "the object")
 

@@ -14,9 +14,14 @@ import socket
 import stat
 import struct
 import subprocess
-import time
+from pathlib import Path
 
-from server_world import NOBODY, ROOT, as_nobody, binary, crc32c, equal, has, listing, run_cases, superblock_edit, true, Skip
+from server_world import (NOBODY, ROOT, NeedsPrivilege, Skip, as_nobody, binary, crc32c, equal, has, listing, run_cases, superblock_edit,
+                          true)
+from ports import free_port
+from waiting import until
+
+FIFO_WAITS = ("wait_for_partner", "fifo_open")
 
 
 def body_of(key):
@@ -165,7 +170,7 @@ def a_folder_of_another_user(world):
     dirs = world.dirs(1)
     wrap = as_nobody(world)
     if not wrap:
-        raise Skip("only root can give a folder away")
+        raise NeedsPrivilege("only root can give a folder away")
     os.chown(dirs[0], 4242, 4242)
     new = os.path.join(dirs[0], "new")
     world.refused(dirs, ["belongs to user 4242", "start it as user 4242", f"`chown -R {NOBODY} {dirs[0]}`"], wrap=wrap)
@@ -267,8 +272,7 @@ def a_first_start_killed_at_each_step(world):
         calls = "rename,renameat,renameat2"
         first = world.spawn(dirs, wrap=["strace", "-qq", "-o", "/dev/null", "-e", f"trace={calls}", "-e",
                                         f"inject={calls}:signal=KILL:when={step}"])
-        while first.process.poll() is None and "access key" not in first.out:
-            time.sleep(0.01)
+        until("it is killed or ready", lambda: first.process.poll() is not None or "access key" in first.out, pause_seconds=0.02)
         ended = first.process.poll() is not None
         first.kill_group()
         known = sum(os.path.exists(os.path.join(path, "disk")) for path in dirs)
@@ -352,11 +356,12 @@ def told_to_end_during_the_start(world):
     os.mkfifo(superblock)  # opening it does not return
     for number in (signal.SIGTERM, signal.SIGINT):
         up = world.spawn(dirs)
-        time.sleep(0.5)
+        waits_in = Path(f"/proc/{up.process.pid}/wchan")  # the kernel function in which the main thread sleeps
+        until("it hangs in opening the FIFO", lambda: up.process.poll() is not None or waits_in.read_text() in FIFO_WAITS)
         equal(up.process.poll(), None, "it has ended")
         up.process.send_signal(number)
         try:
-            equal(up.process.wait(5), 0, "exit status")
+            equal(up.process.wait(60), 0, "exit status")
         except subprocess.TimeoutExpired:
             raise AssertionError("it goes on waiting") from None
         has(up.log, "told to end", "message")
@@ -370,8 +375,7 @@ def port_in_use(world):
     dirs = world.dirs(1)
     world.refused(dirs, [str(up.port)], s3=f"127.0.0.1:{up.port}")
     world.refused(dirs, [str(up.admin_port)], admin=f"127.0.0.1:{up.admin_port}")
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        both = f"127.0.0.1:{free.getsockname()[1]}"
+    both = f"127.0.0.1:{free_port()}"
     second = world.spawn(dirs, s3=both, admin=both)  # each of them can be had, but only once
     equal(second.process.wait(60), 1, "exit status of one port for both")
     has(second.log, ["cairn server:", both.rpartition(":")[2]], "message")
@@ -380,8 +384,7 @@ def port_in_use(world):
 
 def admin_port_of_a_voter_in_use(world):
     data = world.dir("voter", make=False)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        own = f"127.0.0.1:{free.getsockname()[1]}"
+    own = f"127.0.0.1:{free_port()}"
     equal(world.cairn("cluster", "init", "--data", data, "--listen", own).returncode, 0, "cluster init")
     with socket.create_server(("127.0.0.1", 0)) as taken:
         for port in (taken.getsockname()[1], own.rpartition(":")[2]):
@@ -679,22 +682,19 @@ def a_thread_that_cannot_be_made(world):
     if shutil.which("strace") is None:
         raise Skip("strace is not installed")
     data = world.dir("voter", make=False)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        own = f"127.0.0.1:{free.getsockname()[1]}"
+    own = f"127.0.0.1:{free_port()}"
     equal(world.cairn("cluster", "init", "--data", data, "--listen", own).returncode, 0, "cluster init")
     refusals = 0
     for number in range(2, 60):  # without the first, which watches for signals, the start goes on
         wrap = ["strace", "-qq", "-o", "/dev/null", "-e", "trace=clone,clone3", "-e",
                 f"inject=clone,clone3:error=EAGAIN:when={number}"]
         run = world.spawn_any(["metadata", "--data", data, "--listen", own, "--admin-listen", "127.0.0.1:0"], wrap)
-        until = time.monotonic() + 20
-        while run.process.poll() is None and " runs on " not in run.out:
-            if time.monotonic() > until:
-                run.kill_group()
-                raise AssertionError(f"it hangs without thread {number}: {run.log[-500:]}")
-            time.sleep(0.01)
-        status = run.process.poll()
-        run.kill_group()
+        try:
+            until(f"it ends or runs without thread {number}", lambda: run.process.poll() is not None or " runs on " in run.out,
+                  pause_seconds=0.02)
+            status = run.process.poll()
+        finally:
+            run.kill_group()
         if status is None:
             break
         true(status != 0, f"status 0 without thread {number}")

@@ -12,8 +12,10 @@ import signal
 import sys
 import time
 
-from cluster import BINARY, check, fill, pattern, with_cluster
+from cluster import BINARY, await_checks, check, fill, pattern, with_cluster
+from server import read_metric
 from server_world import equal, has, run_cases, true
+from waiting import until
 
 
 def repair(cluster):
@@ -22,16 +24,6 @@ def repair(cluster):
 
 def rebalance(cluster):
     return json.loads(cluster.cli("rebalance", "plan", "--json"))
-
-
-def until(what, ask, seconds=60, pause_s=0.3):
-    end = time.monotonic() + seconds
-    while True:
-        last = ask()
-        if last:
-            return last
-        true(time.monotonic() < end, f"{what}: not after {seconds} s")
-        time.sleep(pause_s)
 
 
 def leader_or_none(cluster):
@@ -58,7 +50,7 @@ def paused(cluster):
     old = leader_or_none(cluster)
     cluster.tool("kill", old)
     until("another leader", lambda: leader_or_none(cluster) not in (None, old))
-    time.sleep(10)  # several polls, and repair would have begun
+    await_checks(cluster.process(until("a leader", lambda: leader_or_none(cluster)))["admin"], "cairn_repair_checks_total", 3)
     shown = repair(cluster)
     equal((shown["paused"], shown["rebuilt_extents"]), (True, 0), "under the next leader")
     true(cluster.status()["degraded_stripes"] > 0, "rebuilt while paused")
@@ -83,13 +75,14 @@ def given_up(cluster):
     homes = cluster.homes()
     node = homes[next(iter(cluster.extents("a")))["shards"][0]["disk"]]
     cluster.cli("node", "maintenance", node)
+    killed = time.monotonic()
     cluster.tool("kill", node)
     until("the disk is away", lambda: [d for d in repair(cluster)["disks_away"] if d["maintenance"]])
     has(cluster.cli("repair", "status"), "maintenance", "repair status")
     equal(json.loads(cluster.cli("repair", "run", "--dry-run", "--json"))["disks_given_up"], 0, "a node in maintenance")
     cluster.cli("node", "in", node)
     away = until("the disk is waited for", lambda: [d for d in repair(cluster)["disks_away"] if not d["maintenance"]])
-    true(500 < away[0]["given_up_in_seconds"] <= 600, f"ten minutes by default: {away}")
+    true(599 - (time.monotonic() - killed) <= away[0]["given_up_in_seconds"] <= 600, f"ten minutes by default: {away}")
     dry = json.loads(cluster.cli("repair", "run", "--dry-run", "--json"))
     true(dry["dry_run"] and dry["disks_given_up"] == 1 and dry["shards_to_rebuild"] > 0 and dry["bytes_to_rebuild"] > 0 and
          dry["unreadable_extents"] == 0, f"dry run: {dry}")
@@ -117,13 +110,19 @@ def rebalanced(cluster):
     true(plan["stopped"] and plan["shards_to_move"] > 0 and plan["bytes_to_move"] > 0, f"plan: {plan}")
     dry = json.loads(cluster.cli("rebalance", "start", "--dry-run", "--json"))
     equal((dry["stopped"], dry["shards_to_move"]), (True, plan["shards_to_move"]), "a dry run of start")
-    time.sleep(8)
+    voter = cluster.process("voter1")["admin"]
+    before = read_metric(voter, "cairn_repair_checks_total")
+
+    def has_made_passes():
+        cluster.cli("repair", "run")  # an idle worker sleeps for up to a minute
+        return read_metric(voter, "cairn_repair_checks_total") >= before + 5 and repair(cluster)["extents_under_way"] == 0
+    until("repair has made passes in which it could have moved shards", has_made_passes)
     equal(rebalance(cluster)["moved_shards"], 0, "moved while stopped")
     has(cluster.cli("rebalance", "status"), ["stopped", "To move"], "rebalance status")
     true(added["name"] not in {cluster.homes()[s["disk"]] for e in cluster.extents("a") for s in e["shards"]}, "moved while stopped")
     cluster.cli("repair", "pause")
     cluster.cli("rebalance", "start")
-    time.sleep(5)
+    await_checks(voter, "cairn_repair_checks_total")
     shown = rebalance(cluster)
     equal((shown["stopped"], shown["paused"], shown["moved_shards"]), (False, True, 0), "while repair is paused")
     cluster.cli("repair", "resume")
@@ -176,9 +175,9 @@ def shared(cluster):
     until("the disk is away", lambda: repair(cluster)["disks_away"])
     until("all others ask for work", lambda: sum(w["takes_extents"] > 1 for w in workers(cluster).values()) == len(nodes))  # and the gateway
     lost = json.loads(cluster.cli("repair", "run", "--json"))["shards_to_rebuild"]
-    killed = until("a storage node at work", lambda: stopped_at_work(cluster), pause_s=0)
+    killed = until("a storage node at work", lambda: stopped_at_work(cluster), pause_seconds=0)
     cluster.tool("kill", killed)
-    until("its extents have gone to others", lambda: workers(cluster)[killed]["extents_under_way"] == 0, seconds=10)
+    until("its extents have gone to others", lambda: workers(cluster)[killed]["extents_under_way"] == 0)
     true(workers(cluster)[killed]["failed_extents"] > 0, f"it died with a lease: {workers(cluster)}")
     until("rebuilt without it", lambda: repair(cluster)["rebuilt_extents"] >= lost)
     shown = repair(cluster)
@@ -193,7 +192,7 @@ def shared(cluster):
     leader, leaving = leader_or_none(cluster), next(name for name in nodes[1:] if name != killed)
     pid, before = cluster.process(leader)["pid"], moves_seen(repair(cluster))
     cluster.cli("node", "drain", leaving)
-    until("moves have begun", lambda: moves_seen(repair(cluster)) > before, pause_s=0)
+    until("moves have begun", lambda: moves_seen(repair(cluster)) > before, pause_seconds=0)
     os.kill(pid, signal.SIGKILL)
     until("another leader", lambda: leader_or_none(cluster) not in (None, leader))
     cluster.tool("start", leader)
@@ -216,10 +215,8 @@ def crowded(cluster):
     def has_three_shards():
         (extent,) = json.loads(cluster.cli("explain", "bucket", "probe", "--json"))["extents"]
         return [shard["state"] for shard in extent["shards"]] == ["ok"] * 3 and cluster.status()["degraded_stripes"] == 0
-    until = time.monotonic() + 60
-    while s3.put("bucket", "probe", pattern("probe", 200000)).status != 200 or not has_three_shards():
-        true(time.monotonic() < until, "no object is whole on two nodes")  # once the gateway takes spares
-        time.sleep(0.2)
+    until("an object is whole on two nodes",  # once the gateway takes spares
+          lambda: s3.put("bucket", "probe", pattern("probe", 200000)).status == 200 and has_three_shards())
     cluster.tool("start", "node3")
     cluster.cli("status", "--wait", "50s")
     has(cluster.cli("status", "--wait", "1s", "--spread", status=1), "stripes are crowded")

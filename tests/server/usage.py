@@ -15,7 +15,7 @@ import time
 from jobs import ask
 from lifecycle import versioned
 from server_world import ROOT, equal, has, run_cases, true
-from upkeep import until
+from waiting import until
 
 MIB = 1 << 20
 HOUR_S = 3600

@@ -12,6 +12,7 @@ import hashlib
 import json
 import os
 import re
+import select
 import shutil
 import signal
 import socket
@@ -23,7 +24,7 @@ import time
 from server_world import binary, equal, has, run_cases, true
 from cluster import BINARY, fill as cluster_fill, with_cluster
 from ports import free_ports
-from upkeep import until
+from waiting import until
 
 BODY = os.urandom(300000)
 
@@ -48,7 +49,8 @@ class Writers:
 
     def __init__(self, clients, bucket):
         self.ended, self.failures, self.done = False, [], 0
-        self.threads = [threading.Thread(target=self.work, args=(s3, bucket, number)) for number, s3 in enumerate(clients)]
+        self.threads = [threading.Thread(target=self.work, args=(s3, bucket, number), daemon=True)
+                        for number, s3 in enumerate(clients)]
         for thread in self.threads:
             thread.start()
 
@@ -109,10 +111,11 @@ def fsck_is_clean_while_writes_go_on(world):
     s3.make_bucket("other")
     writers = [Writers([up.s3() for _ in range(3)], "bucket"), Writers([up.s3() for _ in range(2)], "other")]
     runs = 0
-    until = time.monotonic() + 12
-    while time.monotonic() < until:
+    earliest_end = time.monotonic() + 12
+    while time.monotonic() < earliest_end or runs < 3 or sum(writer.done for writer in writers) <= 50:
         result = ask(up, "fsck")
         equal((result["state"], result["clean"], result["findings"]), ("done", True, []), "fsck under load")
+        true(all(thread.is_alive() for writer in writers for thread in writer.threads), "a writer has ended")
         runs += 1
     done = sum(writer.stop() for writer in writers)
     status = up.wait_status("collected", lambda s: s["gc_items"] == 0)
@@ -152,10 +155,7 @@ def fsck_finds_lost_shards_and_an_absent_disk(world):
         has(finding["text"], disk, "the disk of a finding")
         true(finding["todo"] != "", "what to do")
     # Repair was told: it rebuilds them, and then all is clean.
-    until = time.monotonic() + 60
-    while up.cli("fsck")[0] != 0:
-        true(time.monotonic() < until, f"not clean after 60 s: {up.cli('fsck')}")
-        time.sleep(1)
+    until(lambda: f"fsck is clean: {up.cli('fsck')}", lambda: up.cli("fsck")[0] == 0, pause_seconds=1)
     shutil.rmtree(dirs[4])
     up.wait_status("one disk lost", lambda s: [x["state"] for x in s["disks"]].count("online") == 5)
     result = ask(up, "fsck", code=1)
@@ -165,6 +165,7 @@ def fsck_finds_lost_shards_and_an_absent_disk(world):
 def fsck_runs_by_itself(world):
     """Nobody asks: a clean run, then one that misses a disk, in log and metrics."""
     dirs = world.dirs(3)
+    started = time.monotonic()
     up = world.up(dirs, "--fsck-every", "5s")
     equal((up.s3().make_bucket("bucket").status, up.s3().put("bucket", "k", BODY).status), (200, 200), "an object")
 
@@ -172,7 +173,7 @@ def fsck_runs_by_itself(world):
         text = up.http("/metrics")[1]
         return {name: int(value) for name, value in re.findall(r"^(cairn_fsck_\w+) (\d+)$", text, re.M)}
     until("a clean run", lambda: found().get("cairn_fsck_findings") == 0)
-    true(found()["cairn_fsck_age_seconds"] <= 10, f"its age: {found()}")
+    true(found()["cairn_fsck_age_seconds"] <= time.monotonic() - started + 1, f"its age: {found()}")
     has(up.log, "event=fsck_clean", "a clean run")
     shutil.rmtree(dirs[2])
     until("a run that misses a disk", lambda: found()["cairn_fsck_findings"] > 0)
@@ -224,10 +225,13 @@ def one_of_several_addresses_is_silent(world):
         refusing = free_ports(1)[0]
         for others in ([silent.getsockname()[1]], [refusing], [refusing, silent.getsockname()[1]]):
             admin = ",".join(f"127.0.0.1:{port}" for port in [*others, up.admin_port])
-            begun = time.monotonic()
             run = world.cairn("status", "--json", "--admin", admin, env={"CAIRN_ACCESS_KEY": up.access, "CAIRN_SECRET_KEY": up.secret})
             equal(run.returncode, 0, run.stderr)
-            true(time.monotonic() < begun + 20, f"it took {time.monotonic() - begun:.0f} s")
+        asked = []
+        while select.select([silent], [], [], 0)[0]:
+            with silent.accept()[0] as connection:
+                asked += connection.recv(4096).split()[1:2]
+        equal(set(asked), {b"/healthz"}, "the silent one is only asked for its health, and no request waits for it")
     equal(up.stop(), 0, "stop")
 
 
@@ -359,30 +363,45 @@ def buckets_are_shown(world):
 
 
 class Trace:
-    """`cairn trace --json` in the background."""
+    """`cairn trace --json` in the background. With a client of each gateway, it is known to follow them all on return."""
+    PROBE = "trace-probe-"
 
-    def __init__(self, admin, env, *words):
+    def __init__(self, admin, env, *words, clients=()):
         self.process = subprocess.Popen([binary(), "trace", "--admin", admin, "--json", *words], env=dict(os.environ, **env),
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.lines = []
-        self.thread = threading.Thread(target=self.read)
+        self.lines, self.probes = [], set()
+        self.thread = threading.Thread(target=self.read, daemon=True)
         self.thread.start()
-        time.sleep(1)  # until it has asked once: from then on lines are kept
+        for s3 in clients:
+            self.await_following(s3)
+
+    def await_following(self, s3):
+        """Lines are kept only once it has asked. The last probe is waited for too, so that none counts as dropped later."""
+        sent = []
+
+        def has_seen_one():
+            sent.append(s3.get("bucket", f"{self.PROBE}{len(sent)}").headers["x-amz-request-id"])
+            return self.probes.intersection(sent)
+        until("the trace shows a probe", has_seen_one)
+        until("the trace shows the last probe", lambda: sent[-1] in self.probes)
 
     def read(self):
-        for line in self.process.stdout:
-            self.lines.append(json.loads(line))
+        for line in map(json.loads, self.process.stdout):
+            if line.get("key", "").startswith(self.PROBE):
+                self.probes.add(line["id"])
+            else:
+                self.lines.append(line)
 
-    def wait(self, wanted, seconds=20):
-        until = time.monotonic() + seconds
-        while not wanted(self.lines):
-            true(time.monotonic() < until and self.process.poll() is None, f"trace: {self.lines[-5:]}")
-            time.sleep(0.05)
+    def wait(self, wanted):
+        until(lambda: f"the wanted lines of the trace: {self.lines[-5:]}", lambda: wanted(self.lines) or self.process.poll() is not None)
+        true(wanted(self.lines), f"the trace has ended: {self.lines[-5:]}")
 
-    def stop(self, expect=0):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGINT)
-        equal(self.process.wait(20), expect, f"end of trace: {self.process.stderr.read()}")
+    def stop(self):
+        self.process.send_signal(signal.SIGINT)
+        return self.ends(0)
+
+    def ends(self, status):
+        equal(self.process.wait(60), status, f"end of trace: {self.process.stderr.read()}")
         self.thread.join()
         return self.lines
 
@@ -397,8 +416,8 @@ def trace_shows_requests(world):
     s3.make_bucket("bucket")
     s3.put("bucket", "before", b"x")
     admin = f"127.0.0.1:{up.admin_port}"
-    everything = Trace(admin, env_of(up))
-    missing = Trace(admin, env_of(up), "--status", "4xx", "--bucket", "bucket")
+    everything = Trace(admin, env_of(up), clients=[s3])
+    missing = Trace(admin, env_of(up), "--status", "4xx", "--bucket", "bucket", clients=[s3])
     s3.put("bucket", "key\n1", b"12345")
     request_id = s3.get("bucket", "nothing").headers["x-amz-request-id"]
     s3.get("elsewhere", "nothing")
@@ -413,22 +432,22 @@ def trace_shows_requests(world):
           "fields")
     equal([(x["bucket"], x["status"]) for x in missing.stop()], [("bucket", 404)], "filtered lines")
     # A reader that stands still costs nothing, and is told what it missed.
-    slow = Trace(admin, env_of(up))
+    slow = Trace(admin, env_of(up), clients=[s3])
     slow.process.send_signal(signal.SIGSTOP)
     for i in range(6000):
         if i == 3000:
             time.sleep(11)  # longer than lines are kept for a reader that asks no more
         s3.stat("bucket", "before")
     slow.process.send_signal(signal.SIGCONT)
-    slow.wait(lambda lines: any("dropped" in x for x in lines), 30)
-    slow.wait(lambda lines: sum(x.get("dropped", 1) for x in lines) >= 6000, 30)
+    slow.wait(lambda lines: any("dropped" in x for x in lines))
+    slow.wait(lambda lines: sum(x.get("dropped", 1) for x in lines) >= 6000)
     lines = slow.stop()
     dropped = [x["dropped"] for x in lines if "dropped" in x]
     true(len(dropped) == 1 and 1000 < dropped[0] <= 6000, f"dropped: {dropped}")
     for words in (["--status", "abc"], ["--status", "5x"], ["--status", "50000"]):
-        Trace(admin, env_of(up), *words).stop(expect=1)
-    Trace("127.0.0.1:1", env_of(up)).stop(expect=1)
-    Trace(admin, {**env_of(up), "CAIRN_SECRET_KEY": "wrong"}).stop(expect=1)
+        Trace(admin, env_of(up), *words).ends(1)
+    Trace(f"127.0.0.1:{free_ports(1)[0]}", env_of(up)).ends(1)
+    Trace(admin, {**env_of(up), "CAIRN_SECRET_KEY": "wrong"}).ends(1)
     equal(up.http("/admin/v1/trace")[0], 403, "trace without a signature")
 
 
@@ -497,7 +516,7 @@ def trace_and_bundle_of_a_cluster(_world):
 
 def trace_and_bundle(cluster):
     gateways = [cluster.process(f"gateway{i}")["admin"] for i in (1, 2)]
-    trace = Trace(",".join(gateways), cluster.keys)
+    trace = Trace(",".join(gateways), cluster.keys, clients=[cluster.s3(0), cluster.s3(1)])
     cluster_fill(cluster, "a", gateway=0)
     cluster.s3(1).get("bucket", "a100")
     cluster.s3(1).get("bucket", "nothing")
@@ -556,7 +575,7 @@ def of_a_cluster(cluster):
     cluster.tool("kill", "node1")
     for number, path in enumerate(dirs):
         shutil.copytree(path, os.path.join(cluster.folder, f"saved{number}"))
-    time.sleep(5)
+    cluster.await_disks(10)
     d = cluster_ask(cluster, "durability")
     true(d["disks_away"] == 2 and d["stripes_by_strength"]["missing_1"] > 0, f"a node is away: {d}")
     result = cluster_ask(cluster, "fsck", code=1)
@@ -568,10 +587,8 @@ def of_a_cluster(cluster):
         equal(cluster.s3(0).delete("bucket", key).status, 204, f"delete {key}")
     cluster.tool("restart", "gateway1")  # their sessions end, and what they left is swept
     cluster.tool("restart", "gateway2")
-    until = time.monotonic() + 90
-    while cluster.status()["gc_items"] > 0 or cluster_ask(cluster, "fsck")["checked"]["shards"] > 0:
-        true(time.monotonic() < until, f"shards are left: {cluster_ask(cluster, 'fsck')}")
-        time.sleep(1)
+    until(lambda: f"no shard is left: {cluster_ask(cluster, 'fsck')}",
+          lambda: cluster.status()["gc_items"] == 0 and cluster_ask(cluster, "fsck")["checked"]["shards"] == 0, pause_seconds=1)
     cluster.tool("kill", "node1")
     for number, path in enumerate(dirs):
         shards_swap(path, os.path.join(cluster.folder, f"saved{number}"))

@@ -23,12 +23,13 @@ import urllib.request
 
 from cluster import BINARY, pattern, with_cluster
 from past_program import build, program_of, source_of
+from process import need
 from s3http import Broken, md5_base64
 from server_world import ROOT, equal, has, run_cases, true
-from voters import leader_of, metadata_list, until_true, voters_of
+from voters import leader_of, metadata_list, voters_of
+from waiting import until
 
 SIZES = (96, 30400, 1500000)  # in the record, in one extent, in several stripes
-ASK_S = 10
 SEALED_LEVEL = 10  # a program below it cannot read the credentials, which come before the metadata
 PROCESSES = {"voters": 3, "nodes": 3, "disks": 1, "gateways": 2}
 
@@ -72,17 +73,16 @@ class Writer(threading.Thread):
         self.start()
 
     def ask(self, number, call):
-        until = time.monotonic() + ASK_S
-        while True:
+        answers = []
+
+        def is_answered():
             try:
-                answer = call(self.gateways[number % 2])
+                answers.append(call(self.gateways[(number + len(answers)) % 2]))
             except (Broken, OSError) as problem:
-                answer = problem
-            if getattr(answer, "status", 503) != 503:
-                return answer
-            true(time.monotonic() < until, f"no answer for {ASK_S} s: {answer!r}")
-            number += 1
-            time.sleep(0.05)
+                answers.append(problem)
+            return getattr(answers[-1], "status", 503) != 503
+        until(lambda: f"a gateway answers: {answers[-1]!r}", is_answered, pause_seconds=0.05)
+        return answers[-1]
 
     def one(self, number):
         key = f"{number % 300:03}"  # some are written over
@@ -253,7 +253,7 @@ def level_6_waits(upgrade, new_leads):
         return
     admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the route
     older = sorted({process["name"] for process in cluster.state()["processes"]} - set(upgrade.upgraded))
-    until_true("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
+    until("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
     has(cluster.cli("status"), ["reads by the leader alone", "the slower way of an older release with"], "status")
     has(cluster.cli("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
     cluster.shown["admin"] = admins
@@ -322,9 +322,9 @@ def from_previous(cluster, old, level):
         equal(level_of(cluster), level, "the cluster's level")
         true(level >= SEALED_LEVEL or not is_sealed(cluster, "gateway1"), "the release before could not read a gateway's credentials")
     Upgrade(cluster, old, BINARY).run(mixed)
-    until_true("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
+    until("the cluster's level is ours", lambda: level_of(cluster) == level_ours())
     equal(cluster.s3(0).request("PUT", "/first", "default-storage-class", CLASS).status, 200, "a default storage class at last")
-    until_true("a gateway that runs seals its credentials", lambda: is_sealed(cluster, "gateway1"))
+    until("a gateway that runs seals its credentials", lambda: is_sealed(cluster, "gateway1"))
     if keys:
         cluster.cli("user", "disable", "before")  # the first change at this level builds the index
         s3 = cluster.s3(1)
@@ -344,10 +344,10 @@ def not_yet(upgrade, new_leads):
     cluster = upgrade.cluster
     ours = level_ours()
     wanted = {process["name"]: ours + (process["name"] in upgrade.upgraded) for process in cluster.state()["processes"]}
-    until_true("the leader has heard of every process", lambda: levels(cluster) == wanted)
-    until_true("the cluster is at the level of the oldest", lambda: level_of(cluster) == ours)
+    until("the leader has heard of every process", lambda: levels(cluster) == wanted)
+    until("the cluster is at the level of the oldest", lambda: level_of(cluster) == ours)
     if new_leads and "node1" not in upgrade.upgraded:
-        until_true("node1 was asked by a method of the next release", lambda: "method 0x028c is not known here" in cluster.log("node1"))
+        until("node1 was asked by a method of the next release", lambda: "method 0x028c is not known here" in cluster.log("node1"))
     if new_leads:
         has(cluster.cli("bucket", "class", "first", "STANDARD", status=1),
             f"this needs level {ours + 1}, and the cluster is at level {ours}")
@@ -360,7 +360,7 @@ def this_to_next(_world):
 
 def go_on(cluster, new):
     Upgrade(cluster, BINARY, new).run(not_yet)
-    until_true("the cluster's level rises", lambda: level_of(cluster) == level_ours() + 1)
+    until("the cluster's level rises", lambda: level_of(cluster) == level_ours() + 1)
     cluster.cli("bucket", "class", "first", "STANDARD")
     refused(cluster)
 
@@ -375,7 +375,7 @@ def refused(cluster):
     equal(done.returncode, 1, "an old voter")
     has(done.stderr, reason, "an old voter")
     cluster.tool("start", voter["name"])
-    until_true("the voter is current again", lambda: cluster.status()["metadata_replicas_behind"] == 0)
+    until("the voter is current again", lambda: cluster.status()["metadata_replicas_behind"] == 0)
     cluster.tool("stop", "gateway1")
     with open(gateway["log"], "ab") as log:
         old = subprocess.Popen([BINARY, "gateway", "--data", gateway["data"], "--s3-listen", gateway["listen"]], stderr=log)
@@ -460,7 +460,7 @@ def documents_of_before_go_on(world):
         equal(up.s3().request("PUT", "/bucket", kind, text).status, 400, f"{kind} anew")
     answer = up.s3().get("bucket", "k", {"origin": "http://a"})
     equal((answer.status, answer.headers.get("access-control-allow-origin")), (200, "http://a"), "the rule acts")
-    with urllib.request.urlopen(f"http://127.0.0.1:{up.port}/bucket/k", timeout=20) as public:
+    with urllib.request.urlopen(f"http://127.0.0.1:{up.port}/bucket/k", timeout=60) as public:
         equal(public.read(), b"1", "the policy acts")
     equal(up.stop(), 0, "end")
 
@@ -480,7 +480,7 @@ def groups_of_a_server_are_taken_over(world):
     finally:
         os.environ.pop("CAIRN_BINARY")
         os.environ.update({"CAIRN_BINARY": this} if this else {})
-    killed = world.spawn(dirs, wrap=["strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync",
+    killed = world.spawn(dirs, wrap=[need("strace"), "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync",
                                      "-e", "inject=fdatasync:signal=KILL:when=12"])
     killed.process.wait(60)  # in the midst of it: the next start goes on
     killed.kill_group()

@@ -19,9 +19,7 @@ import time
 from cluster import BINARY, Cluster, check, fill, with_cluster
 from ports import free_ports
 from server_world import equal, has, run_cases, true
-
-SETTLE_S = 60
-WRITES_S = 8  # from the loss of a leader to the next writes: two seconds, and as much again where two candidates meet on a busy machine
+from waiting import until
 
 
 def metadata_list(cluster, admin):
@@ -36,28 +34,25 @@ def voters_of(cluster):
 
 
 def leader_of(cluster):
-    until = time.monotonic() + SETTLE_S
-    while time.monotonic() < until:
-        for voter in voters_of(cluster):
-            shown = metadata_list(cluster, voter["admin"])
-            if shown is not None and shown["leads"]:
-                return voter
-        time.sleep(0.2)
-    raise AssertionError(f"nobody leads after {SETTLE_S} s")
+    def leader():
+        return next((voter for voter in voters_of(cluster) if (metadata_list(cluster, voter["admin"]) or {}).get("leads")), None)
+    return until("a voter leads", leader)
 
 
-def until_true(what, ask):
-    end = time.monotonic() + SETTLE_S
-    while not ask():
-        true(time.monotonic() < end, f"not after {SETTLE_S} s: {what}")
-        time.sleep(0.2)
+def is_running(pid):
+    """False for a process that is stopped or has ended."""
+    try:
+        with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+            return file.read().rpartition(")")[2].split()[0] not in "TZX"
+    except OSError:
+        return False
 
 
 class Writer(threading.Thread):
     """Puts one small object after the other and keeps what was answered."""
 
     def __init__(self, cluster, prefix):
-        super().__init__()
+        super().__init__(daemon=True)
         self.s3, self.prefix, self.ended = cluster.s3(), prefix, threading.Event()
         self.acked, self.refused, self.gap = [], [], 0.0
         true(self.s3.make_bucket("bucket").status in (200, 409), "make bucket")
@@ -93,27 +88,25 @@ def leaders(cluster):
         voter = leader_of(cluster)
         writer = Writer(cluster, way.name.lower())
         writer.start()
-        time.sleep(0.5)
+        until("writes are acknowledged", lambda: len(writer.acked) >= 10)
         os.kill(voter["pid"], way)
-        time.sleep(0.5)  # what was on its way is answered
-        before, until = len(writer.acked), time.monotonic() + WRITES_S
-        while len(writer.acked) <= before + 1:
-            true(time.monotonic() < until, f"{way.name}: no write is acknowledged {WRITES_S} s after")
-            time.sleep(0.05)
+        until(f"{way.name} has taken effect", lambda: not is_running(voter["pid"]))
+        before = len(writer.acked)  # one more may have been on its way
+        until(f"a write is acknowledged after {way.name}", lambda: len(writer.acked) > before + 1)
         true(leader_of(cluster)["name"] != voter["name"] if way != signal.SIGSTOP else True, "another leads")
         if way == signal.SIGSTOP:  # it takes connections and never answers: an operator who names all voters does not wait for it
             others = [one["admin"] for one in voters_of(cluster) if one["name"] != voter["name"]]
             shown = subprocess.run([BINARY, "metadata", "list", "--json", "--admin", ",".join([voter["admin"], *others])],
-                                   env=dict(os.environ, **cluster.keys), capture_output=True, text=True, timeout=40, check=False)
+                                   env=dict(os.environ, **cluster.keys), capture_output=True, text=True, timeout=120, check=False)
             equal(shown.returncode, 0, f"asked while {voter['name']} hangs: {shown.stderr}")
             os.kill(voter["pid"], signal.SIGCONT)
-            until_true("the stopped one follows", lambda: not (metadata_list(cluster, voter["admin"]) or {"leads": True})["leads"])
+            until("the stopped one follows", lambda: not (metadata_list(cluster, voter["admin"]) or {"leads": True})["leads"])
         else:
             cluster.tool("start", voter["name"])
         writer.stop()
         equal(writer.refused, [], f"{way.name}: refused writes")
         print(f"  {way.name}: longest wait for a write {writer.gap:.2f} s of {len(writer.acked)} writes")
-    until_true("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
+    until("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
     equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
 
 
@@ -138,12 +131,12 @@ def majorities(cluster):
     has(cluster.cli("status", status=1), "no metadata voter leads", "status without a majority")
     cluster.tool("start", voters[1]["name"])
     # what lies on disks too, once the gateway's session is renewed
-    until_true("get with two of three", lambda: all(s3.get("bucket", key).status == 200 for key in ("a100", "a70000")))
+    until("get with two of three", lambda: all(s3.get("bucket", key).status == 200 for key in ("a100", "a70000")))
     check(cluster, "a")
     equal(s3.put("bucket", "again", b"x").status, 200, "put with two of three")
     true(cluster.status()["metadata_replicas_behind"] >= 1, "one voter is away and none is behind")
     cluster.tool("start", voters[2]["name"])
-    until_true("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
+    until("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
     # All at once: a power cut.
     for process in cluster.state()["processes"]:
         os.kill(process["pid"], signal.SIGKILL)
@@ -159,7 +152,7 @@ def a_majority_is_lost_for_good(_world):
 def recovery(cluster):
     """One voter of three goes on alone, others join, and nothing that it had is gone."""
     fill(cluster, "a")
-    until_true("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
+    until("all voters are current", lambda: cluster.status()["metadata_replicas_behind"] == 0)
     kept, *lost = voters_of(cluster)
     running = subprocess.run([BINARY, "metadata", "recover", "--data", kept["data"], "--i-accept-data-loss"],
                              capture_output=True, text=True, timeout=60, check=False)
@@ -181,7 +174,7 @@ def recovery(cluster):
         has(done.stdout, voter["name"], "the voters that are removed")
     cluster.shown["admin"] = kept["admin"]
     cluster.tool("start", kept["name"])
-    until_true("it answers alone", lambda: cluster.s3().get("bucket", "a100").status == 200)
+    until("it answers alone", lambda: cluster.s3().get("bucket", "a100").status == 200)
     equal([m["name"] for m in metadata_list(cluster, kept["admin"])["members"]], [kept["name"]], "members")
     check(cluster, "a")
     fill(cluster, "b")
@@ -191,13 +184,13 @@ def recovery(cluster):
             f"127.0.0.1:{ports[0]}", "--admin-listen", f"127.0.0.1:{ports[1]}", "--join", cluster.voter, "--token", token]
     child = subprocess.Popen(argv, stdout=open(os.path.join(cluster.folder, "new.log"), "wb"), stderr=subprocess.STDOUT)
     try:
-        until_true("another voter", lambda: subprocess.run(
+        until("another voter", lambda: subprocess.run(
             [BINARY, "metadata", "promote", "new", "--admin", kept["admin"]], env=dict(os.environ, **cluster.keys),
             capture_output=True, timeout=60, check=False).returncode == 0)
         cluster.tool("restart", kept["name"])  # what it has of the change is durable
-        until_true("two voters", lambda: cluster.s3().get("bucket", "b100").status == 200)
+        until("two voters", lambda: cluster.s3().get("bucket", "b100").status == 200)
         check(cluster, "b")
-        until_true("all is whole", lambda: cluster.status()["degraded_stripes"] == 0)
+        until("all is whole", lambda: cluster.status()["degraded_stripes"] == 0)
         equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
     finally:
         child.terminate()
@@ -255,31 +248,31 @@ def joins(cluster):
                     f"127.0.0.1:{ports[2 * number]}", "--admin-listen", admins[-1], "--join", cluster.voter, "--token", token]
             with open(folder + ".log", "wb") as log:
                 children.append(subprocess.Popen(argv, stdout=log, stderr=log))
-            until_true(f"v{number + 2} is a stand-by", lambda name=f"v{number + 2}": name in [
+            until(f"v{number + 2} is a stand-by", lambda name=f"v{number + 2}": name in [
                 m["name"] for m in metadata_list(cluster, first["admin"])["members"]])
             member = [m for m in metadata_list(cluster, first["admin"])["members"] if m["name"] == f"v{number + 2}"][0]
             equal(member["role"], "stand-by", "role of one that has joined")
             has(cluster.cli("metadata", "promote", "nobody", status=1), "no metadata process", "promoting nobody")
-            until_true("promote", lambda name=f"v{number + 2}": subprocess.run(
+            until("promote", lambda name=f"v{number + 2}": subprocess.run(
                 [BINARY, "metadata", "promote", name, "--admin", first["admin"]], env=dict(os.environ, **cluster.keys),
                 capture_output=True, timeout=60, check=False).returncode == 0)
         equal([m["role"] for m in metadata_list(cluster, first["admin"])["members"]], ["voter"] * 3, "three voters")
         cluster.shown["admin"] = ",".join(admins)
         # The first one leaves for good: the two that came go on, the node's and gateway's next start finds them.
         cluster.cli("metadata", "remove", first["name"])
-        until_true("two voters", lambda: [m["role"] for m in (metadata_list(cluster, admins[1]) or {"members": []})[
+        until("two voters", lambda: [m["role"] for m in (metadata_list(cluster, admins[1]) or {"members": []})[
             "members"]] == ["voter"] * 2)
         cluster.tool("kill", first["name"])
         before = len(writer.acked)
-        until_true("writes without the first voter", lambda: len(writer.acked) > before + 10)
-        until_true("the gateway has noted where the voters are", lambda: all(
+        until("writes without the first voter", lambda: len(writer.acked) > before + 10)
+        until("the gateway has noted where the voters are", lambda: all(
             cluster.voter not in open(path, encoding="utf-8").read() and f":{ports[2]}" in open(path, encoding="utf-8").read()
             for path in glob.glob(os.path.join(cluster.folder, "c", "gateway1", "data", "identity"))))
         writer.stop()
         equal(writer.refused, [], "refused writes while voters came and went")
         cluster.tool("restart", "gateway1")
         cluster.tool("restart", "node1")
-        until_true("all is whole", lambda: cluster.status()["degraded_stripes"] == 0)
+        until("all is whole", lambda: cluster.status()["degraded_stripes"] == 0)
         equal(cluster.s3().get("bucket", "join0").body, b"join0", "an old object")
         # It must not come back.
         again = subprocess.run([BINARY, "metadata", "--data", first["data"], "--listen", first["listen"], "--admin-listen",
