@@ -37,7 +37,7 @@ def compare(server, wrote):
 
 def await_disks(server, count):
     """A server goes on reading its open files until it notices that their directory is gone."""
-    until(f"{count} disks are in service", lambda: server.metric("cairn_disk_up") == count)
+    until(f"{count} disks are in service", lambda: server.metric_or("cairn_disk_up", None) == count)
 
 
 class Traffic(threading.Thread):
@@ -123,6 +123,7 @@ def removed_under_traffic(counter, disks, m):
 
     def others():
         """Only what was really rebuilt survives the loss of m others."""
+        await_disks(server, disks)  # the metric may be from before the replacement
         for disk in server.disks[m:2 * m]:
             shutil.rmtree(disk)
         await_disks(server, disks - m)
@@ -153,6 +154,7 @@ def replaced_while_running(counter):
             os.makedirs(disk)
             server.cli("disk", "replace", disk)
         server.wait_repaired(120)
+        await_disks(server, 6)
         for disk in server.disks[2:4]:  # only what was rebuilt survives this
             shutil.rmtree(disk)
         await_disks(server, 4)
