@@ -203,7 +203,9 @@ static unsigned nodes_take_in(struct server *server, const struct meta_cluster_r
     stand_in_look(server);
     for (unsigned i = 0; put == 0 && cluster_hearing_copy(server->cluster, i, &heard); i++) {
         const struct meta_node *node = meta_cluster_node(map, heard.node);
-        if (node != NULL && heard.role == ROLE_STORAGE_NODE && heard.disks.len > 0 &&
+        /* A silent node's last report is stale. Two that both named a disk would take it from each other for ever. */
+        bool is_current = cluster_heard_age(server, heard.node) < CLUSTER_SILENT_NS;
+        if (node != NULL && is_current && heard.role == ROLE_STORAGE_NODE && heard.disks.len > 0 &&
             node_disk_status_reply_decode(enc_slice(&heard.disks), disks) == ERRC_OK) {
             address_follow(server, node, &heard);
             put += paths_follow(server, map, node, disks);

@@ -583,8 +583,6 @@ def disks_of_a_live_node_are_refused(cluster):
         equal(newcomer.wait(60), 0, "end of the newcomer")
     until("the newcomer is silent", lambda: cluster.heartbeat_ages()["newcomer"] > SILENT_S)
     cluster.cli("node", "remove", "newcomer")
-    cluster.tool("restart", "voter1")  # it would otherwise go by the newcomer's last report as soon as node2 is silent
-    until("the voter hears node2", lambda: cluster.heartbeat_ages()["node2"] < SILENT_S)
 
 
 def joins_anew(cluster):
