@@ -5,6 +5,7 @@
 #   tests/run_unit.sh tsan          those of tests/threaded.txt
 #   tests/run_unit.sh asan REGEX    those whose name matches
 #   tests/run_unit.sh release       all but the longest: what only an optimizing compiler shows (an endless loop was)
+#   tests/run_unit.sh quick         for `make test`: the release preset with few seeds, and without the longest programs
 set -u
 cd "$(dirname "$0")/.." || exit 1
 preset=$1
@@ -12,6 +13,13 @@ filter=${2:-}
 suite=unit-$preset
 targets=(unit_tests)
 exclude=
+# These take 5 s and more each, two thirds of the time of all. The asan preset runs them.
+longest='node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|http_front|kv_rocksdb|background'
+if [ "$preset" = quick ]; then
+    preset=release
+    longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|rpc_matrix'
+    export CLUSTER_SEEDS=10 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10
+fi
 if [ "$preset" = tsan ]; then
     mapfile -t targets < <(sed 's/#.*//' tests/threaded.txt | awk 'NF { print $1 }')
     if [ ${#targets[@]} -eq 0 ]; then
@@ -20,8 +28,8 @@ if [ "$preset" = tsan ]; then
     fi
     filter="^($(IFS='|'; echo "${targets[*]}"))\$"
 fi
-if [ "$preset" = release ] && [ -z "$filter" ]; then # these took 5 s and more, two thirds of the time of all
-    exclude='^(node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|http_front|kv_rocksdb|background)_test$'
+if [ "$preset" = release ] && [ -z "$filter" ]; then
+    exclude="^($longest)_test\$"
 fi
 if ! tools/build.sh "$preset" "${targets[@]}"; then
     echo "suite $suite: 0 passed, 1 failed, 0 skipped (it does not build)"

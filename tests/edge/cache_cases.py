@@ -219,7 +219,7 @@ def wrong_options_are_refused(site):
         has(done.stderr, words)
 
 
-# ---- of `make edge-test` only ----
+# ---- the longer cases ----
 
 def own_changes_of_permissions_are_seen_at_once(site):
     bucket = site.bucket()

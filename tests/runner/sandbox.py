@@ -93,6 +93,9 @@ def main() -> int:
     for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
         signal.signal(number, signal.SIG_IGN)
     kill_descendants()
+    used = os.times()
+    with contextlib.suppress(BrokenPipeError):  # the caller may have been killed
+        print(f"used {used.children_user + used.children_system:.1f} s of processor time", flush=True)
     has_failed = 0 < status < 128 and not interrupted.is_set()
     if (has_failed or os.environ.get("CAIRN_TEST_KEEP")) and os.listdir(folder):
         print(f"kept {folder}")

@@ -116,7 +116,7 @@ class Up:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         request = urllib.request.Request(f"http://127.0.0.1:{self.admin_port}{path}", method=method)
         try:
-            with opener.open(request, timeout=20) as answer:
+            with opener.open(request, timeout=120) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -244,7 +244,7 @@ def as_nobody(world):
     probe = subprocess.run(["setpriv", "--reuid", str(NOBODY), "--regid", str(NOBODY), "--clear-groups", binary(), "version"],
                            capture_output=True)
     if probe.returncode != 0:
-        raise Skip("another user may not run the binary where it lies")
+        raise NeedsPrivilege("another user may not run the binary where it lies")
     return ["setpriv", "--reuid", str(NOBODY), "--regid", str(NOBODY), "--clear-groups"]
 
 

@@ -74,7 +74,7 @@ def this_tree_is_clean(_repository):
 
 
 def clang_tidy_finds_a_use_after_free(repository):
-    repository.finds("tests/new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy failed", "unix.Malloc")
+    repository.finds("new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy failed", "unix.Malloc")
 
 
 def clang_tidy_reads_headers(repository):
@@ -82,16 +82,17 @@ def clang_tidy_reads_headers(repository):
 
 
 def ruff_finds_an_undefined_name(repository):
-    repository.finds("tests/new.py", "def show(text):\n    print(txet)\n", "def show(text):\n    print(text)\n", "ruff failed", "F821")
+    source = "def show(text):\n    print(%s)\n"  # without annotations, which a test does not need
+    repository.finds(Path("tests", "new.py"), source % "txet", source % "text", "ruff failed", "F821")
 
 
 def mypy_finds_a_wrong_type(repository):
     source = "def size(text: str) -> int:\n    return %s\n"
-    repository.finds("tools/new.py", source % "text", source % "len(text)", "mypy failed", "return-value")
+    repository.finds("new.py", source % "text", source % "len(text)", "mypy failed", "return-value")
 
 
 def shellcheck_finds_an_unquoted_variable(repository):
-    repository.finds("deploy/new", "#!/bin/sh\nrm $1\n", '#!/bin/sh\nrm "$1"\n', "shellcheck failed", "SC2086")
+    repository.finds("new", "#!/bin/sh\nrm $1\n", '#!/bin/sh\nrm "$1"\n', "shellcheck failed", "SC2086")
 
 
 def an_old_file_stays_exempt_through_moves_and_edits(repository):

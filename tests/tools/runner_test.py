@@ -56,7 +56,7 @@ class Project:
             shutil.copytree(TESTS / name, self.folder / "tests" / name)
         shutil.copy(TESTS / "conftest.py", self.folder / "tests")
         shutil.copy(TESTS.parent / "pytest.ini", self.folder)
-        (self.folder / "tests/sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
+        (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
         (self.folder / "tests/suites.toml").write_text(f'[sample]\nscript = "sample.py"\nbuild = []\n{settings}', encoding="utf-8")
 
     def start(self, *words):
@@ -116,7 +116,7 @@ def a_missing_component_fails_and_a_missing_privilege_is_named(folder):
         def lacks_a_program(): raise Skip("no haproxy")
     """)
     contains(project.ends_with("1 passed, 1 failed, 1 skipped", 1), "a component is missing: lacks_a_program")
-    output = project.ends_with("1 passed, 0 failed, 1 skipped", 0, "tests/sample.py", "-k", "not lacks")
+    output = project.ends_with("1 passed, 0 failed, 1 skipped", 0, "--suite=sample", "-k", "not lacks")
     contains(output, "NOT RUN sample: needs_root: only root may mount")
 
 

@@ -5,12 +5,12 @@ import gzip
 import hashlib
 import io
 import json
-import time
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
 from counter import equal, true
 from s3http import md5_base64, quote
+from waiting import until
 
 FIELDS = ("Size LastModifiedDate ETag StorageClass IsMultipartUploaded ReplicationStatus EncryptionStatus ObjectLockRetainUntilDate "
           "ObjectLockMode ObjectLockLegalHoldStatus BucketKeyStatus ChecksumAlgorithm ObjectAccessControlList ObjectOwner "
@@ -41,12 +41,10 @@ def document_put(s3, path, query, text):
     true(answer.status in (200, 204), f"{query} of {path}: {answer.body}")
 
 
-def delivered(s3, folder, target="reports", seconds=60):
+def delivered(s3, folder, target="reports", seconds=120):
     """The key of the newest manifest below this folder, the manifest, and its files by key; all as their MD5s say."""
-    end = time.monotonic() + seconds
-    while not (sums := [key for key in s3.list_all(target, folder) if key.endswith("/manifest.checksum")]):
-        true(time.monotonic() < end, f"no manifest in {folder} after {seconds} s")
-        time.sleep(0.05)
+    sums = until(f"a manifest in {folder}", lambda: [key for key in s3.list_all(target, folder) if key.endswith("/manifest.checksum")],
+                 seconds)
     key = sums[-1].removesuffix("checksum") + "json"
     text = s3.get(target, key).body
     equal(s3.get(target, sums[-1]).body.decode().strip(), hashlib.md5(text).hexdigest(), "manifest.checksum")

@@ -19,7 +19,9 @@ _logs_of_removed: list[str] = []
 
 
 def make(prefix: str) -> str:
-    folder = tempfile.mkdtemp(prefix=prefix)
+    """A sandbox's folder needs no prefix, and paths must stay short: Unix sockets and the server's messages have little room."""
+    is_in_sandbox = os.path.basename(tempfile.gettempdir()).startswith("cairn-")
+    folder = tempfile.mkdtemp(prefix="" if is_in_sandbox else prefix)
     _folders.append(folder)
     return folder
 

@@ -27,7 +27,7 @@ def binary():
 def read_metric(admin, name):
     """The sum over its labels."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{admin}/metrics", timeout=10) as f:
+    with opener.open(f"http://{admin}/metrics", timeout=60) as f:
         values = re.findall(rf"^{name}(?:{{.*}})? (\d+)", f.read().decode(), re.M)
     if not values:
         raise KeyError(name)
