@@ -10,7 +10,7 @@ TARGET ?= all
 BASE ?= HEAD
 PART ?= full
 
-.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -149,6 +149,11 @@ bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMAN
 
 bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
 	@tools/bench/tail.py
+
+bench-latency: ## the limits on time that tests only print: purges, the loss of a gateway, requests beside slow clients (5 minutes)
+	@CAIRN_BENCH_LATENCY=1 PYTEST_ADDOPTS="--jobs 1 -k 'purge_by_key or gateways or auth_matrix or bad_input'" \
+		tests/run.sh --suites edge clients_basic clients_cluster
+	@grep -h '^latency: ' build/test-logs/{edge,clients_basic.auth_matrix,clients_basic.bad_input,clients_cluster.gateways}.log
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
 	@tools/bench/jobs.py

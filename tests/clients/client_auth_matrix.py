@@ -11,6 +11,7 @@ import threading
 import time
 
 import auth_routes
+import latency
 from counter import NeedsPrivilege, equal, true
 from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
 from waiting import PATIENCE_SECONDS, until
@@ -437,12 +438,16 @@ def half_sent_heads(t):
     """Others are answered while 5,000 clients that never end their head are still connected."""
     timeouts = t.server.metric(TIMEOUTS)
     socks = many_sockets(t, 5000, lambda i: b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ")
+    worst = 0
     for _ in range(50):
+        start = time.monotonic()
         equal(t.s3.get(B, "good").status, 200, "get")
+        worst = max(worst, time.monotonic() - start)
     timeouts = t.server.metric(TIMEOUTS) - timeouts
     for sock in socks:
         sock.close()
     equal(timeouts, 0, "heads that timed out before the others were answered")
+    latency.expect("the slowest GET beside half-sent heads", worst, 2)
 
 
 def trickle(socks, done):
@@ -466,7 +471,8 @@ def slow_uploads(t):
         until("the slow clients hold more than 100 MiB", lambda: t.server.metric(HELD) > 100 << 20)
         s3 = t.server.s3(timeout=PATIENCE_SECONDS)
         for size in (100000, 1 << 20, 10 << 20):  # these get room only if the server takes it from slow clients
-            equal(s3.put(B, "quick", bytes(size)).status, 200, f"put of {size} bytes")
+            with latency.limit(f"a PUT of {size} bytes beside slow uploads", 30):
+                equal(s3.put(B, "quick", bytes(size)).status, 200, f"put of {size} bytes")
         s3.delete(B, "quick")
     finally:
         done.set()

@@ -5,6 +5,7 @@ import os
 import resource
 import socket
 
+import latency
 from counter import NeedsPrivilege, equal, true
 from s3http import Broken, EMPTY, crc32_base64, md5_base64, quote
 from waiting import PATIENCE_SECONDS, until
@@ -464,7 +465,8 @@ def clients_that_stop_reading(t):
         until("they hold more than 200 MiB", lambda: t.server.metric(HELD) > 200 << 20)
         s3 = t.server.s3(timeout=PATIENCE_SECONDS)
         for i in range(5):
-            true(s3.get(B, "large").body == body, f"get {i} while others do not read")
+            with latency.limit("a GET beside clients that do not read", 18):
+                true(s3.get(B, "large").body == body, f"get {i} while others do not read")
         # Once nobody needs their memory, the rest is cut after 20 s without progress.
         until(lambda: f"the {t.server.metric(HELD) >> 20} MiB that they hold are given back", lambda: t.server.metric(HELD) == 0)
         timeouts = t.server.metric(TIMEOUTS) - timeouts

@@ -7,6 +7,7 @@ import signal
 import threading
 import time
 
+import latency
 from counter import equal, true
 from s3http import Broken, quote
 from server import ServerFailed, read_metric
@@ -289,6 +290,7 @@ def an_orderly_end(server):
             server.tool("stop", name)
             traffic.went_on(f"{name} stopped")
             equal(traffic.timed_out, 0, "requests that hung")
+            latency.expect("the slowest request while a gateway stops", traffic.slowest, 6)
             whole(server)
             traffic.went_on(f"{name} is back")
     traffic.nothing_lost(server)
@@ -306,6 +308,7 @@ def a_killed_gateway(server):
             whole(server)
             traffic.went_on(f"{name} is back")
         equal(traffic.timed_out, 0, "requests that hung")
+        latency.expect("the slowest request while a gateway dies", traffic.slowest, 6)
     traffic.nothing_lost(server)
 
 

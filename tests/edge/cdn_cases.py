@@ -19,6 +19,7 @@ from edge_world import (
     same,
     true,
 )
+import latency
 from proxies import Haproxy, Nginx, Varnish
 from waiting import until
 
@@ -158,7 +159,7 @@ def purge_by_key(site, proxy, s3):
     hit(s3, path_of(bucket, "plain"), b"new")
     ok(site.home.delete(bucket, "plain"))
     took.append(changes(s3, path_of(bucket, "plain"), 403, time.monotonic()))
-    print(f"   purged after {max(took):.2f} s at most")
+    latency.expect("the slowest purge", max(took), 1)
     # This copy is older than all the others. As long as it has not expired, they were purged and did not expire either.
     equal(plain(s3, path_of(bucket, "stays")).headers["x-cache"], "HIT", "another key")
     equal(plain(s3, path_of(bucket, "stays"), {"x-forwarded-for": "192.0.2.1"}, "PURGE").status, 403, "a purge through another proxy")
