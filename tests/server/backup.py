@@ -131,6 +131,7 @@ def newer_objects_come_back(world):
         fill(cluster, "a")
         s3 = cluster.s3()
         site.backup()
+        overwritten, = json.loads(cluster.cli("explain", "bucket", "a70000", "--json"))["extents"]
         fill(cluster, "late")
         fill(cluster, "other", gateway=1)
         named = pattern("named", 300000)
@@ -149,6 +150,9 @@ def newer_objects_come_back(world):
         site.rebuild(voter, "--i-accept-data-loss")
         site.begin_again(voter)
         found = json.loads(site.cairn("fsck", "--json", status=1).partition("\ncairn:")[0])
+        # The backup still has the object that was overwritten, whose shards may or may not have been collected by now.
+        collected = [finding for finding in found["findings"] if finding["kind"] == "shard_absent" and overwritten["id"] in finding["text"]]
+        equal(found["findings_by_kind"].pop("shard_absent", 0), len(collected), f"absent shards of other objects: {found['findings'][:9]}")
         equal(list(found["findings_by_kind"]), ["shard_forgotten"], f"fsck before: {found['findings'][:3]}")
         equal(s3.get("bucket", "named").status, 404, "newer than the backup")
         cluster.tool("stop", "node1")
