@@ -906,6 +906,4 @@ CASES = {case.__name__: case for case in (a_cluster_is_made_once, who_may_join, 
                                              nodes_gateways_and_the_voter_are_lost)}
 
 if __name__ == "__main__":
-    if not os.access(BINARY, os.X_OK):
-        sys.exit(f"{BINARY} is not there: make build")
     run_cases("cluster", CASES)

@@ -12,7 +12,7 @@ import signal
 import sys
 import time
 
-from cluster import BINARY, await_checks, check, fill, pattern, with_cluster
+from cluster import await_checks, check, fill, pattern, with_cluster
 from server import read_metric
 from server_world import equal, has, run_cases, true
 from waiting import until
@@ -235,6 +235,4 @@ CASES = {case.__name__: case for case in (repair_is_paused_over_a_failover, a_si
                                           the_next_node_waits_for_crowded_stripes)}
 
 if __name__ == "__main__":
-    if not os.access(BINARY, os.X_OK):
-        sys.exit(f"{BINARY} is not there: make build")
     run_cases("upkeep", CASES)
