@@ -214,6 +214,7 @@ static void *proxy_main(void *data)
             int *pair = proxy->pairs[i / 2];
             if (polls[1 + i].revents != 0 && pair[0] >= 0 && !forward(proxy, pair, (int)(i % 2))) {
                 pair_close(pair);
+                (void)atomic_fetch_add(&proxy->ended, 1);
             }
         }
         if (polls[0].revents != 0) {

@@ -42,6 +42,7 @@ struct raw_proxy {
     atomic_bool cut;       /* set: closes every connection, then clears it */
     atomic_bool stopping;
     atomic_uint accepted;
+    atomic_uint ended;     /* connections that one side has closed, after all that it sent was forwarded */
 };
 
 void raw_proxy_open(struct raw_proxy *proxy, const char *target);

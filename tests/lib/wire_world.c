@@ -198,6 +198,14 @@ void wire_world_sync(struct wire_world *world)
     errand_run(world, on_sync);
 }
 
+void wire_world_run_loops(struct wire_world *world, unsigned turns)
+{
+    for (unsigned i = 0; i < turns; i++) {
+        wait_for_timers(loop_executor(world->client_loop), 1);
+        wait_for_timers(loop_executor(world->server_loop), 1);
+    }
+}
+
 static unsigned level_wanted(void *data)
 {
     return atomic_load(&((struct wire_world *)data)->level);

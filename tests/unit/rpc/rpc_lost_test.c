@@ -206,10 +206,11 @@ static void nothing_arrives_late(void **state)
     atomic_store(&proxy.frozen, true);
     wire_call_start(&call, &world, client, RPC_META_PROPOSE, head, 300);
     assert_int_equal(wire_call_wait(&call), ERRC_TIMEOUT);
-    (void)usleep(100000);
+    wire_world_run_loops(&world, 20);
     atomic_store(&proxy.frozen, false);
     assert_int_equal(wire_call_once(&world, client, RPC_META_PROPOSE, "e", NULL), ERRC_OK);
-    (void)usleep(500000);
+    WAIT_UNTIL(atomic_load(&proxy.ended) > 0);
+    wire_world_run_loops(&world, 100);
     assert_int_equal(atomic_load(&world.calls), 2);
     mem_free(head);
 }
@@ -222,9 +223,9 @@ static void broken_connection(void **state)
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_COMMIT, "e", NULL), ERRC_OK);
     atomic_store(&proxy.frozen, true); /* the peer does not answer the end, which so takes TLS_LINGER_MS */
     raw_proxy_spoil(&proxy);
-    (void)usleep(100000);
+    wire_world_run_loops(&world, 20);
     wire_call_start(&call, &world, client, RPC_NODE_SHARD_COMMIT, "e", 10000); /* ONCE */
-    (void)usleep(100000);
+    wire_world_run_loops(&world, 20);
     atomic_store(&proxy.frozen, false);
     assert_int_equal(wire_call_wait(&call), ERRC_OK);
     assert_int_equal(atomic_load(&world.calls), 2);

@@ -247,10 +247,8 @@ static void a_stranger_asks_one_thing_at_a_time(void **state)
         wire_call_start(&calls[i], &world, client, RPC_CLUSTER_JOIN, "hold", 30000);
     }
     for (unsigned i = 0; i < 3; i++) {
-        while (atomic_load(&world.calls) <= i) {
-            (void)usleep(10000);
-        }
-        (void)usleep(100000); /* time for the next one to come, if it could */
+        WAIT_UNTIL(atomic_load(&world.calls) > i);
+        wire_world_run_loops(&world, 20); /* the next one would come now, if it could */
         assert_int_equal(atomic_load(&world.calls), i + 1);
         wire_world_release(&world);
         assert_int_equal(wire_call_wait(&calls[i]), ERRC_OK);

@@ -67,7 +67,7 @@ static void a_handshake_that_waits_uses_no_processor(void **state)
     (void)state;
     open_with(NULL, NULL);
     int silent = raw_connect(world.address);
-    (void)usleep(100000);
+    wire_world_run_loops(&world, 20);
     uint64_t before_ms = process_cpu_ms();
     (void)usleep(500000);
     assert_in_range(process_cpu_ms() - before_ms, 0, 50);
@@ -239,7 +239,7 @@ static void backpressure(void **state)
     }
     for (unsigned answered = 0; answered < 40; answered += 4) {
         await_calls(answered + 4);
-        (void)usleep(20000);
+        wire_world_run_loops(&world, 5);
         assert_int_equal(atomic_load(&world.calls), answered + 4);
         wire_world_release(&world);
     }
@@ -279,7 +279,7 @@ static void slow_reader(void **state)
     }
     enc_free(&bytes);
     WAIT_UNTIL(atomic_load(&world.calls) > 0);
-    (void)usleep(500000);
+    wire_world_run_loops(&world, count); /* enough to take every request, even one at a time */
     struct rpc_server_status status;
     rpc_server_status(world.server, &status);
     assert_true(atomic_load(&world.calls) < count);
