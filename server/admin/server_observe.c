@@ -168,7 +168,7 @@ static void data_write(struct server *server, struct enc *text)
            progress.rebuilt_bytes);
     single(text, "cairn_repair_extents_failed_total", "counter", "Repairs that failed and are tried again.",
            progress.failed_extents);
-    single(text, "cairn_repair_checks_total", "counter", "Times that repair was due at the leader, also while it is paused.",
+    single(text, "cairn_repair_checks_total", "counter", "Times that repair was due at the leader, including while it is paused.",
            progress.repair_checks);
     single(text, "cairn_gc_extents_freed_total", "counter", "Deleted extents whose shards were freed.",
            progress.freed_extents);
@@ -278,7 +278,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         metadata_write(server, text);
         stored_write(view, text);
         fsck_write(server, text);
-        single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded how far every disk's log is.",
+        single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded each disk's log position.",
                disk_logs_checks(server->proof.disk_logs));
         single(text, "cairn_writes_refused", "gauge", "1 while a new object would find no place.", server_writes_refused(server) != NULL);
         name_watch_write(server->admin.names, names, text);
