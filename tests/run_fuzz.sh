@@ -59,12 +59,13 @@ for name in "${names[@]}"; do
             break
         fi
     done
-    echo "$verdict fuzz $name: $executions executions, $edges edges, $((cpu_ms / 1000)) CPU s"
+    echo "fuzz $name: $executions executions, $edges edges, $((cpu_ms / 1000)) CPU s"
     if [ "$verdict" = passed ]; then
         passed=$((passed + 1))
+        echo "ok fuzz: $name"
     else
         failed=$((failed + 1))
-        echo "FAILED fuzz $name: see build/fuzz/$name.log and build/fuzz/$name-*"
+        echo "FAILED fuzz: $name: see build/fuzz/$name.log and build/fuzz/$name-*"
     fi
 done
 echo "suite fuzz: $passed passed, $failed failed, 0 skipped"

@@ -5,6 +5,7 @@ One stand-in: systemctl, which runs the installed unit's ExecStart as its User a
 The caller is root, and alone in namespaces of network, mounts and processes (`isolate`): every address is its own, and all ends with it.
 """
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -85,6 +86,7 @@ def isolate() -> None:
     if os.environ.get("CAIRN_TEST_ISOLATED"):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return
+    signal.alarm(0)  # the case's time-out would survive the exec, and end the whole suite
     os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], dict(os.environ, CAIRN_TEST_ISOLATED="1"))
 
 

@@ -92,7 +92,9 @@ def cases_in(suite: Suite, tier: str | None) -> dict[str, str]:
 
 
 def _listed(suite: Suite) -> dict[str, str]:
-    done = subprocess.run(suite.command("--list"), env=suite.environment(), cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True,
+    # Cases are listed before anything is built. A script that needs the program for it must fail in a built checkout too.
+    environment = {**suite.environment(), "CAIRN_BINARY": str(ROOT / "build" / "not-built-yet")}
+    done = subprocess.run(suite.command("--list"), env=environment, cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True,
                           text=True, timeout=suite.timeout, check=False)
     rows = [line.removeprefix("case ").partition(" ") for line in done.stdout.splitlines() if line.startswith("case ")]
     if done.returncode != 0 or not rows:

@@ -44,7 +44,7 @@ class Reader:
         self.lines_are_optional = lines_are_optional
         self.current = Result()
         self.started = time.monotonic()
-        self.has_failure = self.has_closed = False
+        self.has_result = self.has_failure = self.has_closed = False
 
     def read(self, line: str) -> Iterator[tuple[str, Result]]:
         self.current.output.append(line)
@@ -53,6 +53,7 @@ class Reader:
         if match is None:
             return
         self.current.record(match[1], match[2])
+        self.has_result = True
         self.has_failure |= match[1] == "FAILED"
         name = re.split(r"[ :]", match[2], maxsplit=1)[0]
         if len(self.waiting) > 1 and name in self.waiting:
@@ -65,7 +66,9 @@ class Reader:
             last.failures.append(problem)
         elif status != 0 and not (status == 1 and self.has_failure and self.has_closed):  # that failure is counted already
             last.failures.append(f"the suite ended with status {status}")
-        elif not last.is_counted and self.lines_are_optional:
+        elif self.has_result and not self.has_closed:
+            last.failures.append("the suite ended before its closing line")
+        elif not self.has_result and self.lines_are_optional:
             last.passed = 1
         elif not last.is_counted and not last.not_applicable:
             last.failures.append("the suite ended without a result for this test")

@@ -1,4 +1,4 @@
-"""Runs a command so that nothing of it is left afterwards: no process, mount, namespace or temporary file.
+"""Runs a command so that nothing of it is left afterwards: no process, mount, namespace or file in its TMPDIR.
 
     sandbox.py COMMAND...
 

@@ -16,6 +16,7 @@ class Tally:
     passed: int = 0
     failures: list[str] = field(default_factory=list)
     not_run: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
 
     @classmethod
@@ -31,12 +32,14 @@ class Tally:
         self.passed += result.passed
         self.failures += [f"{suite}: {text}" for text in result.failures]
         self.not_run += [f"{suite}: {text}" for text in result.not_run]
+        self.notes += [line.strip() for line in result.output if line.startswith("NOTE ")]
         self.seconds[suite] = self.seconds.get(suite, 0) + result.seconds
 
     def lines(self) -> list[str]:
         slowest = sorted(self.seconds, key=self.seconds.__getitem__, reverse=True)[:SLOWEST_SUITES]
         return ["", "The slowest suites, by the sum of their cases:",
                 *(f"{self.seconds[suite]:7.0f} s  {suite}" for suite in slowest),
+                *self.notes,
                 *(f"NOT RUN {text}" for text in self.not_run),
                 *(f"FAILED {text[:300]}" for text in self.failures[:FAILURES_SHOWN]),
                 f"{self.passed} passed, {len(self.failures)} failed, {len(self.not_run)} skipped"]

@@ -36,7 +36,7 @@ def main() -> None:
     others = [f"{package} {installed(package) or 'none'} is installed, {PAGE} was read in {version}"
               for package, version in HEADING.findall(page) if installed(package) != version]
     if others:
-        print("; ".join(others))
+        print("NOTE", "; ".join(others))
 
 
 main()

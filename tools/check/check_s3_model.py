@@ -110,7 +110,7 @@ def main() -> None:
         if what != "botocore" and (more or what not in known):
             new.append(f"{what}: {' '.join(more)}")
     if new:
-        print(f"botocore {found['botocore'][0]} has what {RECORD} has not:", "; ".join(new))
+        print(f"NOTE botocore {found['botocore'][0]} has what {RECORD} has not:", "; ".join(new))
 
 
 main()

@@ -33,7 +33,7 @@ def baseline(release: str) -> str:
     if subprocess.run(["git", "merge-base", "--is-ancestor", release, "HEAD"], capture_output=True, check=False).returncode == 0:
         return release
     oldest = git("rev-list", "--max-parents=0", "HEAD").split()[-1]
-    print(f"lint: this clone's history lacks {release}, so every file of its oldest commit is exempt. "
+    print(f"NOTE lint: this clone's history lacks {release}, so every file of its oldest commit is exempt. "
           "'git fetch --unshallow' gets the history.", file=sys.stderr)
     return oldest
 

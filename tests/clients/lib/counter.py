@@ -5,6 +5,7 @@
     SKIPPED SUITE: NAME: REASON      a component is missing; pytest reports this as a failure
     NOT-RUN SUITE: NAME: REASON      this user or kernel does not allow the case
     N/A SUITE: NAME: REASON          the case belongs to another configuration, and is not counted
+    NOTE TEXT                        not a result; it is repeated at the end of the run
 """
 import contextlib
 import os
