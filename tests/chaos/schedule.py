@@ -20,7 +20,7 @@ GRAVE_FAULTS = ("wipe-disk", "flip-bits", "swap-disks", "change-node")
 FAILURES = (("fdatasync", "EIO"), ("pwritev", "EIO"), ("pread64", "EIO"), ("pwritev", "ENOSPC"))
 HOURS_MAX = 9   # a clock is wrong by; certificates allow a day
 ZONES = 3
-LONG_RUN_S, HALF_HOUR_S = 600, 1800
+LONG_RUN_S, GATEWAY_STOP_RUN_S = 600, 900
 VOTER_STOPS_S = (0.5, 2.0, 5.0, 10.0)  # a leader's read lease is 0.9 s
 GATEWAY_STOP_S = 300.0                 # the session of a gateway has a lease of 30 s
 
@@ -60,7 +60,7 @@ class _Schedule:
         self.shapes = self.source.sample(partitions.SHAPES, len(partitions.SHAPES))
 
     def draw(self):
-        if self.seconds >= HALF_HOUR_S:
+        if self.seconds >= GATEWAY_STOP_RUN_S:
             self.add("stop-gateway", self.source.sample(self.gateways, 1), GATEWAY_STOP_S)
             self.partition_at = GATEWAY_STOP_S  # it waits until nothing else is broken, and all else with it
         while self.at < self.seconds - 3:

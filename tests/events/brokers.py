@@ -325,6 +325,10 @@ keyfile {self.key}
                 (["mqtt", f"mqtts://localhost:{self.port}/forbidden", *self.words[2:]], "Not authorized")]
 
 
+def lambda_emulator():
+    return gomod.build("aws-lambda-rie", "github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie", Lambda.VERSION)
+
+
 class Lambda(Broker):
     """AWS's runtime interface emulator, with a function that keeps what it is called with."""
     VERSION = "v0.0.0-20261030222936-bef5c4ba774d"
@@ -340,8 +344,7 @@ while True:
 """
 
     def prepare(self):
-        self.program = gomod.build("aws-lambda-rie", "github.com/aws/aws-lambda-runtime-interface-emulator/cmd/aws-lambda-rie",
-                                   self.VERSION)
+        self.program = lambda_emulator()
         self.words = ["lambda", f"http://127.0.0.1:{self.port}"]
 
     def start(self):

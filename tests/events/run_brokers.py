@@ -5,7 +5,6 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files, CAIRN_WRITES=N makes the storm shorter.
 """
-import ctypes
 import functools
 import os
 
@@ -14,7 +13,7 @@ from event_world import Hook, configure, records_of, rule, through_faults
 # isort: split
 from brokers import BROKERS, Kafka
 from cluster import with_cluster
-from counter import NotApplicable
+from conda import programs
 from quotas import text, verb
 from server_world import equal, has, run_cases
 from waiting import until
@@ -57,9 +56,9 @@ def storm(kind, world):
 
 
 def kafka_scram(world):
-    if ctypes.CDLL("librdkafka.so.1").rd_kafka_version() < 0x02060100:  # docs/EVENTS.md
-        raise NotApplicable("librdkafka before 2.6.1 cannot use SCRAM with Kafka 4")
-    broker, up = Kafka(world.base), world.up(world.dirs(3))
+    """Debian 12's librdkafka cannot use SCRAM with Kafka 4 (docs/EVENTS.md), so this server loads a current one."""
+    libraries = os.path.join(os.path.dirname(programs("librdkafka")), "lib")
+    broker, up = Kafka(world.base), world.up(world.dirs(3), env={"LD_LIBRARY_PATH": libraries})
     try:
         broker.start()
         verb(up, "target", "add", "scram", *broker.but(sasl="SCRAM-SHA-512", password="scram-secret"))

@@ -70,11 +70,15 @@ class MockCollector(http.server.ThreadingHTTPServer):
         return any(span["traceId"] == trace for span in flat(list(self.refused)))
 
 
+def collector_program():
+    return gomod.build_main("otelcol", COLLECTOR, os.path.join(HERE, "collector"), [
+        f"go.opentelemetry.io/collector/otelcol@{COLLECTOR}", f"go.opentelemetry.io/collector/receiver/otlpreceiver@{COLLECTOR}",
+        "github.com/open-telemetry/opentelemetry-collector-contrib/exporter/fileexporter@v0.165.1"])
+
+
 class RealCollector:
     def __init__(self):
-        program = gomod.build_main("otelcol", COLLECTOR, os.path.join(HERE, "collector"), [
-            f"go.opentelemetry.io/collector/otelcol@{COLLECTOR}", f"go.opentelemetry.io/collector/receiver/otlpreceiver@{COLLECTOR}",
-            "github.com/open-telemetry/opentelemetry-collector-contrib/exporter/fileexporter@v0.165.1"])
+        program = collector_program()
         self.folder, (port,) = tempfile.mkdtemp(prefix="cairn-collector-"), free_ports(1)
         self.url, self.file = f"http://127.0.0.1:{port}", os.path.join(self.folder, "spans.json")
         with open(os.path.join(self.folder, "config.yaml"), "w", encoding="utf-8") as f:
