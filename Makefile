@@ -39,6 +39,7 @@ lint: ## clang-tidy, ruff, mypy and shellcheck on the files that are new since t
 	@/usr/bin/python3 tools/lint/lint.py
 
 unit: ## unit tests and replays of the fuzz corpora, under AddressSanitizer
+	@tools/install.sh build test
 	@tests/run_unit.sh asan
 
 asan: unit ## the same as unit
@@ -150,10 +151,8 @@ bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMAN
 bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
 	@tools/bench/tail.py
 
-bench-latency: ## the limits on time that tests only print: purges, the loss of a gateway, requests beside slow clients (5 minutes)
-	@CAIRN_BENCH_LATENCY=1 PYTEST_ADDOPTS="--jobs 1 -k 'purge_by_key or gateways or auth_matrix or bad_input'" \
-		tests/run.sh --suites edge clients_basic clients_cluster
-	@grep -h '^latency: ' build/test-logs/{edge,clients_basic.auth_matrix,clients_basic.bad_input,clients_cluster.gateways}.log
+bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients (15 minutes)
+	@tools/bench/latency.sh
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
 	@tools/bench/jobs.py

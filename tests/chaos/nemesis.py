@@ -3,16 +3,18 @@
 Grave faults take away what others may need: a wiped disk, flipped bits, disks that sit in each other's machine, a node that leaves for
 another one. The cluster has to be whole before each; the schedule goes on where it stood, later by what that took.
 
-A partition (partitions.py) has the cluster to itself as well: more may be out of reach than the code bears, and BACK_S after it
+A partition (partitions.py) has the cluster to itself as well: more may be out of reach than the code bears, and after it
 everybody must be back.
 """
 import collections
 import heapq
 import time
 
+import latency
 import partitions
 from links import DELAY, DROP, RESET, STALL, both_ways
 from schedule import GRAVE_FAULTS
+from waiting import NotReached, until
 
 BACK_S = 30     # from the end of a partition until all serve again
 
@@ -22,7 +24,7 @@ class Nemesis:
         """missing: {kind of fault: why this machine has none}. serves(seconds): does every gateway write and read by then?"""
         self.serves = serves
         self.severed = []   # (gateway, from, until): instants between which it reached no majority of the voters
-        self.away = []      # who was not back BACK_S after a partition
+        self.away = []      # who was not back after a partition
         self.cluster, self.events, self.say, self.whole_s, self.missing = cluster, events, say, whole_s, missing
         self.counts, self.endings, self.number, self.notes = collections.Counter(), [], 0, []
         self.leaving = ""   # the node that is being drained
@@ -107,12 +109,11 @@ class Nemesis:
 
     def all_back(self, kind):
         healed = time.monotonic()
-        serves = self.serves(BACK_S)
-        whole, status = self.cluster.await_status(lambda one: one["metadata_replicas_behind"] == 0 and self.online(one),
-                                                  healed + BACK_S - time.monotonic())
-        self.say(f"          all are back {time.monotonic() - healed:.1f} s after '{kind}'")
+        serves = self.serves(self.whole_s)
+        whole, status = self.cluster.await_status(lambda one: one["metadata_replicas_behind"] == 0 and self.online(one), self.whole_s)
         if not serves or not whole:
-            self.away.append(f"{BACK_S} s after '{kind}': {'' if serves else 'a gateway does not serve; '}{self.brief(status)}")
+            self.away.append(f"{self.whole_s} s after '{kind}': {'' if serves else 'a gateway does not serve; '}{self.brief(status)}")
+        latency.expect(f"recovery from the partition '{kind}'", time.monotonic() - healed, BACK_S)
 
     # ---- grave faults ----
 
@@ -131,34 +132,37 @@ class Nemesis:
         self.cluster.kill(name)
         path = self.cluster.wipe(name, event.more)
         self.cluster.revive(name)
-        until = time.monotonic() + self.whole_s
-        while True:  # an empty directory is taken in when the operator says so
+        refusals = []
+
+        def is_replaced():  # an empty directory is taken in when the operator says so
             try:
                 self.cluster.cli("disk", "replace", "--for", f"{name}:{path}", "--json")
-                return True
             except self.cluster.Failed as refused:
-                if time.monotonic() > until:
-                    self.notes.append(f"the wiped disk of {name} was not replaced: {refused}")
-                    return True
-            time.sleep(0.5)
+                refusals.append(refused)
+                return False
+            return True
+        try:
+            until("the wiped disk is replaced", is_replaced, self.whole_s, pause_seconds=0.5)
+        except NotReached:
+            self.notes.append(f"the wiped disk of {name} was not replaced: {refusals[-1]}")
+        return True
 
     def flip(self, event):
         """What the scrub of all disks has not found by its end, no fault that follows may need."""
         flipped = self.cluster.flip(event.names[0], 0, 30, event.more)
         before = time.monotonic()
         self.cluster.cli("scrub", "start", "--json")
-        until = before + self.whole_s
-        while True:
+
+        def scrubbed_disks():
             disks = self.cluster.cli("scrub", "status", "--json")["disks"]
             passed = [d["age_seconds"] is not None and d["age_seconds"] < time.monotonic() - before - 1 for d in disks]
-            if all(passed) and self.cluster.status()["degraded_stripes"] == 0:
-                found = sum(d["damaged_shards"] for d in disks)
-                self.notes.append(f"{flipped} bits flipped on {event.names[0]}: {found} shards were found damaged since the nodes began")
-                return flipped > 0
-            if time.monotonic() > until:
-                self.notes.append(f"the scrub after flipped bits is not through after {self.whole_s} s")
-                return flipped > 0
-            time.sleep(0.5)
+            return all(passed) and self.cluster.status()["degraded_stripes"] == 0 and disks
+        try:
+            found = sum(d["damaged_shards"] for d in until("the scrub has ended", scrubbed_disks, self.whole_s, pause_seconds=0.5))
+            self.notes.append(f"{flipped} bits flipped on {event.names[0]}: {found} shards were found damaged since the nodes began")
+        except NotReached:
+            self.notes.append(f"the scrub after flipped bits is not through after {self.whole_s} s")
+        return flipped > 0
 
     def swap(self, event):
         for names in (event.names, event.names):  # there, and back

@@ -201,8 +201,11 @@ def purge_by_tag_and_bucket(site, proxy, s3):
         for where, key in tags:
             hit(s3, path_of(where, key), b"x")
         change()
+        with latency.limit("a purge by tag or bucket", 1):
+            until("the purge", lambda: plain(s3, path_of(bucket, "a")).headers["x-cache"] == "MISS")
         purges_await(site, bucket)
-        equal({place for place in tags if plain(s3, path_of(*place)).headers["x-cache"] == "MISS"}, wanted, "purged")
+        purged = {place for place in tags if place != (bucket, "a") and plain(s3, path_of(*place)).headers["x-cache"] == "MISS"}
+        equal(purged | {(bucket, "a")}, wanted, "purged")
 
 
 def purges_reach_every_cache_and_wait_for_one_that_is_away(site, proxy, s3):
@@ -240,6 +243,7 @@ def reads_while_objects_change(site, proxy, s3):
         ratio = sum(read[3] for read in load.reads) / len(load.reads)
         load.tell(f"{proxy.PROGRAM}, {getter.__name__}", ratio, stale_s)
         if is_purged:
+            latency.expect("the oldest answer of Varnish after a write", stale_s, allowed_s)
             stale_s = load.stale_after_purges()
         true(stale_s <= allowed_s, f"stale by {stale_s} s")
         true(ratio > 0.2 or (getter is signed and isinstance(proxy, Haproxy)), "it hardly keeps anything")

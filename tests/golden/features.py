@@ -2,15 +2,14 @@
 import base64
 import hashlib
 import json
-import time
 import xml.etree.ElementTree as ElementTree
 
 from sets import S3, equal, pattern, quote, true
 from query_api import query as call
 from s3http import md5_base64
+from waiting import until
 
 PACKED = 48
-PACK_S = 60
 TAGGED = 40
 SSE = "x-amz-server-side-encryption"
 SEALED = pattern("sealed", 70001)  # two units; few, since ciphertext does not shrink in an archive
@@ -100,10 +99,8 @@ def put_level_4(s3):
 
 
 def job_ended(cli, job):
-    while job["ended"] is None:
-        time.sleep(0.1)
-        job = cli("job", "show", str(job["id"]))
-    return job
+    until("the job has ended", lambda: cli("job", "show", str(job["id"]))["ended"] is not None)
+    return cli("job", "show", str(job["id"]))
 
 
 def put_level_5(s3, cli):
@@ -115,8 +112,7 @@ def put_level_5(s3, cli):
         equal(s3.put("golden-jobs", f"tag/{number:02}", b"x").status, 200, "put")
     ended = job_ended(cli, cli("batch", "change-class", "--from", "s3://golden-jobs/moved", "--class", "REDUCED_REDUNDANCY"))
     paused = str(cli("batch", "tag", "--from", "s3://golden-jobs/tag/", "--tags", "a=1", "--rate", "10")["id"])
-    while cli("job", "show", paused)["done"] == 0:
-        time.sleep(0.1)
+    until("the job has begun", lambda: cli("job", "show", paused)["done"] > 0, pause_seconds=0.1)
     equal(cli("job", "pause", paused)["state"], "paused", "pause")
     cli("quota", "set", "bucket", "golden-jobs", "--objects", str(TAGGED + 1))
     cli("usage")
@@ -235,10 +231,8 @@ def put_features(s3, cli):
     equal(s3.make_bucket("golden-packed").status, 200, "make bucket")
     for number in range(PACKED):
         equal(s3.put("golden-packed", f"{number:03}", pattern(f"packed {number}", 5000)).status, 200, "put")
-    until = time.monotonic() + PACK_S
-    while not all(cli("explain", "golden-packed", f"{number:03}").get("extents") for number in (0, PACKED - 1)):
-        true(time.monotonic() < until, f"small objects are not packed after {PACK_S} s")
-        time.sleep(0.2)
+    until("small objects are packed",
+          lambda: all(cli("explain", "golden-packed", f"{number:03}").get("extents") for number in (0, PACKED - 1)))
     equal(s3.delete("golden-packed", "000").status, 204, "delete of a packed object")
     said["user"] = {"access_key": user["access_key"], "secret_key": user["secret_key"]}
     return said

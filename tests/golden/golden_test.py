@@ -11,15 +11,13 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 
 from sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
 from features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
 import scratch
 from counter import Counter, choose
 from server import Server
-
-AWAY_S = 60
+from waiting import until
 
 
 class Folder:
@@ -100,11 +98,10 @@ def writes_go_on(s3, names):
 
 def is_whole(admin, said):
     """Nothing is degraded, and every counter, reference and shard is what the metadata says."""
-    until = time.monotonic() + AWAY_S
-    while (status := cairn(admin, said["access_key"], said["secret_key"], "status"))["degraded_stripes"] != 0:
-        true(time.monotonic() < until, f"degraded after {AWAY_S} s: {status['degraded_stripes']} stripes")
-        time.sleep(0.2)
-    equal(status["erasure"], said["erasure"], "erasure")
+    def status():
+        return cairn(admin, said["access_key"], said["secret_key"], "status")
+    until("no stripe is degraded", lambda: status()["degraded_stripes"] == 0)
+    equal(status()["erasure"], said["erasure"], "erasure")
     cairn(admin, said["access_key"], said["secret_key"], "fsck")  # its status is 0 only where nothing was found
 
 

@@ -334,8 +334,15 @@ def hold_holds(world):
 
 @case("DeleteObject", "a version whose retention has ended can be deleted", LOCK)
 def retention_ends(world):
-    bucket, end = locked_bucket(world), soon(seconds=6)
-    version = put(world, bucket, retained("COMPLIANCE", end))
+    bucket, seconds = locked_bucket(world), 6
+    while True:  # a delete that was answered after the end says nothing, so a slow machine gets a longer retention
+        end = soon(seconds=seconds)
+        version = put(world, bucket, retained("COMPLIANCE", end))
+        early = delete(world, bucket, version)
+        if time.time() < end.timestamp():
+            break
+        seconds *= 2
+    answered(early, 403, "AccessDenied")
 
     def is_deleted():
         asked, answer = time.time(), delete(world, bucket, version)

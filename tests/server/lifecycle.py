@@ -5,6 +5,7 @@
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
+import contextlib
 import datetime
 import json
 import os
@@ -19,7 +20,7 @@ from s3http import md5_base64
 from server import read_metric
 from server_world import ROOT, equal, has, run_cases, true
 from voters import leader_of, voters_of
-from waiting import until
+from waiting import NotReached, until
 
 FIRST_RELEASE = "fccdcf1"
 EXPIRES_ONLY = "dd1076c"
@@ -287,10 +288,8 @@ def agreed(cluster, ahead):
         """A voter that ends hands its lead on."""
         for turn in range(20):
             restart(others[turn % len(others)])
-            for _ in range(40):
-                if ask():
-                    return
-                time.sleep(0.2)
+            with contextlib.suppress(NotReached):  # another voter has won the election
+                return until(what, ask, seconds=8)
         raise AssertionError(f"never {what}")
 
     restart(first, ahead)

@@ -18,6 +18,7 @@ from cluster import pattern, with_cluster
 from disks import clean
 from server_world import S3, equal, has, run_cases, true
 from waiting import until
+import latency
 
 MIB = 1 << 20
 
@@ -119,7 +120,8 @@ def lists_have_pages(world):
     equal([quota["name"] for quota in verb(up, "quota", "list")["quotas"]], names, "quota list")
     has(text(up, "quota", "show", "user", "bob"), "many-0019 and 990 more", "his buckets")
     has(text(up, "status"), ["many-0019 is full", "and 990 more"], "status")
-    until("all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
+    with latency.limit("metrics of 1,010 quotas", 10):
+        until("all are watched", lambda: sample(metrics_of(up), 'cairn_quotas{state="full"}') == 1010)
     for limit in (-1, 1.5, "1"):
         body = json.dumps({"scope": "bucket", "name": names[0], "max_bytes": limit}).encode()
         equal(S3(**admin).request("POST", "/admin/v1/quotas", body=body).status, 400, f"a limit of {limit!r}")
@@ -169,17 +171,19 @@ def soft_limits_warn(world):
     ann = user(up, "ann")
     filled(ann, "bucket", 100)
     verb(up, "quota", "set", "account", "ann", "--soft-size", "100", "--size", "8MiB")
-    equal((up.status()["quota_warnings"], "Quotas" in text(up, "status")), ([], False), "at the soft limit")
-    equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
-    has(text(up, "status"), ["State         ok", "Quotas        account ann is beyond its soft limit: 101 B of 8.0 MiB"], "status")
-    until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     head = ann.sign("PUT", "/bucket/large", "", {"content-length": str(8 * MIB)}, "UNSIGNED-PAYLOAD")
 
     def is_refused_by_its_head():
         with socket.create_connection((ann.host, ann.port), ann.timeout) as probe:
             probe.sendall(ann.head("PUT", "/bucket/large", {**head, "expect": "100-continue"}))
             return b" 403 " in probe.makefile("rb").readline()
-    until("the gateway knows that there are quotas", is_refused_by_its_head)
+    with latency.limit("the first quota at a gateway", 2):  # docs/QUOTAS.md
+        until("the gateway knows that there are quotas", is_refused_by_its_head)
+    equal((up.status()["quota_warnings"], "Quotas" in text(up, "status")), ([], False), "at the soft limit")
+    equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
+    has(text(up, "status"), ["State         ok", "Quotas        account ann is beyond its soft limit: 101 B of 8.0 MiB"], "status")
+    with latency.limit("the log line of a soft limit", 10):
+        until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")
     metrics = metrics_of(up)
     equal([sample(metrics, f'cairn_quota_{name}{{scope="account",name="ann"}}')
@@ -187,7 +191,8 @@ def soft_limits_warn(world):
           [101, 100, 8 * MIB, 2, None], "metrics")
     equal((sample(metrics, 'cairn_quotas{state="soft"}'), sample(metrics, 'cairn_s3_quota_refused_total{scope="account"}')), (1, 2))
     equal(ann.delete("bucket", "more").status, 204, "delete")
-    until("the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
+    with latency.limit("the log line of a soft limit", 10):
+        until("the log", lambda: "event=quota_ok scope=account name=ann" in up.log)
     equal(up.log.count("quota_soft_limit_passed"), 1, "warnings")
 
 
@@ -207,7 +212,8 @@ def names_are_not_for_everybody(world):
         equal(up.stop(), 0, "stop")
         again = world.up(world.dirs(1), *args, env=env)
         equal(again.s3(ann.access, ann.secret).get("her-bucket", "first").status, 200, "get")
-        until("all are named to the root keys", lambda: named(metrics_of(again)) == names)
+        with latency.limit("metrics of quotas after a start", 10):
+            until("all are named to the root keys", lambda: named(metrics_of(again)) == names)
         return again
     up = restarted(MINIO_PROMETHEUS_AUTH_TYPE="public")
     s3 = up.s3()
@@ -227,7 +233,8 @@ def a_stop_lets_slowed_transfers_end(world):
     up = world.up(world.dirs(1))
     filled(up.s3(), "bucket", MIB)
     verb(up, "rate", "set", "account", "root", "--bytes-in", "1KiB", "--bytes-out", "1KiB")
-    until("the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
+    with latency.limit("a new rate at a gateway", 5):
+        until("the gateway knows", lambda: "cairn_rate_limit" in metrics_of(up))
     with ThreadPoolExecutor(2) as pool:
         get, put = pool.submit(up.s3().get, "bucket", "first"), pool.submit(up.s3().put, "bucket", "second", bytes(MIB))
         until("both are under way", lambda: sample(metrics_of(up), "cairn_s3_requests_active") == 2)
@@ -335,7 +342,8 @@ def a_rate_is_the_clusters(cluster):
         return [sample(gateway_metrics(cluster, i), 'cairn_rate_share{scope="account",name="slow",kind="requests"}') for i in gateways]
     with Load([client(cluster, 0, fast), client(cluster, 1, fast)]) as other, Load([client(cluster, 0, slow) for _ in range(2)]) as first:
         with Load([client(cluster, 1, slow) for _ in range(2)]) as second:
-            until("each gateway has half", lambda: shares(0, 1) == [20, 20])
+            with latency.limit("dividing a rate between gateways", 10):
+                until("each gateway has half", lambda: shares(0, 1) == [20, 20])
             with ThreadPoolExecutor(2) as pool:
                 both = sum(pool.map(lambda load: load.passed_per_second(3), (first, second)))
             true(28 <= both <= 54, f"{both} requests a second at two gateways")  # 40, and a second that may be saved up
@@ -343,7 +351,8 @@ def a_rate_is_the_clusters(cluster):
             other.runs[1].result()
             second.ended.set()
         cluster.tool("kill", "gateway2")  # while it wants its half
-        until("the other has all", lambda: shares(0) == [40])
+        with latency.limit("the share of a dead gateway", 10):
+            until("the other has all", lambda: shares(0) == [40])
         alone = first.passed_per_second(2)
         true(28 <= alone <= 61, f"{alone} requests a second at one")
     equal({answer.status for _, answer in other.answers}, {200}, "the other account")
@@ -356,7 +365,8 @@ def bytes_are_slowed(cluster):
     keys = cluster_user(cluster, "bytes")
     other = json.loads(cluster.cli("key", "create", "bytes", "--json"))
     cluster.cli("rate", "set", "key", keys["access_key"], "--bytes-in", "1MiB", "--bytes-out", "1MiB")
-    until("the gateway knows", lambda: f'name="{keys["access_key"]}"' in gateway_metrics(cluster, 0))
+    with latency.limit("a new rate at a gateway", 5):
+        until("the gateway knows", lambda: f'name="{keys["access_key"]}"' in gateway_metrics(cluster, 0))
     body = pattern("body", 3 * MIB)
     equal(client(cluster, 0, other).put("bytes", "there", body).status, 200, "by the other key")
 

@@ -8,7 +8,6 @@ import signal
 import struct
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
 
@@ -93,13 +92,10 @@ class Up:
             return f.read()
 
     def wait(self):
-        deadline = time.monotonic() + START_SECONDS
-        while "  access key" not in self.out:
-            if self.process.poll() is not None:
-                raise AssertionError(f"the server ended with {self.process.returncode}: {self.log[-2000:]}")
-            if time.monotonic() > deadline:
-                raise AssertionError(f"not ready: {self.log[-2000:]}")
-            time.sleep(0.02)
+        until(lambda: f"the server is ready: {self.log[-2000:]}", lambda: "  access key" in self.out or self.process.poll() is not None,
+              pause_seconds=0.02)
+        if "  access key" not in self.out:
+            raise AssertionError(f"the server ended with {self.process.returncode}: {self.log[-2000:]}")
         self.port = int(re.search(r"serves S3 on https?://\S*:(\d+)", self.out).group(1))
         self.admin_port = int(re.search(r"admin, health, metrics\s+https?://\S*:(\d+)", self.out).group(1))
         self.access = re.search(r"access key\s+(\S+)", self.out).group(1)

@@ -9,13 +9,13 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 import json
 import os
 import signal
-import sys
 import time
 
 from cluster import await_checks, check, fill, pattern, with_cluster
 from server import read_metric
 from server_world import equal, has, run_cases, true
 from waiting import until
+import latency
 
 
 def repair(cluster):
@@ -177,7 +177,8 @@ def shared(cluster):
     lost = json.loads(cluster.cli("repair", "run", "--json"))["shards_to_rebuild"]
     killed = until("a storage node at work", lambda: stopped_at_work(cluster), pause_seconds=0)
     cluster.tool("kill", killed)
-    until("its extents have gone to others", lambda: workers(cluster)[killed]["extents_under_way"] == 0)
+    with latency.limit("reassigning the leases of a dead worker", 10):
+        until("its extents have gone to others", lambda: workers(cluster)[killed]["extents_under_way"] == 0)
     true(workers(cluster)[killed]["failed_extents"] > 0, f"it died with a lease: {workers(cluster)}")
     until("rebuilt without it", lambda: repair(cluster)["rebuilt_extents"] >= lost)
     shown = repair(cluster)

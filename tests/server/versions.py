@@ -28,6 +28,7 @@ from s3http import Broken, md5_base64
 from server_world import ROOT, equal, has, run_cases, true
 from voters import leader_of, metadata_list, voters_of
 from waiting import until
+import latency
 
 SIZES = (96, 30400, 1500000)  # in the record, in one extent, in several stripes
 SEALED_LEVEL = 10  # a program below it cannot read the credentials, which come before the metadata
@@ -73,7 +74,7 @@ class Writer(threading.Thread):
         self.start()
 
     def ask(self, number, call):
-        answers = []
+        answers, start = [], time.monotonic()
 
         def is_answered():
             try:
@@ -82,6 +83,8 @@ class Writer(threading.Thread):
                 answers.append(problem)
             return getattr(answers[-1], "status", 503) != 503
         until(lambda: f"a gateway answers: {answers[-1]!r}", is_answered, pause_seconds=0.05)
+        if len(answers) > 1:
+            latency.expect("a repeated request during an upgrade", time.monotonic() - start, 10)
         return answers[-1]
 
     def one(self, number):

@@ -20,6 +20,7 @@ from cluster import BINARY, Cluster, check, fill, with_cluster
 from ports import free_ports
 from server_world import equal, has, run_cases, true
 from waiting import until
+import latency
 
 
 def metadata_list(cluster, admin):
@@ -92,7 +93,8 @@ def leaders(cluster):
         os.kill(voter["pid"], way)
         until(f"{way.name} has taken effect", lambda: not is_running(voter["pid"]))
         before = len(writer.acked)  # one more may have been on its way
-        until(f"a write is acknowledged after {way.name}", lambda: len(writer.acked) > before + 1)
+        with latency.limit(f"the next write after the leader's {way.name}", 8):  # allows for a split vote
+            until(f"a write is acknowledged after {way.name}", lambda: len(writer.acked) > before + 1)
         true(leader_of(cluster)["name"] != voter["name"] if way != signal.SIGSTOP else True, "another leads")
         if way == signal.SIGSTOP:  # it takes connections and never answers: an operator who names all voters does not wait for it
             others = [one["admin"] for one in voters_of(cluster) if one["name"] != voter["name"]]

@@ -14,13 +14,13 @@ import subprocess
 import sys
 import tarfile
 import tempfile
-import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
 from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
+from waiting import until  # noqa: E402
 
 START_S = 60
 STOP_S = 60
@@ -65,10 +65,8 @@ class Container:
         return run("runc", "exec", self.name, *argv)
 
     def wait_healthy(self):
-        end = time.monotonic() + START_S
-        while self.run("cairn-healthcheck").returncode != 0:
-            assert self.process.poll() is None and time.monotonic() < end, self.output()
-            time.sleep(0.2)
+        until(self.output, lambda: self.process.poll() is not None or self.run("cairn-healthcheck").returncode == 0, START_S)
+        assert self.process.returncode is None, self.output()
 
     def s3(self, method, path, *more):
         done = self.run("curl", "-fsS", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "imagetest:imagetestsecret",

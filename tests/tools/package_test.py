@@ -10,12 +10,12 @@ import stat
 import subprocess
 import sys
 import tempfile
-import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
+import latency  # noqa: E402
 from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
 
 ROLES = ("server", "metadata", "storage-node", "gateway")
@@ -62,9 +62,8 @@ def program_runs(deb, root):
 def manual_is_there(deb, root):
     for page in os.listdir(os.path.join(ROOT, "docs", "man")):
         assert os.path.exists(os.path.join(root, "usr/share/man", f"man{page[-1]}", page + ".gz")), page
-        if shutil.which("man"):
-            render = run("man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", os.path.join("docs", "man", page))
-            assert render.returncode == 0 and render.stdout and not render.stderr, f"{page}: {render.stderr}"
+        render = run("man", "--warnings", "-E", "UTF-8", "-l", "-Tutf8", os.path.join("docs", "man", page))
+        assert render.returncode == 0 and render.stdout and not render.stderr, f"{page}: {render.stderr}"
 
 
 def manual_has_every_verb(deb, root):
@@ -185,10 +184,10 @@ def upgrade_does_not_wait_for_a_majority(deb, root):
             f.write(run("dpkg-deb", "--info", deb, "postinst").stdout)
         calls = os.path.join(folder, "calls")
         env = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "CALLS": calls, "CAIRN_RESTART_WAIT": "2"}
-        begin = time.monotonic()
         upgrade = f"mount -t tmpfs none /run && mkdir -p /run/systemd/system && sh {script} configure 0.1.0"
-        done = run("unshare", "--mount", "sh", "-c", upgrade, env=env)
-        assert done.returncode == 0 and time.monotonic() - begin < 30, done
+        with latency.limit("the package's upgrade without a majority", 30):
+            done = run("unshare", "--mount", "sh", "-c", upgrade, env=env)
+        assert done.returncode == 0, done
         assert "cairn-metadata.service is not up yet" in done.stderr and "voters must run" in done.stderr, done.stderr
         with open(calls, encoding="utf-8") as f:
             lines = f.read().splitlines()

@@ -6,13 +6,13 @@ import re
 import shutil
 import signal
 import subprocess
-import time
 
 import scratch
 from counter import Skip
 from ports import cluster_environment, free_ports
 from s3http import S3, Broken
 from server import ROOT, ServerFailed, binary, client_environment, read_metric
+from waiting import until
 
 CONFIG = os.path.join(ROOT, "deploy", "haproxy", "haproxy.cfg")
 NODES = 6
@@ -23,7 +23,7 @@ PRIVILEGES = ("user ", "group ", "chroot ")
 def haproxy():
     path = shutil.which("haproxy", path=os.environ.get("PATH", "") + ":/usr/sbin")
     if path is None:
-        raise Skip("haproxy is not installed: tools/install.sh clients")
+        raise Skip("haproxy is not installed: tools/install.sh balancer")
     return path
 
 
@@ -107,17 +107,16 @@ class Balanced:
         with open(self.balancer_log, "wb") as log:
             self.balancer = subprocess.Popen([self.balancer_program, "-db", "-f", path], stdin=subprocess.DEVNULL, stdout=log,
                                              stderr=log, start_new_session=True)
-        deadline = time.monotonic() + 20
-        while True:
-            try:
-                if self.s3(timeout=5).request("GET", "/").status == 200:
-                    return
-            except (OSError, Broken):
-                pass
-            if self.balancer.poll() is not None or time.monotonic() > deadline:
-                with open(self.balancer_log, encoding="utf-8", errors="replace") as file:
-                    raise ServerFailed(f"haproxy does not serve: {file.read()[-2000:]}")
-            time.sleep(0.1)
+        until("haproxy serves", self.serves)
+
+    def serves(self):
+        if self.balancer.poll() is not None:
+            with open(self.balancer_log, encoding="utf-8", errors="replace") as file:
+                raise ServerFailed(f"haproxy has ended: {file.read()[-2000:]}")
+        try:
+            return self.s3(timeout=5).request("GET", "/").status == 200
+        except (OSError, Broken):
+            return False
 
     def alive(self):
         return self.balancer.poll() is None and not self.missing()
@@ -143,16 +142,8 @@ class Balanced:
     def restart(self):
         status = self.stop()
         self.start()
-        deadline = time.monotonic() + 20  # until the balancer has noticed
-        while True:
-            try:
-                if self.s3(timeout=5).request("GET", "/").status == 200:
-                    return status
-            except (OSError, Broken):
-                pass
-            if time.monotonic() > deadline:
-                raise ServerFailed("no answer through haproxy 20 s after the restart")
-            time.sleep(0.1)
+        until("haproxy has noticed the restart", self.serves)
+        return status
 
     def memory_bytes(self):
         total = 0

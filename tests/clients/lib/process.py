@@ -7,6 +7,7 @@ import subprocess
 import time
 
 from counter import Skip
+from waiting import until
 
 TAIL = 3000
 
@@ -49,11 +50,7 @@ def kill_group(leader):
     except ProcessLookupError:
         pass
     leader.wait()
-    deadline = time.monotonic() + 60
-    while group_threads(leader.pid) > 0:
-        if time.monotonic() > deadline:
-            raise AssertionError(f"process group {leader.pid} is still there a minute after kill -9")
-        time.sleep(0.01)
+    until(f"process group {leader.pid} is gone after kill -9", lambda: group_threads(leader.pid) == 0)
 
 
 def fill_tree(root, seed, sizes):

@@ -5,7 +5,6 @@ import re
 import secrets
 import signal
 import subprocess
-import time
 import urllib.error
 import urllib.request
 
@@ -13,7 +12,7 @@ import scratch
 from ports import free_ports
 from process import kill_group
 from s3http import S3
-from waiting import until
+from waiting import NotReached, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 START_SECONDS = 60
@@ -97,14 +96,13 @@ class Server:
 
     def start(self, seconds=START_SECONDS):
         self.spawn()
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
-            if self.process.poll() is not None:
-                raise ServerFailed(f"the server ended with status {self.process.returncode}: {self.log_tail(1)}{self.log_tail()}")
-            if self.is_ready():
-                return self
-            time.sleep(0.05)
-        raise ServerFailed(f"the server was not ready after {seconds} s:\n{self.log_tail()}")
+        try:
+            until("the server is ready or has ended", lambda: self.process.poll() is not None or self.is_ready(), seconds, 0.05)
+        except NotReached:
+            raise ServerFailed(f"the server was not ready after {seconds} s:\n{self.log_tail()}") from None
+        if self.process.returncode is not None:
+            raise ServerFailed(f"the server ended with status {self.process.returncode}: {self.log_tail(1)}{self.log_tail()}")
+        return self
 
     def is_ready(self):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -9,6 +9,10 @@ PATIENCE_SECONDS = 120
 Found = TypeVar("Found")
 
 
+class NotReached(AssertionError):
+    pass
+
+
 def until(what: str | Callable[[], str], condition: Callable[[], Found], seconds: float = PATIENCE_SECONDS,
           pause_seconds: float = 0.25) -> Found:
     """Returns the first true value of condition(). `what` describes the state; a function is called only on failure.
@@ -22,6 +26,6 @@ def until(what: str | Callable[[], str], condition: Callable[[], Found], seconds
         if found := condition():
             return found
         if is_last_try:
-            raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
+            raise NotReached(f"not within {seconds} s: {what() if callable(what) else what}")
         time.sleep(pause)
         pause = min(pause * 1.5, pause_seconds)
