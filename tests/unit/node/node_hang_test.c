@@ -439,12 +439,13 @@ static void work_free(struct node_fixture *f)
     (void)node_client_free(&f->client, &id, 1);
 }
 
-static void *disarm_soon(void *data)
+/* The disk's only reader answers a later call first. If the earlier call did not wait for the log, it has been answered too. */
+static void wait_after_the_readers_turn(struct node_client *client, atomic_bool *flag)
 {
-    struct hang *h = data;
-    pause_ms(100); /* an answer that does not wait is there by then */
+    struct hang *h = client->wait_data;
+    assert_int_equal(node_client_name(&h->f.client, RPC_NODE_SHARD_STAT, 2), ERRC_NOT_FOUND);
     env_fault_disarm(&h->fault);
-    return NULL;
+    WAIT_UNTIL(atomic_load(flag));
 }
 
 /* A repair takes a shard that it hears to be whole for its own. */
@@ -454,17 +455,19 @@ static void a_shard_that_is_being_freed_is_not_whole(void **state)
     struct hang h = { .work = work_free };
     hang_init(&h);
     h.f.options.hang_ms = NEVER_MS;
+    h.f.options.reader_threads = 1;
     assert_int_equal(node_fixture_start(&h.f), DISK_ONLINE);
     struct test_shard shard = shard_of(1);
     assert_int_equal(node_client_put(&h.f.client, &shard), ERRC_OK);
     assert_int_equal(node_client_name(&h.f.client, RPC_NODE_SHARD_VERIFY, 1), ERRC_OK);
-    pthread_t frees, disarms;
+    pthread_t frees;
     env_fault_hang(&h.fault, FAULT_FDATASYNC, 1);
     assert_int_equal(pthread_create(&frees, NULL, work_run, &h), 0);
     WAIT_UNTIL(atomic_load(&h.fault.failed) != 0);
-    assert_int_equal(pthread_create(&disarms, NULL, disarm_soon, &h), 0);
-    enum errc rc = node_client_name(&h.f.client, RPC_NODE_SHARD_VERIFY, 1);
-    assert_int_equal(pthread_join(disarms, NULL), 0);
+    struct node_client repair = h.f.client;
+    repair.wait = wait_after_the_readers_turn;
+    repair.wait_data = &h;
+    enum errc rc = node_client_name(&repair, RPC_NODE_SHARD_VERIFY, 1);
     assert_int_equal(pthread_join(frees, NULL), 0);
     assert_int_equal(rc, ERRC_NOT_FOUND);
     node_fixture_done(&h.f);
