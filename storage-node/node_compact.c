@@ -283,10 +283,17 @@ static uint64_t compact_bytes(const struct node_disk *disk, const struct segment
 static bool compact_wanted(const struct node_disk *disk, const struct segment *segment, uint64_t segment_count)
 {
     uint64_t end = atomic_load(&segment->sealed_end);
+    if (segment->kind != SEGMENT_LOG || !atomic_load(&segment->sealed) || end == 0 || segment->dropping ||
+        atomic_load(&segment->damaged) || segment_dead(segment)) {
+        return false;
+    }
+    if (atomic_load(&segment->compacting)) {
+        return true;
+    }
+    /* If the overhead counted as garbage, the copy of a segment of small records would be compacted again, without end. */
+    uint64_t content_bytes = end - atomic_load(&segment->overhead_bytes);
     uint64_t percent = disk_state(disk) == DISK_FULL ? COMPACT_LIVE_PERCENT_MAX_FULL : COMPACT_LIVE_PERCENT_MAX;
-    return segment->kind == SEGMENT_LOG && atomic_load(&segment->sealed) && end != 0 && !segment->dropping &&
-           !atomic_load(&segment->damaged) && !segment_dead(segment) &&
-           (atomic_load(&segment->compacting) || compact_bytes(disk, segment, segment_count) < end / 100 * percent);
+    return compact_bytes(disk, segment, segment_count) * 100 <= content_bytes * percent;
 }
 
 /* One that was begun before comes first: no tombstone may be dropped while stale copies of it exist. */

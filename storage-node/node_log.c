@@ -574,6 +574,7 @@ enum errc log_seal(struct node_disk *disk, struct segment *segment, struct error
     disk->log.position.offset = segment->end;
     /* Gives the rest of the preallocation back; needs no sync, because the seal says where the end is. */
     (void)disk->env->vt->truncate(disk->env, segment->file, segment->end, NULL);
+    atomic_fetch_add(&segment->overhead_bytes, SEGMENT_HEADER_BYTES + FRAME_ALIGN);
     atomic_store(&segment->sealed_end, segment->end);
     atomic_store(&segment->sealed, true);
     segment_touch(disk->segments, segment);
@@ -639,6 +640,26 @@ static void frame_zero_ahead(struct log_state *log, uint64_t bytes)
     active->zeroed_end = end + ahead;
 }
 
+/*
+ * Compaction copies frame by frame, so it cannot save a frame's headers and padding. A frame with new tombstones is not counted:
+ * most are obsolete soon, so they are worth one compaction.
+ */
+static uint64_t frame_overhead_bytes(const struct frame *frame, uint64_t frame_bytes)
+{
+    uint64_t content_bytes = 0;
+    for (const struct log_op *op = frame->ops; op != NULL; op = op->next) {
+        if (!op->in_frame) {
+            continue;
+        }
+        if (op->kind == LOG_FREE) {
+            return 0;
+        }
+        content_bytes += op->header.type == RECORD_FREE ? op->header.meta_bytes : record_bytes(&op->header);
+    }
+    ASSERT(content_bytes <= frame_bytes);
+    return frame_bytes - content_bytes;
+}
+
 static enum errc frame_append(struct node_disk *disk, struct frame *frame, struct error *e)
 {
     struct log_state *log = &disk->log;
@@ -656,6 +677,7 @@ static enum errc frame_append(struct node_disk *disk, struct frame *frame, struc
         return rc;
     }
     log->active->end += bytes;
+    atomic_fetch_add(&log->active->overhead_bytes, frame_overhead_bytes(frame, bytes));
     log->position.segment = log->active->number;
     log->position.offset = log->active->end;
     return ERRC_OK;

@@ -651,39 +651,51 @@ static void a_name_written_again_outlives_a_copied_tombstone(void **state)
     node_fixture_done(&f);
 }
 
-/* A third of the shards is freed everywhere, so that no segment is compacted and all tombstones are needed: several segments full. */
-static void tombstones_come_to_rest(void **state)
+/*
+ * A third of the shards is freed everywhere, so their segments stay and all tombstones are needed: several segments full.
+ * The disk may copy those once. Then it must stop writing.
+ */
+static void disk_becomes_idle(uint64_t shard_count, uint32_t names_per_free)
 {
-    (void)state;
     struct node_fixture f;
     struct env_fault fault;
     env_fault_init(&fault, env_real(), NULL);
     node_fixture_init(&f, "/dev/shm", &fault.env);
     f.options.segment_bytes = 64u << 10;
     assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
-    uint64_t ids[1000];
-    uint32_t count = 0;
-    for (uint64_t id = 1; id <= 24000; id++) {
+    uint64_t unlinks = atomic_load(&fault.counts[FAULT_UNLINK]);
+    for (uint64_t id = 1; id <= shard_count; id++) {
         struct test_shard shard = { .id = id, .bytes = 64, .cell_bytes = 64 };
         assert_int_equal(node_client_put(&f.client, &shard), ERRC_OK);
-        if (id % 3 == 0) {
-            ids[count++ % 1000] = id;
-        }
-        if (id % 3 == 0 && count % 1000 == 0) {
-            assert_int_equal(node_client_free(&f.client, ids, 1000), ERRC_OK);
+    }
+    uint64_t ids[1000];
+    uint32_t count = 0;
+    for (uint64_t id = 3; id <= shard_count; id += 3) {
+        ids[count++] = id;
+        if (count == names_per_free) {
+            assert_int_equal(node_client_free(&f.client, ids, count), ERRC_OK);
+            count = 0;
         }
     }
-    char before[256] = "";
-    char path[256] = "";
-    unsigned quiet = 0;
-    for (unsigned i = 0; i < 60 && quiet < 3; i++) {
-        env_fault_await_checks(&fault, 1);
-        bool found = segment_file(&f, segment_count(&f) - 1, path, sizeof(path)); /* or one was deleted between the two */
-        quiet = found && strcmp(path, before) == 0 ? quiet + 1 : 0;
-        memcpy(before, path, sizeof(before));
+    uint64_t syncs = 0;
+    while (syncs != atomic_load(&fault.counts[FAULT_FDATASYNC])) {
+        syncs = atomic_load(&fault.counts[FAULT_FDATASYNC]);
+        env_fault_await_checks(&fault, 4);
+        assert_in_range(atomic_load(&fault.counts[FAULT_UNLINK]) - unlinks, 0, 5); /* no more segments hold tombstones */
     }
-    assert_int_equal(quiet, 3);
     node_fixture_done(&f);
+}
+
+static void tombstones_come_to_rest(void **state)
+{
+    (void)state;
+    disk_becomes_idle(24000, 1000);
+}
+
+static void single_tombstones_are_copied_once(void **state)
+{
+    (void)state;
+    disk_becomes_idle(1200, 1);
 }
 
 /* A record of the log still names it: what is written there now would go when that record's tombstone is replayed. */
@@ -1148,6 +1160,7 @@ int main(void)
         cmocka_unit_test(dead_segments_go_and_the_living_move),
         cmocka_unit_test(a_name_written_again_outlives_a_copied_tombstone),
         cmocka_unit_test(tombstones_come_to_rest),
+        cmocka_unit_test(single_tombstones_are_copied_once),
         cmocka_unit_test(the_number_of_a_deleted_segment_is_not_used_again),
         cmocka_unit_test(a_freed_shard_stays_so_behind_damage),
         cmocka_unit_test(a_freed_shard_stays_so_behind_old_damage),
