@@ -288,7 +288,8 @@ def a_target_gets_the_audit_when_it_comes(world):
     _, up, s3 = begin(world, "--audit-target", "siem")
     ids = [ok(s3.put("bucket", f"{number}", b"")).headers["x-amz-request-id"] for number in range(300)]
     until("said", lambda: "there is no target 'siem'" in up.log)
-    verb(up, "target", "add", "siem", "webhook", hook.url)
+    # One call at a time: of parallel calls, some could fail just before the hook starts, and the others would then be repeated.
+    verb(up, "target", "add", "siem", "webhook", hook.url, "parallel=1")
     with socket.create_server(("127.0.0.1", hook.port)) as listener:  # one delivery is known to fail
         listener.settimeout(PATIENCE_SECONDS)
         listener.accept()[0].close()
