@@ -88,6 +88,8 @@ class Pool:
         watchdog = Watchdog(process, int(environment["CAIRN_TEST_TIMEOUT"]))
         with process, job.log().open("w", encoding="utf-8", buffering=1) as log:
             for line in process.stdout:
+                if line == "\n":
+                    continue
                 log.write(line)
                 if RESULT_LINE.match(line):
                     watchdog.feed()

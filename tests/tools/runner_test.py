@@ -141,6 +141,10 @@ def a_note_of_a_passing_case_is_shown(folder):
     contains(output, "NOTE a library has changed")
 
 
+def an_unfinished_line_hides_no_result(folder):
+    Project(folder, 'def passes(): subprocess.run(["printf", "no newline"])').ends_with("1 passed, 0 failed, 0 skipped", 0)
+
+
 def the_tiers_take_their_cases(folder):
     project = Project(folder, "def one(): pass\ndef two(): pass\ndef three(): pass", 'quick = ["one"]\nci = true\npart = "rest"')
     for tier, count in ("quick", 1), ("ci", 2), ("rest", 3):
@@ -234,7 +238,7 @@ def main():
     cases = {case.__name__: case for case in (
         a_failure_shows_its_traceback_and_the_servers_log, a_case_times_out_and_the_next_one_runs,
         a_missing_component_fails_and_a_missing_privilege_is_named, a_suite_that_ends_early_fails_its_remaining_cases,
-        a_case_that_exits_halfway_fails, a_note_of_a_passing_case_is_shown,
+        a_case_that_exits_halfway_fails, a_note_of_a_passing_case_is_shown, an_unfinished_line_hides_no_result,
         the_tiers_take_their_cases, a_tier_cannot_name_a_case_that_is_gone, a_daemon_ends_with_its_case, nothing_is_left_after_ctrl_c,
         nothing_is_left_after_kill_9, no_mount_is_left, two_processes_get_different_ports, every_suite_is_in_the_full_tier,
         any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests)}

@@ -89,7 +89,8 @@ class Counter:
 
     def say(self, label, text):
         line = " ".join(text.splitlines())
-        sys.stdout.write(f"{label} {self.suite}: {line}\n")  # in one write, since other threads print too
+        start = "" if sys.stdout.isatty() else "\n"  # a child process may have left its last line unfinished
+        sys.stdout.write(f"{start}{label} {self.suite}: {line}\n")  # in one write, since other threads print too
         sys.stdout.flush()
 
     def add(self, passed, failed, skipped):
