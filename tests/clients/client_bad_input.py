@@ -470,7 +470,8 @@ def clients_that_stop_reading(t):
         # Once nobody needs their memory, the rest is cut after 20 s without progress.
         until(lambda: f"the {t.server.metric(HELD) >> 20} MiB that they hold are given back", lambda: t.server.metric(HELD) == 0)
         timeouts = t.server.metric(TIMEOUTS) - timeouts
-        true(timeouts < len(socks), "none had to give way: the gets waited until the others were cut for their silence")
+        if not t.server.balanced:  # divided between two gateways, they need not use up the memory of either
+            true(timeouts < len(socks), "none had to give way: the gets waited until the others were cut for their silence")
         for sock in socks:
             true(read_until_cut(sock) < len(body), "one that did not read got everything")
     finally:

@@ -43,10 +43,10 @@ def await_disks(server, count):
 class Traffic(threading.Thread):
     """Reads and writes without a pause; keeps the first failure."""
 
-    def __init__(self, server, wrote):
+    def __init__(self, server, wrote, may_refuse_writes=False):
         super().__init__(daemon=True)
         self.s3, self.wrote, self.stopping, self.failure, self.count = server.s3(), dict(wrote), False, None, 0
-        self.new = {}
+        self.new, self.may_refuse_writes = {}, may_refuse_writes
 
     def run(self):
         keys = sorted(self.wrote)
@@ -61,7 +61,7 @@ class Traffic(threading.Thread):
                 response = self.s3.put(BUCKET, new, body)
                 if response.status == 200:
                     self.new[new] = hashlib.sha256(body).hexdigest()
-                else:
+                elif response.status != 503 or not self.may_refuse_writes:
                     self.failure = self.failure or f"put {new}: {response}"
             except (Broken, OSError) as error:
                 self.failure = self.failure or f"{key}: {error}"
@@ -87,7 +87,8 @@ def removed_under_traffic(counter, disks, m):
     def lose():
         server.s3().make_bucket(BUCKET)
         wrote.update(fill(server, source, "before"))
-        traffic = Traffic(server, wrote)
+        one_is_left = disks - m == 1  # shards are not written without redundancy (docs/erasure.md)
+        traffic = Traffic(server, wrote, may_refuse_writes=one_is_left)
         traffic.start()
         traffic.await_rounds(10)
         for disk in server.disks[:m]:
@@ -95,7 +96,10 @@ def removed_under_traffic(counter, disks, m):
             traffic.await_rounds(10)
         await_disks(server, disks - m)
         traffic.await_rounds(10)
-        wrote.update(fill(server, source, "during", 1))
+        if one_is_left:
+            equal(server.s3().put(BUCKET, "refused", bytes(30000)).status, 503, "a put with one directory left")
+        else:
+            wrote.update(fill(server, source, "during", 1))
         traffic.end()
         wrote.update(traffic.new)
         compare(server, wrote)
