@@ -121,6 +121,7 @@ class Nemesis:
         """Only when nothing else is broken: then what is taken away is within what the code bears."""
         self.finish(float("inf"))
         self.leave()
+        event = self.here(event)  # one of its nodes may have left just now
         whole, status = self.cluster.await_status(lambda one: one["degraded_stripes"] == 0 and self.online(one), self.whole_s)
         if not whole or self.leaving:
             self.notes.append(f"no {event.kind} at {event.at:.1f} s: not whole within {self.whole_s} s: {self.brief(status)}")
