@@ -28,7 +28,7 @@ serve: install build ## install, build, start an S3 server on six directories un
 cluster: install build ## install, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
-test: ## install, build, run the linters and the quick tier of tests (about ten minutes on two cores, the first time)
+test: ## install, build, run the linters and the quick tier of tests (about seven minutes on two cores, the first time)
 	@exec tests/run.sh quick
 
 test-full: ## install, build, run every test (hours), or some parts of them: PART="core servers" (docs/TESTING.md)
