@@ -55,6 +55,7 @@ struct drop {
 
 static void retire_run(struct node_disk *disk, void *data)
 {
+    compact_segment_dropped(disk, data);
     care_retire(disk, data);
 }
 

@@ -316,6 +316,23 @@ static struct segment *compact_pick(struct node_disk *disk)
     return best;
 }
 
+/*
+ * Tombstones that name the dropped segment are obsolete now, so their frames are garbage again. This cannot repeat without end:
+ * a copy is newer than every segment that its tombstones name.
+ */
+void compact_segment_dropped(struct node_disk *disk, const struct segment *dropped)
+{
+    if (dropped->kind != SEGMENT_LOG) {
+        return;
+    }
+    for (struct segment *segment = segments_next(disk->segments, dropped->number + 1); segment != NULL;
+         segment = segments_next(disk->segments, segment->number + 1)) {
+        if (atomic_load(&segment->newest_target) >= dropped->number) {
+            atomic_store(&segment->overhead_bytes, 0);
+        }
+    }
+}
+
 void compact_tick(struct node_disk *disk)
 {
     ASSERT(disk->care.compaction == NULL);

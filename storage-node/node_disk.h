@@ -289,6 +289,7 @@ void care_close(struct node_disk *disk);
 
 /* node_compact.c: care executor */
 void compact_tick(struct node_disk *disk);
+void compact_segment_dropped(struct node_disk *disk, const struct segment *dropped);
 
 /* node_scrub.c: care executor */
 void scrub_set(struct node_disk *disk, uint64_t bytes_per_second);

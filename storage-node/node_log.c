@@ -262,6 +262,16 @@ static void apply_put(struct node_disk *disk, const struct record_header *header
     disk->kv->vt->batch_put(log->batch, index_key_slice(&range), enc_slice(&log->value));
 }
 
+static void targets_note(struct segment *segment, struct slice tombstones)
+{
+    for (size_t at = 0; at + TOMBSTONE_BYTES <= tombstones.len; at += TOMBSTONE_BYTES) {
+        uint64_t target = load_le64(tombstones.data + at + SHARD_NAME_BYTES);
+        if (target > atomic_load(&segment->newest_target)) {
+            atomic_store(&segment->newest_target, target);
+        }
+    }
+}
+
 enum errc log_apply(struct node_disk *disk, const struct record_header *header, struct slice meta,
                     const struct segment *segment, uint64_t offset, bool known_absent, struct error *e)
 {
@@ -277,6 +287,9 @@ enum errc log_apply(struct node_disk *disk, const struct record_header *header, 
         ASSERT(own != NULL);
         atomic_fetch_add(&own->tombstones, meta.len / TOMBSTONE_BYTES);
         segment_touch(disk->segments, own);
+        if (header->source_segment != 0) {
+            targets_note(own, meta);
+        }
         return apply_free(disk, header, meta, e);
     }
     struct shard_meta decoded;
@@ -641,8 +654,8 @@ static void frame_zero_ahead(struct log_state *log, uint64_t bytes)
 }
 
 /*
- * Compaction copies frame by frame, so it cannot save a frame's headers and padding. A frame with new tombstones is not counted:
- * most are obsolete soon, so they are worth one compaction.
+ * Compaction copies frame by frame, so it cannot save the headers and padding of live records. A frame with new tombstones is not
+ * counted: most are obsolete soon, so they are worth one compaction.
  */
 static uint64_t frame_overhead_bytes(const struct frame *frame, uint64_t frame_bytes)
 {

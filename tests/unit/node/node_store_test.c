@@ -653,7 +653,7 @@ static void a_name_written_again_outlives_a_copied_tombstone(void **state)
 
 /*
  * A third of the shards is freed everywhere, so their segments stay and all tombstones are needed: several segments full.
- * The disk may copy those once. Then it must stop writing.
+ * The disk may copy those, but then it must stop writing.
  */
 static void disk_becomes_idle(uint64_t shard_count, uint32_t names_per_free)
 {
@@ -681,7 +681,16 @@ static void disk_becomes_idle(uint64_t shard_count, uint32_t names_per_free)
     while (syncs != atomic_load(&fault.counts[FAULT_FDATASYNC])) {
         syncs = atomic_load(&fault.counts[FAULT_FDATASYNC]);
         env_fault_await_checks(&fault, 4);
-        assert_in_range(atomic_load(&fault.counts[FAULT_UNLINK]) - unlinks, 0, 5); /* no more segments hold tombstones */
+        assert_in_range(atomic_load(&fault.counts[FAULT_UNLINK]) - unlinks, 0, 12); /* twice the segments that hold tombstones */
+    }
+    if (names_per_free == 1) { /* their frames go when the segments that they name have gone */
+        for (uint64_t id = 1; id <= shard_count; id++) {
+            ids[(id - 1) % 100] = id;
+            if (id % 100 == 0) {
+                assert_int_equal(node_client_free(&f.client, ids, 100), ERRC_OK);
+            }
+        }
+        WAIT_UNTIL(segment_count(&f) <= 2);
     }
     node_fixture_done(&f);
 }
@@ -692,10 +701,10 @@ static void tombstones_come_to_rest(void **state)
     disk_becomes_idle(24000, 1000);
 }
 
-static void single_tombstones_are_copied_once(void **state)
+static void single_tombstones_stay_until_they_are_obsolete(void **state)
 {
     (void)state;
-    disk_becomes_idle(1200, 1);
+    disk_becomes_idle(1800, 1);
 }
 
 /* A record of the log still names it: what is written there now would go when that record's tombstone is replayed. */
@@ -1160,7 +1169,7 @@ int main(void)
         cmocka_unit_test(dead_segments_go_and_the_living_move),
         cmocka_unit_test(a_name_written_again_outlives_a_copied_tombstone),
         cmocka_unit_test(tombstones_come_to_rest),
-        cmocka_unit_test(single_tombstones_are_copied_once),
+        cmocka_unit_test(single_tombstones_stay_until_they_are_obsolete),
         cmocka_unit_test(the_number_of_a_deleted_segment_is_not_used_again),
         cmocka_unit_test(a_freed_shard_stays_so_behind_damage),
         cmocka_unit_test(a_freed_shard_stays_so_behind_old_damage),
