@@ -50,7 +50,7 @@ class Case(pytest.Item):
         output = [line for line in self.result.output if not line.startswith("ok ")]
         if len(output) > OUTPUT_LINES:
             output[OUTPUT_LINES // 2:-OUTPUT_LINES // 2] = ["[...] build/test-logs has all of it.\n"]
-        again = f"To repeat it: pytest --suite={self.suite.name} -k {self.name}"
+        again = f"To repeat it: pytest {self.nodeid}"
         return "\n".join([*self.result.failures, "", "".join(output), again])
 
     def reportinfo(self) -> tuple[Path, int, str]:

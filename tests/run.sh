@@ -21,9 +21,16 @@ if [ "$1" = --suites ]; then
 fi
 
 tiers=("$@")
+mapfile -t parts < <(sed -n 's/^part = "\(.*\)"$/\1/p' tests/suites.toml | awk '!seen[$0]++')
 if [ "$*" = full ]; then
-    mapfile -t tiers < <(sed -n 's/^part = "\(.*\)"$/\1/p' tests/suites.toml | awk '!seen[$0]++')
+    tiers=("${parts[@]}")
 fi
+for tier in "${tiers[@]}"; do
+    if [[ " quick ci ${parts[*]} " != *" $tier "* ]]; then
+        echo "There is no part '$tier'. The parts are: ${parts[*]}" >&2
+        exit 2
+    fi
+done
 if [ ${#tiers[@]} -eq 1 ]; then
     exec "${pytest[@]}" --tier="${tiers[0]}"
 fi
