@@ -151,7 +151,7 @@ bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMAN
 bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
 	@tools/bench/tail.py
 
-bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients (15 minutes)
+bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
 	@tools/bench/latency.sh
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)

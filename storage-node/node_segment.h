@@ -33,7 +33,7 @@ struct segment {
     atomic_uint opens;             /* DATA: shards being written to it */
     /* written by the log executor, read by care and status */
     atomic_uint_fast64_t live_bytes, live_count, tombstones, sealed_end;
-    atomic_uint_fast64_t overhead_bytes; /* LOG: headers and padding that a copy would need too; not stored */
+    atomic_uint_fast64_t overhead_bytes; /* LOG: headers and padding that a copy would need too; care resets it; not stored */
     atomic_uint_fast64_t newest_target;  /* LOG: the highest segment that its copied tombstones name; not stored */
     atomic_bool counted;           /* LOG: the index or the log itself gave the counters; zeros from nowhere are no proof */
     atomic_bool compacting;
