@@ -20,6 +20,7 @@ struct raft_core {
     uint64_t last_index;            /* of the log, the write under way included */
     uint64_t own_term, own_index;   /* of the first entry that it made in the term in which it led last */
     uint64_t named_term;            /* for which a leader told this voter to stand; 0: none did */
+    uint64_t leader_heard_ms;       /* when the last APPEND of a current leader arrived */
     struct core_message *messages;  /* of the last update */
     unsigned message_capacity;
 };
@@ -341,6 +342,38 @@ static bool refusal_is_stale(struct raft_core *core, const struct core_message *
     return message->rejected <= match;
 }
 
+static bool is_voter_in_own_log(const struct raft_core *core)
+{
+    const struct raft_configuration *members = &core->raft.configuration;
+    for (unsigned i = 0; i < members->n; i++) {
+        if (members->servers[i].id == core->id) {
+            return members->servers[i].role == RAFT_VOTER;
+        }
+    }
+    return false;
+}
+
+/*
+ * A candidate only asks the voters of its own log, so a stand-by that is asked has missed its promotion. Raft requires it to vote
+ * regardless (section 4.1 of the thesis), but libraft 0.22 refuses. For this one step, libraft therefore sees a configuration in which
+ * this member votes.
+ *
+ * A stand-by also never forgets its leader. It does so here, after the election timeout on which the leader's read lease relies.
+ */
+static enum errc step_as_voter(struct raft_core *core, struct raft_event *event, struct raft_core_update *ret_update, struct error *e)
+{
+    const struct raft_configuration members = core->raft.configuration;
+    struct raft_server self = { .id = core->id, .address = core->raft.address, .role = RAFT_VOTER };
+    if (event->time - core->leader_heard_ms > core->raft.election_timeout) {
+        core->raft.follower_state.current_leader.id = 0;
+    }
+    core->raft.configuration = (struct raft_configuration){ .servers = &self, .n = 1 };
+    enum errc rc = step(core, event, ret_update, e);
+    ASSERT(raft_state(&core->raft) == RAFT_FOLLOWER && core->raft.configuration.servers == &self);
+    core->raft.configuration = members;
+    return rc;
+}
+
 enum errc raft_core_receive(struct raft_core *core, uint64_t now_ms, const struct core_message *message,
                             struct raft_core_update *ret_update, struct error *e)
 {
@@ -372,7 +405,11 @@ enum errc raft_core_receive(struct raft_core *core, uint64_t now_ms, const struc
     event.type = RAFT_RECEIVE;
     event.time = now_ms;
     event.receive.message = &in;
-    enum errc rc = step(core, &event, ret_update, e);
+    if (message->kind == CORE_APPEND && message->term >= raft_current_term(&core->raft)) {
+        core->leader_heard_ms = now_ms;
+    }
+    bool missed_promotion = message->kind == CORE_VOTE && raft_state(&core->raft) == RAFT_FOLLOWER && !is_voter_in_own_log(core);
+    enum errc rc = missed_promotion ? step_as_voter(core, &event, ret_update, e) : step(core, &event, ret_update, e);
     if (rc == ERRC_OK && ret_update->append_index != 0 && message->kind == CORE_APPEND) {
         ret_update->append_received = true;
         ret_update->append_skip = (unsigned)(ret_update->append_index - message->index - 1);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define BEHIND_MAX 64 /* entries */
+#define PROMOTION_RETRY_NS UINT64_C(1000000000) /* a request within this time repeats the previous one */
 #define MAP_ARENA_BYTES (4u << 20) /* a limit */
 
 void member_request_encode(struct enc *enc, const struct member_request *in)
@@ -91,6 +92,17 @@ static enum errc add(struct voter *voter, struct raft_core_members *members, uns
     return ERRC_OK;
 }
 
+/* An older answer proves nothing: the stand-by may have died since. So the first request is always refused, and callers repeat it. */
+static bool has_answered_since_request(struct voter *voter, uint64_t id)
+{
+    const struct voter_peer *peer = voter_peer_find(voter, id);
+    uint64_t now_ns = voter_lease_clock_ns(voter);
+    if (voter->promotion.id != id || now_ns - voter->promotion.asked_ns > PROMOTION_RETRY_NS) {
+        voter->promotion = (struct voter_promotion){ id, now_ns };
+    }
+    return peer != NULL && peer->acked_ns > voter->promotion.asked_ns;
+}
+
 static enum errc promote(struct voter *voter, struct raft_core_members *members, unsigned at, struct error *e)
 {
     if (at == members->count) {
@@ -104,7 +116,7 @@ static enum errc promote(struct voter *voter, struct raft_core_members *members,
     }
     uint64_t match = raft_core_match(voter->raft.core, members->list[at].id);
     /* However much of the log it has: what it once confirmed does not age, and a voter that nobody reaches stops the others. */
-    if (match == 0 || !voter_peer_answers(voter, members->list[at].id)) {
+    if (match == 0 || !has_answered_since_request(voter, members->list[at].id)) {
         return error_set(e, ERRC_UNAVAILABLE, "it does not answer this leader: see that it runs, then ask again");
     }
     if (match + BEHIND_MAX < voter->window.next) {

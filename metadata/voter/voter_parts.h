@@ -139,6 +139,7 @@ struct voter_raft {
     uint64_t hard_term, hard_vote; /* to be durable before what raft says in them is sent; differ from the generation's until then */
     struct raft_core_members members; /* as committed; likewise */
     struct raft_core_member caller; /* the last leader that sent something here, by its certificate; id 0: none */
+    struct raft_core_member candidate; /* likewise, the last one that asked for a vote */
     struct timer timer;
     uint64_t votes_from_ns;        /* after a start no vote is given before this: an older promise may still hold */
     struct voter_peer others[RAFT_MEMBERS_MAX];
@@ -172,6 +173,12 @@ struct voter_reads {
     struct task task;
     struct read_batch *waiting;    /* have their index; oldest first */
     _Atomic uint64_t answered, asked; /* queries; questions to the leader */
+};
+
+/* A promotion that waits for proof that the stand-by is alive. Written by voter_member.c. */
+struct voter_promotion {
+    uint64_t id;
+    uint64_t asked_ns;
 };
 
 /* Commands that wait for an entry. Written by voter_queue.c. */

@@ -103,7 +103,13 @@ const char *voter_member_node(const struct voter *voter, uint64_t id, struct raf
 const char *voter_node_of(const struct voter *voter, uint64_t id, struct raft_core_members *members)
 {
     const char *node = voter_member_node(voter, id, members);
-    return node == NULL && id != 0 && id == voter->raft.caller.id ? voter->raft.caller.node : node;
+    if (node != NULL || id == 0) {
+        return node;
+    }
+    if (id == voter->raft.caller.id) {
+        return voter->raft.caller.node;
+    }
+    return id == voter->raft.candidate.id ? voter->raft.candidate.node : NULL;
 }
 
 /* NULL: there is no more room. Peers that are members no more give theirs up once nothing is under way to them. */
@@ -407,13 +413,17 @@ static bool sender_is(const struct voter *voter, const struct rpc_call *call, ui
     return strlen(node) != strlen(hex) || strcmp(node, hex) == 0;
 }
 
-/* The entry that makes the leader a member may be one that this voter still lacks: unanswered, the leader would never send it. */
+/* This voter may lack the entry that made a leader or candidate a member, and would never get it without answering them. */
 static void caller_note(struct voter *voter, const struct rpc_call *call, const struct core_message *message)
 {
     bool leads = (message->kind == CORE_APPEND || message->kind == CORE_SNAPSHOT) && message->term >= voter->lead.term;
     if (leads && call->peer != NULL && message->from != voter->raft.caller.id) {
         voter->raft.caller.id = message->from;
         id_hex(call->peer->node.bytes, voter->raft.caller.node);
+    }
+    if (message->kind == CORE_VOTE && call->peer != NULL) {
+        voter->raft.candidate.id = message->from;
+        id_hex(call->peer->node.bytes, voter->raft.candidate.node);
     }
 }
 

@@ -33,6 +33,7 @@ struct voter {
     uint64_t log_segment_bytes;
     struct task start_task;
 
+    struct voter_promotion promotion;
     struct voter_queue queue;
     struct voter_raft raft;
     struct voter_lead lead;
