@@ -1,6 +1,6 @@
 #include "common/base/level.h"
 
-#define LEVEL_OURS 10u
+#define LEVEL_OURS 11u
 
 unsigned level_ours(void)
 {

@@ -559,11 +559,138 @@ static uint16_t level_bits(const struct meta_command *in)
            (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
 }
 
+/* ---- fields that were added to a command from level 11 on ---- */
+
+#define LATER_FIELD(type, level, field) { META_CMD_##type, (level), { field, { .kind = FIELD_END } } }
+
+/* A command that leaves such a field zero keeps its older level and its older bytes. Append new rows at the end. */
+static const struct later_field {
+    uint16_t type;
+    unsigned level;
+    struct field table[2];
+} later_fields[] = {
+    LATER_FIELD(OBJECT_ADOPT, 11, UINT(meta_object_put, lost_seq)),
+    LATER_FIELD(VERSION_ADOPT, 11, UINT(meta_object_put, lost_seq)),
+};
+#define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
+
+static bool later_field_is_set(const struct later_field *field, const struct meta_command *in)
+{
+    struct enc bytes = ENC_INIT;
+    bool is_set = false;
+    fields_encode(&bytes, &(struct fields){ .table = field->table }, &in->bucket_create);
+    for (size_t i = 0; i < bytes.len; i++) {
+        is_set = is_set || bytes.data[i] != 0;
+    }
+    enc_free(&bytes);
+    return is_set;
+}
+
+/* The highest level among the table rows that the command uses. */
+static unsigned level_of_rows(const struct meta_command *in)
+{
+    unsigned level = commands[in->type].level;
+    for (size_t i = 0; i < LATER_FIELD_COUNT; i++) {
+        if (later_fields[i].type == in->type && later_fields[i].level > level && later_field_is_set(&later_fields[i], in)) {
+            level = later_fields[i].level;
+        }
+    }
+    return level;
+}
+
+/* ---- the encoding from level 11 on (docs/formats/metadata.md) ---- */
+
+enum leveled_part { LEVELED_NAME = 1, LEVELED_ORIGIN = 2, LEVELED_REPLICA = 4, LEVELED_ADDITIONS = 8 };
+
+static uint64_t leveled_parts(const struct meta_command *in)
+{
+    bool adds = additions[in->type].says != NULL && additions[in->type].says(in);
+    return (in->request.number > 0 ? LEVELED_NAME : 0u) | (in->origin.given ? LEVELED_ORIGIN : 0u) |
+           (in->replica.given ? LEVELED_REPLICA : 0u) | (adds ? LEVELED_ADDITIONS : 0u);
+}
+
+static FIELDS(meta_request, RAW(meta_request, client), UINT(meta_request, number));
+
+static void leveled_encode(struct enc *enc, const struct meta_command *in, unsigned level)
+{
+    uint64_t parts = leveled_parts(in);
+    enc_u8(enc, META_COMMAND_LEVELED);
+    enc_u64(enc, in->leader_ms);
+    enc_uint(enc, level);
+    enc_uint(enc, in->type);
+    enc_uint(enc, parts);
+    if ((parts & LEVELED_NAME) != 0) {
+        fields_encode(enc, &meta_request_fields, &in->request);
+    }
+    if ((parts & LEVELED_ORIGIN) != 0) {
+        fields_encode(enc, &meta_origin_fields, &in->origin);
+    }
+    if ((parts & LEVELED_REPLICA) != 0) {
+        fields_encode(enc, &meta_replica_fields, &in->replica);
+    }
+    fields_encode(enc, commands[in->type].fields, &in->bucket_create);
+    if ((parts & LEVELED_ADDITIONS) != 0) {
+        fields_encode(enc, additions[in->type].fields, &in->bucket_create);
+    }
+    for (size_t i = 0; i < LATER_FIELD_COUNT; i++) {
+        if (later_fields[i].type == in->type && later_fields[i].level <= level) {
+            fields_encode(enc, &(struct fields){ .table = later_fields[i].table }, &in->bucket_create);
+        }
+    }
+}
+
+static bool is_leveled(struct slice bytes)
+{
+    return bytes.len > 1 + sizeof(uint64_t) && bytes.data[0] == META_COMMAND_LEVELED;
+}
+
+static enum errc leveled_decode(struct fields_input *in, struct meta_command *ret)
+{
+    (void)dec_u8(&in->dec); /* META_COMMAND_LEVELED */
+    ret->leader_ms = dec_u64(&in->dec);
+    uint32_t level = dec_uint32(&in->dec);
+    uint64_t type = dec_uint(&in->dec);
+    uint64_t parts = dec_uint(&in->dec);
+    if (in->dec.failed || level < META_COMMAND_LEVELED_FROM) {
+        return ERRC_CORRUPT;
+    }
+    if (level > level_ours() || type >= COMMANDS_END || commands[type].fields == NULL) {
+        return ERRC_FORMAT;
+    }
+    ret->type = (uint16_t)type;
+    if ((parts & LEVELED_NAME) != 0) {
+        fields_decode_step(in, &meta_request_fields, &ret->request);
+    }
+    if ((parts & LEVELED_ORIGIN) != 0) {
+        fields_decode_step(in, &meta_origin_fields, &ret->origin);
+    }
+    if ((parts & LEVELED_REPLICA) != 0) {
+        fields_decode_step(in, &meta_replica_fields, &ret->replica);
+    }
+    fields_decode_step(in, commands[type].fields, &ret->bucket_create);
+    if ((parts & LEVELED_ADDITIONS) != 0 && additions[type].fields != NULL) {
+        fields_decode_step(in, additions[type].fields, &ret->bucket_create);
+    }
+    for (size_t i = 0; i < LATER_FIELD_COUNT; i++) {
+        if (later_fields[i].type == type && later_fields[i].level <= level) {
+            fields_decode_step(in, &(struct fields){ .table = later_fields[i].table }, &ret->bucket_create);
+        }
+    }
+    enum errc rc = fields_decode_end(in);
+    /* The leader admits a command by the level in its head, so that level must be the true one. */
+    return rc == ERRC_OK && (level != level_of_rows(ret) || parts != leveled_parts(ret)) ? ERRC_CORRUPT : rc;
+}
+
 /* ---- the whole ---- */
 
 void meta_command_encode(struct enc *enc, const struct meta_command *in)
 {
     ASSERT(in->type < COMMANDS_END && commands[in->type].fields != NULL);
+    unsigned level = level_of_rows(in);
+    if (level >= META_COMMAND_LEVELED_FROM) {
+        leveled_encode(enc, in, level);
+        return;
+    }
     bool adds = additions[in->type].says != NULL && additions[in->type].says(in);
     bool more = adds || commands[in->type].level > LEVEL_FIRST;
     enc_u8(enc, in->request.number > 0 ? META_COMMAND_NAMED : META_COMMAND_VERSION);
@@ -616,6 +743,10 @@ static struct command_head head_decode(struct dec *dec)
 unsigned meta_command_level(struct slice bytes)
 {
     struct dec dec = dec_of(bytes);
+    if (is_leveled(bytes)) {
+        (void)dec_raw(&dec, 1 + sizeof(uint64_t)); /* the encoding and the leader's time */
+        return dec_uint32(&dec);
+    }
     struct command_head head = head_decode(&dec);
     unsigned level = head.type < COMMANDS_END ? commands[head.type].level : LEVEL_FIRST;
     unsigned said = (head.level_bits & META_COMMAND_LEVEL_6) != 0 ? 6 : head.level_bits != 0 ? 4 : head.more ? 2 : LEVEL_FIRST;
@@ -628,6 +759,10 @@ unsigned meta_command_level(struct slice bytes)
 
 void meta_command_stamp(uint8_t *command, size_t len, uint64_t leader_ms)
 {
+    if (is_leveled(slice_of(command, len))) {
+        store_le64(command + 1, leader_ms);
+        return;
+    }
     struct dec dec = dec_of(slice_of(command, len));
     struct command_head head = head_decode(&dec);
     if (!dec.failed && head.has_time && dec_left(&dec) >= sizeof(leader_ms)) {
@@ -639,6 +774,9 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
 {
     struct fields_input in = { dec_of(bytes), arena, false };
     memset(ret, 0, sizeof(*ret));
+    if (is_leveled(bytes)) {
+        return leveled_decode(&in, ret);
+    }
     struct command_head head = head_decode(&in.dec);
     ret->request = head.request;
     ret->type = head.type;
@@ -653,7 +791,7 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
         return ERRC_CORRUPT;
     }
     if ((head.version != META_COMMAND_VERSION && head.version != META_COMMAND_NAMED) || ret->type >= COMMANDS_END ||
-        commands[ret->type].fields == NULL) {
+        commands[ret->type].fields == NULL || commands[ret->type].level >= META_COMMAND_LEVELED_FROM) {
         return ERRC_FORMAT;
     }
     bool newer = commands[ret->type].level > LEVEL_FIRST;

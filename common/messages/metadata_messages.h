@@ -324,6 +324,8 @@ enum meta_command_type {
 };
 #define META_COMMAND_VERSION 1     /* first byte of an encoded command */
 #define META_COMMAND_NAMED 2       /* likewise: one whose request has a name */
+#define META_COMMAND_LEVELED 3     /* likewise: its head states its level as a number, and has none of the bits below */
+#define META_COMMAND_LEVELED_FROM 11u /* the lowest level that is encoded so */
 #define META_COMMAND_MORE 0x4000   /* bit of an encoded type: leader_ms (u64) follows it, and the fields of level 2 are there */
 #define META_COMMAND_LEVEL_4 0x2000 /* likewise: some field has a value that level 4 was the first to know */
 #define META_COMMAND_LEVEL_6 0x1000 /* likewise */
@@ -440,6 +442,7 @@ struct meta_object_put {
     uint64_t map_revision;         /* of the cluster map that the extents were placed by. Shards at positions that got
                                       another disk since are missing; STALE if too few are left. 0: not checked */
     struct meta_attributes attributes; /* without a lock mode the bucket's default retention applies, from mtime_ms on */
+    uint64_t lost_seq;             /* of an adoption: the sequence number in the id that the version had; 0: not known */
 };
 
 /* A small object of a packed extent. In a command they stand in the order of the map: by key, the newest version first. */

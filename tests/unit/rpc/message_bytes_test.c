@@ -3,6 +3,7 @@
  * their bytes are those that released programs write.
  */
 #include "common/base/crc32c.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "tests/lib/random_messages.h"
 
@@ -184,6 +185,41 @@ static void sealed_commands(void **state)
     arena_done(&arena);
 }
 
+static void later_fields_state_their_level(void **state)
+{
+    uint32_t crc = 0;
+    (void)state;
+    random_begin(&arena, SEED);
+    for (unsigned i = 0; i < ROUNDS; i++) {
+        struct meta_command in = { 0 }, out;
+        struct enc bytes = ENC_INIT;
+        random_command(&in, i % 2 == 0 ? META_CMD_OBJECT_ADOPT : META_CMD_VERSION_ADOPT);
+        if (i % 3 == 0) {
+            random_origin(&in.origin);
+        }
+        if (i % 5 == 0) {
+            random_replica(&in.replica);
+        }
+        assert_true(level_of(&in) < META_COMMAND_LEVELED_FROM);
+        in.object_put.lost_seq = UINT64_C(1) << i % 64;
+        assert_int_equal(level_of(&in), 11);
+        crc = meta_command_check(crc, &in);
+        meta_command_encode(&bytes, &in);
+        meta_command_stamp(bytes.data, bytes.len, 77);
+        assert_int_equal(meta_command_decode(enc_slice(&bytes), &arena, &out), ERRC_OK);
+        assert_int_equal(out.leader_ms, 77);
+        assert_int_equal(out.object_put.lost_seq, in.object_put.lost_seq);
+        uint8_t *level = &bytes.data[1 + sizeof(uint64_t)];
+        *level = (uint8_t)(level_ours() + 1);
+        assert_int_equal(meta_command_decode(enc_slice(&bytes), &arena, &out), ERRC_FORMAT);
+        *level = 10;
+        assert_int_equal(meta_command_decode(enc_slice(&bytes), &arena, &out), ERRC_CORRUPT);
+        enc_free(&bytes);
+    }
+    bytes_check("commands of level 11", crc);
+    arena_done(&arena);
+}
+
 static void sealed_answers(void **state)
 {
     uint32_t crc = 0;
@@ -212,6 +248,7 @@ int main(void)
         cmocka_unit_test(requests_and_answers),
         cmocka_unit_test(sealed_commands),
         cmocka_unit_test(sealed_answers),
+        cmocka_unit_test(later_fields_state_their_level),
     };
     arena_init(&arena, 1u << 30);
     return cmocka_run_group_tests(tests, NULL, NULL);
