@@ -83,6 +83,8 @@ static const struct command commands[] = {
     { "idp", "add, list, test, remove those who vouch for people: OpenID Connect, LDAP, certificates", admin_idp_run },
     { "login", "get temporary keys from an identity provider", login_run },
     { "kms", "make, rotate, disable, delete the keys that objects are encrypted under; add Vault or AWS KMS", admin_kms_run },
+    { "recovery", "export or check the recovery file, which every restore needs", recovery_command_run },
+    { "ca", "show or rotate the certificate authority of a cluster", ca_command_run },
     { "master-key", "show where the key rests that seals root keys and cluster secret; rotate it; make a key file", admin_master_key_run },
     { "credentials", "print the root keys that rest in directories; export a recovery file", credentials_run },
     { "quota", "say how much a bucket, an account or a user may store", admin_quota_run },

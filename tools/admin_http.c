@@ -49,7 +49,9 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
     json_t *json = json_loadb((const char *)answer->data, answer->len, 0, NULL);
     const char *text = json_string_value(json_object_get(json, "error"));
     enum errc rc;
-    if (text != NULL) {
+    if (text != NULL && json_is_true(json_object_get(json, "starting"))) { /* nothing was done, and another voter may be ready */
+        rc = error_set(e, ERRC_WOULD_BLOCK, "%s", text);
+    } else if (text != NULL) {
         rc = error_set(e, status == 403 ? ERRC_DENIED : status == 404 ? ERRC_NOT_FOUND : status == 410 ? ERRC_CONFLICT : ERRC_IO,
                        "%s", text);
     } else if (status == 403) {
@@ -166,6 +168,7 @@ enum errc admin_request(const struct admin_options *options, const char *method,
 {
     struct error last = ERROR_INIT;
     enum errc rc = ERRC_UNAVAILABLE;
+    struct error waiting = ERROR_INIT; /* says more than a refused connection to another voter */
     bool silent[ADMIN_ADDRESSES_MAX] = { false };
     for (unsigned i = 0; i < 2 * options->admin_count && rc == ERRC_UNAVAILABLE; i++) {
         unsigned at = i % options->admin_count;
@@ -176,6 +179,10 @@ enum errc admin_request(const struct admin_options *options, const char *method,
             error_clear(&last);
             rc = request_one(options, options->admins[at], method, target, body, ret_json, &last);
         }
+        if (rc == ERRC_WOULD_BLOCK) {
+            waiting = last;
+            rc = ERRC_UNAVAILABLE;
+        }
     }
-    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", last.text);
+    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", rc == ERRC_UNAVAILABLE && waiting.code != ERRC_OK ? waiting.text : last.text);
 }

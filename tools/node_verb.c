@@ -46,7 +46,7 @@ int admin_node_run(int argc, char **argv)
                      "drain        take no new shards, and move those that a storage node has to others\n"
                      "maintenance  do not rebuild what it has while it is away\n"
                      "in           end either\n"
-                     "remove       take out for good a node that is stopped and on which no shard stands\n"
+                     "remove       permanently remove a gateway, or a storage node that is stopped and holds no shard\n"
                      "With --dry-run nothing is changed: it says what would be moved, or why it is refused.\n%s",
                      admin_common_help);
         return 0;

@@ -109,6 +109,25 @@ enum errc certificate_key_create(char **ret_key_pem, struct error *e)
     return text_of(bio, written, ret_key_pem, e);
 }
 
+enum errc certificate_key_derive(const uint8_t seed[SHA256_BYTES], char **ret_key_pem, struct error *e)
+{
+    /* An ECPrivateKey of RFC 5915 on P-256 without its public key, which OpenSSL then computes. */
+    static const uint8_t head[] = { 0x30, 0x31, 0x02, 0x01, 0x01, 0x04, 0x20 };
+    static const uint8_t curve[] = { 0xa0, 0x0a, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07 };
+    uint8_t der[sizeof(head) + SHA256_BYTES + sizeof(curve)];
+    const uint8_t *at = der;
+    memcpy(der, head, sizeof(head));
+    memcpy(der + sizeof(head), seed, SHA256_BYTES);
+    memcpy(der + sizeof(head) + SHA256_BYTES, curve, sizeof(curve));
+    der[sizeof(head)] &= 0x7f; /* below the order of the group. This key only signs; it is never a signature's nonce */
+    EVP_PKEY *key = d2i_PrivateKey(EVP_PKEY_EC, NULL, &at, sizeof(der));
+    mem_wipe(der, sizeof(der));
+    BIO *bio = key != NULL ? BIO_new(BIO_s_mem()) : NULL;
+    bool written = bio != NULL && PEM_write_bio_PKCS8PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) == 1;
+    EVP_PKEY_free(key);
+    return text_of(bio, written, ret_key_pem, e);
+}
+
 void certificate_key_free(char *key_pem)
 {
     if (key_pem != NULL) {
@@ -199,10 +218,20 @@ static X509 *certificate_begin(EVP_PKEY *public_key, const char *common_name, in
 enum errc certificate_ca_create(const char *key_pem, struct cluster_id cluster, int64_t not_before_s,
                                 int64_t not_after_s, char **ret_ca_pem, struct error *e)
 {
+    return certificate_ca_create_nth(key_pem, cluster, 0, not_before_s, not_after_s, ret_ca_pem, e);
+}
+
+enum errc certificate_ca_create_nth(const char *key_pem, struct cluster_id cluster, uint32_t generation, int64_t not_before_s,
+                                    int64_t not_after_s, char **ret_ca_pem, struct error *e)
+{
     char hex[ID_HEX_BYTES];
     char name[64];
     id_hex(cluster.bytes, hex);
-    (void)snprintf(name, sizeof(name), "cairn %s", hex);
+    if (generation == 0) {
+        (void)snprintf(name, sizeof(name), "cairn %s", hex);
+    } else {
+        (void)snprintf(name, sizeof(name), "cairn %s #%u", hex, generation);
+    }
     EVP_PKEY *key = certificate_key_read(key_pem, e);
     if (key == NULL) {
         return ERRC_INVALID;

@@ -33,6 +33,17 @@ void certificate_key_free(char *key_pem); /* wipes; NULL is fine */
 /* The CA of a cluster, signed by itself. */
 MUST_CHECK enum errc certificate_ca_create(const char *key_pem, struct cluster_id cluster, int64_t not_before_s,
                                            int64_t not_after_s, char **ret_ca_pem, struct error *e);
+/* The CA that replaces the first one for the nth time. The number is part of its name. */
+MUST_CHECK enum errc certificate_ca_create_nth(const char *key_pem, struct cluster_id cluster, uint32_t generation, int64_t not_before_s,
+                                               int64_t not_after_s, char **ret_ca_pem, struct error *e);
+/* The same seed always gives the same key. */
+MUST_CHECK enum errc certificate_key_derive(const uint8_t seed[SHA256_BYTES], char **ret_key_pem, struct error *e);
+/* INVALID unless the first certificate of the text is a CA that has signed itself. The first CA of a cluster has generation 0. */
+MUST_CHECK enum errc certificate_ca_inspect(const char *ca_pem, uint32_t *ret_generation, int64_t *ret_not_after_s, struct error *e);
+/* Whether the first CA of the text has signed the certificate, at whatever time. */
+bool certificate_is_issued_by(const char *certificate_pem, const char *ca_pem);
+/* The rest of a text from its second certificate on; NULL: it has only one. */
+const char *certificate_next(const char *pem);
 /* A request for a certificate: carries the public key, signed with the private one, and the node's id. */
 MUST_CHECK enum errc certificate_request_create(const char *key_pem, struct node_id node, char **ret_request_pem,
                                                 struct error *e);
@@ -45,7 +56,7 @@ MUST_CHECK enum errc certificate_issue(const char *ca_pem, const char *ca_key_pe
 /* Who a certificate names; it is not verified. */
 MUST_CHECK enum errc certificate_identity_of(const char *certificate_pem, struct certificate_identity *ret,
                                              struct error *e);
-/* The same, after checking that the CA signed it and that it is valid at `now_s`: DENIED otherwise. */
+/* The same, after checking that one of the CAs signed it and that it is valid at `now_s`: DENIED otherwise. */
 MUST_CHECK enum errc certificate_verify(const char *ca_pem, const char *certificate_pem, int64_t now_s,
                                         struct certificate_identity *ret, struct error *e);
 /* INVALID if the private key is not the certificate's. */

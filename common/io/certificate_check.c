@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define URI_PREFIX "cairn://"
@@ -93,16 +94,93 @@ enum errc certificate_identity_of(const char *certificate_pem, struct certificat
 
 /* ---- whether ---- */
 
-static enum errc chain_verify(X509 *ca, X509 *certificate, int64_t now_s, struct error *e)
+const char *certificate_next(const char *pem)
+{
+    const char *end = strstr(pem, "-----END CERTIFICATE-----");
+    return end != NULL ? strstr(end, "-----BEGIN CERTIFICATE-----") : NULL;
+}
+
+enum errc certificate_ca_inspect(const char *ca_pem, uint32_t *ret_generation, int64_t *ret_not_after_s, struct error *e)
+{
+    char name[80] = "";
+    X509 *ca = certificate_read(ca_pem, e);
+    if (ca == NULL) {
+        return ERRC_INVALID;
+    }
+    bool is_ca = X509_check_ca(ca) == 1 && X509_self_signed(ca, 1) == 1 && time_read(X509_get0_notAfter(ca), ret_not_after_s) &&
+                 X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_commonName, name, sizeof(name)) > 0;
+    X509_free(ca);
+    const char *mark = strchr(name, '#');
+    unsigned long generation = mark != NULL ? strtoul(mark + 1, NULL, 10) : 0;
+    if (!is_ca || generation > UINT16_MAX) {
+        return certificate_error(e, ERRC_INVALID, "not the certificate of a cluster's certificate authority");
+    }
+    *ret_generation = (uint32_t)generation;
+    return ERRC_OK;
+}
+
+bool certificate_is_issued_by(const char *certificate_pem, const char *ca_pem)
+{
+    X509 *ca = certificate_read(ca_pem, NULL);
+    X509 *certificate = certificate_read(certificate_pem, NULL);
+    bool is_issued = ca != NULL && certificate != NULL && X509_verify(certificate, X509_get0_pubkey(ca)) == 1;
+    ERR_clear_error();
+    X509_free(certificate);
+    X509_free(ca);
+    return is_issued;
+}
+
+bool certificate_store_fill(X509_STORE *store, const char *ca_pem)
+{
+    bool is_added = true;
+    for (const char *pem = ca_pem; pem != NULL && is_added; pem = certificate_next(pem)) {
+        X509 *ca = certificate_read(pem, NULL);
+        is_added = ca != NULL && X509_STORE_add_cert(store, ca) == 1;
+        X509_free(ca);
+    }
+    return is_added;
+}
+
+/*
+ * Two kinds of dates are not enforced, because only a working connection could correct them. The CA is trusted because it is in ca.pem,
+ * and stays so until it is rotated. And a storage node or gateway keeps a certificate that was issued while the clocks ran ahead; a voter
+ * replaces its own.
+ */
+int certificate_dates_judge(int is_valid, X509_STORE_CTX *context)
+{
+    int error = X509_STORE_CTX_get_error(context);
+    if (is_valid != 0 || (error != X509_V_ERR_CERT_NOT_YET_VALID && error != X509_V_ERR_CERT_HAS_EXPIRED)) {
+        return is_valid;
+    }
+    struct certificate_identity holder;
+    bool is_authority = X509_STORE_CTX_get_error_depth(context) > 0;
+    bool is_early = !is_authority && error == X509_V_ERR_CERT_NOT_YET_VALID &&
+                    certificate_identity_read(X509_STORE_CTX_get_current_cert(context), &holder, NULL) == ERRC_OK &&
+                    (holder.role == ROLE_STORAGE_NODE || holder.role == ROLE_GATEWAY);
+    if (!is_authority && !is_early) {
+        return 0;
+    }
+    X509_STORE_CTX_set_error(context, X509_V_OK);
+    return 1;
+}
+
+/* A process does not accept a new certificate that begins in the future. */
+static int authority_dates_judge(int is_valid, X509_STORE_CTX *context)
+{
+    return X509_STORE_CTX_get_error_depth(context) > 0 ? certificate_dates_judge(is_valid, context) : is_valid;
+}
+
+static enum errc chain_verify(const char *ca_pem, X509 *certificate, int64_t now_s, struct error *e)
 {
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
     enum errc rc = ERRC_OK;
-    if (store == NULL || context == NULL || X509_STORE_add_cert(store, ca) != 1 ||
+    if (store == NULL || context == NULL || !certificate_store_fill(store, ca_pem) ||
         X509_STORE_CTX_init(context, store, certificate, NULL) != 1) {
         rc = certificate_error(e, ERRC_INTERNAL, "cannot verify a certificate");
     } else {
         X509_STORE_CTX_set_time(context, 0, (time_t)now_s);
+        X509_STORE_CTX_set_verify_cb(context, authority_dates_judge);
         if (X509_verify_cert(context) != 1) {
             rc = error_set(e, ERRC_DENIED, "the certificate is refused: %s",
                            X509_verify_cert_error_string(X509_STORE_CTX_get_error(context)));
@@ -121,7 +199,7 @@ enum errc certificate_verify(const char *ca_pem, const char *certificate_pem, in
     X509 *certificate = ca != NULL ? certificate_read(certificate_pem, e) : NULL;
     enum errc rc = ERRC_INVALID;
     if (certificate != NULL) {
-        rc = chain_verify(ca, certificate, now_s, e);
+        rc = chain_verify(ca_pem, certificate, now_s, e);
     }
     if (rc == ERRC_OK) {
         rc = certificate_identity_read(certificate, ret, e);

@@ -34,7 +34,7 @@ static SSL_CTX *side_create(bool server)
     return ctx;
 }
 
-static enum errc side_load(SSL_CTX *ctx, X509 *ca, X509 *certificate, EVP_PKEY *key, struct error *e)
+static enum errc side_load(SSL_CTX *ctx, const char *trusted_pem, X509 *ca, X509 *certificate, EVP_PKEY *key, struct error *e)
 {
     /* The chain carries the CA itself: a client that joins knows only its hash. */
     if (SSL_CTX_use_certificate(ctx, certificate) != 1 || SSL_CTX_add1_chain_cert(ctx, ca) != 1) {
@@ -43,10 +43,10 @@ static enum errc side_load(SSL_CTX *ctx, X509 *ca, X509 *certificate, EVP_PKEY *
     if (SSL_CTX_use_PrivateKey(ctx, key) != 1 || SSL_CTX_check_private_key(ctx) != 1) {
         return certificate_error(e, ERRC_INVALID, "the key does not fit the certificate");
     }
-    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), ca) != 1) {
+    if (!certificate_store_fill(SSL_CTX_get_cert_store(ctx), trusted_pem)) {
         return certificate_error(e, ERRC_INVALID, "cannot use the CA");
     }
-    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL); /* on a server: the certificate that came, if one came */
+    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, certificate_dates_judge); /* on a server: the certificate that came, if one came */
     return ERRC_OK;
 }
 
@@ -54,18 +54,19 @@ static enum errc side_load(SSL_CTX *ctx, X509 *ca, X509 *certificate, EVP_PKEY *
 static enum errc sides_create(const struct tls_material *material, SSL_CTX **ret_server, SSL_CTX **ret_client,
                               struct error *e)
 {
-    X509 *ca = certificate_read(material->ca_pem, e);
+    const char *second = certificate_next(material->ca_pem);
+    X509 *ca = certificate_read(second != NULL && certificate_is_issued_by(material->certificate_pem, second) ? second : material->ca_pem, e);
     X509 *certificate = ca != NULL ? certificate_read(material->certificate_pem, e) : NULL;
     EVP_PKEY *key = certificate != NULL ? certificate_key_read(material->key_pem, e) : NULL;
     SSL_CTX *server = key != NULL ? side_create(true) : NULL;
     SSL_CTX *client = key != NULL ? side_create(false) : NULL;
     enum errc rc = ERRC_INVALID;
     if (key != NULL) {
-        rc = server != NULL && client != NULL ? side_load(server, ca, certificate, key, e)
+        rc = server != NULL && client != NULL ? side_load(server, material->ca_pem, ca, certificate, key, e)
                                               : certificate_error(e, ERRC_INTERNAL, "cannot make a TLS context");
     }
     if (rc == ERRC_OK) {
-        rc = side_load(client, ca, certificate, key, e);
+        rc = side_load(client, material->ca_pem, ca, certificate, key, e);
     }
     EVP_PKEY_free(key);
     X509_free(certificate);
@@ -144,12 +145,29 @@ enum errc tls_context_create_pinned(const uint8_t ca_hash[SHA256_BYTES], struct 
     struct tls_context *context = mem_zalloc(sizeof(*context));
     (void)pthread_mutex_init(&context->lock, NULL);
     memcpy(context->ca_hash, ca_hash, SHA256_BYTES);
-    SSL_CTX_set_verify(client, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_verify(client, SSL_VERIFY_PEER, certificate_dates_judge);
     SSL_CTX_set_cert_verify_callback(client, pinned_verify, context);
     context->client = client;
     context->generation = 1;
     *ret_context = context;
     return ERRC_OK;
+}
+
+static int any_accept(X509_STORE_CTX *context, void *data)
+{
+    (void)context;
+    (void)data;
+    return 1;
+}
+
+enum errc tls_context_create_unverified(struct tls_context **ret_context, struct error *e)
+{
+    static const uint8_t no_hash[SHA256_BYTES];
+    enum errc rc = tls_context_create_pinned(no_hash, ret_context, e);
+    if (rc == ERRC_OK) {
+        SSL_CTX_set_cert_verify_callback((*ret_context)->client, any_accept, NULL);
+    }
+    return rc;
 }
 
 /* ---- both ---- */

@@ -22,7 +22,7 @@ struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
 
 /* PEM texts, borrowed for the call. */
 struct tls_material {
-    const char *ca_pem;
+    const char *ca_pem; /* one or more certificates */
     const char *certificate_pem;
     const char *key_pem;
 };
@@ -31,6 +31,8 @@ MUST_CHECK enum errc tls_context_create(const struct tls_material *material, str
                                         struct error *e);
 MUST_CHECK enum errc tls_context_create_pinned(const uint8_t ca_hash[SHA256_BYTES], struct tls_context **ret_context,
                                                struct error *e);
+/* A client that shows no certificate and verifies none. Only for sending public data; its answers must not be believed. */
+MUST_CHECK enum errc tls_context_create_unverified(struct tls_context **ret_context, struct error *e);
 /* What follows uses the new material; after an error the old one stays. */
 MUST_CHECK enum errc tls_context_reload(struct tls_context *context, const struct tls_material *material,
                                         struct error *e);

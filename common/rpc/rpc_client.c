@@ -438,6 +438,39 @@ void rpc_client_status(struct rpc_client *self, struct rpc_client_status *ret)
     };
 }
 
+struct client_move {
+    struct task task;
+    struct rpc_client *client;
+    char *address;
+};
+
+static void on_move(struct task *task)
+{
+    struct client_move *move = container_of(task, struct client_move, task);
+    struct rpc_client *self = move->client;
+    mem_free(self->address);
+    self->config.address = self->address = move->address;
+    self->backoff_ms = 0;
+    mem_free(move);
+    for (unsigned i = 0; i < RPC_LANE_COUNT; i++) {
+        struct list *links = &self->lanes[i].links;
+        for (struct list *node = links->next; node != links;) {
+            struct link *link = container_of(node, struct link, node);
+            node = node->next;
+            if (link->state == LINK_READY) {
+                link_retire(link);
+            }
+        }
+    }
+}
+
+void rpc_client_move(struct rpc_client *self, const char *address)
+{
+    struct client_move *move = mem_alloc(sizeof(*move));
+    *move = (struct client_move){ .task.run = on_move, .client = self, .address = mem_strdup(address) };
+    executor_post(self->executor, &move->task);
+}
+
 void client_settle(struct rpc_client *self)
 {
     if (!self->destroying || self->link_total > 0 || self->client_calls > 0) {

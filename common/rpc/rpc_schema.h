@@ -70,6 +70,10 @@
     X(CREDENTIALS_GET,      0x0309, ROLES_DATA,     SAFE, SMALL) /* reply: the credentials of a voter that has them open */ \
     X(SHARES_GET,           0x030a, ROLES_VOTER,    SAFE, SMALL) /* reply: a voter's file of shares */                  \
     X(SHARES_PUT,           0x030b, ROLES_VOTER,    ONCE, SMALL) /* head: the hash of that file, and a new one */       \
+    X(CLUSTER_GREET,        0x030c, ROLES_MEMBER,   SAME, SMALL) /* addresses of voters, and the certificate authority */ \
+    X(AUTHORITY_OFFER,      0x030d, ROLES_STRANGER, SAME, SMALL) /* head: CA certificates that a restored voter may lack */ \
+    X(KEY_COPY_PUT,         0x030e, ROLES_DATA,     SAME, SMALL) /* a storage node keeps a KMS record on one disk */    \
+    X(KEY_COPY_LIST,        0x030f, ROLES_VOTER,    SAFE, SMALL) /* a page of the KMS records of one disk */            \
     X(ADMIN_REQUEST,        0x0304, ROLES_VOTER,    ONCE, SMALL) /* a verb for the leader, or from it for a node */
 
 enum rpc_method {

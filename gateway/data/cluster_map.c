@@ -23,6 +23,10 @@ void cluster_map_destroy(struct cluster_map *map)
         return;
     }
     ASSERT(!map->refreshing && map->questions == 0);
+    for (struct cluster_map_node *node = atomic_load(&map->nodes), *next; node != NULL; node = next) {
+        next = node->next;
+        mem_free(node);
+    }
     map_view_unref(map->view);
     mem_free(map);
 }

@@ -18,13 +18,11 @@ struct node_question {
 /* NULL: none of its own. */
 static struct cluster_map_node *node_find(struct cluster_map *map, struct node_id id)
 {
-    uint32_t count = atomic_load(&map->node_count);
-    for (uint32_t i = 0; i < count; i++) {
-        if (node_id_equal(map->nodes[i].id, id)) {
-            return &map->nodes[i];
-        }
+    struct cluster_map_node *node = atomic_load(&map->nodes);
+    while (node != NULL && !node_id_equal(node->id, id)) {
+        node = node->next;
     }
-    return NULL;
+    return node;
 }
 
 void cluster_map_set_node(struct cluster_map *map, struct node_id id, struct rpc_channel *channel)
@@ -34,11 +32,9 @@ void cluster_map_set_node(struct cluster_map *map, struct node_id id, struct rpc
     if (node != NULL) {
         atomic_store(&node->channel, channel);
     } else {
-        uint32_t count = atomic_load(&map->node_count);
-        ASSERT(count < CLUSTER_MAP_NODES_MAX);
-        map->nodes[count].id = id;
-        atomic_store(&map->nodes[count].channel, channel);
-        atomic_store(&map->node_count, count + 1); /* last: now others see it */
+        node = mem_alloc(sizeof(*node));
+        *node = (struct cluster_map_node){ .next = atomic_load(&map->nodes), .id = id, .channel = channel };
+        atomic_store(&map->nodes, node); /* last: now others see it */
     }
     spin_lock_give(&map->lock);
 }
@@ -162,19 +158,16 @@ void cluster_map_disk_waits(struct cluster_map *map, struct disk_id id)
 
 void cluster_map_ask_space(struct cluster_map *map)
 {
-    bool serves[CLUSTER_MAP_NODES_MAX] = { false };
     uint64_t now_ns = env_now_ns(map->config.env);
     struct map_view *view = cluster_map_view(map);
-    for (unsigned i = 0; i < view->disk_count; i++) {
-        const struct cluster_map_node *node = node_find(map, view->disks[i].node);
-        if (node != NULL && cluster_map_disk_takes(&view->disks[i], now_ns)) {
-            serves[node - map->nodes] = true;
+    for (struct cluster_map_node *node = atomic_load(&map->nodes); node != NULL; node = node->next) {
+        bool serves = false;
+        for (unsigned i = 0; i < view->disk_count && !serves; i++) {
+            serves = node_id_equal(view->disks[i].node, node->id) && cluster_map_disk_takes(&view->disks[i], now_ns);
+        }
+        if (serves) {
+            node_ask(map, node);
         }
     }
     map_view_unref(view);
-    for (unsigned i = 0; i < CLUSTER_MAP_NODES_MAX; i++) {
-        if (serves[i]) {
-            node_ask(map, &map->nodes[i]);
-        }
-    }
 }

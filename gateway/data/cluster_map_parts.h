@@ -12,10 +12,10 @@
 #include "gateway/data/cluster_map.h"
 #include "gateway/data/map_view.h"
 
-#define CLUSTER_MAP_NODES_MAX 128
 
 /* Nodes are added, and never leave. */
 struct cluster_map_node {
+    struct cluster_map_node *next;
     struct node_id id;
     _Atomic(struct rpc_channel *) channel;
     bool asked; /* a question is under way; under the lock */
@@ -23,8 +23,7 @@ struct cluster_map_node {
 
 struct cluster_map {
     struct cluster_map_config config;
-    _Atomic uint32_t node_count;
-    struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
+    _Atomic(struct cluster_map_node *) nodes; /* a list that only grows, at its head */
 
     struct spin_lock lock; /* guards everything to the blank line; held for a few steps, never for a loop over disks or groups */
     struct map_view *view; /* the newest; has a reference of ours */

@@ -72,7 +72,9 @@ static enum errc token_text(struct server *server, const struct meta_token *toke
     char id[2 * sizeof(token->id) + 1];
     char secret_hex[2 * TOKEN_SECRET_BYTES + 1];
     char ca_hex[2 * SHA256_BYTES + 1];
-    enum errc rc = certificate_hash(server->cluster->ca_pem, ca_hash, e);
+    char *ca_pem = cluster_authority_pem(server);
+    enum errc rc = certificate_hash(ca_pem, ca_hash, e);
+    mem_free(ca_pem);
     if (rc == ERRC_OK) {
         hex_encode(token->id, sizeof(token->id), id);
         hex_encode(secret, TOKEN_SECRET_BYTES, secret_hex);

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
+#include "server/admin/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
 
@@ -77,11 +78,13 @@ struct admin_answer admin_forward(struct server *server, const struct admin_requ
         }
     } while (rc == ERRC_UNAVAILABLE && env_now_ns(server->env) < until_ns && !voter_leads(server->voter));
     enc_free(&head);
+    if (rc != ERRC_OK && voter_leads(server->voter)) { /* it was elected meanwhile */
+        return admin_verb_run(server, admin_route_find(request->method, request->path), request->query, request->body);
+    }
     if (rc != ERRC_OK) {
-        char text[ERROR_TEXT_BYTES + 128];
-        (void)snprintf(text, sizeof(text), "no metadata voter leads now (the last one asked: %s): 'cairn metadata list' says who is "
-                       "there", e.code != ERRC_OK ? e.text : "none is known");
+        char *text = quorum_view_waiting_text(server);
         answer = admin_answer_error(503, text);
+        mem_free(text);
     }
     return answer;
 }

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "metadata/voter/voter_member.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 
@@ -13,43 +14,6 @@
 #define ELECTION_NS UINT64_C(5000000000)
 #define PAUSE_NS 200000000
 
-static json_t *member_json(struct server *server, const struct voter_member_status *member, uint64_t last)
-{
-    json_t *json = json_object();
-    char self[ID_HEX_BYTES];
-    id_hex(server->node_id.bytes, self);
-    const char *node = member->node[0] != '\0' ? member->node : member->self ? self : "";
-    struct node_id id;
-    (void)json_object_set_new(json, "node", json_string(node));
-    (void)json_object_set_new(json, "role", json_string(member->votes ? "voter" : "stand-by"));
-    (void)json_object_set_new(json, "leads", json_boolean(member->leads));
-    /* only the leader knows how far the others are */
-    (void)json_object_set_new(json, "entries_behind", member->match_index > 0 && last >= member->match_index
-                                                          ? json_integer((json_int_t)(last - member->match_index))
-                                                          : json_null());
-    if (id_from_hex(node, strlen(node), id.bytes)) {
-        cluster_program_json(server, id, json);
-    }
-    return json;
-}
-
-/* Names and addresses, from the map. */
-static void names_add(json_t *members, const struct meta_cluster_reply *map)
-{
-    size_t index;
-    json_t *member;
-    json_array_foreach(members, index, member) {
-        const char *text = json_string_value(json_object_get(member, "node"));
-        struct node_id id;
-        const struct meta_node *node = id_from_hex(text, strlen(text), id.bytes) ? meta_cluster_node(map, id) : NULL;
-        (void)json_object_set_new(member, "name", node != NULL ? json_stringn((const char *)node->name.data, node->name.len)
-                                                               : json_string(""));
-        (void)json_object_set_new(member, "address",
-                                  node != NULL ? json_stringn((const char *)node->address.data, node->address.len)
-                                               : json_string(""));
-    }
-}
-
 static enum errc map_ask(struct server *server, struct arena *arena, struct meta_op *op, struct error *e)
 {
     const struct meta_query ask = { .type = META_QRY_CLUSTER };
@@ -59,29 +23,10 @@ static enum errc map_ask(struct server *server, struct arena *arena, struct meta
 
 unsigned admin_metadata(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
-    if (server->cluster == NULL) {
+    if (query->server->cluster == NULL) {
         return server_fail(e, 409, "this server is no cluster: its metadata has one voter");
     }
-    struct voter_status *status = mem_zalloc(sizeof(*status));
-    voter_status(server->voter, status);
-    json_t *members = json_array();
-    for (unsigned i = 0; i < status->member_count; i++) {
-        (void)json_array_append_new(members, member_json(server, &status->members[i], status->applied_index));
-    }
-    struct error ignored = ERROR_INIT; /* without a leader there are no names, and the list is wanted all the more */
-    if (map_ask(server, &arena, &op, &ignored) == ERRC_OK) {
-        names_add(members, &op.cluster);
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
-    *ret_json = json_pack("{s:b,s:I,s:I,s:I,s:I,s:o}", "leads", status->leading ? 1 : 0, "level", (json_int_t)status->level, "term",
-                          (json_int_t)status->term,
-                          "commit_index", (json_int_t)status->commit_index, "applied_index",
-                          (json_int_t)status->applied_index, "members", members);
-    mem_free(status);
+    *ret_json = quorum_view_json(query->server);
     return 200;
 }
 

@@ -51,7 +51,7 @@ static unsigned change_check(struct server *server, const struct disk_holdings *
                         "they are rebuilt elsewhere", (unsigned long long)held->shards, (unsigned long long)held->extents);
         return 409;
     }
-    if (state == META_NODE_REMOVED_FOR_EVER && !silent) {
+    if (state == META_NODE_REMOVED_FOR_EVER && !silent && node->role != ROLE_GATEWAY) { /* a stolen gateway cannot be stopped */
         return server_fail(e, 409, "it is running: stop it first");
     }
     if (state == META_NODE_MAINTENANCE && held->unsafe > 0) {
@@ -97,7 +97,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     if (name == NULL || state == 0) {
         return server_fail(e, 400, "name the node, and its state: in, draining, maintenance or removed");
     }
-    unsigned status = node_find(map, name, &node, e);
+    unsigned status = state == META_NODE_REMOVED_FOR_EVER ? node_or_gateway_find(map, name, &node, e) : node_find(map, name, &node, e);
     if (status != 200) {
         return status;
     }

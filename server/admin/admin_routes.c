@@ -12,6 +12,7 @@
 #include "server/admin/admin_master_key.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
+#include "server/admin/admin_recovery.h"
 #include "server/admin/admin_replication.h"
 #include "server/admin/admin_site.h"
 #include "server/admin/admin_transform.h"
@@ -35,6 +36,10 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/master-key/rotate", admin_master_key_rotate, BY_VOTER, MAY_ROOT_ONLY },
     { "POST", "/admin/v1/master-key/deal", admin_master_key_deal, BY_LEADER, MAY_ROOT_ONLY },
     { "POST", "/admin/v1/master-key/split", admin_master_key_split, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/recovery/export", admin_recovery_export, BY_VOTER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/recovery/check", admin_recovery_check, BY_VOTER, MAY_ROOT_ONLY },
+    { "GET", "/admin/v1/ca", admin_ca, BY_LEADER, MAY_STATUS_READ },
+    { "POST", "/admin/v1/ca/rotate", admin_ca_rotate, BY_LEADER, MAY_ROOT_ONLY },
     { "GET", "/admin/v1/disks", admin_disks, BY_LEADER, MAY_STATUS_READ },
     { "GET", "/admin/v1/scrub", admin_scrub_show, BY_LEADER, MAY_STATUS_READ },
     { "POST", "/admin/v1/scrub", admin_scrub_start, BY_LEADER, MAY_REPAIR_RUN },

@@ -289,6 +289,8 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
+        single(text, "cairn_ca_expiry_seconds", "gauge", "When the cluster's certificate authority expires, seconds since 1970.",
+               (uint64_t)atomic_load(&server->cluster->authority.not_after_s));
     }
     if (server->cluster != NULL && atomic_load(&server->ready) && server->map != NULL) {
         cluster_write(server, text);

@@ -14,6 +14,7 @@
 #include "common/io/tls_context.h"
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_server.h"
+#include "server/cluster/cluster_authority.h"
 #include "server/cluster/cluster_hearing.h"
 #include "server/cluster/cluster_renew.h"
 #include "server/cluster/cluster_stand_in.h"
@@ -56,11 +57,14 @@ struct cluster {
     struct node_permits permits;   /* likewise: behind the fence */
     struct cluster_hand *hand;     /* storage nodes and gateways */
     struct cluster_renewal *renewal;
+    struct cluster_greeter *greeter;
+    struct cluster_authority authority;
+    struct waiting_port *waiting_port; /* voters only, while they start */
     _Atomic int64_t certificate_end_s; /* of the certificate in use, seconds since 1970; 0: none yet */
     pthread_mutex_t guard;
     pthread_mutex_t yield_guard;   /* one hand-over at a time */
     /* Each part is written by the file of its name, and guarded by `guard` but for what is said to be on admin_jobs. */
-    struct voter_links links;      /* so is identity.voters guarded */
+    struct voter_links links;      /* so is identity.book guarded */
     struct node_links nodes;
     struct cluster_hearing hearing;
     struct cluster_topology topology;
@@ -76,6 +80,8 @@ struct cluster {
 MUST_CHECK enum errc cluster_identity_start(struct server *server, struct error *e);
 /* `cairn cluster init`: everything that the first voter needs, then it ends. */
 MUST_CHECK enum errc cluster_init(struct server *server, struct error *e);
+/* For `cairn metadata rebuild`: gives --data a new key, node id and certificate. Its files have been read. */
+MUST_CHECK enum errc cluster_identity_create(struct server *server, struct error *e);
 /* Reads what the start needs from --data. */
 MUST_CHECK enum errc cluster_files_read(struct server *server, struct error *e);
 

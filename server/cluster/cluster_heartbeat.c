@@ -22,6 +22,7 @@
 #include "server/cluster/voter_links.h"
 
 #define BEAT_MS 1000
+#define TALES_MAX (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */
 #define BEAT_TIMEOUT_NS UINT64_C(5000000000)
 #define SPACE_BEATS 5 /* so often a gateway asks how full the disks are: twice in the time for which its map takes one to be full */
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
@@ -44,7 +45,7 @@ struct cluster_heartbeat {
     struct rpc_call call;          /* to the node */
     uint64_t started_ms;
     uint64_t refused_logged_ns;    /* 0: never */
-    struct tale tales[CLUSTER_LINKS_MAX];
+    struct tale tales[TALES_MAX];
     unsigned told;                 /* tales without an answer, and the damage that is being told */
     bool stopping;                 /* the last answer wakes `stopped` */
     struct task stop_task;
@@ -67,11 +68,7 @@ static void health_take(struct server *server, const struct node_heartbeat_reply
 
 static void answer_take(struct server *server, const struct node_heartbeat_reply *reply)
 {
-    if (reply->leads) {
-        voter_links_take(server, reply->voters, reply->voter_count);
-    } else {
-        voter_links_add(server, reply->voters, reply->voter_count);
-    }
+    voter_links_learn(server, reply->voters, reply->voter_count, reply->leads ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
     if (reply->leads && server->map != NULL) {
         health_take(server, reply);
         if (reply->map_revision > cluster_map_revision(server->map)) {
@@ -129,7 +126,7 @@ static void on_told(struct rpc_call *call)
 static struct tale *tale_for(struct cluster_heartbeat *beat, struct rpc_channel *channel)
 {
     struct tale *free = NULL;
-    for (unsigned i = 0; i < CLUSTER_LINKS_MAX; i++) {
+    for (unsigned i = 0; i < TALES_MAX; i++) {
         if (beat->tales[i].channel == channel) {
             return NULL;
         }
@@ -231,7 +228,7 @@ void cluster_heartbeat_stop(struct server *server)
     server->cluster->heartbeat = NULL;
     enc_free(&beat->disks);
     enc_free(&beat->head);
-    for (unsigned i = 0; i < CLUSTER_LINKS_MAX; i++) {
+    for (unsigned i = 0; i < TALES_MAX; i++) {
         enc_free(&beat->tales[i].head);
     }
     mem_free(beat);

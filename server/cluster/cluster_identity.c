@@ -24,7 +24,6 @@
 #define TOKEN_SECRET_BYTES 16
 #define JOIN_TIMEOUT_NS UINT64_C(15000000000)
 #define ALONE_TIMEOUT_NS UINT64_C(3000000000)
-#define CA_DAYS 3650
 #define DAY_S 86400
 
 struct token {
@@ -143,9 +142,9 @@ static enum errc join_write(struct server *server, const struct cluster_join_rep
 {
     struct process_identity *identity = &server->cluster->identity;
     identity->cluster = reply->cluster;
-    identity->voter_count = 0;
+    identity->book.count = 0;
     for (uint32_t i = 0; i < reply->voter_count; i++) {
-        struct process_identity_voter *voter = &identity->voters[identity->voter_count++];
+        struct voter_book_entry *voter = &identity->book.voters[identity->book.count++];
         voter->node = reply->voters[i].node;
         (void)snprintf(voter->address, sizeof(voter->address), "%.*s", (int)reply->voters[i].address.len,
                        (const char *)reply->voters[i].address.data);
@@ -260,8 +259,9 @@ enum errc cluster_files_read(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? file_need(server, "node.pem", &cluster->certificate_pem, e) : rc;
     rc = rc == ERRC_OK ? file_need(server, "ca.pem", &cluster->ca_pem, e) : rc;
     rc = rc == ERRC_OK && voter ? file_need(server, "ca.key", &cluster->ca_key_pem, e) : rc;
-    rc = rc == ERRC_OK && voter ? cluster_renew_ended(server, e) : rc;
+    rc = rc == ERRC_OK ? cluster_authority_open(server, e) : rc;
     rc = rc == ERRC_OK && (voter || server->options.command == SERVER_GATEWAY) ? process_keys_read(server, e) : rc;
+    rc = rc == ERRC_OK && voter ? cluster_renew_ended(server, e) : rc;
     if (rc == ERRC_OK) {
         const struct tls_material material = { cluster->ca_pem, cluster->certificate_pem, cluster->key_pem };
         rc = tls_context_create(&material, &cluster->tls, e);
@@ -344,8 +344,8 @@ static enum errc address_settle(struct server *server, struct error *e)
     struct process_identity before = *identity;
     address_fill(&server->options, identity);
     enum errc rc = alone_check(server, before.address, e);
-    for (unsigned i = 0; rc == ERRC_OK && i < before.voter_count; i++) {
-        rc = node_id_equal(before.voters[i].node, identity->node) ? alone_check(server, before.voters[i].address, e) : ERRC_OK;
+    for (unsigned i = 0; rc == ERRC_OK && i < before.book.count; i++) {
+        rc = node_id_equal(before.book.voters[i].node, identity->node) ? alone_check(server, before.book.voters[i].address, e) : ERRC_OK;
     }
     return rc != ERRC_OK || strcmp(before.address, identity->address) == 0
                ? rc
@@ -394,7 +394,7 @@ static enum errc certificates_make(struct server *server, struct error *e)
     char *request = NULL;
     enum errc rc = certificate_key_create(&cluster->ca_key_pem, e);
     rc = rc == ERRC_OK ? certificate_ca_create(cluster->ca_key_pem, self.cluster, now_s - DAY_S,
-                                               now_s + (int64_t)CA_DAYS * DAY_S, &cluster->ca_pem, e) : rc;
+                                               now_s + AUTHORITY_LIFE_S, &cluster->ca_pem, e) : rc;
     rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
     rc = rc == ERRC_OK ? certificate_issue(cluster->ca_pem, cluster->ca_key_pem, request, &self,
                                            &cluster->certificate_pem, e) : rc;
@@ -441,9 +441,9 @@ enum errc cluster_init(struct server *server, struct error *e)
     identity->cluster = server->dirs.cluster;
     identity_fill(server);
     server->node_id = identity->node;
-    identity->voter_count = 1;
-    identity->voters[0].node = identity->node;
-    memcpy(identity->voters[0].address, identity->address, sizeof(identity->address));
+    identity->book.count = 1;
+    identity->book.voters[0].node = identity->node;
+    memcpy(identity->book.voters[0].address, identity->address, sizeof(identity->address));
     rc = certificates_make(server, e);
     return rc == ERRC_OK ? credentials_make(server, e) : rc;
 }

@@ -21,7 +21,7 @@
 
 #define DAY_S 86400
 #define URGENT_S ((int64_t)7 * DAY_S)
-#define LOOK_MS 3600000u /* at most, between two looks: the wall clock may be set */
+#define LOOK_MS 1000u /* between two looks: the wall clock may be set, or the CA rotated */
 #define RETRY_MS_MIN 1000u
 #define RETRY_MS_MAX 3600000u
 #define ASK_TIMEOUT_NS UINT64_C(5000000000) /* a stop waits for it */
@@ -32,6 +32,7 @@ struct cluster_renewal {
     struct certificate_identity held; /* what the certificate in use says */
     int64_t due_s;
     uint32_t retry_ms;                /* 0: the last attempt did not fail */
+    uint64_t retry_ns;                /* no attempt before this */
     int64_t error_at_s;               /* of the last line of level error */
     struct enc head;
     struct rpc_call call;
@@ -97,13 +98,13 @@ struct certificate_identity cluster_certificate_identity(const struct server *se
                                           now_s + server->options.certificate_life_s };
 }
 
-static enum errc issue_own(const struct server *server, const struct certificate_identity *held, char **ret_pem, struct error *e)
+static enum errc issue_own(struct server *server, const struct certificate_identity *held, char **ret_pem, struct error *e)
 {
     struct cluster *cluster = server->cluster;
     const struct certificate_identity identity = cluster_certificate_identity(server, held->node, held->role);
     char *request = NULL;
     enum errc rc = certificate_request_create(cluster->key_pem, held->node, &request, e);
-    rc = rc == ERRC_OK ? certificate_issue(cluster->ca_pem, cluster->ca_key_pem, request, &identity, ret_pem, e) : rc;
+    rc = rc == ERRC_OK ? cluster_authority_issue(server, request, &identity, ret_pem, e) : rc;
     mem_free(request);
     return rc;
 }
@@ -115,7 +116,7 @@ enum errc cluster_renew_ended(struct server *server, struct error *e)
     int64_t now_s = (int64_t)(env_wall_ms(server->env) / 1000);
     char *certificate = NULL;
     enum errc rc = certificate_identity_of(cluster->certificate_pem, &held, e);
-    if (rc != ERRC_OK || held.not_after_s > now_s) {
+    if (rc != ERRC_OK || certificate_verify(cluster->ca_pem, cluster->certificate_pem, now_s, &found, NULL) == ERRC_OK) {
         return rc;
     }
     rc = issue_own(server, &held, &certificate, e);
@@ -127,6 +128,7 @@ enum errc cluster_renew_ended(struct server *server, struct error *e)
     }
     mem_free(cluster->certificate_pem);
     cluster->certificate_pem = certificate;
+    cluster_authority_certified(server);
     LOG_INFO(log_event("certificate_renewed"), log_i64("days_left", (found.not_after_s - now_s) / DAY_S),
              log_i64("seconds_left", found.not_after_s - now_s));
     return ERRC_OK;
@@ -157,27 +159,23 @@ static enum errc install(struct cluster_renewal *self, char *certificate, struct
     struct certificate_identity found = { .role = ROLE_NONE };
     bool own = cluster->ca_key_pem != NULL; /* an operator may have shortened lives: then its own may end earlier */
     enum errc rc = cluster_renew_check(cluster->ca_pem, cluster->key_pem, certificate, &self->held, wall_s(self), &found, e);
-    if (rc == ERRC_OK && !own && found.not_after_s <= self->held.not_after_s) {
+    if (rc == ERRC_OK && !certificate_is_issued_by(certificate, cluster->ca_pem)) {
+        rc = error_set(e, ERRC_UNAVAILABLE, "the voter is at another step of the certificate authority's rotation");
+    }
+    if (rc == ERRC_OK && !own && cluster->authority.has_issued_certificate && found.not_after_s <= self->held.not_after_s) {
         rc = error_set(e, ERRC_INVALID, "the new certificate does not end later than the old one");
     }
     rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "node.pem", certificate, e) : rc;
     rc = rc == ERRC_OK ? tls_context_reload(cluster->tls, &material, e) : rc;
-    if (rc == ERRC_OK) {
-        held_set(self, &found);
+    if (rc != ERRC_OK) {
+        mem_free(certificate);
+        return rc;
     }
-    mem_free(certificate);
-    return rc;
-}
-
-static void sleep_for(struct cluster_renewal *self, uint64_t wait_ms)
-{
-    cluster_duty_sleep(&self->duty, wait_ms < LOOK_MS ? wait_ms : LOOK_MS);
-}
-
-static void sleep_until_due(struct cluster_renewal *self)
-{
-    int64_t wait_s = self->due_s - wall_s(self);
-    sleep_for(self, wait_s > 0 ? (uint64_t)wait_s * 1000 : RETRY_MS_MIN);
+    held_set(self, &found);
+    mem_free(cluster->certificate_pem);
+    cluster->certificate_pem = certificate;
+    cluster_authority_certified(server);
+    return ERRC_OK;
 }
 
 /* Once a day as an error when there is not much time left; a warning otherwise. */
@@ -203,7 +201,7 @@ static void attempt_end(struct cluster_renewal *self, enum errc rc, const struct
         self->retry_ms = 0;
         self->error_at_s = 0;
         LOG_INFO(log_event("certificate_renewed"), log_i64("days_left", left_s / DAY_S), log_i64("seconds_left", left_s));
-        sleep_until_due(self);
+        cluster_duty_sleep(&self->duty, LOOK_MS);
         return;
     }
     uint64_t most_ms = (uint64_t)life_of(&self->held) * 1000 / 20;
@@ -212,7 +210,9 @@ static void attempt_end(struct cluster_renewal *self, enum errc rc, const struct
     wait_ms = wait_ms < RETRY_MS_MIN ? RETRY_MS_MIN : wait_ms < most_ms ? wait_ms : most_ms;
     self->retry_ms = (uint32_t)wait_ms;
     failure_log(self, e);
-    sleep_for(self, wait_ms);
+    bool holds_up_rotation = !self->server->cluster->authority.has_issued_certificate;
+    self->retry_ns = holds_up_rotation ? 0 : env_now_ns(self->server->env) + wait_ms * 1000000;
+    cluster_duty_sleep(&self->duty, LOOK_MS);
 }
 
 static void on_answer(struct rpc_call *call)
@@ -225,8 +225,6 @@ static void on_answer(struct rpc_call *call)
         (void)error_set(&e, rc, "%s", call->error.code != ERRC_OK ? call->error.text : errc_text(rc));
     } else if (cluster_join_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK) {
         rc = error_set(&e, ERRC_CORRUPT, "the voter's answer makes no sense");
-    } else if (!slice_equal_str(reply.ca, self->server->cluster->ca_pem)) {
-        rc = error_set(&e, ERRC_DENIED, "the voter's answer is of another CA");
     } else {
         rc = install(self, mem_strndup((const char *)reply.certificate.data, reply.certificate.len), &e);
     }
@@ -264,8 +262,10 @@ static void look(struct cluster_duty *duty)
     bool own = server->cluster->ca_key_pem != NULL;
     int64_t now_s = wall_s(self);
     bool too_long = own && life_of(&self->held) > server->options.certificate_life_s; /* the option is new since it was made */
-    if (now_s < self->due_s && !too_long) {
-        sleep_until_due(self);
+    bool is_early = own && now_s < self->held.not_before_s; /* it was issued while the clock ran ahead */
+    bool is_due = now_s >= self->due_s || too_long || is_early || !server->cluster->authority.has_issued_certificate;
+    if (!is_due || env_now_ns(server->env) < self->retry_ns) {
+        cluster_duty_sleep(&self->duty, LOOK_MS);
     } else if (own) {
         struct error e = ERROR_INIT;
         char *certificate = NULL;

@@ -11,6 +11,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/voter_shares.h"
@@ -33,9 +34,8 @@ struct join {
 static enum errc certificate_make(struct server *server, const struct certificate_identity *identity, struct slice csr,
                                   char **ret_certificate, struct error *e)
 {
-    struct cluster *cluster = server->cluster;
     char *request = mem_strndup((const char *)csr.data, csr.len);
-    enum errc rc = certificate_issue(cluster->ca_pem, cluster->ca_key_pem, request, identity, ret_certificate, e);
+    enum errc rc = cluster_authority_issue(server, request, identity, ret_certificate, e);
     mem_free(request);
     return rc;
 }
@@ -43,11 +43,11 @@ static enum errc certificate_make(struct server *server, const struct certificat
 /* Under the guard; borrows the texts. */
 static void voters_fill(const struct cluster *cluster, struct cluster_voter *voters, uint32_t *ret_count)
 {
-    for (unsigned i = 0; i < cluster->identity.voter_count; i++) {
-        voters[i].node = cluster->identity.voters[i].node;
-        voters[i].address = slice_str(cluster->identity.voters[i].address);
+    for (unsigned i = 0; i < cluster->identity.book.count; i++) {
+        voters[i].node = cluster->identity.book.voters[i].node;
+        voters[i].address = slice_str(cluster->identity.book.voters[i].address);
     }
-    *ret_count = cluster->identity.voter_count;
+    *ret_count = cluster->identity.book.count;
 }
 
 static void reply_fill(struct server *server, const char *certificate, uint8_t role, bool joins, struct enc *ret_reply)
@@ -302,6 +302,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     struct server *server = cluster->server;
     if (call->method == RPC_CREDENTIALS_GET || call->method == RPC_SHARES_GET || call->method == RPC_SHARES_PUT) {
         voter_shares_call(server, call); /* also while it starts: all voters may, and need one another for it */
+        return;
+    }
+    if (call->method == RPC_CLUSTER_GREET || call->method == RPC_AUTHORITY_OFFER) {
+        cluster_greeting_serve(server, call); /* likewise: the election may depend on it */
         return;
     }
     if (!atomic_load(&cluster->serves)) {

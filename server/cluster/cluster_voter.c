@@ -145,7 +145,6 @@ static enum errc seed_settle(struct server *server, struct error *e)
 
 enum errc cluster_step_voter(struct server *server, struct error *e)
 {
-    voter_links_begin(server);
     enum errc rc = seed_settle(server, e);
     return rc == ERRC_OK ? cluster_voter_open(server, false, e) : rc;
 }

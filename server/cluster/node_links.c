@@ -7,15 +7,12 @@
 #include "server/cluster/server_disks.h"
 
 #include <stdio.h>
+#include <string.h>
 
-/* NULL: there is no room for one more. */
 static struct cluster_peer *peer_add(struct server *server, const struct meta_node *node)
 {
     struct cluster *cluster = server->cluster;
-    if (cluster->nodes.count == CLUSTER_NODES_MAX) {
-        LOG_ERROR(log_event("too_many_nodes"), log_slice("name", node->name));
-        return NULL;
-    }
+    cluster->nodes.peers = mem_realloc(cluster->nodes.peers, (cluster->nodes.count + 1) * sizeof(*cluster->nodes.peers));
     struct loop *loop = cluster->node_loops[cluster->nodes.count % cluster->node_loop_count];
     struct cluster_peer *peer = &cluster->nodes.peers[cluster->nodes.count++];
     *peer = (struct cluster_peer){ .node = node->id };
@@ -29,15 +26,20 @@ static struct cluster_peer *peer_add(struct server *server, const struct meta_no
     return peer;
 }
 
-/* Also if it was there once before. NULL: there is no room for one more. */
-static struct cluster_peer *peer_at(struct server *server, const struct meta_node *node)
+/* The map's address takes precedence over one that a repair order names. */
+static struct cluster_peer *peer_at(struct server *server, const struct meta_node *node, bool is_from_map)
 {
     struct cluster *cluster = server->cluster;
     for (unsigned i = 0; i < cluster->nodes.count; i++) {
         struct cluster_peer *peer = &cluster->nodes.peers[i];
-        if (node_id_equal(peer->node, node->id) && slice_equal_str(node->address, peer->address)) {
-            return peer;
+        if (!node_id_equal(peer->node, node->id)) {
+            continue;
         }
+        if ((is_from_map || !peer->current) && !slice_equal_str(node->address, peer->address)) {
+            (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
+            rpc_client_move(peer->client, peer->address);
+        }
+        return peer;
     }
     return peer_add(server, node);
 }
@@ -45,16 +47,9 @@ static struct cluster_peer *peer_at(struct server *server, const struct meta_nod
 /* The node is reached where the map has it. */
 static void peer_follow(struct server *server, const struct meta_node *node)
 {
-    struct cluster *cluster = server->cluster;
-    for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        struct cluster_peer *other = &cluster->nodes.peers[i];
-        other->current = other->current && !node_id_equal(other->node, node->id);
-    }
-    struct cluster_peer *peer = peer_at(server, node);
-    if (peer != NULL) {
-        peer->current = true;
-        cluster_map_set_node(server->map, node->id, rpc_client_channel(peer->client));
-    }
+    struct cluster_peer *peer = peer_at(server, node, true);
+    peer->current = true;
+    cluster_map_set_node(server->map, node->id, rpc_client_channel(peer->client));
 }
 
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node)
@@ -85,8 +80,7 @@ struct rpc_channel *cluster_node_reach(struct server *server, struct node_id nod
     struct cluster *cluster = server->cluster;
     const struct meta_node named = { .id = node, .address = address, .name = address };
     (void)pthread_mutex_lock(&cluster->guard);
-    struct cluster_peer *peer = peer_at(server, &named);
-    struct rpc_channel *channel = peer != NULL ? rpc_client_channel(peer->client) : NULL;
+    struct rpc_channel *channel = rpc_client_channel(peer_at(server, &named, false)->client);
     (void)pthread_mutex_unlock(&cluster->guard);
     return channel;
 }

@@ -15,7 +15,7 @@ struct rpc_channel;
 struct rpc_client;
 struct server;
 
-/* An address that a storage node has or had. */
+/* The client to a storage node, which follows its address. */
 struct cluster_peer {
     struct node_id node;
     bool current;                  /* the newest map says that the node is there */
@@ -25,7 +25,7 @@ struct cluster_peer {
 
 /* Written by node_links.c. */
 struct node_links {
-    struct cluster_peer peers[CLUSTER_NODES_MAX];
+    struct cluster_peer *peers;    /* grows: replaced nodes stay until the process ends */
     unsigned count;
     uint64_t revision;             /* of the newest map that they were made from */
 };
@@ -36,7 +36,7 @@ void cluster_nodes_take(void *server, const struct meta_cluster_reply *map);
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node);
 /* To the storage node, where the newest map has it; NULL: it has none. Lives as long as the process. */
 struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id node);
-/* To the storage node at that address, for a process without a map; NULL: there is no room for one more. Lives as long as the process. */
+/* To the storage node at that address, for a process without a map. Lives as long as the process. */
 struct rpc_channel *cluster_node_reach(struct server *server, struct node_id node, struct slice address);
 /* No call is under way: the clients end. */
 void node_links_end(struct cluster *cluster);

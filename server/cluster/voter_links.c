@@ -16,15 +16,19 @@ STATIC_ASSERT(METADATA_VOTERS_MAX < CLUSTER_VOTERS_MAX, "a client follows fewer 
 
 /* ---- links; under the guard ---- */
 
-static struct voter_link *link_find(struct cluster *cluster, struct node_id node, const char *address)
+static struct voter_link *link_of(struct cluster *cluster, struct node_id node)
 {
-    for (unsigned i = 0; i < cluster->links.count; i++) {
-        struct voter_link *link = &cluster->links.of[i];
-        if (node_id_equal(link->node, node) && (address == NULL ? link->current : strcmp(link->address, address) == 0)) {
-            return link;
-        }
+    struct voter_link *link = cluster->links.first;
+    while (link != NULL && !node_id_equal(link->node, node)) {
+        link = link->next;
     }
-    return NULL;
+    return link;
+}
+
+/* NULL: it is this process, or no voter any more. */
+static struct voter_link *link_find(struct cluster *cluster, struct node_id node)
+{
+    return voter_book_address(&cluster->identity.book, node) != NULL ? link_of(cluster, node) : NULL;
 }
 
 /* On the loop's thread. */
@@ -38,16 +42,12 @@ static void on_hello(void *data, const struct rpc_hello *hello)
     (void)pthread_mutex_unlock(&link->cluster->guard);
 }
 
-/* NULL: too many addresses since the start. */
-static struct voter_link *link_add(struct cluster *cluster, struct node_id node, const char *address)
+static void link_add(struct cluster *cluster, struct node_id node, const char *address)
 {
     struct server *server = cluster->server;
-    if (cluster->links.count == CLUSTER_LINKS_MAX) {
-        LOG_ERROR(log_event("too_many_voters"), log_text("address", address));
-        return NULL;
-    }
-    struct voter_link *link = &cluster->links.of[cluster->links.count++];
-    *link = (struct voter_link){ .cluster = cluster, .node = node };
+    struct voter_link *link = mem_alloc(sizeof(*link));
+    *link = (struct voter_link){ .next = cluster->links.first, .cluster = cluster, .node = node };
+    cluster->links.first = link;
     (void)snprintf(link->address, sizeof(link->address), "%s", address);
     const struct rpc_client_config config = {
         .env = server->env, .loop = cluster->out_loop, .tls = cluster->tls, .address = link->address,
@@ -55,25 +55,24 @@ static struct voter_link *link_add(struct cluster *cluster, struct node_id node,
         .on_hello = on_hello, .data = link,
     };
     link->client = rpc_client_create(&config);
-    return link;
 }
 
 /* By the identity's list. */
 static void links_follow(struct cluster *cluster)
 {
     const struct process_identity *identity = &cluster->identity;
-    for (unsigned i = 0; i < cluster->links.count; i++) {
-        cluster->links.of[i].current = false;
-    }
-    for (unsigned i = 0; i < identity->voter_count; i++) {
-        const struct process_identity_voter *voter = &identity->voters[i];
+    for (unsigned i = 0; i < identity->book.count; i++) {
+        const struct voter_book_entry *voter = &identity->book.voters[i];
         if (node_id_equal(voter->node, identity->node)) {
             continue;
         }
-        struct voter_link *link = link_find(cluster, voter->node, voter->address);
-        link = link != NULL ? link : link_add(cluster, voter->node, voter->address);
-        if (link != NULL) {
-            link->current = true;
+        struct voter_link *link = link_of(cluster, voter->node);
+        if (link == NULL) {
+            link_add(cluster, voter->node, voter->address);
+        } else if (strcmp(link->address, voter->address) != 0) {
+            LOG_INFO(log_event("voter_moved"), log_text("was", link->address), log_text("address", voter->address));
+            memcpy(link->address, voter->address, sizeof(link->address));
+            rpc_client_move(link->client, link->address);
         }
     }
 }
@@ -81,9 +80,9 @@ static void links_follow(struct cluster *cluster)
 static unsigned list_fill(struct cluster *cluster, struct metadata_voter *voters)
 {
     unsigned count = 0;
-    for (unsigned i = 0; i < cluster->links.count && count < CLUSTER_VOTERS_MAX; i++) {
-        if (cluster->links.of[i].current) {
-            const struct voter_link *link = &cluster->links.of[i];
+    for (unsigned i = 0; i < cluster->identity.book.count; i++) {
+        const struct voter_link *link = link_of(cluster, cluster->identity.book.voters[i].node);
+        if (link != NULL) {
             voters[count++] = (struct metadata_voter){ link->node, rpc_client_channel(link->client), &link->reach };
         }
     }
@@ -109,11 +108,14 @@ void voter_links_follow(struct server *server)
     if (server->voter != NULL) {
         voters[count++] = (struct metadata_voter){ server->node_id, voter_channel(server->voter), NULL };
     }
-    count += voter_links_list(server, voters + count);
+    (void)pthread_mutex_lock(&server->cluster->guard); /* to the end, so that an older list never replaces a newer one */
+    server->cluster->links.is_followed = true;
+    count += list_fill(server->cluster, voters + count);
     count = count < METADATA_VOTERS_MAX ? count : METADATA_VOTERS_MAX;
     if (count > 0) {
         metadata_client_voters(&server->meta, voters, count, on_unknown, server);
     }
+    (void)pthread_mutex_unlock(&server->cluster->guard);
 }
 
 unsigned voter_links_list(struct server *server, struct metadata_voter ret_voters[CLUSTER_VOTERS_MAX])
@@ -134,7 +136,7 @@ struct rpc_channel *cluster_voter_channel(struct server *server, const char *nod
         return NULL;
     }
     (void)pthread_mutex_lock(&cluster->guard);
-    const struct voter_link *link = link_find(cluster, id, NULL);
+    const struct voter_link *link = link_find(cluster, id);
     channel = link != NULL ? rpc_client_channel(link->client) : NULL;
     (void)pthread_mutex_unlock(&cluster->guard);
     return channel;
@@ -158,61 +160,11 @@ static void identity_save(struct task *task)
     mem_free(copy);
 }
 
-static bool same_voters(const struct process_identity *identity, const struct cluster_voter *voters, unsigned count)
-{
-    bool same = identity->voter_count == count;
-    for (unsigned i = 0; same && i < count; i++) {
-        same = node_id_equal(identity->voters[i].node, voters[i].node) &&
-               slice_equal_str(voters[i].address, identity->voters[i].address);
-    }
-    return same;
-}
-
-static void voter_note(struct process_identity *identity, const struct cluster_voter *voter)
-{
-    struct process_identity_voter *to = &identity->voters[identity->voter_count++];
-    to->node = voter->node;
-    (void)snprintf(to->address, sizeof(to->address), "%.*s", (int)voter->address.len, (const char *)voter->address.data);
-}
-
-static bool voter_known(const struct process_identity *identity, struct node_id node)
-{
-    bool known = false;
-    for (unsigned i = 0; i < identity->voter_count; i++) {
-        known = known || node_id_equal(identity->voters[i].node, node);
-    }
-    return known;
-}
-
-/* Under the guard. True: they are others than before. */
-static bool voters_replace(struct process_identity *identity, const struct cluster_voter *voters, unsigned count)
-{
-    bool changed = count > 0 && count <= CLUSTER_VOTERS_MAX && !same_voters(identity, voters, count);
-    identity->voter_count = changed ? 0 : identity->voter_count;
-    for (unsigned i = 0; i < count && changed; i++) {
-        voter_note(identity, &voters[i]);
-    }
-    return changed;
-}
-
-static bool voters_join(struct process_identity *identity, const struct cluster_voter *voters, unsigned count)
-{
-    bool changed = false;
-    for (unsigned i = 0; i < count && identity->voter_count < CLUSTER_VOTERS_MAX; i++) {
-        if (!voter_known(identity, voters[i].node)) {
-            voter_note(identity, &voters[i]);
-            changed = true;
-        }
-    }
-    return changed;
-}
-
-static void voters_change(struct server *server, const struct cluster_voter *voters, unsigned count, bool all)
+void voter_links_learn(struct server *server, const struct cluster_voter *voters, unsigned count, enum voter_source source)
 {
     struct cluster *cluster = server->cluster;
-    struct process_identity *identity = &cluster->identity;
     (void)pthread_mutex_lock(&cluster->guard);
-    bool changed = all ? voters_replace(identity, voters, count) : voters_join(identity, voters, count);
+    bool changed = voter_book_learn(&cluster->identity.book, voters, count, source, env_now_ns(server->env));
     if (changed) {
         links_follow(cluster);
     }
@@ -221,20 +173,18 @@ static void voters_change(struct server *server, const struct cluster_voter *vot
         cluster->links.task.run = identity_save;
         executor_post(server->admin_jobs, &cluster->links.task); /* under the guard: they are there still */
     }
+    bool is_followed = cluster->links.is_followed;
     (void)pthread_mutex_unlock(&cluster->guard);
-    if (changed) {
+    if (changed && is_followed) {
         voter_links_follow(server);
     }
 }
 
-void voter_links_take(struct server *server, const struct cluster_voter *voters, unsigned count)
+void voter_links_book(struct server *server, struct voter_book *ret_book)
 {
-    voters_change(server, voters, count, true);
-}
-
-void voter_links_add(struct server *server, const struct cluster_voter *voters, unsigned count)
-{
-    voters_change(server, voters, count, false);
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    *ret_book = server->cluster->identity.book;
+    (void)pthread_mutex_unlock(&server->cluster->guard);
 }
 
 static void zones_note(struct server *server, const struct meta_cluster_reply *map)
@@ -242,7 +192,7 @@ static void zones_note(struct server *server, const struct meta_cluster_reply *m
     struct cluster *cluster = server->cluster;
     (void)pthread_mutex_lock(&cluster->guard);
     for (uint32_t i = 0; i < map->node_count; i++) {
-        struct voter_link *link = link_find(cluster, map->nodes[i].id, NULL);
+        struct voter_link *link = link_find(cluster, map->nodes[i].id);
         if (link != NULL) {
             atomic_store(&link->reach.is_near, map->nodes[i].zone.len > 0 && slice_equal_str(map->nodes[i].zone, server->options.zone));
         }
@@ -259,37 +209,38 @@ void voter_links_map(struct server *server, const struct meta_cluster_reply *map
             voters[count++] = (struct cluster_voter){ map->nodes[i].id, map->nodes[i].address };
         }
     }
-    if (all) {
-        voter_links_take(server, voters, count);
-    } else {
-        voter_links_add(server, voters, count);
-    }
+    voter_links_learn(server, voters, count, all ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
     zones_note(server, map);
+}
+
+bool voter_own_map(struct server *server, struct arena *arena, struct enc *ret_bytes, struct meta_cluster_reply *ret_map)
+{
+    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    struct enc head = ENC_INIT;
+    meta_query_encode(&head, &query);
+    enum errc rc = voter_query_own(server->voter, enc_slice(&head), ret_bytes, NULL);
+    enc_free(&head);
+    return rc == ERRC_OK && meta_cluster_reply_decode(enc_slice(ret_bytes), arena, ret_map) == ERRC_OK;
 }
 
 void voter_links_read(struct server *server)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
     struct meta_cluster_reply map;
-    struct enc head = ENC_INIT;
     struct enc reply = ENC_INIT;
     struct arena arena;
     arena_init(&arena, MAP_ARENA_BYTES);
-    meta_query_encode(&head, &query);
-    if (voter_query_own(server->voter, enc_slice(&head), &reply, NULL) == ERRC_OK &&
-        meta_cluster_reply_decode(enc_slice(&reply), &arena, &map) == ERRC_OK) {
+    if (voter_own_map(server, &arena, &reply, &map)) {
         voter_links_map(server, &map, false); /* just started, it may not know yet who joined: the leader may be that one */
     }
     arena_done(&arena);
     enc_free(&reply);
-    enc_free(&head);
 }
 
 bool voter_links_program(struct server *server, struct node_id node, char ret_version[IDENTITY_TEXT_BYTES], unsigned *ret_level)
 {
     struct cluster *cluster = server->cluster;
     (void)pthread_mutex_lock(&cluster->guard);
-    const struct voter_link *link = link_find(cluster, node, NULL);
+    const struct voter_link *link = link_find(cluster, node);
     if (link != NULL) {
         struct rpc_client_status status;
         rpc_client_status(link->client, &status);
@@ -311,8 +262,18 @@ void voter_links_begin(struct server *server)
 void voter_links_end(struct server *server)
 {
     struct voter_links *links = &server->cluster->links;
-    for (unsigned i = 0; i < links->count; i++) {
-        wait_client_end(links->of[i].client);
+    for (struct voter_link *link = links->first; link != NULL; link = link->next) {
+        wait_client_end(link->client);
     }
-    links->count = 0;
+    links->ended = links->first;
+    links->first = NULL;
+}
+
+void voter_links_free(struct cluster *cluster)
+{
+    while (cluster->links.ended != NULL) {
+        struct voter_link *link = cluster->links.ended;
+        cluster->links.ended = link->next;
+        mem_free(link);
+    }
 }

@@ -1,7 +1,7 @@
 /*
  * voter_links - where the metadata voters are, and clients to them.
  *
- * Known from the identity file at the start, then from the map (voters, gateways) or the answers to heartbeats (all); what
+ * Known from the identity file at the start, then from the map (voters, gateways) or heartbeats and greetings (all); what
  * has changed is written into the identity file, so that the next start finds any voter that is left. Thread: any.
  */
 #ifndef SERVER_CLUSTER_VOTER_LINKS_H
@@ -12,28 +12,27 @@
 #include "gateway/data/metadata_client.h"
 #include "server/files/process_identity.h"
 
-#define CLUSTER_LINKS_MAX 32 /* addresses of voters, since the start */
-
 struct cluster;
 struct rpc_client;
 struct server;
 
-/* An address that a voter has or had. Clients live to the end of the process. */
+/* The client to a voter, which follows its address. It lives to the end of the process, because others hold its channel. */
 struct voter_link {
+    struct voter_link *next;
     struct cluster *cluster;
     struct node_id node;
     char version[IDENTITY_TEXT_BYTES]; /* of its program, as it said when a connection was made */
     uint16_t level;
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
-    bool current;
     struct metadata_reach reach;
     struct rpc_client *client;
 };
 
 /* Under the cluster's guard. Written by voter_links.c. */
 struct voter_links {
-    struct voter_link of[CLUSTER_LINKS_MAX];
-    unsigned count;
+    struct voter_link *first;
+    struct voter_link *ended;      /* without their clients; calls that end late still read `reach` */
+    bool is_followed;              /* server->meta exists and is told of changes */
     bool posted;                   /* the identity file is being written anew */
     struct task task;              /* on admin_jobs */
 };
@@ -42,10 +41,11 @@ struct voter_links {
 void voter_links_begin(struct server *server);
 /* server->meta follows the leader from here on; it is initialized. On a voter its own service is one of them. */
 void voter_links_follow(struct server *server);
-/* These are all of them now; none: nothing is known. */
-void voter_links_take(struct server *server, const struct cluster_voter *voters, unsigned count);
-/* These too, by the word of a voter that does not lead: who leads may be a new one that only it knows. */
-void voter_links_add(struct server *server, const struct cluster_voter *voters, unsigned count);
+void voter_links_learn(struct server *server, const struct cluster_voter *voters, unsigned count, enum voter_source source);
+/* A copy of the addresses that are known now. */
+void voter_links_book(struct server *server, struct voter_book *ret_book);
+/* On a voter: the map by its own state, which may be old but needs no leader. It borrows the arena and `ret_bytes`. */
+bool voter_own_map(struct server *server, struct arena *arena, struct enc *ret_bytes, struct meta_cluster_reply *ret_map);
 /* The voters of a map; `all`: there are no others. */
 void voter_links_map(struct server *server, const struct meta_cluster_reply *map, bool all);
 /* On a voter: where the other voters are by its own state, which needs no leader. */
@@ -58,5 +58,6 @@ unsigned voter_links_list(struct server *server, struct metadata_voter ret_voter
 struct rpc_channel *cluster_voter_channel(struct server *server, const char *node);
 /* No call is under way: their clients end. */
 void voter_links_end(struct server *server);
+void voter_links_free(struct cluster *cluster);
 
 #endif

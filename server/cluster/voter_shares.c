@@ -134,12 +134,11 @@ struct served_call {
 /* A certificate outlives the removal of its process, and is on the disk that was given away. */
 static enum errc caller_check(struct server *server, const struct rpc_peer *peer, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
     struct meta_cluster_reply map;
     struct enc reply = ENC_INIT;
     struct arena arena;
     arena_init(&arena, MAP_ARENA_BYTES);
-    bool mapped = own_query(server, &query, &reply) == ERRC_OK && meta_cluster_reply_decode(enc_slice(&reply), &arena, &map) == ERRC_OK;
+    bool mapped = voter_own_map(server, &arena, &reply, &map);
     const struct meta_node *node = mapped ? meta_cluster_node(&map, peer->node) : NULL;
     enum errc rc = ERRC_OK;
     if (node == NULL || voter_level(server->voter) < MASTER_KEY_LEVEL) {

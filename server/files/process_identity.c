@@ -14,7 +14,7 @@
 #define FILE_FORMAT 1
 
 /* "ID@ADDR:PORT" */
-static bool voter_parse(const char *text, struct process_identity_voter *ret)
+static bool voter_parse(const char *text, struct voter_book_entry *ret)
 {
     const char *at = strchr(text, '@');
     if (at == NULL || at - text != 2 * ID_BYTES || !id_from_hex(text, 2 * ID_BYTES, ret->node.bytes) ||
@@ -40,8 +40,8 @@ static bool identity_parse(const char *text, struct process_identity *ret)
     (void)text_file_copy(text, "zone", 0, ret->zone, sizeof(ret->zone));
     (void)text_file_copy(text, "rack", 0, ret->rack, sizeof(ret->rack));
     (void)text_file_copy(text, "address", 0, ret->address, sizeof(ret->address));
-    while (ret->voter_count < CLUSTER_VOTERS_MAX && text_file_copy(text, "voter", ret->voter_count, voter, sizeof(voter))) {
-        if (!voter_parse(voter, &ret->voters[ret->voter_count++])) {
+    while (ret->book.count < CLUSTER_VOTERS_MAX && text_file_copy(text, "voter", ret->book.count, voter, sizeof(voter))) {
+        if (!voter_parse(voter, &ret->book.voters[ret->book.count++])) {
             return false;
         }
     }
@@ -80,9 +80,9 @@ enum errc process_identity_write(struct env *env, const char *data, const struct
     line_add(text, &len, "# Who this process of a Cairn cluster is.\nformat=%d\ncluster=%s\nnode=%s\nrole=%u\n",
              FILE_FORMAT, cluster, node, in->role);
     line_add(text, &len, "name=%s\nzone=%s\nrack=%s\naddress=%s\n", in->name, in->zone, in->rack, in->address);
-    for (unsigned i = 0; i < in->voter_count; i++) {
-        id_hex(in->voters[i].node.bytes, node);
-        line_add(text, &len, "voter=%s@%s\n", node, in->voters[i].address);
+    for (unsigned i = 0; i < in->book.count; i++) {
+        id_hex(in->book.voters[i].node.bytes, node);
+        line_add(text, &len, "voter=%s@%s\n", node, in->book.voters[i].address);
     }
     return env_file_replace(env, data, FILE_NAME, slice_of(text, text_file_seal(text, len)), e);
 }

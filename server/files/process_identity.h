@@ -4,8 +4,9 @@
  *     DATA/identity      cluster, node, role, name, address, zone, rack, the voters as last seen (text_file.h)
  *     DATA/node.pem      certificate of this process, signed by the cluster's CA
  *     DATA/node.key      its private key, 0600
- *     DATA/ca.pem        certificate of the CA
- *     DATA/ca.key        voters only, 0600
+ *     DATA/ca.pem        certificate of the CA; two of them during a rotation
+ *     DATA/ca.key        key of the cluster's first CA; voters only, 0600
+ *     DATA/issuer.key    key of the current CA, after a rotation; voters only, 0600
  *     DATA/credentials   voters and gateways only, 0600 (server/files/credentials.h)
  *     DATA/lock          locked while the process runs
  *
@@ -18,13 +19,9 @@
 #include "common/base/env.h"
 #include "common/base/id.h"
 #include "common/messages/cluster_messages.h"
+#include "server/files/voter_book.h"
 
 #define IDENTITY_TEXT_BYTES (CLUSTER_NAME_BYTES_MAX + 1)
-
-struct process_identity_voter {
-    struct node_id node;
-    char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
-};
 
 struct process_identity {
     struct cluster_id cluster;
@@ -32,8 +29,7 @@ struct process_identity {
     uint8_t role;                                /* enum cluster_role */
     char name[IDENTITY_TEXT_BYTES], zone[IDENTITY_TEXT_BYTES], rack[IDENTITY_TEXT_BYTES];
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1]; /* where others reach it; empty for a gateway */
-    unsigned voter_count;
-    struct process_identity_voter voters[CLUSTER_VOTERS_MAX];
+    struct voter_book book;
 };
 
 /* NOT_FOUND: nobody joined here yet. CORRUPT, FORMAT. */

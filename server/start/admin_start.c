@@ -9,6 +9,7 @@
 #include "server/proof/salvage.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
+#include "server/start/waiting_port.h"
 #include "server/users/users_lookup.h"
 #include "server/wait.h"
 
@@ -21,11 +22,17 @@
 #define ADMIN_STALL_MS 60000 /* of an answer that its client does not take */
 
 /* Voters have no gateway, and answer admin verbs all the same. */
-static void admin_prepare(struct server *server)
+void server_admin_auth_prepare(struct server *server)
 {
     server->s3.config.region = slice_str(server->options.region);
     server->admin.auth = (struct auth_config){ .identities = { .find = server_root_find, .data = server },
                                                .region = server->s3.config.region, .any_region = true };
+}
+
+static void admin_prepare(struct server *server)
+{
+    waiting_port_end(server);
+    server_admin_auth_prepare(server);
     server->admin.version_cipher = server_version_cipher(server);
     server_identities_on_demand(server);
 }
@@ -73,6 +80,7 @@ static void nothing(void *data)
 void server_admin_drain(struct server *server)
 {
     struct waiter waiter;
+    waiting_port_end(server);
     if (server->admin.front == NULL) {
         return;
     }

@@ -33,9 +33,9 @@ enum errc cluster_voter_data_take(struct server *server, struct error *e)
 enum errc cluster_voter_alone(struct server *server, struct error *e)
 {
     struct process_identity *identity = &server->cluster->identity;
-    identity->voter_count = 1;
-    identity->voters[0].node = identity->node;
-    memcpy(identity->voters[0].address, identity->address, sizeof(identity->address));
+    identity->book.count = 1;
+    identity->book.voters[0].node = identity->node;
+    memcpy(identity->book.voters[0].address, identity->address, sizeof(identity->address));
     return process_identity_write(server->env, server->options.data, identity, e);
 }
 

@@ -9,6 +9,7 @@
 #include "server/admin/admin_forward.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
@@ -19,6 +20,7 @@
 #include "server/cluster/voter_links.h"
 #include "server/cluster/server_logs.h"
 #include "server/start/server_steps.h"
+#include "server/start/waiting_port.h"
 #include "server/users/users_lookup.h"
 
 #include <stdio.h>
@@ -126,15 +128,9 @@ static enum errc step_port(struct server *server, struct error *e)
 /* Where metadata is, for those who are not there. */
 static enum errc step_voter_client(struct server *server, struct error *e)
 {
-    struct cluster *cluster = server->cluster;
-    const struct process_identity *identity = &cluster->identity;
-    if (identity->voter_count == 0) {
-        return error_set(e, ERRC_CORRUPT, "'%s/identity' names no voter", server->options.data);
-    }
-    voter_links_begin(server);
     struct metadata_voter voters[CLUSTER_VOTERS_MAX];
     if (voter_links_list(server, voters) == 0) {
-        return error_set(e, ERRC_CORRUPT, "'%s/identity' names no voter but itself", server->options.data);
+        return error_set(e, ERRC_CORRUPT, "'%s/identity' names no voter", server->options.data);
     }
     metadata_client_init(&server->meta, voters[0].channel, server->env, CALL_TIMEOUT_MS);
     const char *reads = server->options.command == SERVER_GATEWAY ? server->options.metadata_reads : "leader";
@@ -198,7 +194,10 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     *node = (struct meta_node){ .id = identity->node, .role = ROLE_METADATA, .state = META_NODE_IN,
                                 .address = slice_str(identity->address), .name = slice_str(identity->name),
                                 .zone = slice_str(server->options.zone) };
-    enum errc rc = certificate_public_key_hash(server->cluster->certificate_pem, node->key_hash, e);
+    char *request = NULL; /* from the key, because the certificate may be renewed at any time */
+    enum errc rc = certificate_request_create(server->cluster->key_pem, identity->node, &request, e);
+    rc = rc == ERRC_OK ? certificate_request_key_hash(request, node->key_hash, e) : rc;
+    mem_free(request);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -209,6 +208,18 @@ static enum errc step_voter_register(struct server *server, struct error *e)
         rc = error_set(e, ERRC_CONFLICT, "the voter cannot be put into the map: outcome %u", op.result.outcome);
     }
     meta_op_release(&op);
+    return rc;
+}
+
+/* A voter without a majority waits: if it exited, the next one to start would find no majority either. */
+static enum errc step_voter_register_await(struct server *server, struct error *e)
+{
+    enum errc rc = step_voter_register(server, e);
+    while (rc == ERRC_UNAVAILABLE || rc == ERRC_TIMEOUT) {
+        error_clear(e);
+        (void)sleep(1);
+        rc = step_voter_register(server, e);
+    }
     return rc;
 }
 
@@ -275,16 +286,17 @@ const server_step *cluster_steps(enum server_command command)
     static const server_step recover[] = { server_step_executors, cluster_step_recover, NULL };
     static const server_step rebuild[] = { server_step_executors, cluster_step_rebuild, NULL };
     static const server_step metadata[] = {
-        step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_step_voter, step_port,
-        cluster_step_member, step_voter_register, process_keys_start, step_node_loops, step_map, server_step_session,
-        cluster_renew_start, step_serve, server_step_logs, server_step_admin, NULL,
+        step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_renew_start, cluster_greeting_start,
+        cluster_step_voter, step_port, waiting_port_begin, cluster_step_member, step_voter_register_await, process_keys_start,
+        step_node_loops, step_map, server_step_session, step_serve, server_step_logs, server_step_admin, NULL,
     };
     static const server_step storage_node[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,
-        step_voter_client, step_node_loops, step_port, cluster_renew_start, step_heartbeat, NULL,
+        cluster_greeting_start, step_voter_client, step_node_loops, step_port, cluster_renew_start, step_heartbeat, NULL,
     };
     static const server_step gateway[] = {
         server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
+        cluster_greeting_start,
         step_voter_client,   step_voter_await,     process_keys_start,    step_node_loops,   step_map,
         server_step_session, cluster_renew_start,  step_heartbeat,        cluster_clock_start, server_step_loops,
         server_step_identities, server_step_logs,  server_step_cache,     server_step_gateway, server_step_defaults,
@@ -355,6 +367,7 @@ void cluster_stop_port(struct server *server)
     cluster_hand_stop(server);
     background_dismiss(atomic_load(&server->background)); /* or the port would wait for the calls of those who wait for work */
     cluster_clock_stop(server);
+    cluster_greeting_stop(server);
     cluster_renew_stop(server);
     if (cluster->port != NULL) {
         (void)pthread_mutex_lock(&cluster->guard);
@@ -387,6 +400,9 @@ void cluster_free(struct server *server)
 {
     struct cluster *cluster = server->cluster;
     cluster_hearing_free(cluster);
+    cluster_authority_free(&cluster->authority);
+    voter_links_free(cluster);
+    mem_free(cluster->nodes.peers);
     cluster_hand_free(cluster->hand);
     loop_end(cluster->in_loop);
     loop_end(cluster->out_loop);

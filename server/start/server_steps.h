@@ -27,6 +27,7 @@ void server_cache_end(struct server *server);
 void server_cache_free(struct server *server);
 /* default_make.c: buckets and users that CAIRN_DEFAULT_BUCKETS and CAIRN_DEFAULT_USERS name, where there are none. */
 MUST_CHECK enum errc server_step_defaults(struct server *server, struct error *e);
+void server_admin_auth_prepare(struct server *server); /* from then on admin_authenticate() knows the root keys */
 MUST_CHECK enum errc server_step_admin(struct server *server, struct error *e);
 /* Can the addresses of S3 and of websites be listened on? */
 MUST_CHECK enum errc server_probe_front(const struct server *server, struct error *e);

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "server/cluster/key_files.h"
 #include "server/cluster/voter_shares.h"
+#include "server/files/recovery_file.h"
 #include "tools/admin_run.h"
 #include "tools/keys/key_verbs.h"
 
@@ -117,11 +118,17 @@ static enum errc dirs_open(const struct request *request, struct credentials *re
     return rc == ERRC_OK ? rc : error_set(e, rc, "%s%s", why.text, rc == ERRC_UNAVAILABLE ? ": give more directories" : "");
 }
 
-static enum errc export_write(const char *path, const struct credentials *credentials, struct error *e)
+static enum errc export_write(const struct request *request, const struct credentials *credentials, struct error *e)
 {
-    char text[TEXT_FILE_BYTES_MAX];
-    enum errc rc = secret_file_create(path, slice_of(text, credentials_print(credentials, text)), e);
-    mem_wipe(text, sizeof(text));
+    struct recovery_file file = { .credentials = *credentials };
+    struct error why = ERROR_INIT;
+    enum errc rc = ERRC_NOT_FOUND; /* only voters have a certificate authority */
+    for (unsigned i = 0; i < request->dir_count && rc != ERRC_OK && !request->gives_up; i++) {
+        error_clear(&why);
+        rc = recovery_file_authority_read(env_real(), request->dirs[i], &file, &why);
+    }
+    rc = recovery_file_create(request->export, &file, e);
+    mem_wipe(&file, sizeof(file));
     return rc;
 }
 
@@ -166,7 +173,7 @@ int credentials_run(int argc, char **argv)
         return admin_usage_fail("--i-accept-data-loss goes with --export FILE");
     }
     enum errc rc = dirs_open(&request, &credentials, &e);
-    rc = rc == ERRC_OK && request.export != NULL ? export_write(request.export, &credentials, &e) : rc;
+    rc = rc == ERRC_OK && request.export != NULL ? export_write(&request, &credentials, &e) : rc;
     if (rc == ERRC_OK) {
         answer_print(&request, &credentials);
     } else {

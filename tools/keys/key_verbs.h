@@ -4,5 +4,7 @@
 
 int credentials_run(int argc, char **argv);
 int admin_master_key_run(int argc, char **argv);
+int recovery_command_run(int argc, char **argv);
+int ca_command_run(int argc, char **argv);
 
 #endif

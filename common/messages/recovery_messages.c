@@ -1,0 +1,25 @@
+#include "common/messages/recovery_messages.h"
+
+#include "common/messages/fields.h"
+
+static FIELDS(cluster_greeting,
+    BYTES(cluster_greeting, address, CLUSTER_ADDRESS_BYTES_MAX),
+    UINT(cluster_greeting, authority_progress));
+
+static FIELDS(cluster_voter,
+    RAW(cluster_voter, node.bytes),
+    BYTES_IN(cluster_voter, address, 1, CLUSTER_ADDRESS_BYTES_MAX));
+static FIELDS(cluster_greeting_reply,
+    BOOL(cluster_greeting_reply, leads),
+    BYTES(cluster_greeting_reply, authority, CLUSTER_PEM_BYTES_MAX),
+    LIST(cluster_greeting_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter));
+
+static FIELDS(key_copy,
+    BYTES_IN(key_copy, name, 1, KEY_COPY_NAME_BYTES_MAX),
+    UINT(key_copy, revision),
+    BYTES(key_copy, record, KEY_COPY_RECORD_BYTES_MAX));
+static FIELDS(key_copy_put, RAW(key_copy_put, disk.bytes), PART(key_copy_put, copy, key_copy));
+static FIELDS(key_copy_list, RAW(key_copy_list, disk.bytes), BYTES(key_copy_list, after, KEY_COPY_NAME_BYTES_MAX));
+static FIELDS(key_copy_page, LIST(key_copy_page, count, copies, KEY_COPY_PAGE_MAX, key_copy));
+
+RECOVERY_MESSAGES(FIELDS_MESSAGE)

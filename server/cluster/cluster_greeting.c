@@ -1,0 +1,287 @@
+/*
+ *   SLEEPING -> GREETING (all calls of a round at once) -> SLEEPING          (cluster_duty.h)
+ */
+#include "server/cluster/cluster_greeting.h"
+
+#include "common/base/level.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "common/io/tls_context.h"
+#include "common/messages/recovery_messages.h"
+#include "common/rpc/rpc_client.h"
+#include "common/rpc/rpc_schema.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_duty.h"
+#include "server/server.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ROUND_MS 2000
+#define URGENT_ROUND_MS 500 /* without a leader, or during a rotation */
+#define CALL_TIMEOUT_NS UINT64_C(2000000000)
+#define OLD_RELEASE_PAUSE_NS UINT64_C(60000000000) /* it logs every call that it does not know */
+#define SEARCH_LOG_NS UINT64_C(30000000000)
+#define PROBES_MAX (SERVER_JOIN_MAX + CLUSTER_VOTERS_MAX)
+#define PROBE_CALLS_MAX 2
+
+/* An address at which the search accepts any voter of this cluster. */
+struct probe {
+    char address[SERVER_ADDRESS_TEXT_BYTES];
+    struct rpc_client *client, *offer_client;
+    uint64_t paused_until_ns;
+};
+
+struct cluster_greeter {
+    struct server *server;
+    struct cluster_duty duty;
+    struct tls_context *unverified;
+    struct probe probes[PROBES_MAX];
+    unsigned pending;           /* calls of this round */
+    bool has_found_voter, has_found_leader; /* in this round */
+    bool searches;              /* the previous round found no leader */
+    struct error failure;       /* of the last call that failed */
+    uint64_t log_due_ns;
+};
+
+struct greeting_call {
+    struct rpc_call call;
+    struct enc head;
+    struct cluster_greeter *greeter;
+    struct probe *probe; /* NULL: to a known voter */
+};
+
+static bool is_voter(const struct server *server)
+{
+    return server->options.command == SERVER_METADATA;
+}
+
+/* ---- greeting ---- */
+
+static void round_end(struct cluster_greeter *greeter)
+{
+    struct server *server = greeter->server;
+    uint64_t now_ns = env_now_ns(server->env);
+    if (greeter->searches && !greeter->has_found_voter && !is_voter(server) && now_ns >= greeter->log_due_ns) {
+        greeter->log_due_ns = now_ns + SEARCH_LOG_NS;
+        LOG_WARN(log_event("no_voter_answers"), log_error_of(&greeter->failure),
+                 log_text("note", "if the voters have moved, restart with their new addresses in --join"));
+    }
+    greeter->searches = !greeter->has_found_leader;
+    bool rotates = server->cluster->authority.bundle.step % AUTHORITY_PHASE_COUNT != AUTHORITY_SETTLED;
+    cluster_duty_sleep(&greeter->duty, greeter->searches || rotates ? URGENT_ROUND_MS : ROUND_MS);
+}
+
+static void on_call_end(struct rpc_call *call)
+{
+    struct greeting_call *greeting = container_of(call, struct greeting_call, call);
+    struct cluster_greeter *greeter = greeting->greeter;
+    rpc_call_release(call);
+    enc_free(&greeting->head);
+    mem_free(greeting);
+    if (--greeter->pending == 0) {
+        round_end(greeter);
+    }
+}
+
+/* Takes `head`. */
+static void call_start(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe, uint16_t method, struct enc head,
+                       void (*done)(struct rpc_call *call))
+{
+    struct greeting_call *greeting = mem_alloc(sizeof(*greeting));
+    *greeting = (struct greeting_call){ .head = head, .greeter = greeter, .probe = probe };
+    greeting->call = (struct rpc_call){ .method = method, .head = enc_slice(&greeting->head), .reply_to = greeter->server->completions,
+                                        .deadline_ns = env_now_ns(greeter->server->env) + CALL_TIMEOUT_NS, .done = done };
+    greeter->pending++;
+    rpc_call_start(channel, &greeting->call);
+}
+
+static void on_greeted(struct rpc_call *call)
+{
+    const struct greeting_call *greeting = container_of(call, struct greeting_call, call);
+    struct cluster_greeter *greeter = greeting->greeter;
+    struct server *server = greeter->server;
+    struct probe *probe = greeting->probe;
+    struct cluster_greeting_reply reply;
+    if (call->status == ERRC_OK && cluster_greeting_reply_decode(enc_slice(&call->reply), &reply) == ERRC_OK) {
+        greeter->has_found_voter = true;
+        greeter->has_found_leader = greeter->has_found_leader || reply.leads;
+        /* While there is a leader, its map says who the voters are. Hearsay would bring back one that was just removed. */
+        unsigned count = greeter->searches || reply.voter_count == 0 ? reply.voter_count : 1;
+        voter_links_learn(server, reply.voters, count, VOTER_SOURCE_GREETING);
+        cluster_authority_learn(server, reply.authority);
+    } else if (probe != NULL && call->status == ERRC_UNSUPPORTED) {
+        probe->paused_until_ns = env_now_ns(server->env) + OLD_RELEASE_PAUSE_NS;
+    } else if (probe != NULL) {
+        greeter->failure = call->error;
+        if (server->cluster->authority.bundle.step > 0) {
+            struct enc head = ENC_INIT;
+            enc_raw(&head, server->cluster->ca_pem, strlen(server->cluster->ca_pem));
+            call_start(greeter, rpc_client_channel(probe->offer_client), probe, RPC_AUTHORITY_OFFER, head, on_call_end);
+        }
+    }
+    on_call_end(call);
+}
+
+static void greet(struct cluster_greeter *greeter, struct rpc_channel *channel, struct probe *probe)
+{
+    const struct server *server = greeter->server;
+    const struct cluster_greeting message = { slice_str(is_voter(server) ? server->cluster->identity.address : ""),
+                                              cluster_authority_progress(server) };
+    struct enc head = ENC_INIT;
+    cluster_greeting_encode(&head, &message);
+    call_start(greeter, channel, probe, RPC_CLUSTER_GREET, head, on_greeted);
+}
+
+static void probe_aim(struct cluster_greeter *greeter, struct probe *probe, const char *address)
+{
+    const struct cluster *cluster = greeter->server->cluster;
+    (void)snprintf(probe->address, sizeof(probe->address), "%s", address);
+    probe->paused_until_ns = 0;
+    if (probe->client != NULL) {
+        rpc_client_move(probe->client, address);
+        rpc_client_move(probe->offer_client, address);
+        return;
+    }
+    struct rpc_client_config config = { .env = greeter->server->env, .loop = cluster->out_loop, .tls = greeter->unverified,
+                                        .address = address, .role = ROLE_METADATA, .calls_max = PROBE_CALLS_MAX };
+    probe->offer_client = rpc_client_create(&config);
+    config.tls = cluster->tls;
+    config.cluster = cluster->identity.cluster;
+    config.self = cluster->identity.node;
+    probe->client = rpc_client_create(&config);
+}
+
+static void probe_greet(struct cluster_greeter *greeter, struct probe *probe, const char *address)
+{
+    if (strcmp(address, greeter->server->cluster->identity.address) == 0) {
+        return;
+    }
+    if (probe->client == NULL || strcmp(probe->address, address) != 0) {
+        probe_aim(greeter, probe, address);
+    }
+    if (env_now_ns(greeter->server->env) >= probe->paused_until_ns) {
+        greet(greeter, rpc_client_channel(probe->client), probe);
+    }
+}
+
+static void search(struct cluster_greeter *greeter)
+{
+    const struct server_options *options = &greeter->server->options;
+    struct voter_book book;
+    for (unsigned i = 0; i < options->join_count; i++) {
+        char address[SERVER_ADDRESS_TEXT_BYTES];
+        server_address_text(&options->join[i], address);
+        probe_greet(greeter, &greeter->probes[i], address);
+    }
+    voter_links_book(greeter->server, &book);
+    for (unsigned i = 0; i < book.count; i++) {
+        probe_greet(greeter, &greeter->probes[SERVER_JOIN_MAX + i], book.voters[i].address);
+    }
+}
+
+static void round_begin(struct cluster_duty *duty)
+{
+    struct cluster_greeter *greeter = container_of(duty, struct cluster_greeter, duty);
+    struct server *server = greeter->server;
+    struct metadata_voter voters[CLUSTER_VOTERS_MAX];
+    unsigned count = voter_links_list(server, voters);
+    greeter->has_found_voter = false;
+    greeter->has_found_leader = is_voter(server) && atomic_load(&server->cluster->serves) && voter_leads(server->voter);
+    if (greeter->has_found_leader) {
+        cluster_authority_lead(server);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        char version[IDENTITY_TEXT_BYTES];
+        unsigned level = 0;
+        if (voter_links_program(server, voters[i].node, version, &level) && level > 0 && level < LEVEL_RECOVERY) {
+            greeter->has_found_voter = true;
+        } else {
+            greet(greeter, voters[i].channel, NULL);
+        }
+    }
+    if (greeter->searches) {
+        search(greeter);
+    }
+    if (greeter->pending == 0) {
+        round_end(greeter);
+    }
+}
+
+enum errc cluster_greeting_start(struct server *server, struct error *e)
+{
+    struct cluster_greeter *greeter = mem_zalloc(sizeof(*greeter));
+    enum errc rc = tls_context_create_unverified(&greeter->unverified, e);
+    if (rc != ERRC_OK) {
+        mem_free(greeter);
+        return rc;
+    }
+    greeter->server = server;
+    server->cluster->greeter = greeter;
+    voter_links_begin(server);
+    cluster_duty_init(&greeter->duty, server->completions, round_begin);
+    cluster_duty_begin(&greeter->duty);
+    return ERRC_OK;
+}
+
+void cluster_greeting_stop(struct server *server)
+{
+    struct cluster_greeter *greeter = server->cluster->greeter;
+    if (greeter == NULL) {
+        return;
+    }
+    cluster_duty_stop(&greeter->duty);
+    for (unsigned i = 0; i < PROBES_MAX; i++) {
+        if (greeter->probes[i].client != NULL) {
+            wait_client_end(greeter->probes[i].client);
+            wait_client_end(greeter->probes[i].offer_client);
+        }
+    }
+    tls_context_destroy(greeter->unverified);
+    mem_free(greeter);
+    server->cluster->greeter = NULL;
+}
+
+/* ---- being greeted ---- */
+
+static enum errc greeting_answer(struct server *server, struct rpc_call *call)
+{
+    const struct cluster *cluster = server->cluster;
+    struct cluster_greeting message;
+    if (call->peer == NULL || cluster_greeting_decode(call->head, &message) != ERRC_OK) {
+        return error_set(&call->error, ERRC_CORRUPT, "the greeting is malformed");
+    }
+    bool is_from_voter = call->peer->role == ROLE_METADATA && message.address.len > 0;
+    if (is_from_voter) {
+        voter_links_learn(server, &(struct cluster_voter){ call->peer->node, message.address }, 1, VOTER_SOURCE_GREETING);
+    }
+    cluster_authority_report(server, call->peer->node, message.authority_progress);
+    struct cluster_greeting_reply reply = { .leads = voter_leads(server->voter) };
+    if (is_from_voter || message.authority_progress < cluster_authority_progress(server)) {
+        reply.authority = slice_str(cluster->ca_pem);
+    }
+    struct voter_book book;
+    voter_links_book(server, &book);
+    const struct cluster_voter self = { server->node_id, slice_str(cluster->identity.address) };
+    reply.voter_count = voter_book_greeting(&book, self, env_now_ns(server->env), reply.voters);
+    cluster_greeting_reply_encode(&call->reply, &reply);
+    return ERRC_OK;
+}
+
+static void on_served(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    if (call->method == RPC_CLUSTER_GREET) {
+        rpc_call_finish(call, greeting_answer(call->service_data, call));
+        return;
+    }
+    cluster_authority_offered(call->service_data, call->head);
+    rpc_call_finish(call, ERRC_OK);
+}
+
+void cluster_greeting_serve(struct server *server, struct rpc_call *call)
+{
+    call->service_data = server;
+    call->task.run = on_served;
+    executor_post(server->completions, &call->task);
+}

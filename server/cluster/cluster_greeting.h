@@ -1,0 +1,23 @@
+/*
+ * cluster_greeting - every process greets the voters, so that all find each other without a leader.
+ *
+ * A greeting carries the addresses of voters (server/files/voter_book.h) and the certificate authority (cluster_authority.h). While no
+ * leader answers, a process also searches: it greets whichever voter of its cluster listens at a --join address or at a known address.
+ * If that fails, it offers its CA certificates there, since a restored voter may not know of the latest rotation.
+ * Thread: server->completions; start and stop on the main thread.
+ */
+#ifndef SERVER_CLUSTER_CLUSTER_GREETING_H
+#define SERVER_CLUSTER_CLUSTER_GREETING_H
+
+#include "common/base/error.h"
+
+struct rpc_call;
+struct server;
+
+/* A step of the start, once the identity is known. */
+MUST_CHECK enum errc cluster_greeting_start(struct server *server, struct error *e);
+void cluster_greeting_stop(struct server *server); /* waits */
+/* On a voter: answers CLUSTER_GREET and AUTHORITY_OFFER. Any thread. */
+void cluster_greeting_serve(struct server *server, struct rpc_call *call);
+
+#endif
