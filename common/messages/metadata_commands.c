@@ -53,7 +53,7 @@ static FIELDS(meta_version_ref,
 static void new_row_encode(struct enc *enc, const void *part)
 {
     struct meta_row row = *(const struct meta_row *)part;
-    row.has_attributes = false;
+    row.has_attributes = row.has_time_id = row.is_salvaged = false;
     row.replication = (struct meta_row_replication){ .alias = 0 };
     meta_row_encode(enc, &row);
 }
@@ -63,7 +63,7 @@ static void new_row_decode(struct dec *dec, void *part)
     struct meta_row *ret = part;
     meta_row_decode(dec, ret);
     const struct meta_row_replication *replication = &ret->replication;
-    dec->failed = dec->failed || ret->has_attributes || replication->alias != 0 ||
+    dec->failed = dec->failed || ret->has_attributes || meta_row_has_alias(ret) ||
                   (replication->pending | replication->failed | replication->copied) != 0 || replication->by_rule;
 }
 

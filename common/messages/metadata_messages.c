@@ -65,7 +65,12 @@ static FIELDS(row_owed,
     U8(meta_row, replication.pending, 0, UINT8_MAX),
     U8(meta_row, replication.failed, 0, UINT8_MAX),
     U8(meta_row, replication.copied, 0, UINT8_MAX),
-    BOOL(meta_row, replication.by_rule));
+    FLAGS, /* the row's own byte of flags is full */
+    FLAG(meta_row, replication.by_rule),
+    FLAG(meta_row, has_time_id),
+    FLAG(meta_row, is_salvaged),
+    WHEN(meta_row, is_salvaged, 1, 1),
+    UINT(meta_row, lost_seq));
 
 static const struct {
     enum row_flag flag;
@@ -81,7 +86,7 @@ static void row_encode(struct enc *enc, const void *part)
     unsigned flags = (in->delete_marker ? ROW_MARKER : 0u) | (in->null_version ? ROW_NULL : 0u) |
                      (checksum ? ROW_CHECKSUM : 0u) | (in->storage_class.len > 0 ? ROW_CLASS : 0u) |
                      (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
-                     (in->replication.alias != 0 ? ROW_REPLICA : 0u) |
+                     (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged ? ROW_OWED : 0u) |
                      ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);

@@ -165,11 +165,28 @@ struct meta_row {
     struct slice storage_class;   /* empty: STANDARD */
     struct slice owner;           /* canonical id; empty: the bucket's */
     struct meta_row_replication replication; /* from level 8 on */
+    bool has_time_id;             /* its public id has mtime_ms in place of seq, because its shards record that. From level 11 on */
+    bool is_salvaged;             /* its public id has lost_seq, and any id with its nonce names it. Likewise */
+    uint64_t lost_seq;
 };
+
+#define META_TIME_ID_BITS 48
+#define META_TIME_ID_TAG (UINT64_C(0x7fff) << META_TIME_ID_BITS) /* above every seq */
 /* What stands for seq in its public id; a meta_version_ref may have either. */
 static inline uint64_t meta_row_public_seq(const struct meta_row *row)
 {
-    return row->replication.alias != 0 ? row->replication.alias : row->seq;
+    if (row->replication.alias != 0) {
+        return row->replication.alias;
+    }
+    if (row->is_salvaged) {
+        return row->lost_seq;
+    }
+    return row->has_time_id ? META_TIME_ID_TAG | row->mtime_ms : row->seq;
+}
+/* Its public id does not contain seq, so the table ALIAS leads to it. */
+static inline bool meta_row_has_alias(const struct meta_row *row)
+{
+    return row->replication.alias != 0 || row->is_salvaged || row->has_time_id;
 }
 /* As S3 says it; NULL: no rule has to do with it. The mirror is the operator's business. */
 static inline const char *meta_row_replication_status(const struct meta_row *row)
@@ -181,8 +198,10 @@ static inline const char *meta_row_replication_status(const struct meta_row *row
 }
 static inline bool meta_row_is(const struct meta_row *row, const struct meta_version_ref *ref)
 {
-    return ref->null_version ? row->null_version : (row->seq == ref->seq || meta_row_public_seq(row) == ref->seq) &&
-           row->nonce == ref->nonce;
+    if (ref->null_version) {
+        return row->null_version;
+    }
+    return row->nonce == ref->nonce && (row->seq == ref->seq || meta_row_public_seq(row) == ref->seq || row->is_salvaged);
 }
 
 /* What may change of a version without making a new one. */

@@ -273,7 +273,7 @@ enum errc apply_buckets_rebuilt(struct apply *a)
     enum errc rc = ERRC_OK;
     key_begin(&first, TABLE_BUCKET);
     key_begin(&end, TABLE_BUCKET + 1);
-    a->m->counters.next_bucket += REBUILT_BUCKETS;
+    a->m->counters.next_bucket = apply_rebuilt_counter(a, a->m->counters.next_bucket);
     struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
     for (kv->vt->iterator_seek(it, key_slice(&first)); rc == ERRC_OK && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
         struct meta_bucket bucket;

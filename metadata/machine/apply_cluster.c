@@ -175,8 +175,9 @@ enum errc apply_session_settle(struct apply *a, const struct meta_session_close 
     return rc;
 }
 
-#define REBUILT_SESSIONS (UINT64_C(1) << 32)
-#define REBUILT_REVISIONS (UINT64_C(1) << 32)
+#define REBUILT_STEP (UINT64_C(1) << 32)
+#define REBUILT_COUNTS_PER_MS 16                 /* more than any of these counters sustains */
+#define REBUILT_PLAUSIBLE_MS (UINT64_C(1) << 40) /* a clock before 2004 has not been set */
 
 void apply_rebuilt(struct apply *a)
 {
@@ -189,8 +190,15 @@ void apply_rebuilt(struct apply *a)
     m->open_count = 0;
     memset(m->sessions, 0, sizeof(m->sessions));
     m->counters.status.sessions_open = 0;
-    m->counters.next_session += REBUILT_SESSIONS;
-    m->counters.revision += REBUILT_REVISIONS;
+    m->counters.next_session = apply_rebuilt_counter(a, m->counters.next_session);
+    m->counters.revision = apply_rebuilt_counter(a, m->counters.revision);
+}
+
+/* A fixed step would give two rebuilds from one backup the same sessions, and so the same extent ids. The clock tells them apart. */
+uint64_t apply_rebuilt_counter(const struct apply *a, uint64_t value)
+{
+    uint64_t by_clock = a->leader_ms * REBUILT_COUNTS_PER_MS;
+    return a->leader_ms >= REBUILT_PLAUSIBLE_MS && by_clock > value ? by_clock : value + REBUILT_STEP;
 }
 
 /* ---- groups ---- */

@@ -214,6 +214,7 @@ static enum errc target_push(struct apply *a, struct copy *c)
 {
     bool has_versions = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
     c->row.nonce = c->cmd->nonce;
+    c->row.has_time_id = c->row.is_salvaged = false; /* the source's id is not the copy's */
     c->row.mtime_ms = c->cmd->keeps_time && !has_versions ? c->row.mtime_ms : c->cmd->mtime_ms;
     enum errc rc = apply_version_push(a, &c->target, &c->row, &c->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {

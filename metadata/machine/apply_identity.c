@@ -8,8 +8,6 @@
 #include "metadata/machine/identity_index.h"
 #include "metadata/machine/machine_state.h"
 
-#define REBUILT_REVISIONS (UINT64_C(1) << 32)
-
 /* ---- the revision ---- */
 
 static enum errc setting_get(struct apply *a, const char *name, struct enc *row)
@@ -237,7 +235,7 @@ enum errc apply_identities_rebuilt(struct apply *a)
     if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return rc;
     }
-    revision += REBUILT_REVISIONS;
+    revision = apply_rebuilt_counter(a, revision);
     revision_put(a, revision);
     if (rc == ERRC_OK) {
         index_put(a, (struct identity_index){ .through = revision, .since = revision }, SLICE_EMPTY);

@@ -3,6 +3,8 @@
  */
 #include "metadata/machine/machine_state.h"
 
+#include "common/base/level.h"
+
 void apply_version_result(struct apply *a, const struct meta_row *row)
 {
     a->result.seq = meta_row_public_seq(row);
@@ -121,6 +123,25 @@ static enum meta_change_what change_of(const struct apply *a)
     return a->origin.way == META_WAY_COPY ? META_CHANGE_COPY : a->origin.way == META_WAY_FORM ? META_CHANGE_POST : META_CHANGE_PUT;
 }
 
+/*
+ * Shards are written before the version has its seq, so an id with the seq could not be rebuilt from them. A version with extents of its
+ * own is therefore named by its time, provided that the time alone orders it. Replicas bring their id, and null versions have none.
+ */
+static void id_choose(const struct apply *a, const struct meta_object_put *cmd, const struct stack *stack, enum origin origin,
+                      struct meta_row *row)
+{
+    if (origin != ORIGIN_LOST_OLDER && (a->replica != NULL || a->bucket->bucket.versioning != META_VERSIONING_ENABLED)) {
+        return;
+    }
+    if (origin != ORIGIN_CLIENT) {
+        row->is_salvaged = cmd->lost_seq != 0;
+        row->lost_seq = cmd->lost_seq;
+        return;
+    }
+    row->has_time_id = machine_level(a->m) >= LEVEL_RECOVERY && cmd->extent_count > 0 && row->mtime_ms >> META_TIME_ID_BITS == 0 &&
+                       row->mtime_ms > (stack->exists ? stack->current.row.mtime_ms : 0);
+}
+
 static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, enum origin origin)
 {
     struct stack stack;
@@ -150,9 +171,13 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
         return rc;
     }
     struct meta_row row = cmd->row;
+    id_choose(a, cmd, &stack, origin, &row);
     rc = origin == ORIGIN_LOST_OLDER ? version_insert(a, &stack, &row, &cmd->attributes)
                                      : apply_version_push(a, &stack, &row, &cmd->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {
+        if (row.has_time_id || row.is_salvaged) {
+            stack_alias_put(a, &stack, &row);
+        }
         body_put(a, cmd, row.seq);
         apply_journal_version(a, change_of(a), cmd->key, &row);
         apply_version_result(a, &row);

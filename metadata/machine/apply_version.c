@@ -78,14 +78,28 @@ static enum errc attributes_drop(struct apply *a, struct slice object_key, const
     return rc;
 }
 
+static void alias_key(const struct apply *a, struct slice object_key, const struct meta_row *row, struct key *ret_key)
+{
+    key_alias(ret_key, a->bucket->bucket.id, object_key, row->is_salvaged ? 0 : meta_row_public_seq(row), row->nonce);
+}
+
+void stack_alias_put(struct apply *a, const struct stack *stack, const struct meta_row *row)
+{
+    struct key key;
+    struct enc *value = machine_record(a->m);
+    alias_key(a, stack->key, row, &key);
+    record_alias_encode(value, row->seq);
+    apply_put(a, &key, value);
+}
+
 /* Drops what a version holds besides its row. */
 static enum errc version_drop(struct apply *a, struct slice object_key, const struct meta_row *row)
 {
     struct key key;
     count_version(a, row, false);
     apply_lag_count(a, row, false);
-    if (row->replication.alias != 0) {
-        key_alias(&key, a->bucket->bucket.id, object_key, row->replication.alias, row->nonce);
+    if (meta_row_has_alias(row)) {
+        alias_key(a, object_key, row, &key);
         apply_delete(a, &key);
     }
     enum errc rc = apply_replication_removal_check(a, row);
@@ -314,7 +328,6 @@ static enum errc null_replace(struct apply *a, struct stack *stack, uint64_t seq
 
 enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row)
 {
-    struct key key;
     enum errc rc;
     if (stack->exists && apply_row_is_later(a, &stack->current.row, row)) {
         rc = stack_insert(a, stack, row);
@@ -325,10 +338,7 @@ enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row
         }
         rc = push(a, stack, row);
     }
-    struct enc *value = machine_record(a->m);
-    key_alias(&key, a->bucket->bucket.id, stack->key, row->replication.alias, row->nonce);
-    record_alias_encode(value, row->seq);
-    apply_put(a, &key, value);
+    stack_alias_put(a, stack, row);
     return rc;
 }
 
@@ -392,6 +402,10 @@ static enum errc alias_get(struct apply *a, const struct stack *stack, const str
     struct enc *value = machine_record(a->m);
     key_alias(&key, stack->bucket, stack->key, ref->seq, ref->nonce);
     enum errc rc = apply_get(a, &key, value);
+    if (rc == ERRC_NOT_FOUND) { /* a salvaged version is found by its nonce alone */
+        key_alias(&key, stack->bucket, stack->key, 0, ref->nonce);
+        rc = apply_get(a, &key, value);
+    }
     return rc == ERRC_OK && record_alias_decode(enc_slice(value), ret_seq) != ERRC_OK ? record_error(a->e, ERRC_CORRUPT, "an alias") : rc;
 }
 

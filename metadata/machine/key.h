@@ -47,7 +47,7 @@
  *   2a JOURNAL          u64 bucket                       counters of its journal
  *   2b READER           u64 bucket, u8 kind, esc(name), u64 id   a cursor in it
  *   2c READER_FILTER    likewise                         which changes a target gets; how far a destination is
- *   2d ALIAS            u64 bucket, esc(key), u64 alias, u64 nonce   seq of a replica
+ *   2d ALIAS            u64 bucket, esc(key), u64 alias, u64 nonce   seq of a version whose id lacks it; alias 0: of a salvaged one
  *   2e LAG              u64 bucket                       versions that wait for each destination
  *   2f IDENTITY_TERM    term, name of an identity        nothing: that record has this term
  *   30 IDENTITY_TERMS_OF name of an identity             its terms

@@ -186,7 +186,7 @@ static void row_count(struct audit *a, struct slice key, const struct meta_row *
     bucket->counted.objects += object ? 1 : 0;
     bucket->live += row->delete_marker ? 0 : 1;
     bucket->attributed += row->has_attributes ? 1 : 0;
-    bucket->replicas += row->replication.alias != 0 ? 1 : 0;
+    bucket->replicas += meta_row_has_alias(row) ? 1 : 0;
     record_lag_count(bucket->lag, row, true);
 }
 

@@ -297,6 +297,7 @@ MUST_CHECK enum errc stack_has_newer(struct apply *a, const struct stack *stack,
 MUST_CHECK enum errc stack_find_seq(struct apply *a, const struct stack *stack, uint64_t seq, bool *ret_found);
 /* The row of a version that is there, changed but for its seq. */
 void stack_row_put(struct apply *a, struct stack *stack, const struct meta_row *row);
+void stack_alias_put(struct apply *a, const struct stack *stack, const struct meta_row *row); /* where meta_row_has_alias() */
 /* Sets the outcome when a condition does not hold. */
 void stack_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions);
 
@@ -396,6 +397,8 @@ MUST_CHECK enum errc apply_session_close(struct apply *a, const struct meta_sess
 MUST_CHECK enum errc apply_session_settle(struct apply *a, const struct meta_session_close *cmd);
 MUST_CHECK enum errc apply_session_forgotten(struct apply *a, uint64_t session); /* STALE unless it is */
 void apply_rebuilt(struct apply *a);
+/* Where a counter of the backup continues: above every value that the lost metadata can have used. */
+uint64_t apply_rebuilt_counter(const struct apply *a, uint64_t value);
 MUST_CHECK enum errc apply_session_check(struct apply *a, uint64_t session); /* STALE unless open */
 /* ---- apply_request.c ---- */
 /* The result (borrows scratch) if the request was done before; STALE if that cannot be told any more. */

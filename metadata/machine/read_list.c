@@ -11,6 +11,7 @@
 struct list_walk {
     struct reader *r;
     uint64_t marker_seq;      /* the query's, or that of the replica which it names */
+    uint64_t marker_ms;       /* not 0: the marker is a deleted version with a time id; exactly the older ones follow it */
     struct meta_list_reply reply;
     uint32_t limit;
     struct enc entries;
@@ -181,7 +182,8 @@ static bool version_shown(const struct list_walk *w, uint64_t seq)
 static bool version_emit(struct list_walk *w, const struct meta_row *row, bool latest)
 {
     struct meta_list_entry entry = { .key = w->key, .row = *row, .latest = latest };
-    return version_shown(w, row->seq) || emit(w, &entry);
+    bool precedes_marker = w->marker_ms != 0 && row->mtime_ms >= w->marker_ms && slice_equal(w->key, w->r->query->marker);
+    return precedes_marker || version_shown(w, row->seq) || emit(w, &entry);
 }
 
 /* Whether `older` stands at a version of the key. */
@@ -271,6 +273,20 @@ static void open_iterators(struct list_walk *w, bool versions)
     seek_older(w);
 }
 
+/* The walk begins at the key's current version, so that a client that deletes page after page does not pass all that it deleted. */
+static enum errc deleted_marker_place(struct list_walk *w)
+{
+    struct key key;
+    struct current_record current;
+    w->marker_ms = w->marker_seq & ~META_TIME_ID_TAG;
+    key_object(&key, TABLE_CURRENT, w->reply.bucket.id, w->r->query->marker);
+    enum errc rc = read_get(w->r, &key, &w->r->value);
+    if (rc == ERRC_OK && record_current_decode(enc_slice(&w->r->value), &current) == ERRC_OK) {
+        w->marker_seq = current.row.seq + 1;
+    }
+    return rc;
+}
+
 static enum errc list(struct reader *r, bool versions)
 {
     struct list_walk w = { .r = r };
@@ -290,6 +306,9 @@ static enum errc list(struct reader *r, bool versions)
     rc = versions && r->query->version.nonce != 0
         ? read_alias(r, w.reply.bucket.id, r->query->marker, r->query->version.nonce, &w.marker_seq)
                                                   : ERRC_OK;
+    if (rc == ERRC_NOT_FOUND && w.marker_seq >> META_TIME_ID_BITS == META_TIME_ID_TAG >> META_TIME_ID_BITS) {
+        rc = deleted_marker_place(&w);
+    }
     if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
         return rc;
     }

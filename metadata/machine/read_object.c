@@ -35,6 +35,10 @@ enum errc read_alias(struct reader *r, uint64_t bucket, struct slice object_key,
     struct key key;
     key_alias(&key, bucket, object_key, *seq, nonce);
     enum errc rc = read_get(r, &key, &r->value);
+    if (rc == ERRC_NOT_FOUND) { /* a salvaged version is found by its nonce alone */
+        key_alias(&key, bucket, object_key, 0, nonce);
+        rc = read_get(r, &key, &r->value);
+    }
     return rc == ERRC_OK && record_alias_decode(enc_slice(&r->value), seq) != ERRC_OK ? record_error(r->e, ERRC_CORRUPT, "an alias") : rc;
 }
 

@@ -23,6 +23,7 @@ struct rebuild {
     struct checkpoint_info info; /* of the new history's first checkpoint */
     struct kv *kv;
     struct machine *machine;
+    uint32_t command_count;
 };
 
 char *voter_rebuild_folder(const char *dir)
@@ -59,16 +60,22 @@ enum errc voter_rebuild_begin(struct env *env, struct cluster_id cluster, const 
 
 /* ---- the state ---- */
 
-static enum errc voter_remove(struct rebuild *rebuild, const struct meta_node *node, uint32_t sub, struct error *e)
+static enum errc command_apply(struct rebuild *rebuild, const struct meta_command *command, struct error *e)
 {
-    struct meta_command command = { .type = META_CMD_NODE_PUT, .node_put.node = *node };
     struct enc bytes = ENC_INIT;
     struct enc result = ENC_INIT;
-    command.node_put.node.state = META_NODE_REMOVED_FOR_EVER;
-    meta_command_encode(&bytes, &command);
-    enum errc rc = machine_apply(rebuild->machine, rebuild->info.index, sub, enc_slice(&bytes), &result, e);
+    meta_command_encode(&bytes, command);
+    enum errc rc = machine_apply(rebuild->machine, rebuild->info.index, ++rebuild->command_count, enc_slice(&bytes), &result, e);
     enc_free(&result);
     enc_free(&bytes);
+    return rc;
+}
+
+static enum errc voter_remove(struct rebuild *rebuild, const struct meta_node *node, struct error *e)
+{
+    struct meta_command command = { .type = META_CMD_NODE_PUT, .node_put.node = *node };
+    command.node_put.node.state = META_NODE_REMOVED_FOR_EVER;
+    enum errc rc = command_apply(rebuild, &command, e);
     if (rc == ERRC_OK) {
         rebuild->config->on_removed(rebuild->config->data, node->name);
     }
@@ -82,7 +89,6 @@ static enum errc others_remove(struct rebuild *rebuild, struct error *e)
     struct arena arena;
     struct enc question = ENC_INIT;
     struct enc answer = ENC_INIT;
-    uint32_t sub = 0;
     arena_init(&arena, MAP_ARENA_BYTES);
     meta_query_encode(&question, &query);
     enum errc rc = machine_query(rebuild->machine, enc_slice(&question), false, &answer, e);
@@ -93,7 +99,7 @@ static enum errc others_remove(struct rebuild *rebuild, struct error *e)
         const struct meta_node *node = &map.nodes[i];
         if (node->role == ROLE_METADATA && node->state != META_NODE_REMOVED_FOR_EVER &&
             !node_id_equal(node->id, rebuild->config->node)) {
-            rc = voter_remove(rebuild, node, ++sub, e);
+            rc = voter_remove(rebuild, node, e);
         }
     }
     enc_free(&answer);
@@ -117,6 +123,9 @@ static enum errc state_renew(struct rebuild *rebuild, struct error *e)
         rebuild->info = (struct checkpoint_info){ position + POSITION_STEP, rebuild->config->term + TERM_STEP };
         rc = machine_rebuilt(rebuild->machine, rebuild->info.index, env_wall_ms(rebuild->config->env), e);
         rc = rc == ERRC_OK ? others_remove(rebuild, e) : rc;
+        for (unsigned i = 0; rc == ERRC_OK && i < rebuild->config->setting_count; i++) {
+            rc = command_apply(rebuild, &(struct meta_command){ .type = META_CMD_SETTING_PUT, .setting_put = rebuild->config->settings[i] }, e);
+        }
     }
     return rc == ERRC_OK ? checkpoint_make(rebuild->config->env, rebuild->kv, rebuild->mirror.dir, rebuild->info, e) : rc;
 }
@@ -131,16 +140,42 @@ static enum errc state_open(struct rebuild *rebuild, const char *folder, struct 
     return rc == ERRC_OK ? machine_open(rebuild->kv, &rebuild->machine, e) : rc;
 }
 
+static void state_close(struct rebuild *rebuild)
+{
+    machine_close(rebuild->machine);
+    if (rebuild->kv != NULL) {
+        rebuild->kv->vt->close(rebuild->kv);
+    }
+}
+
+enum errc voter_rebuild_inspect(const struct voter_rebuild_config *config,
+                                enum errc (*inspect)(void *data, struct machine *machine, struct error *e), struct error *e)
+{
+    struct rebuild rebuild = { .config = config };
+    char *folder = voter_rebuild_folder(config->dir.path);
+    enum errc rc = state_open(&rebuild, folder, e);
+    rc = rc == ERRC_OK ? inspect(config->data, rebuild.machine, e) : rc;
+    state_close(&rebuild);
+    mem_free(folder);
+    return rc;
+}
+
+void voter_rebuild_abandon(struct env *env, const char *dir)
+{
+    struct error e = ERROR_INIT;
+    char *folder = voter_rebuild_folder(dir);
+    enum errc ignored = checkpoint_folder_remove(env, folder, &e); /* the next attempt removes it too */
+    (void)ignored;
+    mem_free(folder);
+}
+
 /* Steps 2 and 3, without the entry. */
 static enum errc checkpoint_create(struct rebuild *rebuild, const char *folder, struct error *e)
 {
     enum errc rc = checkpoint_prune(rebuild->config->env, rebuild->mirror.dir, 0, e);
     rc = rc == ERRC_OK ? state_open(rebuild, folder, e) : rc;
     rc = rc == ERRC_OK ? state_renew(rebuild, e) : rc;
-    machine_close(rebuild->machine);
-    if (rebuild->kv != NULL) {
-        rebuild->kv->vt->close(rebuild->kv);
-    }
+    state_close(rebuild);
     return rc;
 }
 

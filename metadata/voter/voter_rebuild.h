@@ -13,6 +13,7 @@
 #ifndef METADATA_VOTER_VOTER_REBUILD_H
 #define METADATA_VOTER_VOTER_REBUILD_H
 
+#include "common/messages/metadata_messages.h"
 #include "metadata/voter/voter.h"
 
 struct voter_rebuild_config {
@@ -26,12 +27,20 @@ struct voter_rebuild_config {
     bool complete;           /* it holds all that was ever acknowledged: sessions go on, the position stays */
     void (*on_removed)(void *data, struct slice name); /* another voter that is taken out of the map */
     void *data;
+    unsigned setting_count;  /* are put into the new state */
+    const struct meta_setting_put *settings;
 };
 
 /* Where step 1 puts the files. Gives. */
 char *voter_rebuild_folder(const char *dir);
 /* Makes DIR/metadata and an empty folder of step 1. EXISTS: DIR has a state, which is not to be overwritten. */
 MUST_CHECK enum errc voter_rebuild_begin(struct env *env, struct cluster_id cluster, const struct voter_dir *dir, struct error *e);
+/* Between steps 1 and 2: lets `inspect` query the backup's state. Uses env, kv_factory, dir.path and data of the config. */
+struct machine;
+MUST_CHECK enum errc voter_rebuild_inspect(const struct voter_rebuild_config *config,
+                                           enum errc (*inspect)(void *data, struct machine *machine, struct error *e), struct error *e);
+/* Removes what step 1 has left, after a failure. */
+void voter_rebuild_abandon(struct env *env, const char *dir);
 /* Steps 2 to 5. CORRUPT, FORMAT, IO. */
 MUST_CHECK enum errc voter_rebuild(const struct voter_rebuild_config *config, struct error *e);
 

@@ -11,6 +11,7 @@
 #include "server/admin/admin_forward.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/key_copy_service.h"
 #include "server/json_set.h"
 #include "server/proof/disk_logs.h"
 #include "server/wait.h"
@@ -21,7 +22,11 @@
 static void on_call(struct rpc_channel *channel, struct rpc_call *call)
 {
     struct cluster *cluster = container_of(channel, struct cluster, service);
-    admin_forwarded(cluster->server, call); /* the only method that is routed here */
+    if (call->method == RPC_ADMIN_REQUEST) {
+        admin_forwarded(cluster->server, call);
+    } else {
+        key_copy_service_call(cluster->server, call);
+    }
 }
 
 void cluster_node_service_init(struct server *server)

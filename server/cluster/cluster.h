@@ -80,8 +80,11 @@ struct cluster {
 MUST_CHECK enum errc cluster_identity_start(struct server *server, struct error *e);
 /* `cairn cluster init`: everything that the first voter needs, then it ends. */
 MUST_CHECK enum errc cluster_init(struct server *server, struct error *e);
-/* For `cairn metadata rebuild`: gives --data a new key, node id and certificate. Its files have been read. */
-MUST_CHECK enum errc cluster_identity_create(struct server *server, struct error *e);
+/* For `cairn metadata rebuild`: gives --data a new key, node id and certificate from these secrets. `identity` is not written yet. */
+struct recovery_file;
+MUST_CHECK enum errc cluster_identity_create(struct server *server, const struct recovery_file *secrets, struct error *e);
+/* Takes name and address from the options, where they are given. */
+void cluster_identity_fill(struct server *server);
 /* Reads what the start needs from --data. */
 MUST_CHECK enum errc cluster_files_read(struct server *server, struct error *e);
 

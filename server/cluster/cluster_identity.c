@@ -15,6 +15,7 @@
 #include "server/cluster/cluster_renew.h"
 #include "server/cluster/key_keeper.h"
 #include "server/cluster/process_keys.h"
+#include "server/files/recovery_file.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -103,7 +104,7 @@ static void address_fill(const struct server_options *options, struct process_id
     }
 }
 
-static void identity_fill(struct server *server)
+void cluster_identity_fill(struct server *server)
 {
     struct process_identity *identity = &server->cluster->identity;
     const struct server_options *options = &server->options;
@@ -221,7 +222,7 @@ static enum errc join(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? certificate_request_create(server->cluster->key_pem, identity->node, &request, e) : rc;
     rc = rc == ERRC_OK ? tls_context_create_pinned(token.ca_hash, &tls, e) : rc;
     if (rc == ERRC_OK) {
-        identity_fill(server);
+        cluster_identity_fill(server);
         const struct cluster_join message = {
             .role = identity->role, .token_id = slice_of(token.id, TOKEN_ID_BYTES),
             .token_secret = slice_of(token.secret, TOKEN_SECRET_BYTES), .node = identity->node, .csr = slice_str(request),
@@ -383,6 +384,32 @@ enum errc cluster_identity_start(struct server *server, struct error *e)
     return rc;
 }
 
+/* ---- metadata rebuild ---- */
+
+enum errc cluster_identity_create(struct server *server, const struct recovery_file *secrets, struct error *e)
+{
+    struct cluster *cluster = server->cluster;
+    struct authority_bundle bundle = { .step = 0 };
+    char *issuer_key = NULL;
+    char *request = NULL;
+    enum errc rc = authority_bundle_parse(secrets->ca_pem, &bundle, e);
+    rc = rc == ERRC_OK ? authority_key((struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, bundle.issuer, &issuer_key, e) : rc;
+    rc = rc == ERRC_OK ? certificate_key_create(&cluster->key_pem, e) : rc;
+    rc = rc == ERRC_OK ? node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
+    const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
+    rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
+    rc = rc == ERRC_OK ? certificate_issue(secrets->ca_pem, issuer_key, request, &self, &cluster->certificate_pem, e) : rc;
+    const char *const files[][2] = { { "ca.key", secrets->ca_key_pem }, { "ca.pem", secrets->ca_pem }, { "node.key", cluster->key_pem },
+                                     { "node.pem", cluster->certificate_pem } };
+    for (size_t i = 0; rc == ERRC_OK && i < sizeof(files) / sizeof(files[0]); i++) {
+        rc = certificate_file_write(server->env, server->options.data, files[i][0], files[i][1], e);
+    }
+    server->node_id = cluster->identity.node;
+    certificate_key_free(issuer_key);
+    mem_free(request);
+    return rc;
+}
+
 /* ---- cluster init ---- */
 
 static enum errc certificates_make(struct server *server, struct error *e)
@@ -439,7 +466,7 @@ enum errc cluster_init(struct server *server, struct error *e)
         env_random(server->env, server->dirs.cluster.bytes, ID_BYTES);
     }
     identity->cluster = server->dirs.cluster;
-    identity_fill(server);
+    cluster_identity_fill(server);
     server->node_id = identity->node;
     identity->book.count = 1;
     identity->book.voters[0].node = identity->node;

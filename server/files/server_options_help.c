@@ -55,10 +55,11 @@ static const struct command_text texts[] = {
       "\nWhat the lost voters had acknowledged and this one had not heard of is gone. Delete the lost voters' data:\n"
       "should they run again, there are two clusters. Then start this voter, and let others join.\n" },
     { SERVER_METADATA_REBUILD, "metadata rebuild",
-      "Usage: cairn metadata rebuild --data DIR --from s3://BUCKET/PREFIX --endpoint URL --i-accept-data-loss\n"
+      "Usage: cairn metadata rebuild --data DIR --recovery-file FILE --listen ADDR:PORT\n"
+      "                              --from s3://BUCKET/PREFIX --endpoint URL --i-accept-data-loss\n"
       "All of a cluster's voters are lost: make one out of a backup of 'cairn metadata backup'.\n\n"
-      "DIR holds the small files of one of the lost voters, of which you kept a copy: identity, node.key, node.pem,\n"
-      "ca.pem, ca.key, credentials; and no folder 'metadata'. Without --i-accept-data-loss it only says which backup\n"
+      "DIR is empty or does not exist. Instead of a recovery file, DIR may hold a saved copy of any voter's files identity,\n"
+      "node.key, node.pem, ca.pem, ca.key and credentials. Without --i-accept-data-loss it only says which backup\n"
       "it would take. Options:\n",
       "\nEnvironment:\n"
       "  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE\n"

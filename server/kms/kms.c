@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "server/kms/cluster_key.h"
 #include "server/kms/key_answer.h"
+#include "server/kms/key_copies.h"
 #include "server/kms/kms_keeper.h"
 #include "server/kms/kms_rights.h"
 #include "server/kms/kms_use.h"
@@ -153,6 +154,7 @@ void kms_start(struct server *server)
     kms->cluster_key = cluster_key_create(server);
     kms->store = kms_store_create(server);
     kms->links = service_links_create(server);
+    kms->copies = key_copies_create(kms);
     kms->keeper = kms_keeper_start(kms);
     server->store.keys = &kms->service;
 }
@@ -173,6 +175,7 @@ void kms_stop(struct server *server)
     kms_keeper_stop(kms->keeper);
     kms_store_drain(kms->store);
     service_links_destroy(kms->links);
+    key_copies_destroy(kms->copies);
     kms_store_destroy(kms->store);
     cluster_key_destroy(kms->cluster_key);
     server->store.keys = NULL;

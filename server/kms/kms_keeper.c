@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/kms/key_copies.h"
 #include "server/kms/kms_key.h"
 #include "server/server.h"
 
@@ -166,6 +167,9 @@ static void tick(struct task *task)
     struct server *server = keeper->kms->server;
     const bool leads = server->voter != NULL && atomic_load(&server->ready) && voter_leads(server->voter);
     service_links_tick(keeper->kms->links, leads);
+    if (leads) {
+        key_copies_tick(keeper->kms->copies);
+    }
     if (!leads) {
         atomic_store(&keeper->next_ns, 0);
     } else if (!server->jobs_ended && !atomic_load(&keeper->is_in_round) && env_now_ns(server->env) >= atomic_load(&keeper->next_ns)) {

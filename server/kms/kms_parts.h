@@ -14,6 +14,7 @@ struct kms {
     struct kms_store *store;
     struct service_links *links;
     struct kms_keeper *keeper;
+    struct key_copies *copies;
     atomic_uint waiting; /* calls of S3 that wait for a record */
 };
 

@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "common/messages/metadata_envelope.h"
 #include "server/admin_query.h"
+#include "server/kms/key_copies.h"
+#include "server/kms/key_restore.h"
 #include "server/kms/locked_memory.h"
 #include "server/kms/service_http.h"
 #include "server/server.h"
@@ -204,6 +206,11 @@ bool kms_store_walk(struct kms_store *store, const char *prefix, const char *aft
     return rc == ERRC_OK || metadata_fail(fault, &e);
 }
 
+struct kms_record *kms_store_open(struct kms_store *store, struct slice name, struct slice box)
+{
+    return kms_record_open(store->key, name, box, false);
+}
+
 bool kms_store_level_check(struct kms_store *store, struct kms_fault *fault)
 {
     struct error e = ERROR_INIT;
@@ -239,10 +246,13 @@ static bool record_write(struct kms_store *store, struct kms_change *change, uin
     command.identity_set.check = true;
     command.identity_set.revision = revision;
     const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, &e);
-    enc_free(&box);
     if (rc == ERRC_OK && outcome == META_OK) {
         reading_keep(store, NULL, &(struct reading){ .revision = revision + 1 }, begun_ns);
     }
+    if (rc == ERRC_OK && outcome == META_OK && !change->is_restore) {
+        key_copies_write(server, &(struct key_copy){ slice_str(change->name), revision + 1, enc_slice(&box) });
+    }
+    enc_free(&box);
     return rc == ERRC_OK ? outcome_take(outcome, ret_again, change->fault) : metadata_fail(change->fault, &e);
 }
 
@@ -282,7 +292,8 @@ static bool attempt(struct kms_store *store, struct kms_change *change, bool *re
 bool kms_change_make(struct kms_store *store, struct kms_change *change)
 {
     struct server *server = store->server;
-    bool ok = kms_store_level_check(store, change->fault), again = true;
+    bool ok = kms_store_level_check(store, change->fault) && (change->is_restore || key_restore_permits_changes(server, change->fault));
+    bool again = true;
     for (unsigned i = 0; ok && again && i < ATTEMPTS_MAX; i++) {
         (void)pthread_mutex_lock(&server->identities_lock);
         ok = attempt(store, change, &again);

@@ -35,6 +35,7 @@ enum kms_got kms_store_get(struct kms_store *store, const char *name, enum kms_h
 /* Those whose names begin so, behind `after` (NULL: all), in order and without their policies. visit false: enough. */
 bool kms_store_walk(struct kms_store *store, const char *prefix, const char *after, bool (*visit)(void *data, struct kms_record *record),
                     void *data, struct kms_fault *fault);
+struct kms_record *kms_store_open(struct kms_store *store, struct slice name, struct slice box); /* as kms_record_open() */
 bool kms_store_level_check(struct kms_store *store, struct kms_fault *fault); /* KMS_TOO_EARLY */
 
 /* One record, written unless any record of the identities has changed since it was read; then it is decided anew. */
@@ -43,6 +44,7 @@ struct kms_change {
     bool (*decide)(struct kms_change *change); /* false: it has set the fault */
     void *data;
     struct kms_fault *fault;
+    bool is_restore; /* by key_restore.c: it is permitted while a restore is pending, and leaves the copies alone */
 
     /* for `decide` */
     const struct kms_record *before; /* NULL: there is none */

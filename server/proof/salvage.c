@@ -2,13 +2,30 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/log.h"
+#include "server/json_setting.h"
 #include "server/server.h"
 
 #define TEXT_ARENA_BYTES (1u << 30) /* keys and footers of all extents */
+#define FINDINGS_MAX 1000 /* in an answer; the salvage bucket lists all that were set aside */
 
 bool salvage_stopped(const struct salvage_walk *walk)
 {
     return atomic_load(&walk->salvage->cancel);
+}
+
+void salvage_report(struct salvage_walk *walk, const char *bucket, struct slice key, const char *reason, const char *kept_as)
+{
+    struct salvage *salvage = walk->salvage;
+    const struct log_field fields[] = { log_event("salvage_finding"), log_text("bucket", bucket), log_slice("key", key),
+                                        log_text("reason", reason), log_text("kept_as", kept_as != NULL ? kept_as : "") };
+    log_write(NULL, LOG_LEVEL_WARN, fields, sizeof(fields) / sizeof(fields[0])); /* without a rate limit: each one counts */
+    (void)pthread_mutex_lock(&salvage->lock);
+    if (json_array_size(salvage->findings) < FINDINGS_MAX) {
+        (void)json_array_append_new(salvage->findings, json_pack("{s:s,s:s%,s:s,s:s?}", "bucket", bucket, "key", (const char *)key.data,
+                                                                 key.len, "reason", reason, "kept_as", kept_as));
+    }
+    (void)pthread_mutex_unlock(&salvage->lock);
 }
 
 static void walk_free(struct salvage_walk *walk)
@@ -60,6 +77,7 @@ static enum errc run(struct salvage *salvage, struct error *e)
     rc = rc == ERRC_OK ? disks_check(salvage, e) : rc; /* some may have gone meanwhile */
     rc = rc == ERRC_OK ? held_check(salvage, e) : rc;
     rc = rc == ERRC_OK && salvage->discard ? salvage_discard(walk) : rc;
+    rc = rc == ERRC_OK ? json_setting_put(salvage->server, SETTING_RESTORE, json_pack("{s:b}", "needs_salvage", false), e) : rc;
     walk_free(walk);
     return rc;
 }
@@ -87,6 +105,9 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->lone_extents, 0);
     atomic_store(&counts->refused, 0);
     atomic_store(&counts->held, 0);
+    atomic_store(&counts->displaced, 0);
+    atomic_store(&counts->set_aside, 0);
+    atomic_store(&counts->unreadable, 0);
     atomic_store(&counts->discarded, 0);
 }
 
@@ -96,6 +117,7 @@ bool salvage_start(struct salvage *salvage, bool partial, bool discard)
     bool begins = salvage->state != SALVAGE_RUNNING;
     if (begins) {
         counts_clear(&salvage->counts);
+        (void)json_array_clear(salvage->findings);
         salvage->state = SALVAGE_RUNNING;
         salvage->partial = partial;
         salvage->discard = discard;
@@ -125,6 +147,7 @@ json_t *salvage_answer(struct salvage *salvage)
                              (json_int_t)(salvage->state == SALVAGE_RUNNING ? 0 : salvage->ended_ms), "discard",
                              salvage->discard ? 1 : 0);
     (void)json_object_set_new(json, "error", failed ? json_string(salvage->error.text) : json_null());
+    (void)json_object_set_new(json, "findings", json_deep_copy(salvage->findings));
     (void)pthread_mutex_unlock(&salvage->lock);
     count_add(json, "disks_away", &counts->disks_away);
     count_add(json, "shards", &counts->shards);
@@ -134,6 +157,9 @@ json_t *salvage_answer(struct salvage *salvage)
     count_add(json, "part_extents", &counts->part_extents);
     count_add(json, "lone_extents", &counts->lone_extents);
     count_add(json, "objects_refused", &counts->refused);
+    count_add(json, "objects_displaced", &counts->displaced);
+    count_add(json, "objects_set_aside", &counts->set_aside);
+    count_add(json, "objects_unreadable", &counts->unreadable);
     count_add(json, "objects_held", &counts->held);
     count_add(json, "sessions_discarded", &counts->discarded);
     return json;
@@ -143,6 +169,7 @@ struct salvage *salvage_create(struct server *server)
 {
     struct salvage *salvage = mem_zalloc(sizeof(*salvage));
     salvage->server = server;
+    salvage->findings = json_array();
     salvage->executor = server->env->vt->executor_create(server->env, "salvage", 1);
     (void)pthread_mutex_init(&salvage->lock, NULL);
     return salvage;
@@ -156,5 +183,6 @@ void salvage_destroy(struct salvage *salvage)
     atomic_store(&salvage->cancel, true);
     executor_destroy(salvage->executor); /* waits for the run */
     (void)pthread_mutex_destroy(&salvage->lock);
+    json_decref(salvage->findings);
     mem_free(salvage);
 }

@@ -158,6 +158,15 @@ static void object_lone(struct salvage_walk *walk, const struct salvage_object *
 {
     struct salvage_counts *counts = &walk->salvage->counts;
     atomic_fetch_add(walk->extents[object->first].part ? &counts->part_extents : &counts->lone_extents, object->count);
+    const struct salvage_extent *first = &walk->extents[object->first];
+    struct salvage_bucket bucket;
+    if (first->key.len == 0 || walk->e->code != ERRC_OK) {
+        return;
+    }
+    if (salvage_bucket_find(walk, first->bucket, &bucket) != ERRC_OK) {
+        error_clear(walk->e); /* the bucket's id names it well enough */
+    }
+    salvage_report(walk, bucket.name, first->key, first->part ? "it is a part of a multipart upload" : "its shards are incomplete", NULL);
 }
 
 void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *object)
@@ -196,73 +205,6 @@ static enum errc objects_find(struct salvage_walk *walk)
     return rc;
 }
 
-/* NOT_FOUND: there is no such bucket. Its text is not kept. */
-static enum errc bucket_class(struct salvage_walk *walk, uint64_t id, struct meta_bucket *ret)
-{
-    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = id };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    if (rc == ERRC_OK && op.buckets.count == 1) {
-        *ret = op.buckets.buckets[0];
-    } else if (rc == ERRC_OK) {
-        rc = ERRC_NOT_FOUND;
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
-    return rc;
-}
-
-static bool has_versions(struct salvage_walk *walk, uint64_t bucket_id)
-{
-    struct meta_bucket bucket;
-    return bucket_class(walk, bucket_id, &bucket) == ERRC_OK && bucket.versioning != META_VERSIONING_UNSET;
-}
-
-/* Below what is newer, where the bucket has versions. UNSUPPORTED: not until all processes of the cluster know how. */
-static enum errc propose_adoption(struct salvage_walk *walk, struct meta_command *command, uint8_t *ret_outcome)
-{
-    struct error e = ERROR_INIT;
-    enum errc rc = ERRC_OK;
-    *ret_outcome = META_PRECONDITION;
-    for (unsigned below = 0; below < 2 && rc == ERRC_OK && *ret_outcome == META_PRECONDITION; below++) {
-        if (below > 0 && !has_versions(walk, command->object_put.bucket_id)) {
-            break;
-        }
-        struct meta_op op;
-        command->type = below > 0 ? META_CMD_VERSION_ADOPT : META_CMD_OBJECT_ADOPT;
-        rc = wait_propose(&walk->server->meta, walk->server->completions, &op, command, &e);
-        *ret_outcome = rc == ERRC_OK ? op.result.outcome : *ret_outcome;
-        meta_op_release(&op);
-    }
-    if (rc != ERRC_OK && rc != ERRC_UNSUPPORTED) {
-        *walk->e = e;
-    }
-    return rc;
-}
-
-enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command)
-{
-    struct salvage_counts *counts = &walk->salvage->counts;
-    uint8_t outcome;
-    command->object_put.map_revision = 0;
-    /* They held when it was written, on what may not come back. */
-    command->object_put.conditions = (struct meta_conditions){ .has_size = false };
-    enum errc rc = propose_adoption(walk, command, &outcome);
-    if (rc == ERRC_UNSUPPORTED || (rc == ERRC_OK && outcome == META_LOCKED)) {
-        atomic_fetch_add(&counts->held, 1);
-        return ERRC_OK;
-    }
-    if (rc == ERRC_OK && outcome == META_OK) {
-        atomic_fetch_add(&counts->objects, 1);
-        atomic_fetch_add(&counts->bytes, command->object_put.row.size);
-    } else if (rc == ERRC_OK && outcome != META_EXISTS) {
-        atomic_fetch_add(&counts->refused, 1);
-    }
-    return rc;
-}
-
 static enum errc object_commit(struct salvage_walk *walk, const struct salvage_object *object, struct meta_command *command)
 {
     struct extent *extents = mem_zalloc(object->count * sizeof(*extents));
@@ -280,7 +222,7 @@ static enum errc object_commit(struct salvage_walk *walk, const struct salvage_o
     put->body.refs = refs;
     put->extent_count = (uint32_t)object->count;
     put->extents = extents;
-    enum errc rc = salvage_adopt(walk, command);
+    enum errc rc = salvage_adopt(walk, command, META_TIME_ID_TAG | put->row.mtime_ms);
     mem_free(refs);
     mem_free(extents);
     return rc;
@@ -288,21 +230,24 @@ static enum errc object_commit(struct salvage_walk *walk, const struct salvage_o
 
 static enum errc object_adopt(struct salvage_walk *walk, const struct salvage_object *object)
 {
-    struct meta_bucket bucket;
+    struct salvage_bucket bucket;
     struct meta_command command;
     struct arena arena;
-    enum errc rc = bucket_class(walk, walk->extents[object->first].bucket, &bucket);
-    if (rc == ERRC_NOT_FOUND) {
-        atomic_fetch_add(&walk->salvage->counts.refused, 1);
-        return ERRC_OK;
-    }
+    enum errc rc = salvage_bucket_find(walk, walk->extents[object->first].bucket, &bucket);
     bool placed = rc == ERRC_OK;
     for (size_t i = object->first; placed && i < object->first + object->count; i++) {
-        placed = salvage_place(walk, &walk->extents[i], &bucket);
+        placed = salvage_place(walk, &walk->extents[i], &bucket.record);
     }
     if (!placed) {
         object_lone(walk, object);
         return rc;
+    }
+    for (size_t i = object->first; i < object->first + object->count; i++) {
+        if (!salvage_extent_verify(walk, &walk->extents[i].extent)) {
+            atomic_fetch_add(&walk->salvage->counts.unreadable, 1);
+            salvage_report(walk, bucket.name, walk->extents[i].key, "too few of its shards can be read", NULL);
+            return ERRC_OK;
+        }
     }
     arena_init(&arena, COMMAND_ARENA_BYTES);
     const struct salvage_extent *last = &walk->extents[object->record];

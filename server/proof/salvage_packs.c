@@ -60,6 +60,14 @@ static void read_begin(void *data)
     read_pump(read);
 }
 
+enum errc salvage_bytes_read(struct salvage_walk *walk, const struct meta_data_extent *reference, struct enc *ret_bytes)
+{
+    struct extent_read read = { .server = walk->server, .whole = *reference, .bytes = ret_bytes };
+    waiter_init(&read.waiter);
+    wait_run(walk->server->completions, read_begin, &read);
+    return waiter_wait(&read.waiter);
+}
+
 /* Objects come back in the order of their times, not in that of extents: the last ones are kept. */
 static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct slice *ret_bytes)
 {
@@ -67,13 +75,9 @@ static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct
     enum errc rc = ERRC_OK;
     if (pack->extent != extent || pack->bytes.len == 0) {
         const struct extent *from = &walk->extents[extent].extent;
-        struct extent_read read = { .server = walk->server, .whole = { .extent = *from, .length = from->logical_bytes },
-                                    .bytes = &pack->bytes };
         pack->extent = extent;
         enc_reset(&pack->bytes);
-        waiter_init(&read.waiter);
-        wait_run(walk->server->completions, read_begin, &read);
-        rc = waiter_wait(&read.waiter);
+        rc = salvage_bytes_read(walk, &(struct meta_data_extent){ .extent = *from, .length = from->logical_bytes }, &pack->bytes);
     }
     if (rc != ERRC_OK) {
         enc_reset(&pack->bytes);
@@ -124,9 +128,7 @@ static enum errc object_look(struct salvage_walk *walk, const struct salvage_obj
     arena_init(&arena, SALVAGE_ARENA_BYTES);
     enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
     const struct meta_object_reply *reply = &op.object;
-    if (rc == ERRC_OK && reply->outcome == META_NO_BUCKET) {
-        atomic_fetch_add(&walk->salvage->counts.refused, 1);
-    } else if (rc == ERRC_OK && reply->outcome != META_OK) {
+    if (rc == ERRC_OK && reply->outcome != META_OK) {
         salvage_object_add(walk, found);
     } else if (rc == ERRC_OK && reply->extent_count == 1 && reply->extents[0].extent.packed > 0) {
         rc = object_unpack(walk, bucket, object, &reply->extents[0]);
@@ -180,7 +182,7 @@ enum errc salvage_pack_adopt(struct salvage_walk *walk, const struct salvage_obj
         struct meta_command command = { .object_put = records[object->record] };
         command.object_put.body.data_kind = META_DATA_INLINE;
         command.object_put.body.inline_bytes = pack.objects[object->record].bytes;
-        rc = salvage_adopt(walk, &command);
+        rc = salvage_adopt(walk, &command, object->seq);
     } else { /* it could be read a moment ago */
         atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
         rc = ERRC_OK;

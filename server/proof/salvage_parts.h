@@ -8,6 +8,7 @@
 #include "common/rpc/rpc.h"
 #include "server/proof/salvage.h"
 
+#include <jansson.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
@@ -27,6 +28,9 @@ struct salvage_counts {
     _Atomic uint64_t lone_extents; /* of objects that are not whole, or whose record is not there */
     _Atomic uint64_t refused;      /* objects: there is something newer, or no such bucket, or a condition does not hold */
     _Atomic uint64_t held;         /* objects that can come back later: a lock keeps the place, or the cluster is of a lower level */
+    _Atomic uint64_t displaced;    /* objects that a newer one has replaced, and that were set aside */
+    _Atomic uint64_t set_aside;    /* those, and refused ones: they are in the salvage bucket */
+    _Atomic uint64_t unreadable;   /* objects whose shards are damaged, or whose KMS key does not decrypt them */
     _Atomic uint64_t discarded;    /* sessions */
 };
 
@@ -42,6 +46,7 @@ struct salvage {
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
     struct error error;
+    json_t *findings;              /* salvage_report() */
 };
 
 struct salvage_disk {
@@ -100,9 +105,31 @@ struct salvage_walk {
     size_t object_count, object_capacity;
     struct salvage_pack packs[SALVAGE_PACKS_KEPT];
     uint64_t salvaged;             /* shared extents of sessions below this one are done */
+    uint64_t aside_bucket;         /* the salvage bucket's id; 0: not looked up yet */
+    char aside_name[BUCKET_NAME_BYTES_MAX + 1];
 };
 
 bool salvage_stopped(const struct salvage_walk *walk);
+/* Names an object that is not readable under its own key, in the log and in the run's answer. kept_as: where it is; may be NULL. */
+void salvage_report(struct salvage_walk *walk, const char *bucket, struct slice key, const char *reason, const char *kept_as);
+
+/* salvage_verify.c */
+/* Has the nodes read and check every shard, and marks damaged ones as missing. False: fewer than k are whole. */
+bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent);
+/* Whether fewer than k of its shards can exist on all disks together. */
+bool salvage_extent_is_freed(struct salvage_walk *walk, const struct extent *extent);
+/* False, with the reason: the version is encrypted, and its KMS key does not decrypt it. */
+bool salvage_key_verify(struct salvage_walk *walk, const struct meta_body *body, struct error *e);
+
+/* salvage_adopt.c */
+struct salvage_bucket {
+    bool exists;
+    struct meta_bucket record;            /* without its texts */
+    char name[BUCKET_NAME_BYTES_MAX + 1]; /* "unknown-bucket-ID" if it does not exist */
+};
+MUST_CHECK enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id, struct salvage_bucket *ret);
+/* Commits the object of an OBJECT_PUT again, and counts it. lost_seq: of its version id. */
+MUST_CHECK enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command, uint64_t lost_seq);
 /* salvage_shards.c: fills shards and extents. */
 MUST_CHECK enum errc salvage_shards(struct salvage_walk *walk);
 /* salvage_objects.c: commits what is whole. */
@@ -110,8 +137,6 @@ MUST_CHECK enum errc salvage_objects(struct salvage_walk *walk);
 void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *object);
 /* Into the group that has most of its shards, of several one whose class is the extent's code. False: no group has k of them. */
 bool salvage_place(const struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
-/* An OBJECT_PUT, changed into an OBJECT_ADOPT or VERSION_ADOPT and counted. */
-MUST_CHECK enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command);
 /* What is left may be freed. */
 MUST_CHECK enum errc salvage_discard(struct salvage_walk *walk);
 
@@ -123,6 +148,8 @@ MUST_CHECK enum errc salvage_move_adopt(struct salvage_walk *walk, const struct 
  * object after that has deleted it. */
 MUST_CHECK enum errc salvage_packs_begin(struct salvage_walk *walk);
 MUST_CHECK enum errc salvage_packs_end(struct salvage_walk *walk);
+/* Appends the bytes of one reference to an extent that is not encrypted as a whole. */
+MUST_CHECK enum errc salvage_bytes_read(struct salvage_walk *walk, const struct meta_data_extent *reference, struct enc *ret_bytes);
 bool salvage_is_pack(const struct salvage_extent *found);
 /* Gives back to objects that are known the bytes that they have lost, and adds those that are not. */
 MUST_CHECK enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent);

@@ -2,8 +2,8 @@
  * `cairn metadata rebuild`: all voters are lost, and one is made out of a backup in a bucket. Offline.
  *
  * | # | step                                                  | a crash behind it leaves                       | and then       |
- * | 1 | `identity` names this voter only                      | a folder without metadata                      | again          |
- * | 2 | the backup's files, verified, into metadata/rebuild   | the same, and a folder that the next try wipes | again          |
+ * | 1 | the backup's files, verified, into metadata/rebuild   | a folder that the next try wipes               | again          |
+ * | 2 | keys and certificates if needed, then `identity`      | the same; new keys count only with `identity`  | again          |
  * | 3 | a checkpoint of the new history (voter_rebuild.h)     | the same, and a checkpoint that no state names | again          |
  * | 4 | metadata/state says that it is to be installed        | done: the voter can be started                 | start it       |
  */
@@ -11,9 +11,21 @@
 #include "metadata/voter/voter_rebuild.h"
 #include "remote/backup_fetch.h"
 #include "server/cluster/cluster.h"
+#include "server/files/recovery_file.h"
+#include "server/files/sealed_credentials.h"
+#include "server/json_setting.h"
+#include "server/start/backup_survey.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* What the operator has saved: a recovery file, the small files of a voter in --data, or both. */
+struct saved {
+    struct recovery_file secrets;
+    bool has_credentials;    /* in `secrets` */
+    bool has_identity;       /* --data has the small files */
+    bool has_clear_file;     /* and their credentials are not encrypted */
+};
 
 /* Everything that a voter cannot be without, and that a backup does not hold. */
 static enum errc data_take(struct server *server, struct error *e)
@@ -32,6 +44,52 @@ static enum errc data_take(struct server *server, struct error *e)
     return rc;
 }
 
+static enum errc small_files_take(struct server *server, struct saved *saved, struct error *e)
+{
+    const struct server_options *options = &server->options;
+    struct sealed_credentials file = { .is_clear = false };
+    enum errc rc = data_take(server, e);
+    if (rc == ERRC_OK && saved->has_credentials && !cluster_id_equal(saved->secrets.credentials.cluster, server->dirs.cluster)) {
+        return error_set(e, ERRC_INVALID, "'%s' is the recovery file of another cluster than '%s'", options->recovery_file, options->data);
+    }
+    rc = rc == ERRC_OK ? recovery_file_authority_read(server->env, options->data, &saved->secrets, e) : rc;
+    rc = rc == ERRC_OK ? sealed_credentials_read(server->env, options->data, CREDENTIALS_NAME, &file, e) : rc;
+    if (rc == ERRC_OK && file.is_clear) {
+        saved->secrets.credentials = file.clear;
+        saved->has_credentials = saved->has_clear_file = true;
+    }
+    mem_wipe(&file, sizeof(file));
+    return rc;
+}
+
+static enum errc saved_take(struct server *server, struct saved *saved, struct error *e)
+{
+    const struct server_options *options = &server->options;
+    saved->has_credentials = options->recovery_file != NULL;
+    if (saved->has_credentials && recovery_file_load(server->env, options->recovery_file, &saved->secrets, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (options->listen.port != 0 && options->advertise.port == 0 && server_address_is_any(&options->listen)) {
+        return error_set(e, ERRC_INVALID, "--listen is every address of this machine: --advertise says at which one others reach it");
+    }
+    saved->has_identity = process_identity_read(server->env, options->data, &server->cluster->identity, NULL) != ERRC_NOT_FOUND;
+    if (saved->has_identity) {
+        return small_files_take(server, saved, e);
+    }
+    if (!saved->has_credentials) {
+        return error_set(e, ERRC_INVALID, "'%s/identity' is not there: give --recovery-file, or put a voter's saved files there", options->data);
+    }
+    if (saved->secrets.ca_pem[0] == '\0') {
+        return error_set(e, ERRC_INVALID, "'%s' has no certificate authority: put the voter's files that were saved with it into '%s'",
+                         options->recovery_file, options->data);
+    }
+    if (options->listen.port == 0) {
+        return error_set(e, ERRC_INVALID, "--listen ADDR:PORT is needed: the address of the new voter");
+    }
+    server->dirs.cluster = server->cluster->identity.cluster = saved->secrets.credentials.cluster;
+    return ERRC_OK;
+}
+
 static enum errc backup_choose(struct server *server, const struct s3_client *client, struct backup *ret, struct error *e)
 {
     char cluster[ID_HEX_BYTES];
@@ -46,7 +104,8 @@ static enum errc backup_choose(struct server *server, const struct s3_client *cl
                      (unsigned long long)backup_bytes(ret));
     }
     mem_free(newest);
-    return rc;
+    bool may_be_foreign = rc == ERRC_NOT_FOUND && server->options.recovery_file != NULL;
+    return may_be_foreign ? error_wrap(e, "with the recovery file '%s'", server->options.recovery_file) : rc;
 }
 
 static void on_removed(void *data, struct slice name)
@@ -55,19 +114,60 @@ static void on_removed(void *data, struct slice name)
     (void)printf("Removed from the cluster: %.*s\n", (int)name.len, (const char *)name.data);
 }
 
-static enum errc rebuild(struct server *server, const struct s3_client *client, const struct backup *backup, struct error *e)
+/* Step 2. A voter that had been removed is not taken back, because its key is on a disk that may have been given away. */
+static enum errc identity_settle(struct server *server, const struct saved *saved, bool is_removed, struct error *e)
 {
-    struct voter_rebuild_config config = {
-        .env = server->env, .kv_factory = kv_factory_rocksdb(), .cluster = server->dirs.cluster,
-        .dir.path = server->options.data, .node = server->node_id, .raft_id = cluster_raft_id(server->node_id),
-        .term = backup->term, .on_removed = on_removed,
-    };
+    enum errc rc = !saved->has_identity || is_removed ? cluster_identity_create(server, &saved->secrets, e) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        return saved->has_credentials ? rc : error_wrap(e, "this voter needs a new certificate; give --recovery-file");
+    }
+    if (saved->has_credentials && !saved->has_clear_file) { /* the first start encrypts them again */
+        struct sealed_credentials file = { .cluster = server->dirs.cluster, .is_clear = true, .clear = saved->secrets.credentials };
+        rc = sealed_credentials_write(server->env, server->options.data, CREDENTIALS_NAME, &file, e);
+        mem_wipe(&file, sizeof(file));
+    }
+    cluster_identity_fill(server);
+    return rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
+}
+
+/* Steps 3 and 4. The report comes first, since a rebuild that is killed after step 4 does not run again. */
+static enum errc state_create(struct server *server, struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e)
+{
+    const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
+                                                 { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") } };
+    (void)printf("These keys, access keys and policies may be out of date. Whatever was disabled, deleted, detached or revoked after\n"
+                 "the backup is valid again, so repeat those changes. KMS keys are brought up to date from the storage nodes.\n%.*s",
+                 (int)survey->report.len, survey->report.len > 0 ? (const char *)survey->report.data : "");
+    (void)fflush(stdout);
+    config.node = server->node_id;
+    config.raft_id = cluster_raft_id(server->node_id);
     memcpy(config.dir.disk.bytes, server->node_id.bytes, ID_BYTES);
-    char *folder = voter_rebuild_folder(server->options.data);
-    enum errc rc = voter_rebuild_begin(server->env, config.cluster, &config.dir, e);
-    rc = rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
-    rc = rc == ERRC_OK ? backup_fetch(client, backup, folder, e) : rc;
-    rc = rc == ERRC_OK ? voter_rebuild(&config, e) : rc;
+    config.settings = settings;
+    config.setting_count = sizeof(settings) / sizeof(settings[0]);
+    return voter_rebuild(&config, e);
+}
+
+static enum errc rebuild(struct server *server, const struct saved *saved, const struct s3_client *client, const struct backup *backup,
+                         struct error *e)
+{
+    const char *data = server->options.data;
+    struct backup_survey survey = { .credentials = saved->has_credentials ? &saved->secrets.credentials : NULL, .voter = server->node_id };
+    const struct voter_rebuild_config config = { .env = server->env, .kv_factory = kv_factory_rocksdb(), .cluster = server->dirs.cluster,
+                                                 .dir.path = data, .term = backup->term, .on_removed = on_removed, .data = &survey };
+    enum errc rc = saved->has_identity ? ERRC_OK : process_identity_lock(server->env, data, &server->cluster->lock, e);
+    rc = rc == ERRC_OK ? voter_rebuild_begin(server->env, config.cluster, &config.dir, e) : rc;
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    char *folder = voter_rebuild_folder(data);
+    rc = backup_fetch(client, backup, folder, e);
+    rc = rc == ERRC_OK ? voter_rebuild_inspect(&config, backup_survey_run, e) : rc;
+    rc = rc == ERRC_OK ? identity_settle(server, saved, survey.is_voter_removed, e) : rc;
+    rc = rc == ERRC_OK ? state_create(server, config, &survey, e) : rc;
+    if (rc != ERRC_OK) {
+        voter_rebuild_abandon(server->env, data);
+    }
+    backup_survey_free(&survey);
     mem_free(folder);
     return rc;
 }
@@ -77,17 +177,19 @@ enum errc cluster_step_rebuild(struct server *server, struct error *e)
     const struct server_options *options = &server->options;
     struct s3_client client;
     struct backup backup = { .count = 0 };
+    struct saved saved = { .has_identity = false };
     if (options->from == NULL) {
         return error_set(e, ERRC_INVALID, "--from s3://BUCKET/PREFIX says where the backups are");
     }
     enum errc rc = s3_client_init(&client, options->from, options->endpoint, e);
-    rc = rc == ERRC_OK ? data_take(server, e) : rc;
+    rc = rc == ERRC_OK ? saved_take(server, &saved, e) : rc;
     rc = rc == ERRC_OK ? backup_choose(server, &client, &backup, e) : rc;
     if (rc == ERRC_OK && !options->accepts_data_loss) {
         rc = error_set(e, ERRC_INVALID, "nothing was changed: if no voter is left, and this is the backup that you mean, say "
                        "--i-accept-data-loss");
     }
-    rc = rc == ERRC_OK ? rebuild(server, &client, &backup, e) : rc;
+    rc = rc == ERRC_OK ? rebuild(server, &saved, &client, &backup, e) : rc;
+    mem_wipe(&saved, sizeof(saved));
     backup_free(&backup);
     return rc;
 }
@@ -97,7 +199,7 @@ void cluster_rebuild_print(const struct server *server)
     const struct process_identity *identity = &server->cluster->identity;
     (void)printf("Voter '%s' has the metadata of the backup. No other voter of this cluster may ever run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
-                 "Then restart storage nodes and gateways, run 'cairn metadata salvage' and 'cairn fsck', and let other\n"
-                 "voters join.\n",
+                 "Then restart storage nodes and gateways, with this address in --join if it is new. Run 'cairn metadata salvage'\n"
+                 "and 'cairn fsck', and let other voters join.\n",
                  identity->name, server->options.data, identity->address);
 }

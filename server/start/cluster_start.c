@@ -107,6 +107,7 @@ static void port_open_there(void *data)
         node_fence_init(&cluster->fence, &cluster->permits.channel);
         service_route(cluster->port, RPC_SERVICE_NODE, &cluster->fence.channel);
         rpc_server_route(cluster->port, RPC_ADMIN_REQUEST, RPC_ADMIN_REQUEST, &cluster->service);
+        rpc_server_route(cluster->port, RPC_KEY_COPY_PUT, RPC_KEY_COPY_LIST, &cluster->service);
     }
 }
 

@@ -1,0 +1,130 @@
+/* Salvage's evidence: that an object can be read, or that its data is gone. */
+#include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
+#include "gateway/keys/key_service.h"
+#include "gateway/keys/key_wrap.h"
+#include "server/proof/salvage_parts.h"
+#include "server/server.h"
+
+#define CALL_TIMEOUT_NS UINT64_C(60000000000)
+
+struct shard_check {
+    struct rpc_call call;
+    struct enc head;
+    struct waiter waiter;
+};
+
+static void on_checked(struct rpc_call *call)
+{
+    waiter_wake(&container_of(call, struct shard_check, call)->waiter, call->status);
+}
+
+static void check_start(struct server *server, struct shard_check *check, struct rpc_channel *channel, uint16_t method,
+                        struct node_shard_name name)
+{
+    check->head = (struct enc)ENC_INIT;
+    node_shard_name_encode(&check->head, &name);
+    check->call = (struct rpc_call){ .method = method, .head = enc_slice(&check->head), .reply_to = server->completions, .done = on_checked,
+                                     .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS };
+    waiter_init(&check->waiter);
+    rpc_call_start(channel, &check->call);
+}
+
+static enum errc check_end(struct shard_check *check)
+{
+    enum errc rc = waiter_wait(&check->waiter);
+    rpc_call_release(&check->call);
+    enc_free(&check->head);
+    return rc;
+}
+
+bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent)
+{
+    struct cluster_map_shard shards[CODE_SHARDS_MAX];
+    unsigned count = (unsigned)extent->code.k + extent->code.m;
+    unsigned whole = 0;
+    if (cluster_map_locate(walk->server->map, extent, shards) != ERRC_OK) {
+        atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
+        return false;
+    }
+    struct shard_check *checks = mem_zalloc(count * sizeof(*checks));
+    for (unsigned i = 0; i < count; i++) {
+        extent->missing |= shards[i].channel == NULL ? UINT32_C(1) << i : 0;
+        if ((extent->missing >> i & 1) == 0) {
+            check_start(walk->server, &checks[i], shards[i].channel, RPC_NODE_SHARD_VERIFY,
+                        (struct node_shard_name){ shards[i].disk, extent->id, (uint8_t)i });
+        }
+    }
+    for (unsigned i = 0; i < count; i++) {
+        enum errc rc = (extent->missing >> i & 1) == 0 ? check_end(&checks[i]) : ERRC_NOT_FOUND;
+        whole += rc == ERRC_OK ? 1 : 0;
+        if (rc == ERRC_CORRUPT || rc == ERRC_NOT_FOUND) {
+            extent->missing |= UINT32_C(1) << i;
+        } else if (rc != ERRC_OK) {
+            atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* so nothing is discarded */
+        }
+    }
+    mem_free(checks);
+    return whole >= extent->code.k;
+}
+
+/* On any disk, since repair may have moved it after the backup. */
+static bool shard_may_exist(struct salvage_walk *walk, struct extent_id extent, uint8_t index)
+{
+    struct shard_check *checks = mem_zalloc((walk->disk_count + 1) * sizeof(*checks));
+    bool may_exist = false;
+    for (unsigned i = 0; i < walk->disk_count; i++) {
+        check_start(walk->server, &checks[i], walk->disks[i].channel, RPC_NODE_SHARD_STAT,
+                    (struct node_shard_name){ walk->disks[i].id, extent, index });
+    }
+    for (unsigned i = 0; i < walk->disk_count; i++) {
+        may_exist |= check_end(&checks[i]) != ERRC_NOT_FOUND;
+    }
+    mem_free(checks);
+    return may_exist;
+}
+
+bool salvage_extent_is_freed(struct salvage_walk *walk, const struct extent *extent)
+{
+    uint64_t possible = atomic_load(&walk->salvage->counts.disks_away); /* each of those may have one shard */
+    for (unsigned i = 0; i < (unsigned)extent->code.k + extent->code.m && possible < extent->code.k; i++) {
+        possible += shard_may_exist(walk, extent->id, (uint8_t)i) ? 1 : 0;
+    }
+    return possible < extent->code.k;
+}
+
+struct key_check {
+    struct key_call call;
+    struct waiter waiter;
+};
+
+static void on_key(struct key_call *call)
+{
+    waiter_wake(&container_of(call, struct key_check, call)->waiter, ERRC_OK);
+}
+
+bool salvage_key_verify(struct salvage_walk *walk, const struct meta_body *body, struct error *e)
+{
+    struct key_wrap wrap;
+    if (!key_wrap_find(body->user_metadata, &wrap)) {
+        (void)error_set(e, ERRC_CORRUPT, "its wrapped data key is malformed");
+        return false;
+    }
+    if (wrap.mode != SSE_KMS && wrap.mode != SSE_DSSE) {
+        return true;
+    }
+    struct key_check check = { .call = { .step = KEY_KMS_OPEN, .key_id = wrap.arn, .context = wrap.context, .blob = wrap.blob,
+                                         .is_shared = wrap.bucket_key, .executor = walk->server->completions, .done = on_key } };
+    waiter_init(&check.waiter);
+    if (key_service_ask(walk->server->store.keys, &check.call)) {
+        on_key(&check.call);
+    }
+    (void)waiter_wait(&check.waiter); /* always OK */
+    mem_wipe(check.call.key, sizeof(check.call.key));
+    enc_free(&check.call.made_arn);
+    enc_free(&check.call.made_blob);
+    if (check.call.status != KEY_OK) {
+        (void)error_set(e, ERRC_DENIED, "its KMS key does not decrypt it: %s", check.call.message);
+    }
+    return check.call.status == KEY_OK;
+}
