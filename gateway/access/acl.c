@@ -212,27 +212,45 @@ static bool grantee_is_public(enum acl_grantee grantee)
     return grantee == ACL_ALL_USERS || grantee == ACL_AUTHENTICATED_USERS;
 }
 
-static struct s3_grant grant_describe(const struct acl_grant *grant, struct slice owner)
+/* Empty if the account no longer exists. */
+static struct slice account_name(const struct account_directory *accounts, struct slice canonical_id, struct arena *arena)
 {
-    for (size_t i = 0; i < GROUP_COUNT; i++) {
-        if (groups[i].grantee == grant->grantee) {
-            return (struct s3_grant){ S3_GRANTEE_GROUP, slice_str(groups[i].uri), grant->permission };
-        }
+    struct principal *found = accounts->by_canonical_id != NULL ? accounts->by_canonical_id(accounts->data, canonical_id) : NULL;
+    if (found == NULL) {
+        return SLICE_EMPTY;
     }
-    return (struct s3_grant){ S3_GRANTEE_ID, grant->grantee == ACL_OWNER ? owner : grant->canonical_id, grant->permission };
+    const struct slice name = arena_copy(arena, found->account.display_name);
+    principal_unref(found);
+    return name.data != NULL ? name : SLICE_EMPTY;
 }
 
-bool acl_describe(struct slice acl, struct slice owner, bool hide_public, struct arena *arena, struct s3_acl *ret)
+static struct s3_grant grant_describe(const struct acl_grant *grant, const struct s3_acl *acl, const struct account_directory *accounts,
+                                      struct arena *arena)
+{
+    if (grant->grantee == ACL_OWNER) {
+        return (struct s3_grant){ S3_GRANTEE_ID, acl->owner_id, acl->owner_name, grant->permission };
+    }
+    for (size_t i = 0; i < GROUP_COUNT; i++) {
+        if (groups[i].grantee == grant->grantee) {
+            return (struct s3_grant){ S3_GRANTEE_GROUP, slice_str(groups[i].uri), SLICE_EMPTY, grant->permission };
+        }
+    }
+    struct slice name = account_name(accounts, grant->canonical_id, arena);
+    return (struct s3_grant){ S3_GRANTEE_ID, grant->canonical_id, name, grant->permission };
+}
+
+bool acl_describe(struct slice acl, struct slice owner, bool hide_public, const struct account_directory *accounts, struct arena *arena,
+                  struct s3_acl *ret)
 {
     struct acl_grant grant;
-    *ret = (struct s3_acl){ .owner_id = owner };
+    *ret = (struct s3_acl){ .owner_id = owner, .owner_name = account_name(accounts, owner, arena) };
     ret->grants = arena_zalloc(arena, S3_GRANTS_MAX * sizeof(*ret->grants));
     if (ret->grants == NULL) {
         return false;
     }
     for (size_t at = 0; ret->grant_count < S3_GRANTS_MAX && acl_next(acl, &at, &grant);) {
         if (!hide_public || !grantee_is_public(grant.grantee)) {
-            ret->grants[ret->grant_count++] = grant_describe(&grant, owner);
+            ret->grants[ret->grant_count++] = grant_describe(&grant, ret, accounts, arena);
         }
     }
     return true;

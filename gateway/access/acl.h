@@ -48,8 +48,10 @@ MUST_CHECK enum s3_error acl_canned(struct slice name, const struct acl_place *p
 MUST_CHECK enum s3_error acl_resolve(const struct s3_acl *wanted, const struct acl_place *place, const struct account_directory *accounts,
                                      struct enc *out, struct s3_error_info *err);
 
-/* As GetBucketAcl and GetObjectAcl show it, without the grants to everybody where `hide_public`. False when the arena is full. */
-bool acl_describe(struct slice acl, struct slice owner, bool hide_public, struct arena *arena, struct s3_acl *ret);
+/* As GetBucketAcl and GetObjectAcl show it, without the grants to everybody where `hide_public`. Names of accounts are copied into the
+ * arena; false when it is full. */
+bool acl_describe(struct slice acl, struct slice owner, bool hide_public, const struct account_directory *accounts, struct arena *arena,
+                  struct s3_acl *ret);
 
 enum acl_match { ACL_MATCH_PUBLIC = 1, ACL_MATCH_ACCOUNT = 2 };
 /* Does it give this principal the permission, and as whom? Bits: as everybody, by his account; 0: no. */

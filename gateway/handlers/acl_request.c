@@ -149,12 +149,16 @@ void acl_guard(struct request *r, struct slice acl, request_step *next)
 
 /* ---- answers ---- */
 
-void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hides_public)
+void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hides_public, request_step *again)
 {
+    const struct account_directory accounts = request_accounts(r);
     struct s3_acl shown;
     struct s3_owner who = acl_shown_owner(r, owner);
-    if (!acl_describe(acl, who.id, hides_public, &r->scratch, &shown)) {
+    if (!acl_describe(acl, who.id, hides_public, &accounts, &r->scratch, &shown)) {
         request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The ACL is too long for one answer.");
+        return;
+    }
+    if (request_accounts_await(r, again)) {
         return;
     }
     s3_acl_write(&r->out, &shown);

@@ -31,7 +31,7 @@ struct s3_owner acl_shown_owner(struct request *r, struct slice owner);
 void acl_guard(struct request *r, struct slice acl, request_step *next);
 
 /* AccessControlPolicy, answered. */
-void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hides_public);
+void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hides_public, request_step *again);
 
 /* Before an ACL is resolved: looks up whom its headers name, or its document. True: `again` runs when they are known. */
 bool acl_grantees_await(struct request *r, request_step *again);

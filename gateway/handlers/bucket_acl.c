@@ -11,18 +11,18 @@
 
 static void get_known(struct request *r)
 {
-    acl_answer(r, r->access.documents->acl, r->bucket.owner, r->access.account_block.ignore_acls);
+    acl_answer(r, r->access.documents->acl, r->bucket.owner, r->access.account_block.ignore_acls, get_known);
 }
 
 void bucket_acl_get(struct request *r)
 {
     const struct bucket_access *documents = r->access.documents;
     if (documents->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED) {
-        acl_answer(r, SLICE_EMPTY, r->bucket.owner, false); /* what it says has no effect now */
+        acl_answer(r, SLICE_EMPTY, r->bucket.owner, false, bucket_acl_get); /* what it says has no effect now */
     } else if (acl_is_public(documents->acl)) {
         access_block_ask(r, get_known);
     } else {
-        acl_answer(r, documents->acl, r->bucket.owner, false);
+        acl_answer(r, documents->acl, r->bucket.owner, false, bucket_acl_get);
     }
 }
 

@@ -332,18 +332,17 @@ void request_header_checksum(struct request *r, const struct checksum_value *val
     request_header_str(r, "x-amz-checksum-type", checksum_type_name(value->type));
 }
 
-struct s3_owner request_owner(const struct request *r, struct slice canonical_id)
+struct s3_owner request_owner(struct request *r, struct slice canonical_id)
 {
-    return (struct s3_owner){ .id = canonical_id.len > 0 ? canonical_id : r->bucket.owner };
-}
-
-struct s3_owner request_initiator(struct request *r, struct slice canonical_id)
-{
-    struct s3_owner initiator = request_owner(r, canonical_id);
-    const bool is_root = slice_equal_str(initiator.id, r->gateway->canonical_id);
-    const struct principal *found = is_root ? NULL : request_account(r, ACCOUNT_BY_CANONICAL_ID, initiator.id);
-    initiator.display_name = is_root ? r->gateway->config.display_name : found != NULL ? found->account.display_name : SLICE_EMPTY;
-    return initiator;
+    const struct slice id = canonical_id.len > 0 ? canonical_id : r->bucket.owner;
+    if (slice_equal_str(id, r->gateway->canonical_id)) {
+        return (struct s3_owner){ .id = id, .display_name = r->gateway->config.display_name };
+    }
+    const struct principal *found = r->auth.principal;
+    if (found == NULL || !slice_equal(found->account.canonical_id, id)) {
+        found = request_account(r, ACCOUNT_BY_CANONICAL_ID, id);
+    }
+    return (struct s3_owner){ .id = id, .display_name = found != NULL ? found->account.display_name : SLICE_EMPTY };
 }
 
 bool request_wants_opaque_etag(const struct request *r)

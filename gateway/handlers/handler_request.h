@@ -219,9 +219,8 @@ void request_fail_errc(struct request *r, enum errc code, const struct error *st
 /* An outcome other than META_OK; META_QUOTA: that of the newest call. */
 void request_fail_outcome(struct request *r, enum meta_outcome outcome);
 
-/* canonical_id empty: the owner of r->bucket. An initiator is shown with his name: request_accounts_await() comes before the answer. */
-struct s3_owner request_owner(const struct request *r, struct slice canonical_id);
-struct s3_owner request_initiator(struct request *r, struct slice canonical_id);
+/* canonical_id empty: the owner of r->bucket. The name of another account than the caller's is there after request_accounts_await(). */
+struct s3_owner request_owner(struct request *r, struct slice canonical_id);
 
 /* r->bucket's writes need no MD5 for their ETag (gateway/s3/s3_etag.h); the bytes of a new one in its place. */
 bool request_wants_opaque_etag(const struct request *r);

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/handlers/acl_request.h"
+#include "gateway/handlers/request_accounts.h"
 
 struct listing_start listing_start_past(struct arena *arena, struct slice group)
 {
@@ -20,6 +21,16 @@ struct listing_start listing_start_after(struct arena *arena, struct slice marke
         return listing_start_past(arena, group);
     }
     return (struct listing_start){ .marker = marker };
+}
+
+bool listing_owners_await(struct request *r, const struct meta_list_reply *reply, request_step *again)
+{
+    for (uint32_t i = 0; i < reply->count; i++) {
+        if (!reply->entries[i].is_prefix) {
+            (void)acl_shown_owner(r, reply->entries[i].row.owner);
+        }
+    }
+    return request_accounts_await(r, again);
 }
 
 struct s3_list_entry listing_entry(struct request *r, const struct meta_list_entry *in, bool with_version)

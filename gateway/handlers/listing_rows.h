@@ -20,4 +20,7 @@ struct listing_start listing_start_past(struct arena *arena, struct slice group)
 /* One row as an entry of a result document. owner: shown where the row has none of its own. */
 struct s3_list_entry listing_entry(struct request *r, const struct meta_list_entry *in, bool with_version);
 
+/* True: the names of some owners have to be looked up first, and `again` runs when they are known. */
+bool listing_owners_await(struct request *r, const struct meta_list_reply *reply, request_step *again);
+
 #endif

@@ -30,15 +30,15 @@ static void decide_again(struct request *r, request_step *next)
 
 /* ---- Get ---- */
 
-static void get_answer(struct request *r, bool hides_public)
+static void get_answer(struct request *r, bool hides_public, request_step *again)
 {
     const struct acl_state *state = r->state;
-    acl_answer(r, is_enforced(r) ? SLICE_EMPTY : state->object.attributes.acl, state->object.row.owner, hides_public);
+    acl_answer(r, is_enforced(r) ? SLICE_EMPTY : state->object.attributes.acl, state->object.row.owner, hides_public, again);
 }
 
 static void get_known(struct request *r)
 {
-    get_answer(r, r->access.account_block.ignore_acls);
+    get_answer(r, r->access.account_block.ignore_acls, get_known);
 }
 
 static void get_decided(struct request *r)
@@ -47,7 +47,7 @@ static void get_decided(struct request *r)
     if (!is_enforced(r) && acl_is_public(state->object.attributes.acl)) {
         access_block_ask(r, get_known);
     } else {
-        get_answer(r, false);
+        get_answer(r, false, get_decided);
     }
 }
 

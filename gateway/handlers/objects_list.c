@@ -78,6 +78,9 @@ static void list_answered(struct request *r)
         request_fail_outcome(r, (enum meta_outcome)call->op.list.outcome);
         return;
     }
+    if ((!state->is_v2 || state->params.fetch_owner) && listing_owners_await(r, &call->op.list, list_answered)) {
+        return;
+    }
     list_answer(r, state, &call->op.list);
 }
 

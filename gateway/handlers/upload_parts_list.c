@@ -36,7 +36,8 @@ static void parts_answer(struct request *r)
 {
     const struct parts_state *state = r->state;
     const struct meta_parts_reply *reply = state->reply;
-    const struct s3_owner initiator = request_initiator(r, upload_initiator(&reply->upload.row));
+    const struct s3_owner initiator = request_owner(r, upload_initiator(&reply->upload.row));
+    const struct s3_owner owner = acl_shown_owner(r, reply->upload.row.owner);
     if (request_accounts_await(r, parts_answer)) {
         return;
     }
@@ -53,7 +54,7 @@ static void parts_answer(struct request *r)
         .key = r->s3.key,
         .upload_id = rules.upload_id,
         .initiator = initiator,
-        .owner = acl_shown_owner(r, reply->upload.row.owner),
+        .owner = owner,
         .storage_class = storage_class.len > 0 ? storage_class : slice_str("STANDARD"),
         .part_number_marker = state->marker,
         .max_parts = state->max,

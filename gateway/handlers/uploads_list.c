@@ -21,7 +21,7 @@ static struct s3_upload_entry upload_entry(struct request *r, const struct meta_
         .upload_id = slice_str(id),
         .initiated_ms = upload->initiated_ms,
         .storage_class = row->storage_class.len > 0 ? row->storage_class : slice_str("STANDARD"),
-        .initiator = request_initiator(r, upload_initiator(row)),
+        .initiator = request_owner(r, upload_initiator(row)),
         .owner = acl_shown_owner(r, row->owner),
     };
     if (row->checksum_algorithm < CHECKSUM_KIND_COUNT) {
@@ -81,7 +81,8 @@ static void uploads_answered(struct request *r)
         return;
     }
     for (uint32_t i = 0; i < call->op.uploads.count; i++) {
-        (void)request_initiator(r, upload_initiator(&call->op.uploads.uploads[i].row)); /* asked again for the answer */
+        (void)request_owner(r, upload_initiator(&call->op.uploads.uploads[i].row)); /* asked again for the answer */
+        (void)acl_shown_owner(r, call->op.uploads.uploads[i].row.owner);
     }
     if (!request_accounts_await(r, uploads_answered)) {
         uploads_answer(r, &call->op.uploads);

@@ -63,7 +63,9 @@ static void versions_answered(struct request *r)
         request_fail_outcome(r, (enum meta_outcome)call->op.list.outcome);
         return;
     }
-    versions_answer(r, &call->op.list);
+    if (!listing_owners_await(r, &call->op.list, versions_answered)) {
+        versions_answer(r, &call->op.list);
+    }
 }
 
 static void versions_ask(struct request *r)

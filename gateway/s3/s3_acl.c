@@ -118,17 +118,22 @@ static void grant_write(struct enc *out, const struct s3_grant *grant)
     s3_xml_raw(out, type);
     s3_xml_raw(out, "\">");
     s3_xml_element(out, grantees[grant->grantee].element, grant->value);
+    if (grant->display_name.len > 0) {
+        s3_xml_element(out, "DisplayName", grant->display_name);
+    }
     s3_xml_close(out, "Grantee");
     s3_xml_element_str(out, "Permission", s3_permission_name(grant->permission));
     s3_xml_close(out, "Grant");
 }
 
-/* Ids alone: AWS names nobody any more (S3-SURFACE E14). */
 void s3_acl_write(struct enc *out, const struct s3_acl *acl)
 {
     s3_xml_root(out, "AccessControlPolicy");
     s3_xml_open(out, "Owner");
     s3_xml_element(out, "ID", acl->owner_id);
+    if (acl->owner_name.len > 0) {
+        s3_xml_element(out, "DisplayName", acl->owner_name);
+    }
     s3_xml_close(out, "Owner");
     s3_xml_open(out, "AccessControlList");
     for (size_t i = 0; i < acl->grant_count; i++) {

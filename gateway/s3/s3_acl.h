@@ -29,12 +29,14 @@ enum s3_grantee { S3_GRANTEE_ID, S3_GRANTEE_GROUP, S3_GRANTEE_EMAIL };
 
 struct s3_grant {
     enum s3_grantee grantee;
-    struct slice value; /* canonical id, URI or address */
+    struct slice value;        /* canonical id, URI or address */
+    struct slice display_name; /* of an answer; empty: left out */
     enum s3_permission permission;
 };
 
 struct s3_acl {
-    struct slice owner_id; /* empty: the document names none */
+    struct slice owner_id;     /* empty: the document names none */
+    struct slice owner_name;   /* of an answer */
     struct s3_grant *grants;
     size_t grant_count;        /* at most S3_GRANTS_MAX */
 };

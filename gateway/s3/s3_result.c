@@ -2,22 +2,15 @@
 
 #include "gateway/s3/s3_xml_write.h"
 
-/* The id alone: AWS names no owner any more, but who began an upload (S3-SURFACE E14). */
-static void result_owner(struct enc *out, const struct s3_owner *owner)
+/* AWS no longer sends DisplayName, but programs that were written for Cairn, MinIO or Ceph read it (S3-SURFACE E14). */
+static void result_account(struct enc *out, const char *element, const struct s3_owner *account)
 {
-    s3_xml_open(out, "Owner");
-    s3_xml_element(out, "ID", owner->id);
-    s3_xml_close(out, "Owner");
-}
-
-static void result_initiator(struct enc *out, const struct s3_owner *initiator)
-{
-    s3_xml_open(out, "Initiator");
-    s3_xml_element(out, "ID", initiator->id);
-    if (initiator->display_name.len > 0) {
-        s3_xml_element(out, "DisplayName", initiator->display_name);
+    s3_xml_open(out, element);
+    s3_xml_element(out, "ID", account->id);
+    if (account->display_name.len > 0) {
+        s3_xml_element(out, "DisplayName", account->display_name);
     }
-    s3_xml_close(out, "Initiator");
+    s3_xml_close(out, element);
 }
 
 static void result_checksum(struct enc *out, const struct checksum_value *value)
@@ -53,7 +46,7 @@ static void result_time(struct enc *out, const char *name, uint64_t wall_ms)
 void s3_result_buckets(struct enc *out, const struct s3_buckets_result *result)
 {
     s3_xml_root(out, "ListAllMyBucketsResult");
-    result_owner(out, &result->owner);
+    result_account(out, "Owner", &result->owner);
     s3_xml_open(out, "Buckets");
     for (size_t i = 0; i < result->bucket_count; i++) {
         s3_xml_open(out, "Bucket");
@@ -108,7 +101,7 @@ static void result_contents(struct enc *out, const struct s3_list_result *result
         result_algorithm(out, entry->checksum_kind, entry->checksum_type);
         s3_xml_element_u64(out, "Size", entry->bytes);
         if (with_owner) {
-            result_owner(out, &entry->owner);
+            result_account(out, "Owner", &entry->owner);
         }
         s3_xml_element(out, "StorageClass", entry->storage_class);
         s3_xml_close(out, "Contents");
@@ -180,7 +173,7 @@ static void result_version(struct enc *out, const struct s3_list_entry *entry, b
         s3_xml_element_u64(out, "Size", entry->bytes);
         s3_xml_element(out, "StorageClass", entry->storage_class);
     }
-    result_owner(out, &entry->owner);
+    result_account(out, "Owner", &entry->owner);
     s3_xml_close(out, element);
 }
 
@@ -213,8 +206,8 @@ static void result_upload(struct enc *out, const struct s3_upload_entry *entry, 
     s3_xml_open(out, "Upload");
     s3_xml_element_key(out, "Key", entry->key, url);
     s3_xml_element(out, "UploadId", entry->upload_id);
-    result_initiator(out, &entry->initiator);
-    result_owner(out, &entry->owner);
+    result_account(out, "Initiator", &entry->initiator);
+    result_account(out, "Owner", &entry->owner);
     s3_xml_element(out, "StorageClass", entry->storage_class);
     result_time(out, "Initiated", entry->initiated_ms);
     result_algorithm(out, entry->checksum_kind, entry->checksum_type);
@@ -266,8 +259,8 @@ void s3_result_parts(struct enc *out, const struct s3_parts_result *result)
     s3_xml_element(out, "Bucket", result->bucket);
     s3_xml_element_key(out, "Key", result->key, result->url_encoding);
     s3_xml_element(out, "UploadId", result->upload_id);
-    result_initiator(out, &result->initiator);
-    result_owner(out, &result->owner);
+    result_account(out, "Initiator", &result->initiator);
+    result_account(out, "Owner", &result->owner);
     s3_xml_element(out, "StorageClass", result->storage_class);
     s3_xml_element_u64(out, "PartNumberMarker", result->part_number_marker);
     s3_xml_element_u64(out, "NextPartNumberMarker", result->part_count > 0 ? result->parts[result->part_count - 1].number : 0);

@@ -42,8 +42,9 @@ static void headers(struct arena *arena, struct slice value)
 
 static void bytes(struct arena *arena, struct slice acl)
 {
+    static const struct account_directory nobody = { .data = NULL };
     struct s3_acl shown;
-    if (acl_describe(acl, slice_str("owner"), false, arena, &shown)) {
+    if (acl_describe(acl, slice_str("owner"), false, &nobody, arena, &shown)) {
         struct enc out = ENC_INIT;
         s3_acl_write(&out, &shown);
         enc_free(&out);

@@ -271,12 +271,11 @@ def by_email(world):
     true(("CanonicalUser", bob.canonical_id, "READ") in grants(alice.client.get_bucket_acl(Bucket=bucket)), "bob's grant is shown")
 
 
-@case("GetBucketAcl", "E14: owner and grantees are shown by id alone, without DisplayName", "API_GetBucketAcl")
+@case("GetBucketAcl", "a grantee is shown with his display name", "API_GetBucketAcl")
 def display_names(world):
     bob = world.user("bob")
     answer = world.user("alice").client.get_bucket_acl(Bucket=bucket_grant("Read")(world))
-    equal([(grant["Grantee"].get("ID"), grant["Grantee"].get("DisplayName")) for grant in answer["Grants"]], [(bob.canonical_id, None)], "grantees")
-    true("DisplayName" not in answer["Owner"], "owner")
+    equal([grant["Grantee"].get("DisplayName") for grant in answer["Grants"]], [bob.display_name], "names")
 
 
 # ---- refusals ----

@@ -124,7 +124,7 @@ static void grants_are_resolved(void **state)
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct enc acl = ENC_INIT;
-        struct s3_grant grant = { rows[i].grantee, slice_str(rows[i].value), S3_PERMISSION_READ };
+        struct s3_grant grant = { rows[i].grantee, slice_str(rows[i].value), SLICE_EMPTY, S3_PERMISSION_READ };
         struct s3_acl wanted = { .grants = &grant, .grant_count = 1 };
         assert_int_equal(acl_resolve(&wanted, &of_bucket, &accounts, &acl, NULL), rows[i].code);
         if (rows[i].code == S3_ERROR_NONE) {
@@ -166,14 +166,14 @@ static void descriptions(void **state)
     for (size_t i = 0; i < 3; i++) {
         acl_append(&acl, &grants[i]);
     }
-    assert_true(acl_describe(enc_slice(&acl), (struct slice)ALICE, false, &arena, &shown));
+    assert_true(acl_describe(enc_slice(&acl), (struct slice)ALICE, false, &accounts, &arena, &shown));
     assert_int_equal(shown.grant_count, 3);
-    assert_true(slice_equal(shown.grants[1].value, (struct slice)BOB));
-    assert_true(acl_describe(enc_slice(&acl), (struct slice)ALICE, true, &arena, &shown));
+    assert_true(slice_equal_str(shown.grants[1].display_name, "Bob"));
+    assert_true(acl_describe(enc_slice(&acl), (struct slice)ALICE, true, &accounts, &arena, &shown));
     assert_int_equal(shown.grant_count, 2);
     arena_done(&arena);
     arena_init(&arena, 16);
-    assert_false(acl_describe(enc_slice(&acl), (struct slice)ALICE, false, &arena, &shown));
+    assert_false(acl_describe(enc_slice(&acl), (struct slice)ALICE, false, &accounts, &arena, &shown));
     arena_done(&arena);
     enc_free(&acl);
 }
