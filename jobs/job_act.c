@@ -83,7 +83,7 @@ static void act_go_on(struct job_act *act, bool is_command)
         act->next(act);
         return;
     }
-    if (op->status != ERRC_OK && !job_call_passing(op) && act->row.entry == NULL) {
+    if (op->status != ERRC_OK && !job_call_passing(op) && (act->row.entry == NULL || op->status == ERRC_NO_SPACE)) {
         job_fail(act->run, op->error.text);
     } else if (op->status != ERRC_OK && !job_call_passing(op)) {
         LOG_WARN(log_event("job_row_failed"), log_u64("job", act->run->number), log_error_of(&op->error));

@@ -64,7 +64,7 @@ void job_bytes_settle(struct job_act *act)
     if (act->bytes == NULL || act->bytes->writer == NULL) {
         return;
     }
-    if (op->status == ERRC_OK && op->result.outcome != META_OK) {
+    if ((op->status == ERRC_OK && op->result.outcome != META_OK) || op->status == ERRC_NO_SPACE) {
         object_writer_discard(act->bytes->writer);
     } else {
         object_writer_keep(act->bytes->writer); /* done, or nobody knows: then the orphan sweep decides */

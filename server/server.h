@@ -80,6 +80,8 @@ struct server_proof {
 struct dirs_look {
     struct task task;                  /* server_dirs_look() */
     atomic_bool under_way;
+    atomic_bool is_settled;            /* no disk of `cairn server` is offline or given up */
+    struct cluster_watch *watch;       /* of `cairn server`; NULL until the first look */
     atomic_uint_fast64_t again_ns;     /* not before */
 };
 
@@ -105,6 +107,7 @@ struct server {
 
     struct cluster *cluster;           /* NULL in `cairn server`, which is alone (cluster.h) */
     struct voter *voter;               /* NULL where this process has no such role, like node and gateway */
+    struct space_watch *space;         /* beside a voter */
     struct node *node;
     struct metadata_client meta;
     struct cluster_map *map;

@@ -237,7 +237,9 @@ static enum errc segment_format(struct node_disk *disk, struct segment *segment,
 static uint64_t segment_fit(const struct node_disk *disk, uint64_t bytes, uint64_t bytes_min, bool use_reserve)
 {
     uint64_t free_bytes = disk_free_bytes(disk, use_reserve);
-    while (bytes > free_bytes && bytes / 2 >= bytes_min && bytes / 2 >= SEGMENT_FALLBACK_BYTES) {
+    uint64_t share = disk_free_bytes(disk, false);
+    share += free_bytes > share ? (free_bytes - share) / 4 : 0; /* the metadata needs the reserve too */
+    while (bytes > share && bytes / 2 >= bytes_min && bytes / 2 >= SEGMENT_FALLBACK_BYTES) {
         bytes /= 2;
     }
     if (bytes > free_bytes) {

@@ -18,6 +18,8 @@ static void format_away(const json_t *disk)
                  json_string_value(json_object_get(disk, "path")), format_duration(format_number(disk, "away_seconds"), away));
     if (format_flag(disk, "given_up")) {
         (void)printf("given up: rebuilt elsewhere\n");
+    } else if (format_flag(disk, "needs_replacement")) {
+        (void)printf("there is no spare disk: 'cairn disk replace' starts the rebuild\n");
     } else if (format_flag(disk, "maintenance")) {
         (void)printf("waited for: its node is in maintenance\n");
     } else {

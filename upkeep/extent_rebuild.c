@@ -376,6 +376,7 @@ static void copy_begin(struct extent_rebuild *r)
                   .after = r->plan.after,
                   .targets = r->plan.targets,
                   .recode = r->plan.recode,
+                  .no_clients = r->params.no_clients,
                   .bytes_per_second = r->params.bytes_per_second },
     };
     params.header.code = r->plan.after.code;

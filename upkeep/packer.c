@@ -261,7 +261,7 @@ static void walk_to(struct packer *packer, uint64_t bucket, struct slice key, ui
 
 static bool never_proposed(enum errc status)
 {
-    return status == ERRC_LIMIT || status == ERRC_INVALID || status == ERRC_UNSUPPORTED || status == ERRC_FORMAT;
+    return status == ERRC_LIMIT || status == ERRC_INVALID || status == ERRC_UNSUPPORTED || status == ERRC_FORMAT || status == ERRC_NO_SPACE;
 }
 
 static void pack_answered(struct meta_op *op)

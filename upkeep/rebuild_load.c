@@ -81,7 +81,7 @@ static bool has_room(const struct rebuild_claim *claim, struct claim_place place
     const struct load_row *disk = &claim->load->disks.rows[place.disk];
     const struct load_row *node = &claim->load->nodes.rows[place.node];
     unsigned window = claim->urgent ? REBUILD_WINDOW_MAX : window_within(claim->load, disk->window);
-    return disk->under_way < window && node->under_way < node->window;
+    return disk->under_way < window && (claim->load->is_local || node->under_way < node->window);
 }
 
 static bool all_have_room(const struct rebuild_claim *claim, const struct claim_place *places, uint32_t shards)

@@ -30,6 +30,7 @@ struct load_table {
 struct rebuild_load { /* begins as zeros */
     struct load_table disks, nodes;
     bool serving;
+    bool is_local; /* no shard passes a network port, so only the disks set limits */
 };
 
 struct claim_place {

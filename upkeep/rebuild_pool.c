@@ -5,6 +5,8 @@
 #include "upkeep/rebuild_load.h"
 
 #define WAITING_PER_PLACE 8   /* to choose from, for each that may be under way */
+#define LOCAL_JOBS_MAX    64
+#define SERVING_NS        UINT64_C(1000000000) /* after a request, the next one is expected for so long */
 #define RANK_MOVE         256 /* behind every meta_repair_rank() */
 
 struct pool_job {
@@ -29,12 +31,30 @@ struct rebuild_pool {
     unsigned waiting_count, begun_count;
     struct task task;
     bool posted;
+    uint64_t served, serving_until_ns;
 };
 
 static const struct extent_rebuild_result canceled = { .status = ERRC_CANCELED };
 
+static bool serves_clients(struct rebuild_pool *pool)
+{
+    if (pool->config.served == NULL) {
+        return pool->crew != NULL && repair_crew_serves_clients(pool->crew);
+    }
+    const uint64_t now_ns = env_now_ns(pool->config.executor->env);
+    const uint64_t served = pool->config.served(pool->config.may_data);
+    if (served != pool->served) {
+        pool->served = served;
+        pool->serving_until_ns = now_ns + SERVING_NS;
+    }
+    return now_ns < pool->serving_until_ns;
+}
+
 static unsigned begun_max(const struct rebuild_pool *pool)
 {
+    if (pool->config.served != NULL) {
+        return LOCAL_JOBS_MAX;
+    }
     unsigned slots = pool->crew != NULL ? repair_crew_slots(pool->crew) : 0;
     return slots == 0 ? 1 : 2 * slots < REBUILD_POOL_MAX ? 2 * slots : REBUILD_POOL_MAX;
 }
@@ -132,6 +152,7 @@ static void job_rebuild(struct pool_job *job)
         .leaving = job->stand.leaving,
         .misplaced = job->stand.misplaced,
         .bytes_per_second = config->bytes_per_second,
+        .no_clients = config->served != NULL && !job->pool->load.serving,
         .crew = job->pool->crew,
         .claim = &job->claim,
         .may = config->may,
@@ -177,7 +198,7 @@ static void job_fetch(struct pool_job *job)
 static void jobs_begin(struct rebuild_pool *pool)
 {
     unsigned most = list_empty(&pool->waiting) ? 0 : begun_max(pool);
-    rebuild_load_serving(&pool->load, pool->crew != NULL && repair_crew_serves_clients(pool->crew));
+    rebuild_load_serving(&pool->load, serves_clients(pool));
     for (struct list *node = pool->waiting.next; node != &pool->waiting && pool->begun_count < most;) {
         struct pool_job *job = container_of(node, struct pool_job, node);
         node = node->next;
@@ -232,6 +253,7 @@ struct rebuild_pool *rebuild_pool_new(const struct rebuild_pool_config *config)
     struct rebuild_pool *pool = mem_zalloc(sizeof(*pool));
     pool->config = *config;
     pool->crew = config->crew != NULL ? repair_crew_new(config->crew, config->executor, on_crew_grown, pool) : NULL;
+    pool->load.is_local = config->served != NULL;
     list_init(&pool->waiting);
     list_init(&pool->begun);
     pool->task.run = on_look;

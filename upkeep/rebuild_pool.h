@@ -5,7 +5,8 @@
  *
  * Those with the fewest shards to spare begin first, and moves last; one whose disks are busy lets others pass. Twice as many are
  * under way as the crew takes, so that no worker waits for a commit or a proposal; never more than a page of the queue, which is so
- * the most that the end of a leader makes anybody do again. Without other workers it is one.
+ * the most that the end of a leader makes anybody do again. A cluster's leader without other workers takes one, and
+ * `cairn server` as many as its disks bear.
  * Thread: its executor (serial).
  */
 #ifndef UPKEEP_REBUILD_POOL_H
@@ -29,6 +30,7 @@ struct rebuild_pool_config {
     struct executor *executor;
     const struct repair_crew_config *crew; /* NULL: this process works alone */
     uint64_t bytes_per_second;             /* of each extent; 0: no limit */
+    uint64_t (*served)(void *may_data);    /* of a process that has all disks itself: changes while it serves clients. Else NULL */
     bool (*may)(void *data);               /* false: all are canceled. NULL: always */
     void *may_data;
     /* True: this extent does not begin now. rebuild_pool_look() when that changes. */

@@ -381,6 +381,7 @@ struct repair_worker *repair_worker_start(const struct repair_worker_config *con
         .bytes_per_second = config->bytes_per_second,
         .may = config->may,
         .may_data = config->may_data,
+        .served = config->served,
         .held = is_held,
         .ended = on_ended,
         .changed = on_pool_changed,

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 
+#define CLASS_M_STOPGAP 0x80u
 #define CLASS_K_PACKED 0x80u /* bit of the encoded class_k: `packed` stands at the end (level 2) */
 #define OFFSET_HAS_KEY (UINT64_C(1) << 27) /* bit of the encoded offset of a reference: a wrapped key stands at its end (level 10) */
 
@@ -51,7 +52,7 @@ void extent_encode(struct enc *enc, const struct extent *extent)
     enc_raw(enc, extent->position, (size_t)extent->code.k + extent->code.m);
     enc_uint(enc, extent->missing);
     enc_u8(enc, (uint8_t)(extent->class_k | (extent->packed > 0 ? CLASS_K_PACKED : 0)));
-    enc_u8(enc, extent->class_m);
+    enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0)));
     enc_uint(enc, extent->references);
     if (extent->packed > 0) {
         enc_uint(enc, extent->packed);
@@ -87,7 +88,9 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     extent.missing = dec_uint32(dec);
     uint8_t class_k = dec_u8(dec);
     extent.class_k = class_k & (uint8_t)~CLASS_K_PACKED;
-    extent.class_m = dec_u8(dec);
+    const uint8_t class_m = dec_u8(dec);
+    extent.class_m = class_m & (uint8_t)~CLASS_M_STOPGAP;
+    extent.is_stopgap = (class_m & CLASS_M_STOPGAP) != 0;
     extent.references = dec_uint32(dec);
     if ((class_k & CLASS_K_PACKED) != 0) {
         extent.packed = dec_uint32(dec);

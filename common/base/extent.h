@@ -77,6 +77,7 @@ struct extent {
     uint8_t position[CODE_SHARDS_MAX];      /* shard index -> position in the placement group */
     uint32_t missing;                       /* bit i: shard i is not there (never written, lost, or being rebuilt) */
     uint8_t class_k, class_m;               /* the code that its bucket's class asks for */
+    bool is_stopgap;                        /* whole copies only because disks were offline: it is to be recoded. From level 11 on */
     uint32_t references;                    /* versions and parts that use it */
     uint32_t packed;                        /* small objects put together in it (upkeep/pack_layout.h); 0: not so */
 };

@@ -505,7 +505,7 @@ bool meta_extent_smaller(const struct extent *extent)
 {
     const struct extent_code *code = &extent->code;
     return code->m < extent->class_m ||
-           (code->matrix != MATRIX_COPIES && code->k + code->m < extent->class_k + extent->class_m);
+           ((code->matrix != MATRIX_COPIES || extent->is_stopgap) && code->k + code->m < extent->class_k + extent->class_m);
 }
 
 uint64_t meta_extent_stripes(const struct extent *extent)

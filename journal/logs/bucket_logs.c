@@ -119,7 +119,7 @@ static void committed(struct meta_op *op)
 {
     struct bucket_logs *logs = op->data;
     enum meta_outcome outcome = (enum meta_outcome)op->result.outcome;
-    if (op->status == ERRC_OK && outcome != META_OK) {
+    if ((op->status == ERRC_OK && outcome != META_OK) || op->status == ERRC_NO_SPACE) {
         object_writer_discard(logs->writer);
     } else {
         object_writer_keep(logs->writer); /* done, or nobody knows: then the orphan sweep decides */

@@ -6,6 +6,7 @@
  * index and becomes a gc item with the log index of the command.
  */
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "metadata/machine/machine_state.h"
 
@@ -335,6 +336,8 @@ static enum errc extent_insert(struct apply *a, const struct extent_use *use, co
     uint32_t displaced = shards_displaced(a->m, extent, use->map_revision);
     placed.missing |= displaced;
     placed.references = 0;
+    /* A flag, since the repair queue and the counters of older extents were made without this rule. */
+    placed.is_stopgap = machine_level(a->m) >= LEVEL_RECOVERY && extent->code.matrix == MATRIX_COPIES && extent->class_k > 1;
     if (taken || (displaced != 0 && !enough_left(&placed))) {
         apply_outcome(a, META_STALE);
         return ERRC_OK;

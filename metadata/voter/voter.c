@@ -278,6 +278,8 @@ static void members_publish(struct voter *voter, struct voter_status *status)
                                                .self = member->id == voter->dirs.state.raft_id };
         shown->match_index = shown->self ? voter->log.durable_index : raft_core_match(voter->raft.core, member->id);
         memcpy(shown->node, member->node, sizeof(shown->node));
+        const struct voter_peer *peer = voter_peer_find(voter, member->id);
+        shown->is_full = peer != NULL && peer->room != VOTER_ROOM_ENOUGH;
         if (member->votes && !shown->self) {
             status->replicas_wanted++;
             status->replicas_behind += voter->lead.leading && !voter_peer_is_current(voter, member->id, shown->match_index);
@@ -291,6 +293,8 @@ void voter_status_publish(struct voter *voter)
     struct voter_status *status = &voter->shown.status;
     unsigned live = voter_live_count(voter);
     status->leading = voter->lead.leading;
+    status->is_read_only = voter->life.dead;
+    status->room = voter_room(voter);
     status->serving = atomic_load(&voter->lead.lease_until_ns) > voter_lease_clock_ns(voter);
     status->replicas_wanted = voter_mirrors_wanted(voter);
     status->replicas_behind = live < status->replicas_wanted ? status->replicas_wanted - live : 0;

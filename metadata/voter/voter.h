@@ -45,6 +45,7 @@ struct voter_config {
     const struct voter_dir *dirs;
     unsigned mirrors_wanted;       /* m + 1, or all where there are fewer; never fewer than recorded */
     bool bootstrap;                /* a new data set: no DIR has metadata */
+    bool has_exhausted_dir;        /* by voter_dir_is_exhausted(): its mirror moves first, if another DIR has room */
     unsigned start_without_count;  /* DIRs (paths or disk ids) that the operator gives up for this start */
     const char *const *start_without;
     uint64_t checkpoint_log_bytes; /* 0: 64 MiB */
@@ -100,6 +101,25 @@ void voter_mirror_failed(struct voter *voter, struct disk_id disk, const char *r
  * the background and becomes a mirror if one is wanted. Its outcome is an event and in the status. */
 void voter_mirror_replace(struct voter *voter, struct disk_id lost, struct disk_id added, const char *path);
 
+/* There are to be at least so many mirrors from now on. */
+void voter_mirrors_want(struct voter *voter, unsigned count);
+
+enum voter_room {
+    VOTER_ROOM_ENOUGH,
+    VOTER_ROOM_RESERVE,   /* only the reserve is left: nothing new is stored */
+    VOTER_ROOM_EXHAUSTED, /* half of it is used: only what frees space is accepted */
+};
+
+struct voter_dir_space {
+    struct disk_id disk;
+    uint64_t free_bytes, reserve_bytes;
+};
+
+/* The free space of the DIRs as just measured. A DIR that is not named counts as having room. */
+void voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count);
+/* Is the file system so full that a start may fail there? Blocks. */
+bool voter_dir_is_exhausted(struct env *env, const char *path);
+
 struct voter_mirror_status {
     char path[VOTER_PATH_BYTES];
     const char *state; /* "current", "joining", "failed" */
@@ -109,10 +129,13 @@ struct voter_member_status {
     uint64_t id;
     char node[VOTER_NODE_TEXT_BYTES];
     bool votes, leads, self;
+    bool is_full;         /* as far as the leader knows */
     uint64_t match_index; /* durable there as far as the leader knows; 0 elsewhere */
 };
 struct voter_status {
     bool leading, serving;     /* serving: leads, and answers queries */
+    bool is_read_only;         /* too few DIRs can be written */
+    enum voter_room room;      /* by which it accepts commands */
     unsigned member_count;
     struct voter_member_status members[VOTER_MEMBERS_MAX];
     uint64_t term, commit_index, applied_index, generation;

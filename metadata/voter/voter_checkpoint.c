@@ -143,7 +143,8 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
  */
 static void old_log_look(struct voter *voter)
 {
-    bool worth = voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE;
+    bool worth = voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE &&
+                 voter_own_room(voter) != VOTER_ROOM_EXHAUSTED; /* then voter_space.c decides whether one fits */
     if (!worth) {
         timer_stop(voter->executor, &voter->checkpoints.timer);
         voter->checkpoints.flushed = false;
@@ -168,6 +169,7 @@ static void flush_run(struct task *task)
 {
     struct voter *voter = container_of(task, struct voter, checkpoints.task);
     struct kv *kv = voter->checkpoints.store->kv;
+    error_clear(&voter->checkpoints.error);
     (void)kv->vt->flush(kv, &voter->checkpoints.error);
     task->run = flush_done;
     executor_post(voter->executor, task);
@@ -178,8 +180,7 @@ void voter_checkpoint_at(struct voter *voter, uint64_t index)
     voter->checkpoints.wanted = index;
 }
 
-/* One soon, though the log is short. */
-static void checkpoint_ask(struct voter *voter)
+void voter_checkpoint_ask(struct voter *voter)
 {
     if (voter->lead.leading) {
         voter_log_roll(voter); /* the segment that is being written can't be cut: another one, then the checkpoint */
@@ -195,7 +196,7 @@ static void on_timer(struct task *task)
     bool busy = voter->checkpoints.under_way || voter->fetch.under_way || voter->join.mirror >= 0 || voter->stores.now == NULL ||
                 voter->closing.begun;
     if (voter->checkpoints.flushed) {
-        checkpoint_ask(voter);
+        voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */
         voter->checkpoints.under_way = true;
@@ -260,7 +261,7 @@ void voter_checkpoint_now(struct voter *voter)
 void voter_checkpoint_doubt(struct voter *voter, struct voter_mirror *mirror)
 {
     atomic_store(&mirror->copy.suspect, true);
-    checkpoint_ask(voter);
+    voter_checkpoint_ask(voter);
 }
 
 void voter_checkpoint_trust(struct voter_mirror *mirror)

@@ -24,7 +24,8 @@ unsigned voter_live_count(const struct voter *voter)
 unsigned voter_mirrors_wanted(const struct voter *voter)
 {
     const struct mirror_state *state = &voter->dirs.state;
-    return state->wanted < state->dir_count ? state->wanted : state->dir_count;
+    const unsigned wanted = state->wanted > voter->dirs.wanted_least ? state->wanted : voter->dirs.wanted_least;
+    return wanted < state->dir_count ? wanted : state->dir_count;
 }
 
 int voter_live_first(const struct voter *voter)
@@ -123,6 +124,14 @@ void voter_mirror_become(struct voter *voter, unsigned index, enum voter_mirror_
     mirror->condemned = false;
 }
 
+void voter_mirror_retire(struct voter *voter, unsigned index)
+{
+    ASSERT(voter->dirs.mirrors[index].state == MIRROR_LIVE && voter_live_count(voter) > 1);
+    mirror_roll(&voter->dirs.mirrors[index].mirror);
+    voter->dirs.mirrors[index].state = MIRROR_OUT;
+    voter_fence_ask(voter);
+}
+
 /* ---- generations ---- */
 
 uint32_t voter_state_place(const struct mirror_state *state, struct disk_id disk)
@@ -201,6 +210,7 @@ void voter_generation_next(struct voter *voter)
     struct mirror_state *state = &voter->dirs.state;
     voter->dirs.fence_wanted = false;
     state->generation++;
+    state->wanted = state->wanted > voter->dirs.wanted_least ? state->wanted : voter->dirs.wanted_least;
     env_random(voter->env, &state->nonce, sizeof(state->nonce));
     for (uint32_t d = 0; d < state->dir_count; d++) {
         struct mirror_dir *dir = &state->dirs[d];
@@ -362,4 +372,26 @@ void voter_mirror_replace(struct voter *voter, struct disk_id lost, struct disk_
     notice->added.disk = added;
     (void)snprintf(notice->added.path, sizeof(notice->added.path), "%s", path);
     executor_post(voter->executor, &notice->task);
+}
+
+struct mirrors_wish {
+    struct task task;
+    struct voter *voter;
+    unsigned count;
+};
+
+static void on_wish(struct task *task)
+{
+    struct mirrors_wish *wish = container_of(task, struct mirrors_wish, task);
+    struct voter *voter = wish->voter;
+    voter->dirs.wanted_least = wish->count;
+    mem_free(wish);
+    voter_advance(voter);
+}
+
+void voter_mirrors_want(struct voter *voter, unsigned count)
+{
+    struct mirrors_wish *wish = mem_alloc(sizeof(*wish));
+    *wish = (struct mirrors_wish){ .task.run = on_wish, .voter = voter, .count = count };
+    executor_post(voter->executor, &wish->task);
 }

@@ -169,24 +169,42 @@ static void join_run(struct task *task)
     executor_post(voter->executor, task);
 }
 
-/* A mirror is wanted and a DIR is there that is none. A DIR that failed in this run is not tried again. */
+/* A DIR that can become a mirror, or -1. A DIR that failed in this run is not tried again. */
+static int candidate_find(const struct voter *voter, bool may_use_reserve)
+{
+    const struct mirror_state *state = &voter->dirs.state;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        const uint32_t place = voter_state_place(state, voter->dirs.mirrors[i].mirror.disk);
+        const bool is_nameable = place < state->dir_count || state->dir_count < MIRROR_DIRS_MAX; /* by a generation */
+        const bool is_still_named = place < state->dir_count && state->dirs[place].is_mirror;    /* a join would wipe it */
+        if (voter->dirs.mirrors[i].state == MIRROR_OUT && is_nameable && !is_still_named &&
+            voter_space_fits_mirror(voter, i, may_use_reserve)) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+/* A mirror is missing, or one is full and another DIR has room. */
 void voter_join_begin(struct voter *voter)
 {
     if (voter->join.mirror >= 0 || voter->checkpoints.under_way || voter->join.rests || voter->dirs.replacement_count > 0 ||
-        voter_live_first(voter) < 0 || voter_live_count(voter) >= voter_mirrors_wanted(voter)) {
+        voter_live_first(voter) < 0 || voter_live_count(voter) > voter_mirrors_wanted(voter)) {
         return;
     }
-    const struct mirror_state *state = &voter->dirs.state;
-    for (unsigned i = 0; i < voter->dirs.count; i++) {
-        uint32_t place = voter_state_place(state, voter->dirs.mirrors[i].mirror.disk);
-        bool nameable = place < state->dir_count || state->dir_count < MIRROR_DIRS_MAX; /* by a generation */
-        if (voter->dirs.mirrors[i].state == MIRROR_OUT && nameable) {
-            ASSERT(place == state->dir_count || !state->dirs[place].is_mirror); /* what it holds goes now */
-            voter_mirror_become(voter, i, MIRROR_JOINING);
-            voter->join.mirror = (int)i;
-            memset(voter->join.tried, 0, sizeof(voter->join.tried));
-            join_from(voter, voter_live_first(voter));
-            return;
-        }
+    const bool is_missing = voter_live_count(voter) < voter_mirrors_wanted(voter);
+    const bool store_is_settled = voter->stores.now != NULL && voter->dirs.mirrors[voter->stores.now->mirror].state == MIRROR_LIVE;
+    if (!is_missing && (voter_own_room(voter) == VOTER_ROOM_ENOUGH || !store_is_settled || voter->log.phase == PHASE_FENCING)) {
+        return;
+    }
+    int candidate = candidate_find(voter, false);
+    if (candidate < 0 && is_missing) {
+        candidate = candidate_find(voter, true);
+    }
+    if (candidate >= 0) {
+        voter_mirror_become(voter, (unsigned)candidate, MIRROR_JOINING);
+        voter->join.mirror = candidate;
+        memset(voter->join.tried, 0, sizeof(voter->join.tried));
+        join_from(voter, voter_live_first(voter));
     }
 }

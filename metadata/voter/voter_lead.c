@@ -196,6 +196,9 @@ static uint64_t successor(struct voter *voter)
         bool heard =
             peer != NULL && peer->acked_ns > 0 && now_ns - peer->acked_ns < voter->election_ms * NS_PER_MS && peer->refuses_ns == 0;
         uint64_t match = heard ? raft_core_match(voter->raft.core, peer->id) : 0;
+        if (match > 0 && peer->room != VOTER_ROOM_ENOUGH) {
+            match = 1; /* a full one only if there is no other */
+        }
         best = match > most ? members.list[i].id : best;
         most = match > most ? match : most;
     }

@@ -351,6 +351,7 @@ void voter_advance(struct voter *voter)
     if (voter->fetch.install_wanted != 0 && voter_idle(voter) && !voter->closing.begun) {
         voter_install(voter);
     }
+    voter_space_relieve(voter);
     voter_read_commit(voter);
     if (voter->log.phase == PHASE_IDLE && !voter->life.dead) {
         write_begin(voter);

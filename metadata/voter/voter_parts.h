@@ -75,6 +75,7 @@ struct voter_dirs {
     unsigned known_count;          /* DIRs that it names */
     struct voter_replacement replacements[VOTER_DIRS_MAX]; /* asked for, in order, each until the voter is idle */
     unsigned replacement_count;
+    unsigned wanted_least;         /* mirrors, by voter_mirrors_want(); the next generation records it */
 };
 
 enum voter_phase {
@@ -129,6 +130,7 @@ struct voter_peer {
     uint64_t refuses_ns;           /* since when it refuses what stands behind an entry that it had confirmed; 0: it does not */
     uint64_t bytes;                /* of messages under way to it */
     unsigned calls;
+    enum voter_room room;          /* as it said with its last answer */
 };
 
 /* raft's core, what it decided, and the messages between voters. Written by voter_raft.c. */
@@ -179,6 +181,16 @@ struct voter_reads {
 struct voter_promotion {
     uint64_t id;
     uint64_t asked_ns;
+};
+
+/* The last measurement of free space. Written by voter_space.c. */
+struct voter_space {
+    struct voter_dir_space dirs[VOTER_DIRS_MAX];
+    unsigned count;
+    uint64_t state_bytes;
+    uint64_t accepted_bytes;       /* of the commands since then */
+    enum voter_room majority;      /* of the voters, if this one leads */
+    enum voter_room logged;
 };
 
 /* Commands that wait for an entry. Written by voter_queue.c. */

@@ -30,6 +30,9 @@ void voter_on_propose(struct rpc_call *call)
         return;
     }
     enum errc rc = level_check(voter, call->head, &call->error);
+    if (rc == ERRC_OK) {
+        rc = voter_space_admit(voter, call->head, &call->error);
+    }
     if (rc != ERRC_OK) {
         rpc_call_finish(call, rc);
         return;

@@ -70,7 +70,8 @@ static void on_sent(struct rpc_call *call)
     struct voter_peer *peer = peer_find(voter, send->to);
     struct dec dec = dec_of(enc_slice(&call->reply));
     uint64_t term = dec_u64(&dec);
-    bool taken = dec_u8(&dec) != 0;
+    const unsigned answer = dec_u8(&dec); /* 0: not taken; else 1 + enum voter_room */
+    bool taken = answer != 0;
     if (peer != NULL) {
         peer->bytes -= send->head.len;
         peer->calls--;
@@ -78,6 +79,7 @@ static void on_sent(struct rpc_call *call)
     if (call->status == ERRC_OK && dec_done(&dec) && taken && send->kind == CORE_APPEND && term == send->term && term == voter->lead.term &&
         voter->lead.leading && peer != NULL && peer->acked_ns < send->sent_ns) {
         peer->acked_ns = send->sent_ns;
+        peer->room = answer <= VOTER_ROOM_EXHAUSTED ? (enum voter_room)(answer - 1) : VOTER_ROOM_EXHAUSTED;
         voter_lease_update(voter);
     }
     voter->raft.sends--;
@@ -529,7 +531,8 @@ void voter_on_message(struct rpc_call *call)
     }
     if (rc == ERRC_OK) {
         enc_u64(&call->reply, voter->lead.term);
-        enc_u8(&call->reply, message.kind == CORE_APPEND && message.term == voter->lead.term && !voter->lead.leading);
+        const bool is_taken = message.kind == CORE_APPEND && message.term == voter->lead.term && !voter->lead.leading;
+        enc_u8(&call->reply, (uint8_t)(is_taken ? 1 + voter_own_room(voter) : 0));
     }
     mem_free(entries);
     rpc_call_finish(call, rc);

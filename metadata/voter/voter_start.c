@@ -112,7 +112,7 @@ void start_mirror_settle(struct start *start, unsigned i)
 /* ---- bootstrap ---- */
 
 /* What a first start that did not come to its end left behind. */
-static enum errc mirror_clear(struct voter *voter, struct mirror *mirror, struct error *e)
+enum errc start_mirror_clear(struct voter *voter, struct mirror *mirror, struct error *e)
 {
     char *store = mem_format("%s/store", mirror->dir);
     enum errc rc = mirror_create(mirror, e);
@@ -150,7 +150,7 @@ static enum errc bootstrap(struct start *start, struct error *e)
     }
     for (unsigned i = 0; i < voter->dirs.count && rc == ERRC_OK; i++) {
         struct mirror *mirror = &voter->dirs.mirrors[i].mirror;
-        rc = mirror_clear(voter, mirror, e);
+        rc = start_mirror_clear(voter, mirror, e);
         rc = rc == ERRC_OK && i < wanted ? mirror_append(mirror, enc_slice(&record), 1, 0, e) : rc;
         rc = rc == ERRC_OK ? mirror_state_write(mirror, state, e) : rc;
         mirror_roll(mirror); /* the normal start opens it again */
@@ -434,6 +434,9 @@ enum errc voter_open(const struct voter_config *config, struct voter **ret_voter
     start->start_without = config->start_without;
     start->node = config->node;
     enum errc rc = config->bootstrap ? bootstrap(start, e) : ERRC_OK;
+    if (rc == ERRC_OK && config->has_exhausted_dir) {
+        rc = start_rescue(voter, config->cluster, e);
+    }
     rc = rc == ERRC_OK ? start_states_read(start, e) : rc;
     rc = rc == ERRC_OK ? start_majority_check(start, e) : rc;
     rc = rc == ERRC_OK ? start_finish(start, e) : rc;

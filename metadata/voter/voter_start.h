@@ -42,6 +42,11 @@ void start_state_compose(struct start *start);
 MUST_CHECK enum errc start_generation_publish(struct start *start, struct error *e);
 MUST_CHECK enum errc start_finish(struct start *start, struct error *e);
 
+enum errc start_mirror_clear(struct voter *voter, struct mirror *mirror, struct error *e); /* leaves only its state file */
+
+/* voter_rescue.c */
+MUST_CHECK enum errc start_rescue(struct voter *voter, struct cluster_id cluster, struct error *e);
+
 /* voter_census.c */
 int start_dir(const struct voter *voter, struct disk_id disk); /* -1: not given */
 MUST_CHECK enum errc start_states_read(struct start *start, struct error *e);

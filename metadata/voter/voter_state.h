@@ -35,6 +35,7 @@ struct voter {
 
     struct voter_promotion promotion;
     struct voter_queue queue;
+    struct voter_space space;
     struct voter_raft raft;
     struct voter_lead lead;
     struct voter_reads reads;
@@ -92,6 +93,15 @@ void voter_generation_raft(struct voter *voter, uint64_t term, uint64_t vote, co
                            uint64_t install_index);
 void voter_generation_next(struct voter *voter); /* number, nonce and flags of the DIRs as they stand now */
 void voter_generation_done(struct voter *voter); /* it is durable */
+
+void voter_mirror_retire(struct voter *voter, unsigned index); /* idle: the DIR stays in service, without the log */
+
+/* voter_space.c */
+enum voter_room voter_own_room(const struct voter *voter); /* of its fullest mirror */
+enum voter_room voter_room(const struct voter *voter);     /* and of a majority of the voters */
+MUST_CHECK enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e); /* NO_SPACE */
+bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve);
+void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */
 
 /* voter_queue.c */
 void voter_on_propose(struct rpc_call *call); /* META_PROPOSE, on the voter's executor */
@@ -207,6 +217,7 @@ void voter_checkpoints_open(struct voter *voter);  /* a start begins: nothing is
 MUST_CHECK enum errc voter_checkpoint_find(struct voter *voter, unsigned mirror, uint64_t last, struct error *e);
 void voter_checkpoint_begin(struct voter *voter); /* if one is due */
 void voter_checkpoint_at(struct voter *voter, uint64_t index); /* one as soon as this is applied */
+void voter_checkpoint_ask(struct voter *voter); /* one soon, though the log is short */
 void voter_checkpoint_now(struct voter *voter); /* a mirror has none that it can use */
 void voter_checkpoint_log(struct voter *voter, uint64_t bytes); /* the log grew */
 /* The state in this mirror is damaged, and what its newest checkpoint shares with it: a new one that shares nothing. */

@@ -181,6 +181,9 @@ static struct admin_answer verb_answer(const struct admin_route *route, const st
     struct error e = ERROR_INIT;
     json_t *json = NULL;
     unsigned status = route->verb(query, &json, &e);
+    if (status >= 500 && e.code == ERRC_NO_SPACE) {
+        status = 507;
+    }
     char *text = status == 200 ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
     if (text != NULL) {

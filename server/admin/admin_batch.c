@@ -336,6 +336,13 @@ static unsigned submit_wait(struct batch *b, uint64_t *ret_number)
     return status;
 }
 
+static unsigned room_check(struct server *server, struct error *e)
+{
+    struct voter_status voter;
+    voter_status(server->voter, &voter);
+    return voter.room == VOTER_ROOM_ENOUGH ? 200 : server_fail(e, 507, "the disks are full: only jobs that delete or read can start");
+}
+
 unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct batch b = { .server = query->server, .body = query->body, .e = e };
@@ -351,6 +358,9 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
     status = status == 200 ? batch_read(&b) : status;
     bool only_reads = (b.head.kind == JOB_VERIFY || b.head.dry_run) && b.head.report.bucket_id == 0;
     status = status == 200 && !only_reads ? admin_site_writes_check(b.server, e) : status;
+    if (status == 200 && !only_reads && b.head.kind != JOB_DELETE) {
+        status = room_check(b.server, e);
+    }
     if (status == 200 && b.head.kind == JOB_CLONE && !b.head.dry_run) {
         status = bucket_clone_make(b.server, b.source.id, b.head.target.bucket, strcmp(b.kind->name, "snapshot") == 0,
                                    &b.head.target.bucket_id, e);

@@ -9,6 +9,7 @@
 #include "server/admin/move_forecast.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/dir_spare.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/json_set.h"
@@ -37,7 +38,7 @@ static enum errc say(struct server *server, enum flag flag, bool value, struct e
 static json_t *away_json(struct server *server, const struct meta_cluster_reply *map)
 {
     json_t *disks = json_array();
-    for (uint32_t i = 0; server->cluster != NULL && i < map->disk_count; i++) {
+    for (uint32_t i = 0; i < map->disk_count; i++) {
         const struct meta_disk *disk = &map->disks[i];
         const struct meta_node *node = meta_cluster_node(map, disk->node);
         struct cluster_watch_view view = cluster_watch_see(server, map, disk);
@@ -53,8 +54,10 @@ static json_t *away_json(struct server *server, const struct meta_cluster_reply 
         (void)json_object_set_new(json, "given_up", json_boolean(view.given_up));
         (void)json_object_set_new(json, "maintenance", json_boolean(view.maintenance));
         json_number_set(json, "away_seconds", view.away_s);
-        (void)json_object_set_new(json, "given_up_in_seconds", view.given_up || view.maintenance ? json_null()
-                                                                                           : json_integer((json_int_t)view.left_s));
+        (void)json_object_set_new(json, "given_up_in_seconds", view.given_up || view.maintenance || view.lacks_spare
+                                                                   ? json_null()
+                                                                   : json_integer((json_int_t)view.left_s));
+        (void)json_object_set_new(json, "needs_replacement", json_boolean(view.lacks_spare));
         (void)json_array_append_new(disks, json);
     }
     return disks;
@@ -119,9 +122,9 @@ unsigned admin_repair_show(const struct admin_query *query, json_t **ret_json, s
 static unsigned disks_to_give_up(struct server *server, const struct meta_cluster_reply *map, struct disk_id ret_disks[NODE_DISKS_MAX])
 {
     unsigned count = 0;
-    for (uint32_t i = 0; server->cluster != NULL && i < map->disk_count && count < NODE_DISKS_MAX; i++) {
+    for (uint32_t i = 0; i < map->disk_count && count < NODE_DISKS_MAX; i++) {
         struct cluster_watch_view view = cluster_watch_see(server, map, &map->disks[i]);
-        if (view.away && !view.given_up && !view.maintenance) {
+        if (view.away && !view.given_up && !view.maintenance && !view.lacks_spare) {
             ret_disks[count++] = map->disks[i].id;
         }
     }
@@ -141,7 +144,9 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
     if (upkeep.repair_paused) {
         return server_fail(e, 409, "repair is paused: 'cairn repair resume' first");
     }
-    if (!dry_run && held.disk_count > 0) {
+    if (!dry_run && server->cluster == NULL) {
+        held.disk_count = dir_spare_look(server, true);
+    } else if (!dry_run && held.disk_count > 0) {
         unsigned given_up = cluster_watch_disks(server, map, true);
         cluster_topology_changed(server);
         if (given_up < held.disk_count) {

@@ -94,6 +94,7 @@ void cluster_service_init(struct server *server, void (*on_admin_request)(struct
 
 /* cluster_voter.c, on voters */
 MUST_CHECK enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error *e);
+struct voter_dir cluster_voter_dir(const struct server *server);
 /* cluster_recover.c. Offline: locks and reads a voter's --data; INVALID: it is another role's. */
 MUST_CHECK enum errc cluster_voter_data_take(struct server *server, struct error *e);
 /* Its `identity` names no other voter from now on. */

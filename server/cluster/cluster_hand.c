@@ -19,8 +19,9 @@ static struct rpc_channel *node_reach(void *data, struct node_id node, struct sl
 }
 
 /* One that starts has no counters yet, and counts as busy; so does one with a request under way, however long that is. */
-static uint64_t gateway_served(struct server *server)
+uint64_t server_gateway_served(void *data)
 {
+    struct server *server = data;
     struct gateway_stats stats = { .active = 1 };
     uint64_t requests = 0;
     if (atomic_load(&server->ready)) {
@@ -37,7 +38,7 @@ static uint64_t gateway_served(struct server *server)
 static uint64_t served(void *data)
 {
     struct server *server = data;
-    return server->node != NULL ? node_served(server->node) : gateway_served(server);
+    return server->node != NULL ? node_served(server->node) : server_gateway_served(server);
 }
 
 /* A shard that is not there, or a lease that is over, is no news to the operator. */

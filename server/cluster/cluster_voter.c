@@ -21,7 +21,7 @@
 #define MEMBER_TIMEOUT_NS UINT64_C(10000000000)
 #define FIRST_RAFT_ID 1
 
-static struct voter_dir voter_dir_of(const struct server *server)
+struct voter_dir cluster_voter_dir(const struct server *server)
 {
     struct voter_dir dir = { .path = server->options.data }; /* the log's folder is named like its voter */
     memcpy(dir.disk.bytes, server->node_id.bytes, ID_BYTES);
@@ -53,7 +53,7 @@ static struct voter_config config_of(struct server *server, bool bootstrap, cons
 
 enum errc cluster_voter_recover(struct server *server, bool commit, struct voter_recovery *ret, struct error *e)
 {
-    const struct voter_dir dir = voter_dir_of(server);
+    const struct voter_dir dir = cluster_voter_dir(server);
     char node[ID_HEX_BYTES];
     id_hex(server->node_id.bytes, node);
     const struct voter_config config = config_of(server, false, &dir, node);
@@ -62,7 +62,7 @@ enum errc cluster_voter_recover(struct server *server, bool commit, struct voter
 
 enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error *e)
 {
-    const struct voter_dir dir = voter_dir_of(server);
+    const struct voter_dir dir = cluster_voter_dir(server);
     char node[ID_HEX_BYTES];
     id_hex(server->node_id.bytes, node);
     const struct voter_config config = config_of(server, bootstrap, &dir, node);
@@ -100,7 +100,7 @@ static enum errc seed_from(struct server *server, struct rpc_channel *channel, s
     struct seed_wait wait = { .error = ERROR_INIT };
     const struct voter_seed_config config = {
         .env = server->env, .executor = server->meta_executor, .channel = channel, .cluster = server->dirs.cluster,
-        .dir = voter_dir_of(server), .raft_id = cluster_raft_id(server->node_id), .done = on_seeded, .data = &wait,
+        .dir = cluster_voter_dir(server), .raft_id = cluster_raft_id(server->node_id), .done = on_seeded, .data = &wait,
     };
     waiter_init(&wait.waiter);
     voter_seed_start(&config);

@@ -1,6 +1,7 @@
 #include "server/cluster/cluster_watch.h"
 
 #include "common/base/hex.h"
+#include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/stripe_strength.h"
@@ -52,16 +53,27 @@ enum errc cluster_disk_path_put(struct server *server, const struct meta_disk *d
 
 /* ---- disks that are away ---- */
 
-/* Since when the disk is out of service; now, if it was not before. */
-static uint64_t away_since(struct cluster *cluster, struct disk_id id, uint64_t now_ns)
+static struct cluster_watch *watch_of(struct server *server)
 {
-    for (unsigned i = 0; i < cluster->watch.count; i++) {
-        if (disk_id_equal(cluster->watch.away[i].disk, id)) {
-            return cluster->watch.away[i].since_ns;
+    if (server->cluster != NULL) {
+        return &server->cluster->watch;
+    }
+    if (server->look.watch == NULL) {
+        server->look.watch = mem_zalloc(sizeof(*server->look.watch));
+    }
+    return server->look.watch;
+}
+
+/* Since when the disk is out of service; now, if it was not before. */
+static uint64_t away_since(struct cluster_watch *watch, struct disk_id id, uint64_t now_ns)
+{
+    for (unsigned i = 0; i < watch->count; i++) {
+        if (disk_id_equal(watch->away[i].disk, id)) {
+            return watch->away[i].since_ns;
         }
     }
-    if (cluster->watch.count < NODE_DISKS_MAX) {
-        cluster->watch.away[cluster->watch.count++] = (struct cluster_away){ id, now_ns };
+    if (watch->count < NODE_DISKS_MAX) {
+        watch->away[watch->count++] = (struct cluster_away){ id, now_ns };
     }
     return now_ns;
 }
@@ -71,14 +83,29 @@ void cluster_watch_forget(struct cluster *cluster)
     cluster->watch.count = 0;
 }
 
-static void away_forget(struct cluster *cluster, struct disk_id id)
+static void away_forget(struct cluster_watch *watch, struct disk_id id)
 {
-    for (unsigned i = 0; i < cluster->watch.count; i++) {
-        if (disk_id_equal(cluster->watch.away[i].disk, id)) {
-            cluster->watch.away[i] = cluster->watch.away[--cluster->watch.count];
+    for (unsigned i = 0; i < watch->count; i++) {
+        if (disk_id_equal(watch->away[i].disk, id)) {
+            watch->away[i] = watch->away[--watch->count];
             return;
         }
     }
+}
+
+/* Has `cairn server` enough disks in service to write every code in full? A disk that it gave up would be missed otherwise. */
+static bool has_spare(struct server *server, const struct meta_cluster_reply *map)
+{
+    unsigned serving = 0;
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        serving += map->disks[i].state != META_DISK_REMOVED && serves(server, map->disks[i].id) ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        if ((unsigned)map->groups[i].class_k + map->groups[i].class_m > serving) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool cluster_watch_many_silent(struct server *server, const struct meta_cluster_reply *map)
@@ -133,7 +160,8 @@ struct cluster_watch_view cluster_watch_see(struct server *server, const struct 
         .away = true,
         .given_up = disk->state == META_DISK_OUT || disk->state == META_DISK_DRAINING,
         .maintenance = node != NULL && node->state == META_NODE_MAINTENANCE,
-        .away_s = (now_ns - away_since(server->cluster, disk->id, now_ns)) / UINT64_C(1000000000),
+        .lacks_spare = server->cluster == NULL && !has_spare(server, map),
+        .away_s = (now_ns - away_since(watch_of(server), disk->id, now_ns)) / UINT64_C(1000000000),
     };
     view.left_s = !view.given_up && !view.maintenance && wait_s > view.away_s ? wait_s - view.away_s : 0;
     return view;
@@ -149,13 +177,13 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
 {
     struct cluster_watch_view view = cluster_watch_see(server, map, disk);
     if (!view.away) {
-        away_forget(server->cluster, disk->id);
+        away_forget(watch_of(server), disk->id);
         return disk->state == META_DISK_OUT && heard_now(server, disk->node) ? state_change(server, disk, META_DISK_IN, "disk_back") : 0;
     }
-    if (disk->state != META_DISK_IN || view.maintenance || (!at_once && view.left_s > 0)) {
+    if (disk->state != META_DISK_IN || view.maintenance || view.lacks_spare || (!at_once && view.left_s > 0)) {
         return 0;
     }
-    if (!at_once && cluster_watch_many_silent(server, map)) {
+    if (!at_once && server->cluster != NULL && cluster_watch_many_silent(server, map)) {
         held_log(server);
         return 0;
     }
@@ -169,7 +197,7 @@ unsigned cluster_watch_disks(struct server *server, const struct meta_cluster_re
         if (map->disks[i].state != META_DISK_REMOVED) {
             changed += disk_watch(server, map, &map->disks[i], at_once);
         } else {
-            away_forget(server->cluster, map->disks[i].id);
+            away_forget(watch_of(server), map->disks[i].id);
         }
     }
     return changed;

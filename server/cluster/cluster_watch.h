@@ -38,6 +38,7 @@ struct cluster_watch_view {
     bool away;
     bool given_up;                 /* OUT or drained: rebuilt elsewhere */
     bool maintenance;              /* of its node: it is waited for */
+    bool lacks_spare;              /* `cairn server` has no other disk to rebuild on: it waits for a replacement */
     uint64_t away_s;
     uint64_t left_s;               /* until it is given up, unless many are silent; 0 also where it is not going to be */
 };

@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_keys.h"
+#include "server/cluster/dir_spare.h"
 #include "server/cluster/key_keeper.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
@@ -32,12 +33,14 @@ static bool disk_is_here(const struct server *server, struct disk_id id)
 struct lost_disk {
     struct disk_id id;
     char path[SERVER_PATH_BYTES]; /* as the map has it */
+    bool was_given_up;
 };
 
 static void lost_disk_set(struct lost_disk *lost, const struct meta_disk *disk)
 {
     size_t len = disk->path.len < sizeof(lost->path) ? disk->path.len : sizeof(lost->path) - 1;
     lost->id = disk->id;
+    lost->was_given_up = disk->state == META_DISK_OUT;
     memcpy(lost->path, disk->path.data, len);
     lost->path[len] = '\0';
 }
@@ -152,6 +155,10 @@ static enum errc dir_adopt(struct server *server, struct data_dir *dir, const st
             background_disk_changed(background, dir->disk, true); /* the sweep begins at once */
         }
         rc = dir_keys_settle(server, e);
+    }
+    if (rc == ERRC_OK && lost->was_given_up) { /* the groups were planned without it */
+        rc = server_groups_plan(server, e);
+        cluster_map_refresh(server->map, NULL, NULL);
     }
     return rc;
 }
@@ -457,6 +464,9 @@ static void dirs_look(struct server *server)
             dir_try(server, &server->dirs.dirs[i], found);
         }
     }
+    if (server->cluster == NULL && atomic_load(&server->ready)) {
+        (void)dir_spare_look(server, false);
+    }
     dir_keys_follow(server);
 }
 
@@ -473,7 +483,8 @@ static void on_look(struct task *task)
 
 void server_dirs_look(struct server *server)
 {
-    bool missing = atomic_load(&server->keeper->lacks_dirs) || dir_keys_are_due(server);
+    bool missing = atomic_load(&server->keeper->lacks_dirs) || dir_keys_are_due(server) ||
+                   (server->cluster == NULL && !atomic_load(&server->look.is_settled));
     if (server->jobs_ended || env_now_ns(server->env) < atomic_load(&server->look.again_ns)) {
         return;
     }

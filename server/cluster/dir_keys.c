@@ -3,6 +3,8 @@
 #include "common/base/mem.h"
 #include "metadata/log/mirror.h"
 #include "server/cluster/key_keeper.h"
+#include "server/cluster/stripe_strength.h"
+#include "server/json_setting.h"
 #include "server/server.h"
 #include "storage-node/superblock.h"
 
@@ -87,6 +89,13 @@ static void missing_print(const struct data_dirs *dirs, char *text, size_t size)
         mirror_done(&mirror);
     }
     mem_free(state);
+}
+
+bool dir_keys_miss_dirs(const struct server *server)
+{
+    char missing[ERROR_TEXT_BYTES] = "";
+    missing_print(&server->dirs, missing, sizeof(missing));
+    return missing[0] != '\0';
 }
 
 static enum errc too_few(const struct server *server, const struct error *why, const struct error *unread, struct error *e)
@@ -184,6 +193,34 @@ static enum errc holders_settle(struct server *server, struct key_holders *holde
     return rc;
 }
 
+static void parity_note(void *data, const struct meta_group *group, uint64_t up, const struct extent *extent)
+{
+    unsigned *parity = data;
+    (void)group;
+    (void)up;
+    *parity = extent->code.m > *parity ? extent->code.m : *parity;
+}
+
+/* Extents from before groups had classes can be stronger than every group. No such extent is added, so they are counted once. */
+static enum errc stored_parity_find(struct server *server, const struct meta_cluster_reply *map, unsigned *ret_parity, struct error *e)
+{
+    json_t *setting = json_setting_get(server, SETTING_STORED_PARITY, e);
+    if (setting == NULL) {
+        return e->code;
+    }
+    const bool is_counted = json_is_integer(json_object_get(setting, "parity"));
+    *ret_parity = (unsigned)json_integer_value(json_object_get(setting, "parity"));
+    json_decref(setting);
+    if (is_counted) {
+        return ERRC_OK;
+    }
+    enum errc rc = ERRC_OK;
+    for (uint32_t i = 0; i < map->group_count && rc == ERRC_OK; i++) {
+        rc = strength_walk(server, &map->groups[i], parity_note, ret_parity, e);
+    }
+    return rc == ERRC_OK ? json_setting_put(server, SETTING_STORED_PARITY, json_pack("{s:i}", "parity", (int)*ret_parity), e) : rc;
+}
+
 static enum errc map_take(struct server *server, struct error *e)
 {
     struct key_keeper *keeper = server->keeper;
@@ -192,9 +229,13 @@ static enum errc map_take(struct server *server, struct error *e)
     struct meta_op op;
     arena_init(&arena, MAP_ARENA_BYTES);
     enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    unsigned stored_parity = 0;
+    if (rc == ERRC_OK) {
+        rc = stored_parity_find(server, &op.cluster, &stored_parity, e);
+    }
     if (rc == ERRC_OK) {
         keeper->disk_count = 0;
-        keeper->parity_max = server->class_m;
+        keeper->parity_max = server->class_m > stored_parity ? server->class_m : (uint8_t)stored_parity;
         for (uint32_t i = 0; i < op.cluster.disk_count && keeper->disk_count < SERVER_DIRS_MAX; i++) {
             if (op.cluster.disks[i].state != META_DISK_REMOVED) {
                 keeper->disks[keeper->disk_count++] = op.cluster.disks[i].id;
@@ -203,6 +244,7 @@ static enum errc map_take(struct server *server, struct error *e)
         for (uint32_t i = 0; i < op.cluster.group_count; i++) {
             keeper->parity_max = op.cluster.groups[i].class_m > keeper->parity_max ? op.cluster.groups[i].class_m : keeper->parity_max;
         }
+        voter_mirrors_want(server->voter, keeper->parity_max + 1u); /* the metadata survives what the strongest data survives */
     }
     meta_op_release(&op);
     arena_done(&arena);

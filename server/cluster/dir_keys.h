@@ -19,6 +19,8 @@ unsigned dir_keys_threshold(unsigned k, unsigned m, unsigned count, unsigned her
 MUST_CHECK enum errc dir_keys_make(struct server *server, struct error *e);
 /* server->credentials, from the DIRs that are known. Writes nothing. */
 MUST_CHECK enum errc dir_keys_open(struct server *server, struct error *e);
+/* Does the newest state of the metadata name a DIR that is not here? Needs no open voter. */
+bool dir_keys_miss_dirs(const struct server *server);
 /* After a change of the map's disks or codes, and at the start. Fails where there is no map; what cannot be written is logged. */
 MUST_CHECK enum errc dir_keys_settle(struct server *server, struct error *e);
 /* Reads every share again, and mends what is damaged or was not written. Needs no metadata. */

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_hand.h"
 #include "server/server.h"
 #include "upkeep/gc_worker.h"
 #include "upkeep/orphan_sweep.h"
@@ -184,6 +185,7 @@ static void workers_start(struct task *task)
                                                  .may = leads,
                                                  .may_data = server,
                                                  .crew = server->cluster != NULL ? &crew : NULL,
+                                                 .served = server->cluster == NULL ? server_gateway_served : NULL,
                                                  .on_failed = on_repair_failed,
                                                  .data = background };
     const struct orphan_sweep_config sweep = { .store = &server->store, .executor = background->executor,

@@ -235,6 +235,11 @@ static enum errc groups_plan(struct server *server, const struct meta_cluster_re
     return cluster_layout_settle(server, map, &changed, e);
 }
 
+enum errc server_groups_plan(struct server *server, struct error *e)
+{
+    return with_map(server, groups_plan, e);
+}
+
 enum errc server_disks_register(struct server *server, struct error *e)
 {
     enum errc rc = with_map(server, dirs_register, e);

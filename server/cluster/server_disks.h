@@ -25,6 +25,7 @@ MUST_CHECK enum errc server_class_settle(struct server *server, bool *ret_change
 MUST_CHECK enum errc server_class_record(struct server *server, struct error *e);
 /* Puts every DIR with a superblock into the map (new id, or a changed path), and plans the groups. Refuses a disk that was replaced. */
 MUST_CHECK enum errc server_disks_register(struct server *server, struct error *e);
+MUST_CHECK enum errc server_groups_plan(struct server *server, struct error *e); /* the second half alone */
 /* What all uploads of a gateway together may have waiting for one disk, or one node: copies of every byte, if it comes to that. */
 uint64_t server_uploads_bytes_max(void);
 /* How this server opens a DIR as a disk. Borrows the DIR's path. */

@@ -78,6 +78,10 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
     enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
     if (rc == ERRC_OK && op.result.outcome == META_OK) {
         LOG_INFO(log_event("default_bucket_made"), log_text("bucket", bucket->name));
+    } else if (rc == ERRC_NO_SPACE) { /* a full store must still start, in order to delete */
+        LOG_WARN(log_event("metadata_full"), log_text("bucket", bucket->name), log_error_of(e));
+        error_clear(e);
+        rc = ERRC_OK;
     } else if (rc == ERRC_OK && op.result.outcome != META_BUCKET_EXISTS) {
         rc = error_set(e, ERRC_CONFLICT, "refused with outcome %u", op.result.outcome);
     }

@@ -22,6 +22,7 @@
 #include "server/cluster/server_journal.h"
 #include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
+#include "server/cluster/space_watch.h"
 #include "server/files/first_start.h"
 #include "server/kms/kms.h"
 #include "server/proof/disk_logs.h"
@@ -101,6 +102,39 @@ enum errc server_step_executors(struct server *server, struct error *e)
     return ERRC_OK;
 }
 
+static bool has_exhausted_dir(const struct server *server)
+{
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        if (server->dirs.dirs[i].kind == DATA_DIR_KNOWN && voter_dir_is_exhausted(server->env, server->dirs.dirs[i].path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum errc dir_format_new(struct server *server, struct data_dir *dir, struct error *e)
+{
+    env_random(server->env, dir->disk.bytes, ID_BYTES);
+    enum errc rc = data_dir_prepare(server->env, dir, e);
+    rc = rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
+    server_dir_formatted(server, dir);
+    return rc;
+}
+
+/* New directories usually join once the metadata is open (start_joins). On full disks it needs them in order to open. */
+static enum errc start_early_joins(struct server *server, struct error *e)
+{
+    if (!has_exhausted_dir(server) || dir_keys_miss_dirs(server)) {
+        return ERRC_OK;
+    }
+    enum errc rc = ERRC_OK;
+    for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
+        struct data_dir *dir = &server->dirs.dirs[i];
+        rc = dir->kind == DATA_DIR_EMPTY || dir->kind == DATA_DIR_ABSENT ? dir_format_new(server, dir, e) : ERRC_OK;
+    }
+    return rc;
+}
+
 static enum errc start_voter(struct server *server, struct error *e)
 {
     /* A code that survives more losses is the metadata's too; one that survives fewer leaves what there is as it is. */
@@ -117,13 +151,17 @@ static enum errc start_voter(struct server *server, struct error *e)
     const struct voter_config config = {
         .env = server->env, .kv_factory = kv_factory_rocksdb(), .executor = server->meta_executor,
         .query_pool = server->query_pool, .cluster = server->dirs.cluster, .dir_count = count, .dirs = dirs,
-        .mirrors_wanted = wanted, .bootstrap = server->first_start,
+        .mirrors_wanted = wanted, .bootstrap = server->first_start, .has_exhausted_dir = has_exhausted_dir(server),
         .start_without_count = server->options.start_without_count, .start_without = server->options.start_without,
         .on_event = server_on_voter_event,
     };
     enum errc rc = voter_open(&config, &server->voter, e);
     if (rc == ERRC_OK) {
         metadata_client_init(&server->meta, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);
+    } else if (config.has_exhausted_dir) {
+        const struct error cause = *e;
+        error_clear(e);
+        return error_set(e, rc, "a disk is full: free some space on it, or add an empty directory to the command (%s)", cause.text);
     }
     return rc == ERRC_OK && !server->first_start ? server_class_check(server, e) : rc;
 }
@@ -171,12 +209,9 @@ static bool disk_is_missing(struct server *server, const struct meta_cluster_rep
 
 static enum errc dir_join(struct server *server, struct data_dir *dir, struct error *e)
 {
-    env_random(server->env, dir->disk.bytes, ID_BYTES);
-    enum errc rc = data_dir_prepare(server->env, dir, e);
-    rc = rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
+    enum errc rc = dir_format_new(server, dir, e);
     if (rc == ERRC_OK) {
         const struct node_disk_config config = server_disk_config(dir);
-        server_dir_formatted(server, dir);
         rc = node_disk_add(server->node, &config, e);
     }
     return rc;
@@ -390,6 +425,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         start_dirs,
         server_step_credentials,
         server_step_executors,
+        start_early_joins,
         start_voter,
         start_format,
         start_node,
@@ -431,6 +467,9 @@ enum errc server_start(const struct server_options *options, struct server **ret
         enum errc stopped = server_stop(server, NULL);
         ASSERT(stopped == ERRC_OK); /* the cause of rc is in e */
         return rc;
+    }
+    if (server->voter != NULL) { /* only now: what a start has to write may use the reserve */
+        server->space = space_watch_start(server);
     }
     atomic_store(&server->ready, true);
     if (server->cluster != NULL) {
@@ -478,6 +517,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
 {
     struct waiter waiter;
     struct server_background *background = atomic_exchange(&server->background, NULL);
+    stop_watch_step(watch, "a look at the free space");
+    space_watch_stop(server->space);
     stop_watch_step(watch, "jobs");
     server_jobs_stop(atomic_exchange(&server->jobs, NULL));
     stop_watch_step(watch, "the delivery of events");
@@ -593,6 +634,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);
     json_decref(server->admin.asleep);
+    mem_free(server->look.watch);
     if (server->tls != NULL) {
         http_tls_close(server->tls);
     }

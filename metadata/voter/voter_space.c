@@ -1,0 +1,191 @@
+/*
+ * Free space under the metadata: which commands are still accepted, and which directory should hold a mirror
+ * (metadata/README.md "Full disks"). The voter's owner measures, since a failing disk can block whoever asks it.
+ */
+#include "common/base/assert.h"
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "metadata/machine/machine_growth.h"
+#include "metadata/voter/voter_state.h"
+
+#include <string.h>
+
+#define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
+#define TIGHT_LOG_SHARE 8                        /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
+
+/* NULL: it has not been measured. */
+static const struct voter_dir_space *space_of(const struct voter *voter, unsigned index)
+{
+    for (unsigned i = 0; i < voter->space.count; i++) {
+        if (disk_id_equal(voter->space.dirs[i].disk, voter->dirs.mirrors[index].mirror.disk)) {
+            return &voter->space.dirs[i];
+        }
+    }
+    return NULL;
+}
+
+/* What the commands that were accepted already will still take: in the log, in the state, and during its compaction. */
+static uint64_t promised_bytes(const struct voter *voter)
+{
+    const uint64_t state_bytes = voter->space.state_bytes;
+    return voter->space.accepted_bytes + voter->checkpoints.log_bytes +
+           (state_bytes < COMPACTION_BYTES_MAX ? state_bytes : COMPACTION_BYTES_MAX);
+}
+
+static enum voter_room mirror_room(const struct voter *voter, unsigned index)
+{
+    const struct voter_dir_space *space = voter->dirs.mirrors[index].state == MIRROR_LIVE ? space_of(voter, index) : NULL;
+    if (space == NULL || space->free_bytes >= space->reserve_bytes + promised_bytes(voter)) {
+        return VOTER_ROOM_ENOUGH;
+    }
+    return space->free_bytes >= space->reserve_bytes / 2 + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
+}
+
+enum voter_room voter_own_room(const struct voter *voter)
+{
+    enum voter_room worst = VOTER_ROOM_ENOUGH;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        const enum voter_room room = mirror_room(voter, i);
+        worst = room > worst ? room : worst;
+    }
+    return worst;
+}
+
+/* The most that a majority of the voters has. A voter that does not answer cannot be part of that majority. */
+static enum voter_room majority_room(struct voter *voter)
+{
+    struct raft_core_members members;
+    unsigned having[VOTER_ROOM_EXHAUSTED + 1] = { 0 };
+    unsigned voters = 0;
+    raft_core_members(voter->raft.core, &members);
+    for (unsigned i = 0; i < members.count; i++) {
+        if (!members.list[i].votes) {
+            continue;
+        }
+        voters++;
+        if (members.list[i].id == voter->dirs.state.raft_id) {
+            having[voter_own_room(voter)]++;
+        } else if (voter_peer_answers(voter, members.list[i].id)) {
+            having[voter_peer_find(voter, members.list[i].id)->room]++;
+        }
+    }
+    unsigned counted = 0;
+    for (unsigned room = VOTER_ROOM_ENOUGH; room <= VOTER_ROOM_EXHAUSTED; room++) {
+        counted += having[room];
+        if (2 * counted > voters) {
+            return (enum voter_room)room;
+        }
+    }
+    return voter_own_room(voter);
+}
+
+enum voter_room voter_room(const struct voter *voter)
+{
+    const enum voter_room own = voter_own_room(voter);
+    return own > voter->space.majority ? own : voter->space.majority;
+}
+
+enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e)
+{
+    const enum voter_room room = voter_room(voter);
+    if (room != VOTER_ROOM_ENOUGH && voter->stores.now != NULL) {
+        const enum machine_growth growth = machine_command_growth(voter->stores.now->machine, command);
+        if (growth == GROWTH_ORDINARY || (growth == GROWTH_ESSENTIAL && room == VOTER_ROOM_EXHAUSTED)) {
+            return error_set(e, ERRC_NO_SPACE, "the disks that hold the metadata are full: delete object versions, or add space");
+        }
+    }
+    voter->space.accepted_bytes += command.len;
+    return ERRC_OK;
+}
+
+/* ---- where mirrors belong ---- */
+
+bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve)
+{
+    const struct voter_dir_space *space = space_of(voter, index);
+    if (space == NULL) {
+        return may_use_reserve;
+    }
+    const uint64_t needed_bytes = voter->space.state_bytes + voter->checkpoints.log_bytes + promised_bytes(voter);
+    /* With a margin, so that a mirror does not move on and on between disks that fill at the same rate. */
+    const uint64_t margin_bytes = space->reserve_bytes / 4;
+    return space->free_bytes >= needed_bytes + margin_bytes + (may_use_reserve ? 0 : space->reserve_bytes);
+}
+
+void voter_space_relieve(struct voter *voter)
+{
+    if (voter_live_count(voter) <= voter_mirrors_wanted(voter) || voter->dirs.fence_wanted || voter->life.dead || voter->closing.begun ||
+        !voter_idle(voter)) {
+        return;
+    }
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        if (mirror_room(voter, i) != VOTER_ROOM_ENOUGH) {
+            voter_event(voter, "metadata_mirror_moved", voter->dirs.mirrors[i].path, "the disk is full");
+            voter_mirror_retire(voter, i);
+            return;
+        }
+    }
+}
+
+/* ---- measurements ---- */
+
+/* Deletes make the log grow too. Its usual length may be more than the reserve of a small disk. */
+static bool log_is_too_long(const struct voter *voter)
+{
+    const uint64_t log_bytes = voter->checkpoints.log_bytes;
+    bool is_too_long = false;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        if (mirror_room(voter, i) == VOTER_ROOM_ENOUGH) {
+            continue;
+        }
+        const struct voter_dir_space *space = space_of(voter, i);
+        if (space->free_bytes < log_bytes) {
+            return false; /* the checkpoint would not fit */
+        }
+        is_too_long = is_too_long || log_bytes > space->reserve_bytes / TIGHT_LOG_SHARE;
+    }
+    return is_too_long;
+}
+
+struct space_report {
+    struct task task;
+    struct voter *voter;
+    struct voter_space space;
+};
+
+static void on_report(struct task *task)
+{
+    struct space_report *report = container_of(task, struct space_report, task);
+    struct voter *voter = report->voter;
+    const enum voter_room logged = voter->space.logged;
+    voter->space = report->space;
+    mem_free(report);
+    voter->space.logged = voter_own_room(voter);
+    if ((logged == VOTER_ROOM_ENOUGH) != (voter->space.logged == VOTER_ROOM_ENOUGH)) {
+        voter_event(voter, logged == VOTER_ROOM_ENOUGH ? "metadata_full" : "metadata_has_room", "", "");
+    }
+    if (voter->life.dead || voter->closing.begun) {
+        return;
+    }
+    if (voter->peers != NULL && voter->lead.leading) {
+        voter->space.majority = majority_room(voter);
+        if (voter->space.majority < voter_own_room(voter)) {
+            (void)voter_yield(voter); /* the others can go on without this disk */
+        }
+    }
+    if (log_is_too_long(voter) && voter->checkpoints.wanted == 0 && !voter->checkpoints.under_way) {
+        voter_checkpoint_ask(voter);
+    }
+    voter_advance(voter);
+}
+
+void voter_space_report(struct voter *voter, const struct voter_dir_space *dirs, unsigned count)
+{
+    ASSERT(count <= VOTER_DIRS_MAX);
+    struct space_report *report = mem_alloc(sizeof(*report));
+    struct kv_sizes sizes;
+    voter_sizes(voter, &sizes);
+    *report = (struct space_report){ .task.run = on_report, .voter = voter, .space = { .count = count, .state_bytes = sizes.disk_bytes } };
+    memcpy(report->space.dirs, dirs, count * sizeof(*dirs));
+    executor_post(voter->executor, &report->task);
+}

@@ -1,0 +1,90 @@
+#include "server/cluster/space_watch.h"
+
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_duty.h"
+#include "server/server.h"
+
+#include <stdio.h>
+
+#define RESERVE_PERCENT 5                           /* the same that shards leave free */
+#define VOTER_RESERVE_BYTES_MAX (UINT64_C(1) << 30) /* a cluster's voter shares its reserve with no shards */
+#define NEARLY_FULL_BYTES (UINT64_C(4) << 30)
+#define NEARLY_FULL_MS 200
+#define USUAL_MS 3000
+
+struct space_watch {
+    struct server *server;
+    struct executor *executor;
+    struct cluster_duty duty;
+};
+
+static bool dir_measure(struct server *server, const char *path, struct voter_dir_space *ret)
+{
+    struct env_space space;
+    if (server->env->vt->space(server->env, path, &space, NULL) != ERRC_OK || space.total_bytes == 0) {
+        return false;
+    }
+    ret->free_bytes = space.free_bytes;
+    ret->reserve_bytes = space.total_bytes / 100 * RESERVE_PERCENT;
+    if (server->cluster != NULL && ret->reserve_bytes > VOTER_RESERVE_BYTES_MAX) {
+        ret->reserve_bytes = VOTER_RESERVE_BYTES_MAX;
+    }
+    return true;
+}
+
+/* False: there is no disk in service at that index. One that has failed may block whoever looks at it. */
+static bool server_dir_measure(struct server *server, unsigned index, struct voter_dir_space *ret)
+{
+    char path[VOTER_PATH_BYTES] = "";
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    if (index < server->dirs.count) {
+        (void)snprintf(path, sizeof(path), "%s", server->dirs.dirs[index].path);
+        ret->disk = server->dirs.dirs[index].disk;
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    const unsigned state = path[0] != '\0' ? node_disk_state(server->node, ret->disk) : DISK_ABSENT;
+    return (state == DISK_ONLINE || state == DISK_FULL) && dir_measure(server, path, ret);
+}
+
+static void on_due(struct cluster_duty *duty)
+{
+    struct server *server = container_of(duty, struct space_watch, duty)->server;
+    struct voter_dir_space dirs[VOTER_DIRS_MAX];
+    unsigned count = 0;
+    if (server->cluster != NULL) {
+        const struct voter_dir own = cluster_voter_dir(server);
+        dirs[0].disk = own.disk;
+        count = dir_measure(server, own.path, &dirs[0]) ? 1 : 0;
+    }
+    for (unsigned i = 0; server->cluster == NULL && i < VOTER_DIRS_MAX; i++) {
+        count += server_dir_measure(server, i, &dirs[count]) ? 1 : 0;
+    }
+    bool is_nearly_full = false;
+    for (unsigned i = 0; i < count; i++) {
+        is_nearly_full = is_nearly_full || dirs[i].free_bytes < dirs[i].reserve_bytes + NEARLY_FULL_BYTES;
+    }
+    voter_space_report(server->voter, dirs, count);
+    cluster_duty_sleep(duty, is_nearly_full ? NEARLY_FULL_MS : USUAL_MS);
+}
+
+struct space_watch *space_watch_start(struct server *server)
+{
+    struct space_watch *watch = mem_zalloc(sizeof(*watch));
+    watch->server = server;
+    watch->executor = server->env->vt->executor_create(server->env, "space", 1);
+    cluster_duty_init(&watch->duty, watch->executor, on_due);
+    cluster_duty_begin(&watch->duty);
+    return watch;
+}
+
+void space_watch_stop(struct space_watch *watch)
+{
+    if (watch == NULL) {
+        return;
+    }
+    cluster_duty_stop(&watch->duty);
+    executor_destroy(watch->executor);
+    mem_free(watch);
+}
