@@ -46,7 +46,7 @@ static struct parquet_value acl_of(struct inventory_row *row, struct slice store
     struct arena arena;
     struct s3_acl acl;
     arena_init(&arena, ACL_ARENA_BYTES);
-    bool fits = acl_describe(stored, owner, false, &arena, &acl);
+    bool fits = acl_describe(stored, owner, false, &(struct account_directory){ .data = NULL }, &arena, &acl);
     ASSERT(fits);
     enc_reset(&row->acl);
     enc_format(&row->acl, "{\"version\":\"2022-11-10\",\"status\":\"AVAILABLE\",\"grants\":[");

@@ -266,7 +266,7 @@ enum errc admin_options_parse(int argc, char **argv, struct admin_options *ret_o
 enum errc admin_options_parse_own(int argc, char **argv, const struct admin_own_option *own, struct admin_options *ret_options,
                                   struct error *e)
 {
-    struct admin_options options = { .json = false };
+    struct admin_options options = { .argc = argc, .argv = argv };
     struct words words = { .argc = argc, .argv = argv, .own = own };
     const char *profile = NULL;
     enum errc rc = ERRC_OK;
@@ -291,4 +291,30 @@ enum errc admin_options_parse_own(int argc, char **argv, const struct admin_own_
         *ret_options = options;
     }
     return rc;
+}
+
+static void shell_word_print(const char *word)
+{
+    static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:,=";
+    const char *quote = word[strspn(word, safe)] != '\0' ? "'" : "";
+    (void)printf(" %s", quote);
+    for (const char *at = word; *at != '\0'; at++) {
+        (void)printf("%c%s", *at, *at == '\'' ? "\\''" : "");
+    }
+    (void)printf("%s", quote);
+}
+
+void admin_options_print_connection(const struct admin_options *options)
+{
+    for (int at = 1; at < options->argc; at++) {
+        const char *equals = strchr(options->argv[at], '=');
+        const struct words words = { .argv = options->argv, .at = at, .value = equals != NULL ? equals + 1 : NULL };
+        if (!word_is(&words, "--admin") && !word_is(&words, "--profile") && !word_is(&words, "--ca")) {
+            continue;
+        }
+        shell_word_print(options->argv[at]);
+        if (equals == NULL && at + 1 < options->argc) {
+            shell_word_print(options->argv[++at]);
+        }
+    }
 }

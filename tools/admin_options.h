@@ -21,6 +21,8 @@ struct admin_options {
     char access_key[ADMIN_TEXT_BYTES];
     char secret_key[ADMIN_TEXT_BYTES];
     char session_token[ADMIN_TOKEN_BYTES]; /* empty: the keys are permanent */
+    int argc;                           /* the command line, borrowed */
+    char **argv;
     bool json;
     bool help;
     unsigned timeout_s;                 /* of each request, where a verb wants a short one; else 0 */
@@ -55,5 +57,8 @@ struct admin_own_option {
 };
 MUST_CHECK enum errc admin_options_parse_own(int argc, char **argv, const struct admin_own_option *own, struct admin_options *ret_options,
                                              struct error *e);
+
+/* Prints the options of the command line that say where the server is and who asks, each after a space and quoted for a shell. */
+void admin_options_print_connection(const struct admin_options *options);
 
 #endif

@@ -27,6 +27,60 @@ static unsigned disks_out(const json_t *json)
     return out;
 }
 
+/* Scripts wait for the disks before they start the gateways, so that problem is not waited for. */
+static const char *awaited_problem(const json_t *json)
+{
+    size_t index;
+    json_t *problem;
+    json_array_foreach(json_object_get(json, "problems"), index, problem) {
+        if (strcmp(format_text(problem, "id"), "no_gateway") != 0) {
+            return format_text(problem, "text");
+        }
+    }
+    return "";
+}
+
+/* A command can be pasted: it names the server and the credentials as this one did. */
+static void advice_print(const struct admin_options *options, const char *label, const json_t *list)
+{
+    size_t index;
+    json_t *advice;
+    json_array_foreach(list, index, advice) {
+        const char *command = format_text(advice, "command");
+        (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
+        if (strncmp(command, "cairn ", strlen("cairn ")) == 0) {
+            admin_options_print_connection(options);
+        }
+        (void)printf("\n");
+    }
+}
+
+static int status_print(const struct admin_options *options, json_t *json)
+{
+    const int status = admin_answer_print(options, json_incref(json), format_status);
+    if (!options->json) {
+        advice_print(options, "Notice", json_object_get(json, "notices"));
+        advice_print(options, "Problem", json_object_get(json, "problems"));
+    }
+    json_decref(json);
+    return status;
+}
+
+static int status_show(const struct admin_options *options)
+{
+    struct error e = ERROR_INIT;
+    json_t *json = NULL;
+    const int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    if (admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "cairn: %s\n", e.text);
+        return EXIT_FAILED;
+    }
+    return status_print(options, json);
+}
+
 /* What is waited for, in words; empty: nothing. */
 static void lack_text(const json_t *json, char *text, size_t size)
 {
@@ -42,7 +96,7 @@ static void lack_text(const json_t *json, char *text, size_t size)
     } else if (degraded > 0 || out > 0) {
         (void)snprintf(text, size, "%lld stripes are degraded, %u disks are out of service", degraded, out);
     } else {
-        text[0] = '\0';
+        (void)snprintf(text, size, "%s", awaited_problem(json));
     }
 }
 
@@ -74,7 +128,7 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
             (void)fprintf(stderr, "\r\033[K%s", lack);
         }
         if (lack[0] == '\0') {
-            return admin_answer_print(options, json, format_status);
+            return status_print(options, json);
         }
         json_decref(json);
         (void)clock_gettime(CLOCK_MONOTONIC, &now);
@@ -111,7 +165,7 @@ int admin_status_run(int argc, char **argv)
         return admin_usage_fail("--spread goes with --wait; 'cairn durability' counts crowded stripes");
     }
     if (options.wait == NULL) {
-        return admin_request_print(&options, "GET", "/admin/v1/status", NULL, format_status);
+        return status_show(&options);
     }
     time_t seconds = (time_t)duration_seconds(options.wait, WAIT_S_MAX);
     if (seconds == 0) {

@@ -471,6 +471,20 @@ void rpc_client_move(struct rpc_client *self, const char *address)
     executor_post(self->executor, &move->task);
 }
 
+static void on_peer_back(struct task *task)
+{
+    struct client_move *news = container_of(task, struct client_move, task);
+    news->client->backoff_ms = 0;
+    mem_free(news);
+}
+
+void rpc_client_peer_is_back(struct rpc_client *self)
+{
+    struct client_move *news = mem_alloc(sizeof(*news));
+    *news = (struct client_move){ .task.run = on_peer_back, .client = self };
+    executor_post(self->executor, &news->task);
+}
+
 void client_settle(struct rpc_client *self)
 {
     if (!self->destroying || self->link_total > 0 || self->client_calls > 0) {

@@ -67,6 +67,8 @@ struct rpc_channel *rpc_client_channel(struct rpc_client *client);
 void rpc_client_status(struct rpc_client *client, struct rpc_client_status *ret);
 /* The peer has a new address, which is copied. The channel stays valid, and calls in flight end where they are. Any thread. */
 void rpc_client_move(struct rpc_client *client, const char *address);
+/* The peer has been heard from: the next call tries to connect, however recently an attempt has failed. Any thread. */
+void rpc_client_peer_is_back(struct rpc_client *self);
 /* `destroyed` may be NULL. */
 void rpc_client_destroy(struct rpc_client *client, void (*destroyed)(void *data), void *data);
 

@@ -20,6 +20,7 @@
 #include "server/wait.h"
 
 #include <openssl/crypto.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ADMIN_ARENA_BYTES (128u << 10)
@@ -300,14 +301,15 @@ static void healthz(struct server *server, struct admin_call *call)
 
 static void readyz(struct server *server, struct admin_call *call)
 {
-    bool ready = server_ready(server);
-    long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
-    char text[READY_TEXT_BYTES] = "ready\n";
-    if (ahead_s != 0) { /* ready all the same: clients are refused from 900 s on, and the voters may be the ones that are wrong */
-        (void)snprintf(text, sizeof(text), "ready\nclock: %lld s %s the metadata voters'\n", ahead_s > 0 ? ahead_s : -ahead_s,
+    const long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
+    const bool is_ready = server_ready(server) && !cluster_clock_is_useless(server);
+    char text[READY_TEXT_BYTES];
+    const size_t used = (size_t)snprintf(text, sizeof(text), "%s\n", is_ready ? "ready" : "not ready");
+    if (ahead_s != 0) {
+        (void)snprintf(text + used, sizeof(text) - used, "clock: %lld s %s the metadata voters'\n", llabs(ahead_s),
                        ahead_s > 0 ? "ahead of" : "behind");
     }
-    admin_call_reply(call, ready ? 200 : 503, "text/plain", slice_str(ready ? text : "not ready\n"));
+    admin_call_reply(call, is_ready ? 200 : 503, "text/plain", slice_str(text));
 }
 
 unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, json_t **ret_json, struct error *e)

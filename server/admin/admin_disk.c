@@ -13,6 +13,7 @@
 #include "server/admin/move_forecast.h"
 #include "server/admin/node_find.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_limits.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_change.h"
@@ -178,6 +179,9 @@ static unsigned add(const struct admin_query *query, const struct meta_cluster_r
     struct meta_disk disk;
     if (path == NULL || path[0] != '/') {
         return server_fail(e, 400, "name an absolute path, as the node has it");
+    }
+    if (cluster_limits_disks(map, 1, e) != ERRC_OK) {
+        return 409;
     }
     unsigned status = node_find(map, json_string_value(json_object_get(query->body, "node")), &node, e);
     status = status == 200 ? node_ready(server, node, e) : status;

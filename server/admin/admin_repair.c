@@ -7,6 +7,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/disk_holdings.h"
 #include "server/admin/move_forecast.h"
+#include "server/admin/status_facts.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_spare.h"
@@ -35,7 +36,7 @@ static enum errc say(struct server *server, enum flag flag, bool value, struct e
 
 /* ---- repair ---- */
 
-static json_t *away_json(struct server *server, const struct meta_cluster_reply *map)
+json_t *admin_disks_away_json(struct server *server, const struct meta_cluster_reply *map)
 {
     json_t *disks = json_array();
     for (uint32_t i = 0; i < map->disk_count; i++) {
@@ -106,7 +107,7 @@ static unsigned repair_show(const struct admin_query *query, const struct meta_c
     json_number_set(json, "rebuilt_bytes", progress.rebuilt_bytes);
     json_number_set(json, "failed_extents", progress.failed_extents);
     (void)json_object_set_new(json, "stripes_by_strength", strength_json(&strength));
-    (void)json_object_set_new(json, "disks_away", away_json(server, map));
+    (void)json_object_set_new(json, "disks_away", admin_disks_away_json(server, map));
     json_number_set(json, "extents_under_way", progress.extents_under_way);
     (void)json_object_set_new(json, "workers", workers_json(server, map));
     *ret_json = json;

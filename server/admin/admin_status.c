@@ -8,6 +8,8 @@
 #include "server/admin/admin_replication.h"
 #include "server/admin/admin_site.h"
 #include "server/admin/quota_rows.h"
+#include "server/admin/status_advice.h"
+#include "server/admin/status_facts.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
@@ -116,6 +118,7 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
             }
         }
         if (rc == ERRC_OK && status != NULL) {
+            status_facts_add(server, &op.cluster, reply, status);
             json_t *clocks = cluster_clocks_json(server, &op.cluster);
             (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
             (void)json_object_set_new(status, "links", server->cluster != NULL ? cluster_links_json(server, &op.cluster) : json_null());
@@ -173,6 +176,23 @@ static json_t *repair_json(struct server *server, const struct strength *strengt
     return json;
 }
 
+static const char *metadata_refusal(struct server *server)
+{
+    struct voter_status voter;
+    if (server->voter == NULL) {
+        return NULL;
+    }
+    voter_status(server->voter, &voter);
+    if (voter.is_read_only) {
+        return "too few of the directories that hold the metadata can be written";
+    }
+    if (voter.room == VOTER_ROOM_ENOUGH) {
+        return NULL;
+    }
+    return server->cluster != NULL ? "the disks of the metadata voters are full: delete, or add space there"
+                                   : "the disks are full: delete, or add disks";
+}
+
 const char *server_writes_refused(struct server *server)
 {
     static const struct extent_id any;
@@ -180,7 +200,7 @@ const char *server_writes_refused(struct server *server)
     unsigned width = (unsigned)server->class_k + server->class_m;
     switch (cluster_map_place(server->map, any, server->class_k, server->class_m, (uint8_t)width, NULL, 0, &placed)) {
     case ERRC_OK:
-        return NULL;
+        return metadata_refusal(server);
     case ERRC_NO_SPACE:
         return "the disks are full: delete, or add disks";
     default:
@@ -259,5 +279,6 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
         (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
     }
     rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
+    status_advice_add(json);
     return rc == ERRC_OK ? 200 : 503;
 }

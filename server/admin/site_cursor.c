@@ -30,7 +30,8 @@ static unsigned mirror_add(void *data, const struct destination_state *state, st
     hold_note(mirrors, state);
     mirrors->pending += state->lag.pending;
     mirrors->failed += state->lag.failed;
-    mirrors->deletes_lost += state->missed + state->progress.deletes_refused;
+    const uint64_t compared = state->progress.missed_compared;
+    mirrors->deletes_lost += (state->missed > compared ? state->missed - compared : 0) + state->progress.deletes_refused;
     if (state->is_closed) {
         site_items_add(&mirrors->closed, state->bucket, SLICE_EMPTY);
         return 200;

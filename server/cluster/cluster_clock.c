@@ -121,6 +121,11 @@ int64_t cluster_clock_ahead_ms(struct server *server)
     return clock != NULL ? atomic_load(&clock->ahead_ms) : 0;
 }
 
+bool cluster_clock_is_useless(struct server *server)
+{
+    return llabs(cluster_clock_ahead_ms(server)) / 1000 >= CLOCK_USELESS_S;
+}
+
 void cluster_clock_free(struct cluster_clock *clock)
 {
     for (unsigned i = 0; clock != NULL && i < CLUSTER_VOTERS_MAX; i++) {

@@ -3,7 +3,7 @@
  *
  * A signature is good for 15 minutes, so a gateway whose clock runs away refuses all clients at once, one day. It compares its
  * clock with every voter's, and where none of them is within a minute says so in its log and at /readyz; the voters show it in
- * `cairn status`. Nothing else is decided by it. A voter of an older release does not know the question.
+ * `cairn status`. From 15 minutes on it is not ready. A voter of an older release does not know the question.
  */
 #ifndef SERVER_CLUSTER_CLUSTER_CLOCK_H
 #define SERVER_CLUSTER_CLUSTER_CLOCK_H
@@ -16,6 +16,7 @@
 struct meta_cluster_reply;
 struct server;
 
+#define CLOCK_USELESS_S 900 /* every signature of a client is refused */
 #define CLOCK_OFF_MS 60000 /* so much is said */
 
 MUST_CHECK enum errc cluster_clock_start(struct server *server, struct error *e);
@@ -24,6 +25,7 @@ struct cluster_clock;
 void cluster_clock_free(struct cluster_clock *clock); /* NULL is fine */
 /* How far the clock of this gateway is ahead of the nearest voter's, in ms, where that is worth saying; else 0. Any thread. */
 int64_t cluster_clock_ahead_ms(struct server *server);
+bool cluster_clock_is_useless(struct server *server);
 /* A voter's answer to a gateway, which it remembers, or to another voter. */
 MUST_CHECK enum errc cluster_clock_answer(struct server *server, struct rpc_call *call);
 /* [{"node", "seconds"}] of gateways that speak and whose clocks are ahead of this voter's, or (negative) behind it. Gives. */

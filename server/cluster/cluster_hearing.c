@@ -252,6 +252,9 @@ enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *p
     } else {
         bool other = heard->at_ns != 0 && heard->started_ms != message->started_ms;
         heard->other_ns = other ? 0 : heard->other_ns; /* that one is heard from now on */
+        if (heard->started_ms != message->started_ms || env_now_ns(server->env) - heard->at_ns >= CLUSTER_SILENT_NS) {
+            cluster_node_is_back(cluster, peer->node);
+        }
         heard->started_ms = message->started_ms;
         heard->role = peer->role;
         heard->level = peer->level;

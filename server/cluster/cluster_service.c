@@ -12,6 +12,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
+#include "server/cluster/cluster_limits.h"
 #include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/voter_shares.h"
@@ -158,6 +159,10 @@ static void on_join(struct server *server, struct rpc_call *call)
         return;
     }
     enum errc rc = join_check(join, use->node.key_hash, &call->error);
+    struct error limit = ERROR_INIT;
+    if (rc == ERRC_OK && join->message.role != ROLE_METADATA && cluster_limits_process(server, &limit) != ERRC_OK) {
+        rc = error_set(&call->error, ERRC_DENIED, "%s", limit.text); /* final: the process does not try again */
+    }
     if (rc != ERRC_OK) {
         join_end(join, rc);
         return;

@@ -10,6 +10,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_level.h"
+#include "server/cluster/cluster_limits.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/server_background.h"
@@ -133,6 +134,11 @@ static unsigned disks_put(struct server *server, const struct meta_cluster_reply
             continue;
         }
         const struct meta_disk *gone = known == NULL || retired ? stand_in_for(server, map, node->id, entry->path) : NULL;
+        struct error limit = ERROR_INIT;
+        if (known == NULL && gone == NULL && cluster_limits_disks(map, put + 1, &limit) != ERRC_OK) {
+            LOG_ERROR(log_event("disk_refused"), log_slice("node", node->name), log_slice("path", entry->path), log_error_of(&limit));
+            continue;
+        }
         bool waits = gone != NULL ? put > 0 || !stand_in_may(server, map, entry, known, gone) : retired;
         if (!waits && disk_put(server, node, entry, known, gone)) {
             put++;

@@ -62,6 +62,15 @@ const char *cluster_peer_address(const struct cluster *cluster, struct node_id n
     return NULL;
 }
 
+void cluster_node_is_back(const struct cluster *cluster, struct node_id node)
+{
+    for (unsigned i = 0; i < cluster->nodes.count; i++) {
+        if (node_id_equal(cluster->nodes.peers[i].node, node)) {
+            rpc_client_peer_is_back(cluster->nodes.peers[i].client);
+        }
+    }
+}
+
 struct rpc_channel *cluster_node_channel(struct cluster *cluster, struct node_id node)
 {
     struct rpc_channel *channel = NULL;

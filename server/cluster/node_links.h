@@ -41,4 +41,7 @@ struct rpc_channel *cluster_node_reach(struct server *server, struct node_id nod
 /* No call is under way: the clients end. */
 void node_links_end(struct cluster *cluster);
 
+/* Under the guard. Its disks count as online from this heartbeat on, so calls to it must not fail for an earlier attempt. */
+void cluster_node_is_back(const struct cluster *cluster, struct node_id node);
+
 #endif

@@ -153,6 +153,13 @@ static struct disk_log *log_of(struct disk_logs *logs, struct disk_id id)
             return &logs->disks[i];
         }
     }
+    for (unsigned i = 0; logs->count >= CLUSTER_DISKS_MAX && i < logs->count; i++) {
+        struct cluster_map_disk found;
+        if (!cluster_map_disk_find(logs->server->map, logs->disks[i].disk, &found) || found.map_state == META_DISK_REMOVED) {
+            logs->disks[i] = (struct disk_log){ .disk = id };
+            return &logs->disks[i];
+        }
+    }
     if (logs->count == NODE_DISKS_MAX) {
         return NULL;
     }

@@ -44,6 +44,10 @@ void progress_encode(struct enc *out, const struct progress *in)
     }
     enc_u8(out, in->reason);
     enc_bytes(out, slice_str(in->problem));
+    if (in->missed_at_walk > 0 || in->missed_compared > 0) { /* an older release starts the walk again when it reads these */
+        enc_uint(out, in->missed_at_walk);
+        enc_uint(out, in->missed_compared);
+    }
 }
 
 enum errc progress_decode(struct slice bytes, struct progress *ret)
@@ -65,6 +69,10 @@ enum errc progress_decode(struct slice bytes, struct progress *ret)
     }
     ret->reason = dec_u8(&dec);
     duty_record_text(ret->problem, sizeof(ret->problem), dec_bytes(&dec));
+    if (!dec_done(&dec)) {
+        ret->missed_at_walk = dec_uint(&dec);
+        ret->missed_compared = dec_uint(&dec);
+    }
     if (!dec_done(&dec) || key.len > sizeof(ret->key) || ret->walk > WALK_ALL || ret->reason >= REASON_END) {
         memset(ret, 0, sizeof(*ret));
         return ERRC_CORRUPT;

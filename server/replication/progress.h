@@ -42,6 +42,8 @@ struct progress {
     uint64_t retry_ms, retries;     /* when those that failed are tried again; how often that has been */
     uint64_t copied, copied_bytes, copied_ms;
     uint64_t deletes_refused;
+    uint64_t missed_compared;       /* of a mirror: changes that it missed, and that a finished comparison has made up for */
+    uint64_t missed_at_walk;        /* those that it had missed when the walk began */
     uint64_t failures[REASON_END];  /* attempts */
     uint64_t waiting_ms;            /* since when; 0: it does not */
     uint8_t reason;                 /* of the last failure, like the next */

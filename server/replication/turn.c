@@ -3,6 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/replication/stand_by_compare.h"
 #include "server/wait.h"
 
 #include <stdio.h>
@@ -331,19 +332,24 @@ static void items_reverse(struct batch *batch)
 }
 
 /* Whole keys, however many versions one has: they must go oldest first. *end: the progress behind them. False: the metadata are away. */
-static bool rows_read(struct run *run, struct progress *end)
+static bool rows_read(struct run *run, const struct comparison *compared, struct progress *end)
 {
     struct meta_query query = { .type = META_QRY_LIST_VERSIONS, .bucket_id = run->errand.bucket_id, .limit = PAGE_ROWS };
     struct job_call call = { .op.client = NULL };
     const struct meta_list_reply *list = &call.op.list;
     struct work *work = &run->work;
     enum reason reason = REASON_NONE;
+    bool is_at_limit = false;
     for (bool more = true, is_first = true; more; is_first = false) {
         query.marker = slice_of(end->key, end->key_len);
         reason = lane_ask(&run->turn->lanes[0], &call, &query);
         uint32_t i = 0;
         for (; reason == REASON_NONE && i < list->count && (is_first || slice_equal(list->entries[i].key, query.marker)); i++) {
             const struct meta_list_entry *entry = &list->entries[i];
+            if (!compared->is_complete && slice_compare(entry->key, slice_of(compared->last, compared->last_len)) > 0) {
+                is_at_limit = true;
+                break;
+            }
             if (row_counts(run, entry)) {
                 bool is_known = work->count > 0 && slice_equal(work->batches[work->count - 1].key, entry->key);
                 item_add(is_known ? &work->batches[work->count - 1] : batch_add(work, entry->key, end->walked),
@@ -358,6 +364,11 @@ static bool rows_read(struct run *run, struct progress *end)
         more = reason == REASON_NONE && i == list->count && list->truncated;
         end->walk = reason == REASON_NONE && i == list->count && !list->truncated ? WALK_NONE : end->walk;
     }
+    if (!compared->is_complete && (is_at_limit || end->walk == WALK_NONE)) { /* the walk does not get ahead of the comparison */
+        end->walk = run->progress.walk;
+        end->key_len = (uint16_t)compared->last_len;
+        memcpy(end->key, compared->last, compared->last_len);
+    }
     job_call_end(&call);
     if (reason != REASON_NONE) {
         wait_note(run, reason, run->turn->lanes[0].problem);
@@ -365,13 +376,42 @@ static bool rows_read(struct run *run, struct progress *end)
     return reason == REASON_NONE;
 }
 
+static void extra_add(void *data, struct slice key, const struct item *deletion)
+{
+    struct work *work = data;
+    const bool is_known = work->count > 0 && slice_equal(work->batches[work->count - 1].key, key);
+    item_add(is_known ? &work->batches[work->count - 1] : batch_add(work, key, 0), deletion);
+}
+
+/* Repeats the deletes that a standby has missed among its next keys. False: some are left for the next turn. */
+static bool extras_delete(struct run *run, struct comparison *comparison)
+{
+    const struct progress before = run->progress;
+    struct lane *lane = &run->turn->lanes[0];
+    *comparison = (struct comparison){ .on_extra = extra_add, .data = &run->work };
+    const enum reason reason = probe(run) ? stand_by_compare(lane, slice_of(before.key, before.key_len), comparison) : run->turn->reason;
+    if (reason != REASON_NONE) {
+        wait_note(run, reason_waits(reason) ? reason : REASON_BUSY, lane->problem);
+        work_end(&run->work);
+    } else if (run->work.count == 0) {
+        return true;
+    }
+    const bool is_done = work_do(run) == run->work.count;
+    return work_tell(run, &before, run->cursor) && is_done;
+}
+
 static bool walk_do(struct run *run)
 {
     struct progress *progress = &run->progress;
+    struct comparison comparison = { .is_complete = true };
+    const bool compares = progress->missed_at_walk > progress->missed_compared || progress->walk == WALK_ALL;
+    if (run->errand.slot == META_SLOT_MIRROR && compares && !extras_delete(run, &comparison)) {
+        return false;
+    }
     const struct progress before = *progress;
     struct progress end = before;
     struct work *work = &run->work;
-    if (!rows_read(run, &end)) {
+    if (!rows_read(run, &comparison, &end)) {
         work_end(work);
         return false;
     }
@@ -385,6 +425,9 @@ static bool walk_do(struct run *run)
     progress->walked = done == work->count ? end.walked : done > 0 ? work->places[done] : before.walked;
     progress->key_len = (uint16_t)key.len;
     memcpy(progress->key, key.data, key.len);
+    if (progress->walk == WALK_NONE) {
+        progress->missed_compared = progress->missed_at_walk;
+    }
     return work_tell(run, &before, run->cursor);
 }
 
@@ -419,7 +462,12 @@ static enum turn_end page_do(struct run *run)
     run->turn->habit.is_probed = run->turn->habit.is_probed &&
         stored.edition == page->destination.edition; /* else it may be another bucket */
     if (!page->reader.closed) {
+        const uint64_t missed = run->errand.slot == META_SLOT_MIRROR ? page->reader.dropped + run->dropped : 0;
+        progress->is_due = progress->is_due || missed > progress->missed_at_walk;
         progress_plan(progress, page, wall_ms(run));
+        if (progress->walk != WALK_NONE && progress->key_len == 0) {
+            progress->missed_at_walk = missed;
+        }
     }
     progress->walk = page->reader.closed ? WALK_NONE : progress->walk;
     bool is_idle = progress->walk == WALK_NONE && page->through == run->cursor;
