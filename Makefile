@@ -10,7 +10,7 @@ TARGET ?= all
 BASE ?= HEAD
 PART ?= full
 
-.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -113,6 +113,9 @@ edge-test: ## a gateway's cache, and real Varnish, nginx and haproxy while objec
 
 chaos: build ## a cluster under load while it is broken on purpose: SECONDS=3600, one hour
 	@tests/chaos/run_chaos.py --seconds $(SECONDS)
+
+drill: build ## features mixed with disasters and the operator's procedures, over new seeds: SECONDS=3600, one hour
+	@tests/recovery/drill.py --seconds $(SECONDS)
 
 chaos-replication: ## two clusters that replicate to each other, likewise, for five minutes
 	@tests/run.sh --suites long_two_clusters

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "server/files/voter_book.h"
 #include "storage-node/superblock.h"
 
 #include <stdio.h>
@@ -76,10 +77,11 @@ static void must_open(unsigned host, enum errc rc, const struct error *e)
 static struct rpc_channel *peer_channel(void *data, const char *node)
 {
     struct process_sim *p = data;
-    for (unsigned i = 0; i < PROCESS_SIM_VOTERS; i++) {
+    const struct voter_book *book = container_of(p, struct voter_sim, process)->book;
+    for (unsigned i = 0; i < PROCESS_SIM_HOSTS; i++) {
         char name[ID_HEX_BYTES];
         id_hex(process_sim_node(i).bytes, name);
-        if (strcmp(name, node) == 0) {
+        if (strcmp(name, node) == 0 && (book == NULL || voter_book_address(book, process_sim_node(i)) != NULL)) {
             return net_sim_channel(p->net, p->host, p->life, i);
         }
     }

@@ -1,0 +1,297 @@
+#!/usr/bin/env python3
+"""Each way out of trouble for a cluster, by itself. drill.py mixes them.
+
+    tests/recovery/clusters.py [CASE...]
+"""
+import random
+import shutil
+import subprocess
+
+from drill import VOTER_FILES
+from model import LARGE_SIZES, SSE, Model
+from stores import DAY_S, Cluster, new_address, ok, run_cases, take_space
+
+# isort: split
+import past_program
+from counter import equal, true
+from waiting import until
+
+RELEASED = "34b47c5"  # the same program as 97b3db3, and built for other suites already
+
+
+def with_objects(cluster):
+    model = Model(cluster, random.Random(1))
+    model.work(20)
+    return model
+
+
+def back_up(cluster, model):
+    cluster.back_up()
+    model.backed_up()
+
+
+# ---- elections ----
+
+def a_majority_elects_a_voter_that_it_never_heard_of(world):
+    cluster = Cluster(world, voters=3, nodes=0)
+    leader = cluster.leader()
+    absent, replaced = [voter for voter in cluster.voters if voter is not leader]
+    absent.kill()
+    added = cluster.add_voter()
+    cluster.remove_voter(replaced)
+    leader.kill()
+    absent.start()
+    equal(cluster.leader().name, added.name, "the leader")
+    ok(cluster.s3().request("PUT", "/afterwards"))
+
+
+def a_dead_standby_is_not_promoted(world):
+    cluster = Cluster(world, nodes=0)
+    standby = cluster.join("metadata").ready().kill()
+    cluster.run("metadata", "promote", standby.name, status=1)
+    ok(cluster.s3().request("PUT", "/afterwards"))
+    standby.start()
+    cluster.insist("metadata", "promote", standby.name)
+
+
+def a_voter_without_a_majority_says_whom_it_waits_for(world):
+    cluster = Cluster(world, voters=3, nodes=0)
+    alone, *others = [voter.kill() for voter in cluster.voters]
+    alone.start()
+    until("the admin port is open", lambda: alone.page("/readyz")[0] == 503)
+    told = cluster.run("status", status=1).stderr
+    true(all(other.name in told and other.listen in told for other in others), told)
+    others[0].start()
+    alone.ready()
+
+
+# ---- restores ----
+
+def an_old_recovery_file_restores_everything(world):
+    cluster = Cluster(world)
+    true("recovery_file" in cluster.advice("notices"), "the status asks for a recovery file")
+    cluster.run("recovery", "export", cluster.recovery_file)
+    true("recovery_file" not in cluster.advice("notices"), "the status no longer asks")
+    model = with_objects(cluster)
+    cluster.run("ca", "rotate", "--wait", "2m")
+    back_up(cluster, model)
+    cluster.run("kms", "key", "rotate", model.kms_keys[0])
+    model.create_key()
+    model.work(60)
+    cluster.run("recovery", "check", cluster.recovery_file)
+    _, report = cluster.restore()
+    true(report["objects_set_aside"] > 0, f"renamed objects are kept: {report}")
+    model.restored(report)
+    cluster.run("metadata", "salvage", "--discard")
+    model.check()
+
+
+def the_files_of_a_replaced_voter_restore_an_upgraded_cluster(world):
+    cluster = Cluster(world, program=past_program.program_of(RELEASED))
+    first, saved = cluster.voters[0], cluster.home / "saved"
+    saved.mkdir(mode=0o700)
+    for name in VOTER_FILES:
+        shutil.copy2(first.data / name, saved)
+    model = with_objects(cluster)
+    cluster.program = world.vault.program
+    for member in cluster.members():
+        member.kill().program = cluster.program
+        member.start().ready()
+    until("the level is raised", lambda: "level=11" in first.log())
+    for _ in range(2):
+        cluster.add_voter()
+    first.kill()
+    cluster.remove_voter(first)
+    cluster.settle()
+    back_up(cluster, model)
+    model.work(20)
+    cluster.lose_voters()
+    shutil.copytree(saved, first.data)
+    cluster.rebuild(first)
+    model.restored(cluster.start_restored(first))
+    model.check()
+
+
+def a_restore_keeps_the_last_state_of_kms_keys(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.run("user", "create", "carol")
+    model = Model(cluster, random.Random(1))
+    model.create_key()
+    reprieved, disabled = model.kms_keys
+    kept, hidden = [model.put(cluster.s3(), "plain", key, LARGE_SIZES, {SSE: "aws:kms", f"{SSE}-aws-kms-key-id": key})
+                    for key in model.kms_keys]
+    cluster.run("kms", "key", "schedule-delete", reprieved, "--days", "7")
+    cluster.back_up()
+    cluster.run("kms", "key", "cancel-delete", reprieved)
+    cluster.run("kms", "key", "enable", reprieved)
+    cluster.run("kms", "key", "disable", disabled)
+    printed, _ = cluster.restore()
+    true("carol" in printed, f"the rebuild lists access keys that may be out of date: {printed}")
+    until("the key whose deletion was cancelled works", lambda: kept.has_bytes_of(kept.read(cluster.s3())))
+    until("the disabled key is refused", lambda: hidden.read(cluster.s3()).code == "KMS.DisabledException")
+
+
+def wrong_files_are_refused_before_anything_is_written(world):
+    cluster, other = Cluster(world, nodes=0), Cluster(world, "other", nodes=0)
+    for each in (cluster, other):
+        each.run("recovery", "export", each.recovery_file)
+    cluster.back_up()
+    text = cluster.recovery_file.read_bytes()
+    middle = len(text) // 2
+    damaged = {"empty": b"", "cut": text[:middle], "flipped": text[:middle] + bytes([text[middle] ^ 1]) + text[middle + 1:],
+               "foreign": other.recovery_file.read_bytes()}
+    voter = cluster.machine("metadata")
+    for name, contents in damaged.items():
+        path = world.folder / name
+        path.touch(mode=0o600)
+        path.write_bytes(contents)
+        for done in (cluster.run("recovery", "check", path, status=None),
+                     cluster.rebuild(voter, "--recovery-file", path, "--listen", voter.listen, status=None)):
+            true(done.returncode in (1, 2) and str(path) in done.stderr, f"{name}: {done}")
+        equal(list(voter.data.glob("*")), [], f"what the file '{name}' has left")
+
+
+def a_killed_rebuild_can_be_run_again(world):
+    cluster = Cluster(world, nodes=0)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.gateways[0].ready()
+    ok(cluster.s3().request("PUT", "/kept"))
+    cluster.back_up()
+    cluster.lose_voters()
+    for rename in range(1, 100):  # each step of a rebuild ends with a rename
+        voter = cluster.machine("metadata")
+        options = ["--recovery-file", cluster.recovery_file, "--listen", voter.listen, "--name", voter.name]
+        killed = subprocess.run(["strace", "-f", "-o", "/dev/null", "-e", f"inject=/^rename:signal=KILL:when={rename}", voter.program,
+                                 "metadata", "rebuild", "--from", *cluster.backup_place(), "--data", voter.data, *options,
+                                 "--i-accept-data-loss"], env=world.env, capture_output=True, check=False)
+        if killed.returncode == 0:
+            break
+        cluster.rebuild(voter, *options)
+        cluster.voters = [voter.start().ready()]
+        equal(cluster.ask("status")["buckets"], 1, f"buckets after a kill at rename {rename}")
+        voter.kill()
+    true(5 < rename < 99, f"the rebuild ended before rename {rename}")
+
+
+# ---- addresses, clocks and certificates ----
+
+def a_cluster_moves_to_new_addresses(world):
+    cluster = Cluster(world, voters=3)
+    model = with_objects(cluster)
+    cluster.move()
+    model.check()
+    equal(len(cluster.ask("node", "list")["nodes"]), len(cluster.members()), "processes in the map")
+
+
+def nodes_change_their_addresses_many_times(world):
+    cluster = Cluster(world, nodes=8)
+    model = with_objects(cluster)
+    for _ in range(9):
+        for node in cluster.nodes:
+            node.kill().listen = new_address()
+            node.start()
+        cluster.settle()
+    model.check()
+
+
+def a_node_that_counts_as_online_takes_commands(world):
+    cluster = Cluster(world)
+    node = cluster.nodes[0].kill()
+
+    def states():
+        cluster.run("scrub", "start", status=None)  # each failure makes the leader wait longer before it connects again
+        return {disk["state"] for disk in cluster.ask("disk", "list")["disks"]}
+    until("the node is offline", lambda: "absent" in states(), pause_seconds=0.01)
+    node.start()
+    until("the node is online", lambda: states() == {"online"}, pause_seconds=0.01)
+    cluster.run("scrub", "start")
+
+
+def a_voter_recovers_from_a_clock_that_was_ahead(world):
+    cluster = Cluster(world)
+    model = with_objects(cluster)
+    voter = cluster.voters[0]
+    certificate = (voter.data / "node.pem").read_text()
+    voter.kill().start(env=world.shifted_clock(100 * DAY_S))
+    until("it has issued itself a certificate", lambda: (voter.data / "node.pem").read_text() != certificate)
+    for member in cluster.members():
+        member.kill().start()
+    cluster.settle()
+    model.check()
+
+
+def a_gateway_with_a_wrong_clock_is_not_ready(world):
+    cluster = Cluster(world)
+    gateway = cluster.gateways[0].kill().start(env=world.shifted_clock(3600))
+    until("the gateway blames its clock", lambda: gateway.page("/readyz")[1].startswith("not ready\nclock"))
+    equal(gateway.page("/readyz")[0], 503, "the status of /readyz")
+    until("the status names the clock", lambda: "clock_off" in cluster.advice("problems"))
+    gateway.kill()
+    until("the status misses the gateway", lambda: "no_gateway" in cluster.advice("problems"))
+    equal(cluster.ask("status")["state"], "degraded", "the state")
+
+
+def the_authority_is_rotated_while_clients_work(world):
+    cluster = Cluster(world, voters=3)
+    model = with_objects(cluster)
+    before = (cluster.voters[0].data / "ca.pem").read_text()
+    true("\ncairn_ca_expiry_seconds " in cluster.voters[0].page("/metrics")[1], "the expiry is a metric")
+    absent = cluster.join("gateway").ready().kill()
+    cluster.run("ca", "rotate")
+    until("the rotation waits for the stopped gateway", lambda: cluster.ask("ca", "status")["waiting_for"] == [absent.name])
+    cluster.run("node", "remove", absent.name)
+    until("nobody trusts the old authority",
+          lambda: model.work(3) or all(before not in (member.data / "ca.pem").read_text() for member in cluster.members()))
+    cluster.gateways.append(cluster.join("gateway").ready())
+    for member in cluster.members():
+        member.kill().start()
+    cluster.settle()
+    model.check()
+
+
+def a_removed_gateway_gets_no_secrets(world):
+    cluster = Cluster(world, nodes=0)
+    gateway = cluster.gateways[0].ready().kill()
+    cluster.run("node", "remove", gateway.name)
+    gateway.start()
+    until("the gateway has ended", lambda: not gateway.is_running())
+    true("removed" in gateway.log(), gateway.log())
+
+
+# ---- limits ----
+
+def disks_beyond_the_limit_are_refused(world):
+    cluster = Cluster(world, nodes=4, disks=60)
+    model = with_objects(cluster)
+    node = cluster.join("storage-node", 20)
+    until("four disks are refused", lambda: cluster.ask("status")["disks_refused"] == 4)
+    true("256" in cluster.advice("notices")["disk_limit"]["text"], "the status names the limit")
+    true("256" in cluster.run("disk", "add", node.name, node.home, status=1).stderr, "the refusal names the limit")
+    cluster.gateways[0].kill().start()
+    cluster.settle()
+    model.check()
+
+
+def a_full_leader_hands_over(world):
+    cluster = Cluster(world, voters=3, nodes=0, voter_megabytes=160)
+    full = cluster.leader()
+    take_space(full.data.parent, 4)
+    until("another voter leads", lambda: cluster.leader() is not full)
+    until("the status names the full voter", lambda: "voter_full" in cluster.advice("notices"))
+    ok(cluster.s3().request("PUT", "/afterwards"))
+    take_space(next(voter for voter in cluster.voters if voter not in (full, cluster.leader())).data.parent, 4)
+    until("a full majority refuses writes", lambda: cluster.s3().put("afterwards", "small", b"x").status == 507)
+    ok(cluster.s3().delete("afterwards", "small"))
+
+
+if __name__ == "__main__":
+    run_cases("recovery", [
+        disks_beyond_the_limit_are_refused, nodes_change_their_addresses_many_times,
+        a_majority_elects_a_voter_that_it_never_heard_of, a_dead_standby_is_not_promoted, a_voter_without_a_majority_says_whom_it_waits_for,
+        an_old_recovery_file_restores_everything, the_files_of_a_replaced_voter_restore_an_upgraded_cluster,
+        a_restore_keeps_the_last_state_of_kms_keys, wrong_files_are_refused_before_anything_is_written, a_killed_rebuild_can_be_run_again,
+        a_cluster_moves_to_new_addresses, a_voter_recovers_from_a_clock_that_was_ahead, a_gateway_with_a_wrong_clock_is_not_ready,
+        the_authority_is_rotated_while_clients_work, a_removed_gateway_gets_no_secrets, a_full_leader_hands_over,
+        a_node_that_counts_as_online_takes_commands,
+    ])

@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""Mixes features with disasters. Clients work on a real cluster, and between them an operator does something drawn at random.
+After each action, everything that was acknowledged must still be there, except for losses that the documentation states.
+
+A seed fixes the actions and the requests, but not the timing of the processes.
+"""
+import argparse
+import itertools
+import random
+import shutil
+import time
+
+from model import Model, configure, delete_prefix
+from stores import DAY_S, Cluster, World, ok, take_space
+
+# isort: split
+from counter import Counter, NeedsPrivilege, equal, true
+from waiting import until
+
+VOTER_MEGABYTES = 160
+REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/vault</Role><Rule><ID>all</ID><Priority>1</Priority>"
+               "<Status>Enabled</Status><Filter><Prefix></Prefix></Filter>"
+               "<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
+               "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
+ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
+           "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
+VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
+
+
+class Drill:
+    def __init__(self, world, seed):
+        self.world, self.random, self.sites = world, random.Random(seed), 0
+        try:
+            world.mount(world.folder / "trial", 1)
+            self.voter_megabytes = VOTER_MEGABYTES
+        except NeedsPrivilege as reason:
+            print(f"NOTE the drill fills no disk: {reason}")
+            self.voter_megabytes = 0
+        self.cluster = self.new_site()
+        self.model = Model(self.cluster, self.random)
+        ok(world.vault.s3().request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}))
+        self.open_site()
+
+    def new_site(self):
+        """What a restore needs is saved once, at the beginning: both the recovery file and the voter's files of older runbooks."""
+        self.sites += 1
+        cluster = Cluster(self.world, f"site{self.sites}", voters=3, nodes=4, voter_megabytes=self.voter_megabytes)
+        cluster.run("recovery", "export", cluster.recovery_file)
+        self.first_voter = cluster.voters[0]
+        (cluster.home / "saved").mkdir(mode=0o700)
+        for name in VOTER_FILES:
+            shutil.copy2(self.first_voter.data / name, cluster.home / "saved")
+        return cluster
+
+    def open_site(self):
+        self.cluster.add_remote("vault", self.world.vault)
+        ok(configure(self.cluster.s3(), "/locked", "replication", REPLICATION))
+        self.back_up()
+
+    def replace_disk(self):
+        node = self.random.choice(self.cluster.nodes)
+        disk = node.disks[0]
+        shutil.rmtree(disk.rename(disk.with_suffix(".lost")))
+        disk.mkdir()
+        until("the status is not ok", lambda: self.cluster.ask("status")["state"] != "ok")
+        self.cluster.insist("disk", "replace", "--for", f"{node.name}:{disk}")
+        self.cluster.settle()
+        self.back_up()  # as the runbook says: shards have moved
+
+    def replace_voter(self):
+        lost = self.cluster.voters[0].kill()
+        self.cluster.leader()
+        self.cluster.remove_voter(lost)
+        self.cluster.add_voter()
+
+    def replace_voter_unseen(self):
+        """The majority that is left consists of a new voter and one that has never heard of it."""
+        cluster = self.cluster
+        leader = cluster.leader()
+        absent, replaced = self.random.sample([voter for voter in cluster.voters if voter is not leader], 2)
+        absent.kill()
+        cluster.add_voter()
+        cluster.remove_voter(replaced)
+        leader.kill()
+        absent.start()
+        cluster.leader()
+        self.model.check()
+        leader.start()
+
+    def fill_disks(self):
+        if not self.voter_megabytes:
+            return
+        s3 = self.cluster.s3()
+        ballast = [take_space(voter.data.parent, 7) for voter in self.cluster.voters]
+        while (response := s3.put("probe", self.model.name("fill"), self.random.randbytes(900),
+                                  {"x-amz-meta-pad": self.random.randbytes(900).hex()})).status == 200:
+            pass
+        equal(response.status, 507, f"the status of {response!r}")
+        self.model.check()
+        self.model.delete(s3)
+        self.random.choice(self.cluster.voters).kill().start().ready()
+        for path in ballast:
+            path.unlink()
+        self.cluster.settle()
+        delete_prefix(s3, "probe", "fill")
+
+    def move_addresses(self):
+        self.cluster.move()
+
+    def shift_clock(self):
+        member = self.random.choice(self.cluster.members())
+        member.kill().start(env=self.world.shifted_clock(self.random.choice([-3600, 3600, 70 * DAY_S, 100 * DAY_S])))
+        time.sleep(self.random.uniform(1, 4))  # how long the fault lasts
+        member.kill().start()
+
+    def rotate_keys(self):
+        self.cluster.run("kms", "key", "rotate", self.model.kms_keys[-1])
+        self.cluster.run("kms", "cluster-key", "rotate")
+        self.model.create_key()
+
+    def rotate_ca(self):
+        self.cluster.run("ca", "rotate", "--wait", "2m")
+
+    def clone(self):
+        self.model.clone()
+
+    def back_up(self):
+        self.cluster.back_up()
+        self.model.backed_up()
+
+    def finish_restore(self, report):
+        self.model.restored(report)
+        self.cluster.run("lifecycle", "start", "plain")
+        self.cluster.run("metadata", "salvage", "--discard")
+        for _ in range(2):
+            self.cluster.add_voter()
+        self.cluster.settle()
+        self.back_up()
+
+    def restore(self):
+        self.finish_restore(self.cluster.restore()[1])
+
+    def restore_from_voter_files(self):
+        self.cluster.lose_voters()
+        shutil.copytree(self.cluster.home / "saved", self.first_voter.data)
+        self.cluster.rebuild(self.first_voter)
+        self.finish_restore(self.cluster.start_restored(self.first_voter))
+
+    def fail_over(self):
+        """A planned move to an empty site. Failing back is the same procedure, so a second draw does that."""
+        first, standby = self.cluster, self.new_site()
+        ok(standby.s3().delete("probe", "probe"))
+        ok(standby.s3().request("DELETE", "/probe"))
+        first.add_remote("far", standby)
+        first.run("site", "add", "far")
+        self.model.work(10)
+        first.await_standby()
+        for member in first.members():
+            member.kill()
+        standby.run("site", "promote")
+        self.cluster = self.model.store = standby
+        standby.settle()
+        self.open_site()
+
+    def perform(self, action):
+        self.model.work(25)
+        getattr(self, action)()
+        self.cluster.settle()
+        self.model.check()
+        self.model.check_replication(self.world.vault)
+        true(all(member.is_running() for member in self.cluster.members()), "every process is still running")
+
+
+def run_seed(seed, actions):
+    print(f"again: tests/recovery/drill.py --seed {seed} {' '.join(actions)}", flush=True)
+    with World() as world:
+        drill, start = Drill(world, seed), time.monotonic()
+        for action in actions:
+            print(f"{time.monotonic() - start:7.1f} s  {action}", flush=True)
+            drill.perform(action)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**9), help="the first seed; the default is a new one")
+    parser.add_argument("--steps", type=int, default=12, help="actions for each seed")
+    parser.add_argument("--seconds", type=int, default=0, help="begin further seeds for so long")
+    parser.add_argument("actions", nargs="*", help=f"instead of random ones: {', '.join(ACTIONS)}")
+    options = parser.parse_args()
+    if unknown := set(options.actions) - set(ACTIONS):
+        parser.error(f"there is no action {unknown.pop()}")
+    counter, deadline = Counter("drill"), time.monotonic() + options.seconds
+    for seed in itertools.count(options.seed):
+        counter.case(f"seed {seed}", run_seed, seed, options.actions or random.Random(seed).choices(ACTIONS, k=options.steps))
+        if time.monotonic() >= deadline:
+            break
+    counter.finish()
+
+
+if __name__ == "__main__":
+    main()

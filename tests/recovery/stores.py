@@ -1,0 +1,334 @@
+"""Real processes for recovery tests, and the operator's procedures as docs/OPERATIONS.md gives them.
+
+Unlike in deploy/local-cluster, every process here can change its address, its clock and its file system.
+"""
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(TESTS / "clients" / "lib"))
+
+import scratch  # noqa: E402
+from counter import Counter, NeedsPrivilege, choose, true  # noqa: E402
+from ports import free_port  # noqa: E402
+from s3http import S3  # noqa: E402
+from server import binary  # noqa: E402
+from waiting import until  # noqa: E402
+
+ACCESS, SECRET = "TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20)
+DAY_S = 86400
+MIB = 1 << 20
+
+
+def new_address():
+    return f"127.0.0.1:{free_port()}"
+
+
+def ok(response):
+    true(response.status < 300, f"the answer is {response!r}")
+    return response
+
+
+def take_space(folder, leave_percent):
+    """Another program fills the file system. Returns its file."""
+    usage = shutil.disk_usage(folder)
+    path = Path(folder, "ballast")
+    with path.open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, usage.free - int(usage.total * leave_percent / 100))
+    return path
+
+
+class World:
+    """Owns the files, processes and mounts of one case."""
+
+    def __init__(self):
+        self.folder = Path(scratch.make("cairn-recovery-"))
+        self.processes, self.mounts = [], []
+        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "CAIRN_", "MINIO_"))}
+        self.env.update(HOME=str(self.folder), CAIRN_ACCESS_KEY=ACCESS, CAIRN_SECRET_KEY=SECRET, AWS_ACCESS_KEY_ID=ACCESS,
+                        AWS_SECRET_ACCESS_KEY=SECRET)
+        self.root_keys = {"CAIRN_ROOT_ACCESS_KEY": ACCESS, "CAIRN_ROOT_SECRET_KEY": SECRET}
+        self._vault = None
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for process in self.processes:
+            process.kill()
+        for mount in self.mounts:
+            subprocess.run(["umount", "--lazy", mount], check=True)
+        scratch.remove(str(self.folder))
+
+    def run(self, *words, status=0, env=None, program=None):
+        """status=None accepts every exit status."""
+        words = [str(word) for word in words]
+        done = subprocess.run([program or binary(), *words], env={**self.env, **(env or {})}, cwd=self.folder, capture_output=True,
+                              text=True, check=False)
+        true(status in (None, done.returncode), f"cairn {' '.join(words)}: status {done.returncode}: {done.stdout}{done.stderr}")
+        return done
+
+    def mount(self, path, megabytes):
+        path.mkdir(parents=True, exist_ok=True)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "tmpfs", path], capture_output=True,
+                          check=False).returncode != 0:
+            raise NeedsPrivilege("this user may not mount a file system")
+        self.mounts.append(path)
+
+    def preload(self, source):
+        library = self.folder / (source.stem + ".so")
+        if not library.exists():
+            subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, source], check=True)
+        return {"LD_PRELOAD": str(library), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+
+    def shifted_clock(self, seconds):
+        return {**self.preload(TESTS / "chaos" / "clock_shift.c"), "CLOCK_SHIFT_S": str(seconds)}
+
+    @property
+    def vault(self):
+        """Another S3 service, for backups and replicas."""
+        if self._vault is None:
+            self._vault = Single(self, "vault", 1).up()
+            ok(self._vault.s3().request("PUT", "/backups"))
+        return self._vault
+
+
+class Process:
+    def __init__(self, world, home, role, disks=0):
+        self.world, self.home, self.role, self.name = world, home, role, home.name
+        self.data = home / "system" / "data"
+        self.data.parent.mkdir(parents=True)
+        self.disks = [home / f"d{number + 1}" for number in range(disks)]
+        self.listen, self.admin = new_address(), new_address()
+        self.program, self.child = binary(), None
+        self.options = ["--trusted-proxies", "127.0.0.1"] if role in ("server", "gateway") else []
+        world.processes.append(self)
+
+    def start(self, *options, env=None):
+        words = [self.role, "--s3-listen" if self.role in ("server", "gateway") else "--listen", self.listen]
+        if self.role != "storage-node":
+            words += ["--admin-listen", self.admin]
+        if self.role != "server":
+            words += ["--data", self.data, "--name", self.name]
+        keys = self.world.root_keys if self.role == "server" else {}
+        with (self.home / "process.log").open("ab") as log:
+            self.log_start = log.tell()
+            self.child = subprocess.Popen([self.program, *words, *self.options, *options, *self.disks], stdin=subprocess.DEVNULL,
+                                          stdout=log, stderr=log, env={**self.world.env, **keys, **(env or {})})
+        return self
+
+    def is_running(self):
+        return self.child is not None and self.child.poll() is None
+
+    def kill(self):
+        if self.is_running():
+            self.child.kill()
+            self.child.wait()
+        return self
+
+    def log(self):
+        return (self.home / "process.log").read_text(errors="replace")
+
+    def page(self, path):
+        """Status and text; status 0 if the admin port is closed."""
+        true(self.is_running(), f"{self.name} has ended: {self.log()[-600:]}")
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.admin}{path}", timeout=30) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+        except OSError:
+            return 0, ""
+
+    def is_ready(self):
+        if self.role != "storage-node":
+            return self.page("/readyz")[0] == 200
+        true(self.is_running(), f"{self.name} has ended: {self.log()[-600:]}")
+        return "' runs on " in self.log()[self.log_start:]
+
+    def ready(self):
+        until(f"{self.name} is ready", self.is_ready)
+        return self
+
+
+class Store:
+    """What an operator does alike with a single server and a cluster."""
+
+    def run(self, *words, **options):
+        return self.world.run(*words, "--admin", self.admins(), **options)
+
+    def ask(self, *words):
+        return json.loads(self.run(*words, "--json").stdout)
+
+    def insist(self, *words):
+        """The runbooks' `until cairn ...; do sleep; done`."""
+        attempts = []
+        until(lambda: f"cairn {' '.join(words)}: {attempts[-1].stdout}{attempts[-1].stderr}",
+              lambda: attempts.append(self.run(*words, status=None)) or attempts[-1].returncode == 0)
+
+    def advice(self, kind):
+        return {row["id"]: row for row in self.ask("status")[kind]}
+
+    def s3(self):
+        host, port = self.endpoint().split(":")
+        return S3(host, int(port), ACCESS, SECRET)
+
+    def add_remote(self, name, other):
+        secret = self.world.folder / "secret"
+        secret.write_text(SECRET)
+        self.run("remote", "add", name, f"http://{other.endpoint()}", f"access-key={ACCESS}", f"secret-key=@{secret}")
+
+    def await_standby(self):
+        now_ms = time.time() * 1000
+        until(lambda: f"the standby has caught up: {self.ask('site', 'status')}",
+              lambda: (self.ask("site", "status")["cursor_ms"] or 0) > now_ms)
+
+
+class Single(Process, Store):
+    def __init__(self, world, name, disks, *options):
+        super().__init__(world, world.folder / name, "server", disks)
+        self.options += options
+
+    def up(self, *options, env=None):
+        return self.kill().start(*options, env=env).ready()
+
+    def admins(self):
+        return self.admin
+
+    def endpoint(self):
+        return self.listen
+
+    def lose(self, disk):
+        """Returns where its contents are now."""
+        moved = disk.rename(disk.with_suffix(".lost"))
+        until("the disk is offline", lambda: any(row["path"] == str(disk) for row in self.ask("status")["disks_away"]))
+        return moved
+
+
+class Cluster(Store):
+    def __init__(self, world, name="c", voters=1, nodes=3, disks=1, voter_megabytes=0, program=None):
+        self.world, self.home, self.voter_megabytes = world, world.folder / name, voter_megabytes
+        self.program = program or binary()
+        self.recovery_file = self.home / "recovery.txt"
+        self.made = 0
+        first = self.machine("metadata")
+        self.voters = [first]
+        world.run("cluster", "init", "--data", first.data, "--listen", first.listen, "--name", first.name, "--erasure", "2+1",
+                  env=world.root_keys, program=self.program)
+        first.start().ready()
+        self.nodes = [self.join("storage-node", disks) for _ in range(nodes)]
+        self.gateways = [self.join("gateway")]
+        for _ in range(voters - 1):
+            self.add_voter()
+        if nodes > 0:
+            until("all disks have joined", lambda: len(self.ask("disk", "list")["disks"]) == nodes * disks)
+            self.settle()
+
+    def machine(self, role, disks=0):
+        self.made += 1
+        process = Process(self.world, self.home / f"{role[0]}{self.made}", role, disks)
+        process.program = self.program
+        if role == "metadata" and self.voter_megabytes:
+            self.world.mount(process.data.parent, self.voter_megabytes)
+        return process
+
+    def members(self):
+        return self.voters + self.nodes + self.gateways
+
+    def admins(self):
+        return ",".join(voter.admin for voter in self.voters if voter.is_running())
+
+    def endpoint(self):
+        return self.gateways[0].listen
+
+    def join_option(self):
+        return ["--join", ",".join(voter.listen for voter in self.voters)]
+
+    def join(self, role, disks=0):
+        return self.machine(role, disks).start(*self.join_option(), "--token", self.ask("token", "create", "--role", role)["token"])
+
+    def leader(self):
+        return until("a voter leads", lambda: next((voter for voter in self.voters if voter.is_running() and
+                                                    "\ncairn_metadata_leader 1" in voter.page("/metrics")[1]), None))
+
+    def await_writes(self):
+        self.gateways[0].ready()
+        s3 = self.s3()
+        until("writes are accepted", lambda: s3.request("PUT", "/probe").status in (200, 409) and
+              s3.put("probe", "probe", bytes(300000)).status == 200)
+
+    def settle(self):
+        for member in self.members():
+            member.ready()
+        self.await_writes()
+        self.run("status", "--wait", "2m")
+
+    def add_voter(self):
+        voter = self.join("metadata").ready()
+        self.voters.append(voter)
+        self.insist("metadata", "promote", voter.name)
+        return voter
+
+    def remove_voter(self, voter):
+        self.insist("metadata", "remove", voter.name)
+        self.voters.remove(voter.kill())
+        shutil.rmtree(voter.data)
+
+    def move(self):
+        for member in self.members():
+            member.kill().listen = new_address()
+        for member in self.members():
+            member.start(*self.join_option())
+        self.settle()
+
+    def backup_place(self):
+        return [f"s3://backups/{self.home.name}", "--endpoint", f"http://{self.world.vault.endpoint()}"]
+
+    def back_up(self):
+        self.run("metadata", "backup", "--to", *self.backup_place())
+
+    def lose_voters(self):
+        for voter in self.voters:
+            shutil.rmtree(voter.kill().data)
+        self.voters = []
+
+    def rebuild(self, voter, *options, **expected):
+        return self.world.run("metadata", "rebuild", "--from", *self.backup_place(), "--data", voter.data, *options,
+                              "--i-accept-data-loss", **expected)
+
+    def start_restored(self, voter):
+        """Returns the report of the salvage."""
+        self.voters = [voter.start().ready()]
+        for member in self.nodes + self.gateways:
+            member.kill().start(*self.join_option())
+        for member in self.members():
+            member.ready()
+        until("all disks are online", lambda: all(disk["state"] == "online" for disk in self.ask("disk", "list")["disks"]))
+        return self.ask("metadata", "salvage")
+
+    def restore(self):
+        """On a new machine. Returns what the rebuild printed, and the report of the salvage."""
+        self.lose_voters()
+        voter = self.machine("metadata")
+        printed = self.rebuild(voter, "--recovery-file", self.recovery_file, "--listen", voter.listen, "--name", voter.name).stdout
+        return printed, self.start_restored(voter)
+
+
+def run_cases(suite, cases):
+    counter = Counter(suite)
+    by_name = {case.__name__: case for case in cases}
+
+    def in_a_world(case):
+        with World() as world:
+            case(world)
+    for name in choose(by_name, sys.argv[1:]):
+        counter.case(name, in_a_world, by_name[name])
+    counter.finish()
