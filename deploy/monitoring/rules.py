@@ -53,6 +53,9 @@ ALERTS = [
     Alert("CairnCertificateEnds", "warning", "1h", "A certificate ends",
           f"The certificate of {INSTANCE} has not been renewed, and ends in {TIME}.",
           "cairn_certificate_expiry_seconds - time() < 14 * 86400"),
+    Alert("CairnAuthorityEnds", "warning", "1h", "A certificate ends",
+          f"The certificate authority of {INSTANCE} expires in {TIME}. Run 'cairn ca rotate'.",
+          "cairn_ca_expiry_seconds - time() < 180 * 86400"),
 
     Alert("CairnRequestsFail", "critical", "5m", "Requests fail or are slow",
           f"{SHARE} of the requests fail inside the store.",

@@ -477,6 +477,7 @@ def clients_that_stop_reading(t):
     finally:
         for sock in socks:
             sock.close()
+    t.s3.close()  # it has been idle for longer than a balancer keeps a connection
     t.s3.delete(B, "large")
 
 
