@@ -65,7 +65,7 @@ const char *cluster_peer_address(const struct cluster *cluster, struct node_id n
 void cluster_node_is_back(const struct cluster *cluster, struct node_id node)
 {
     for (unsigned i = 0; i < cluster->nodes.count; i++) {
-        if (node_id_equal(cluster->nodes.peers[i].node, node)) {
+        if (cluster->nodes.peers[i].client != NULL && node_id_equal(cluster->nodes.peers[i].node, node)) {
             rpc_client_peer_is_back(cluster->nodes.peers[i].client);
         }
     }

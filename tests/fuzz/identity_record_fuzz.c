@@ -27,7 +27,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     record_name_of(slice_of(data, size), name);
     sealed_box_close(key, nonce, slice_str(name), slice_of(data, size), &record);
     if (identity_record_open(slice_str(name), enc_slice(&record), key, &text, &identity) == ERRC_OK &&
-        identity_record_seal(&identity, key, nonce, &again) == ERRC_OK && again.len > record.len) {
+        identity_record_seal(&identity, key, nonce, &again) == ERRC_OK && again.len > record.len &&
+        !(data[0] == 1 && identity_is_newer(&identity))) { /* that one is rewritten in version 2, which has more fields */
         abort(); /* lengths may have been written longer than they need to be, never shorter */
     }
     enc_free(&record);

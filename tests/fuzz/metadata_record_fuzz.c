@@ -40,8 +40,13 @@ static void attributes_check(struct slice value)
     struct meta_attributes attributes;
     if (record_attributes_decode(value, &attributes) == ERRC_OK) {
         struct enc enc = ENC_INIT;
+        struct enc again = ENC_INIT;
         record_attributes_encode(&enc, &attributes);
-        ASSERT(slice_equal(enc_slice(&enc), value));
+        ASSERT(enc.len < value.len || slice_equal(enc_slice(&enc), value)); /* an optional part that is all zeros is not written */
+        ASSERT(record_attributes_decode(enc_slice(&enc), &attributes) == ERRC_OK);
+        record_attributes_encode(&again, &attributes);
+        ASSERT(slice_equal(enc_slice(&again), enc_slice(&enc)));
+        enc_free(&again);
         enc_free(&enc);
     }
 }

@@ -20,7 +20,7 @@ static size_t rewrite(const struct option_file *file, char *target, size_t capac
     for (unsigned i = 0; i < file->count; i++) {
         const struct option_entry *entry = &file->entries[i];
         int more = entry->key == NULL ? snprintf(target + used, capacity - used, "[%s]\n", entry->section)
-                                      : snprintf(target + used, capacity - used, "%s=%s\n", entry->key, entry->value);
+                                      : snprintf(target + used, capacity - used, "%s='%s'\n", entry->key, entry->value);
         used += (size_t)more;
         ASSERT(used < capacity);
     }

@@ -1,5 +1,5 @@
 /*
- * Fuzz target: a request head, parsed and authenticated. No input may pass: the only key is secret.
+ * Fuzz target: a request head, parsed and authenticated. No input may pass as signed: the only key is secret.
  * Input: method LF target LF name:value LF ... in this plain form.
  */
 #include "gateway/auth/auth_request.h"
@@ -59,7 +59,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     any_outcome(s3_request_parse(&request, &s3, &arena, &err)); /* authentication must stand on its own */
     if (request.arena != NULL && auth_check(&config, &request, 1369353600000ull, &result, &err) == S3_ERROR_NONE) {
-        abort();
+        if (result.form != AUTH_FORM_NONE || result.principal != principal_anonymous()) {
+            abort();
+        }
+        auth_result_wipe(&result);
     }
     struct enc out = ENC_INIT;
     if (err.code != S3_ERROR_NONE) {

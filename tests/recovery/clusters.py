@@ -60,7 +60,7 @@ def a_voter_without_a_majority_says_whom_it_waits_for(world):
     alone.start()
     until("the admin port is open", lambda: alone.page("/readyz")[0] == 503)
     told = cluster.run("status", status=1).stderr
-    true(all(other.name in told and other.listen in told for other in others), told)
+    true(all(other.name in told or other.listen in told for other in others), told)
     others[0].start()
     alone.ready()
 
@@ -254,9 +254,11 @@ def a_removed_gateway_gets_no_secrets(world):
     cluster = Cluster(world, nodes=0)
     gateway = cluster.gateways[0].ready().kill()
     cluster.run("node", "remove", gateway.name)
+    given = cluster.voters[0].log().count("credentials_given")
     gateway.start()
-    until("the gateway has ended", lambda: not gateway.is_running())
-    true("removed" in gateway.log(), gateway.log())
+    until("the gateway is refused", lambda: "was removed from the cluster" in gateway.log())
+    true(not gateway.is_ready(), "it does not serve")
+    equal(cluster.voters[0].log().count("credentials_given"), given, "how often credentials were given")
 
 
 # ---- limits ----

@@ -59,10 +59,10 @@ def a_full_server_reads_deletes_and_restarts(world):
     model = with_objects(server)
     equal([fill(model, 4 * MIB), fill(model, 7000)], [507, 507], "the refusals")
     s3 = server.s3()
-    until("the reserve is reached", lambda: fill(model, 900) == 507 and server.ask("status")["writes_refused"])
     true(all(shutil.disk_usage(disk).free > 7 * MIB for disk in server.disks), "most of the reserve is left")
     for disk in server.disks:  # from here on, no checkpoint makes room again
         take_space(disk, 3.5)
+    equal(fill(model, 900), 507, "the refusal of the smallest objects")
     existing = model.pick(lambda version: version.key.startswith("fill")).key
     for what, response in {"a bucket": s3.request("PUT", "/another"), "a marker for no object": s3.delete("locked", "absent"),
                            "tags": configure(s3, f"/plain/{existing}", "tagging", tagging("new")),

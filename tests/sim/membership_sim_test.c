@@ -94,6 +94,14 @@ static unsigned tick(struct world *w)
     return leader;
 }
 
+static struct env *machine_add(struct world *w)
+{
+    struct env *machine = env_sim_machine_add(w->sim, DISK_BYTES);
+    assert_int_equal(machine->vt->mkdir(machine, "/d", NULL), ERRC_OK);
+    assert_int_equal(machine->vt->fsync_dir(machine, "/", NULL), ERRC_OK);
+    return machine;
+}
+
 static void host_open(struct world *w, unsigned host, struct env *machine, bool bootstrap)
 {
     net_sim_name(w->net, host, ROLE_METADATA, process_sim_node(host));
@@ -203,7 +211,7 @@ static bool change_run(struct world *w, enum member_change change, unsigned host
 /* As the answer to a join does, this tells the new member of the others, and nobody of the new member. */
 static void host_join(struct world *w, unsigned host)
 {
-    struct env *machine = env_sim_machine_add(w->sim, DISK_BYTES);
+    struct env *machine = machine_add(w);
     struct cluster_voter others[HOSTS_MAX];
     for (unsigned other = 0; other < host; other++) {
         others[other] = address_of(other);
@@ -270,7 +278,7 @@ static void plan_run(struct plan plan, uint64_t seed)
     struct env *env = env_sim_env(w->sim);
     w->net = net_sim_create(w->sim);
     w->home = env->vt->executor_create(env, "test", 1);
-    host_open(w, 0, env_sim_machine_add(w->sim, DISK_BYTES), true);
+    host_open(w, 0, machine_add(w), true);
     for (unsigned host = 1; host < plan.voters; host++) {
         host_join(w, host);
         assert_true(change_run(w, MEMBER_ADD, host, false) && change_run(w, MEMBER_PROMOTE, host, false));

@@ -20,6 +20,7 @@
 struct coordinator_sim {
     struct server server;
     struct cluster cluster;
+    struct cluster_peer peers[PROCESS_SIM_HOSTS];
     struct voter voter;         /* nothing of it is used but that it leads */
 };
 
@@ -88,6 +89,7 @@ struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t r
     coordinator_sim_lead(c, true);
     c->cluster.server = server;
     (void)pthread_mutex_init(&c->cluster.guard, NULL);
+    c->cluster.nodes.peers = c->peers;
     peers_fill(&c->cluster);
     data_sim_meta_open(worker, &server->meta, META_MS);
     data_sim_meta_open(worker, &c->cluster.own, META_MS); /* it has no voter of its own: whichever leads takes its changes */
