@@ -190,6 +190,21 @@ def key_shares_are_as_strong_as_data_of_a_removed_class(world):
     true(server.s3().get("old", "safe").body == body, "the object is intact")
 
 
+def owners_have_display_names(world):
+    server = Single(world, "s", 1).up()
+    user = server.ask("user", "create", "carol", "--display-name", "Carol")
+    carol = server.s3()
+    carol.access, carol.secret = user["access_key"], user["secret_key"]
+    ok(carol.request("PUT", "/hers"))
+    ok(carol.put("hers", "key", b"x"))
+    upload = ok(carol.request("POST", "/hers/key", "uploads")).value("UploadId")
+    equal(carol.request("GET", "/").values("DisplayName"), ["Carol"], "ListBuckets")
+    for path, query, count in [("", "", 1), ("", "list-type=2&fetch-owner=true", 1), ("", "versions", 1), ("", "uploads", 2),
+                               ("", "acl", 2), ("/key", "acl", 2), ("/key", f"uploadId={upload}", 2)]:
+        root = server.up().s3()  # after a restart, the gateway has to look the account up
+        equal(ok(root.request("GET", f"/hers{path}", query)).values("DisplayName"), ["Carol"] * count, f"{path}?{query}")
+
+
 # ---- sites ----
 
 def all_versions(store, bucket):
@@ -236,5 +251,5 @@ if __name__ == "__main__":
         a_store_that_the_release_filled_starts_with_a_new_directory, the_metadata_leaves_a_full_disk,
         the_status_ends_with_the_command_that_repairs, a_spare_disk_is_used_after_the_repair_wait,
         an_empty_directory_is_a_spare_but_an_empty_mount_point_is_not, copies_written_during_an_outage_are_recoded,
-        the_metadata_is_as_strong_as_the_strongest_class, key_shares_are_as_strong_as_data_of_a_removed_class,
+        the_metadata_is_as_strong_as_the_strongest_class, key_shares_are_as_strong_as_data_of_a_removed_class, owners_have_display_names,
     ])

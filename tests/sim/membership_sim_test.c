@@ -47,6 +47,8 @@ struct world {
     struct voter_book books[HOSTS_MAX];
     struct voter_sim *crashed;
     struct env *crashed_disk;
+    struct timer timer;
+    atomic_bool has_ticked;
     unsigned ticks;
     bool is_armed, has_struck;
 };
@@ -76,11 +78,19 @@ static void greet(struct world *w, unsigned from, unsigned to)
     (void)voter_book_learn(&w->books[from], said, count, VOTER_SOURCE_GREETING, now_ns);
 }
 
-/* Returns the holder of the lease. */
+static void on_tick(struct task *task)
+{
+    atomic_store(&container_of(task, struct world, timer.task)->has_ticked, true);
+}
+
+/* Returns the holder of the lease. Without a timer the simulated clock would jump to the next heartbeat. */
 static unsigned tick(struct world *w)
 {
     unsigned leader = NOBODY;
-    env_sim_run_ms(w->sim, TICK_MS);
+    atomic_store(&w->has_ticked, false);
+    w->timer.task.run = on_tick;
+    timer_start(w->home, &w->timer, TICK_MS);
+    env_sim_run_until(w->sim, &w->has_ticked);
     for (unsigned pair = 0; w->ticks % GREETING_TICKS == 0 && pair < HOSTS_MAX * HOSTS_MAX; pair++) {
         greet(w, pair / HOSTS_MAX, pair % HOSTS_MAX);
     }
