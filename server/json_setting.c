@@ -32,5 +32,6 @@ enum errc json_setting_put(struct server *server, const char *name, json_t *valu
     enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
     free(text);
     json_decref(value);
-    return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting '%s' was refused: outcome %u", name, outcome) : rc;
+    return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting '%s' was refused: outcome %u", name, outcome)
+                                               : rc;
 }

@@ -21,7 +21,7 @@ struct admin_options {
     char access_key[ADMIN_TEXT_BYTES];
     char secret_key[ADMIN_TEXT_BYTES];
     char session_token[ADMIN_TOKEN_BYTES]; /* empty: the keys are permanent */
-    int argc;                           /* the command line, borrowed */
+    int argc;                              /* the command line, borrowed */
     char **argv;
     bool json;
     bool help;

@@ -21,14 +21,16 @@ static void format_findings(const json_t *json)
         const json_t *finding = json_array_get(findings, i);
         (void)printf("Object      s3://%s/", format_text(finding, "bucket"));
         finding_text_print(finding, "key");
-        (void)printf(": %s%s", format_text(finding, "reason"), json_is_string(json_object_get(finding, "kept_as")) ? "\n              kept as " : "");
+        (void)printf(": %s%s", format_text(finding, "reason"),
+                     json_is_string(json_object_get(finding, "kept_as")) ? "\n              kept as " : "");
         finding_text_print(finding, "kept_as");
         (void)printf("\n");
     }
     if (json_array_size(findings) > 0) {
         (void)printf("            The leader's log has the complete list, as salvage_finding.\n");
     }
-    json_object_foreach(json_object_get(json, "kms_keys"), id, outcome) {
+    json_object_foreach(json_object_get(json, "kms_keys"), id, outcome)
+    {
         (void)printf("KMS key     %s %s\n", id, json_string_value(outcome));
     }
 }
@@ -41,7 +43,8 @@ static void format_salvage(const json_t *json)
     (void)printf("Back        %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
     (void)printf("Not back    %lld objects (%lld are kept under another name, %lld cannot be read),\n"
                  "            %lld extents of objects that are not whole, %lld of multipart uploads\n",
-                 format_number(json, "objects_refused") + format_number(json, "objects_displaced") + format_number(json, "objects_unreadable"),
+                 format_number(json, "objects_refused") + format_number(json, "objects_displaced") +
+                     format_number(json, "objects_unreadable"),
                  format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"), format_number(json, "lone_extents"),
                  format_number(json, "part_extents"));
     if (format_number(json, "objects_held") > 0) {

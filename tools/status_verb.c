@@ -32,7 +32,8 @@ static const char *awaited_problem(const json_t *json)
 {
     size_t index;
     json_t *problem;
-    json_array_foreach(json_object_get(json, "problems"), index, problem) {
+    json_array_foreach(json_object_get(json, "problems"), index, problem)
+    {
         if (strcmp(format_text(problem, "id"), "no_gateway") != 0) {
             return format_text(problem, "text");
         }
@@ -45,7 +46,8 @@ static void advice_print(const struct admin_options *options, const char *label,
 {
     size_t index;
     json_t *advice;
-    json_array_foreach(list, index, advice) {
+    json_array_foreach(list, index, advice)
+    {
         const char *command = format_text(advice, "command");
         (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
         if (strncmp(command, "cairn ", strlen("cairn ")) == 0) {

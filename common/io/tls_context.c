@@ -55,7 +55,8 @@ static enum errc sides_create(const struct tls_material *material, SSL_CTX **ret
                               struct error *e)
 {
     const char *second = certificate_next(material->ca_pem);
-    X509 *ca = certificate_read(second != NULL && certificate_is_issued_by(material->certificate_pem, second) ? second : material->ca_pem, e);
+    X509 *ca =
+        certificate_read(second != NULL && certificate_is_issued_by(material->certificate_pem, second) ? second : material->ca_pem, e);
     X509 *certificate = ca != NULL ? certificate_read(material->certificate_pem, e) : NULL;
     EVP_PKEY *key = certificate != NULL ? certificate_key_read(material->key_pem, e) : NULL;
     SSL_CTX *server = key != NULL ? side_create(true) : NULL;

@@ -561,7 +561,16 @@ static uint16_t level_bits(const struct meta_command *in)
 
 /* ---- fields that were added to a command from level 11 on ---- */
 
-#define LATER_FIELD(type, level, field) { META_CMD_##type, (level), { field, { .kind = FIELD_END } } }
+#define LATER_FIELD(type, level, field)                                                                                                    \
+    {                                                                                                                                      \
+        META_CMD_##type, (level),                                                                                                          \
+        {                                                                                                                                  \
+            field,                                                                                                                         \
+            {                                                                                                                              \
+                .kind = FIELD_END                                                                                                          \
+            }                                                                                                                              \
+        }                                                                                                                                  \
+    }
 
 /* A command that leaves such a field zero keeps its older level and its older bytes. Append new rows at the end. */
 static const struct later_field {

@@ -83,11 +83,11 @@ static void row_encode(struct enc *enc, const void *part)
 {
     const struct meta_row *in = part;
     bool checksum = in->checksum_algorithm != 0 || in->checksum_type != 0;
-    unsigned flags = (in->delete_marker ? ROW_MARKER : 0u) | (in->null_version ? ROW_NULL : 0u) |
-                     (checksum ? ROW_CHECKSUM : 0u) | (in->storage_class.len > 0 ? ROW_CLASS : 0u) |
-                     (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
-                     (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged ? ROW_OWED : 0u) |
-                     ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
+    unsigned flags =
+        (in->delete_marker ? ROW_MARKER : 0u) | (in->null_version ? ROW_NULL : 0u) | (checksum ? ROW_CHECKSUM : 0u) |
+        (in->storage_class.len > 0 ? ROW_CLASS : 0u) | (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
+        (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged ? ROW_OWED : 0u) |
+        ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);
     for (unsigned i = 0, left = flags & ROW_OPTIONAL; left != 0; left &= ~(unsigned)row_optional[i++].flag) {

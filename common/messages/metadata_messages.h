@@ -165,13 +165,13 @@ struct meta_row {
     struct slice storage_class;   /* empty: STANDARD */
     struct slice owner;           /* canonical id; empty: the bucket's */
     struct meta_row_replication replication; /* from level 8 on */
-    bool has_time_id;             /* its public id has mtime_ms in place of seq, because its shards record that. From level 11 on */
-    bool is_salvaged;             /* its public id has lost_seq, and any id with its nonce names it. Likewise */
+    bool has_time_id; /* its public id has mtime_ms in place of seq, because its shards record that. From level 11 on */
+    bool is_salvaged; /* its public id has lost_seq, and any id with its nonce names it. Likewise */
     uint64_t lost_seq;
 };
 
 #define META_TIME_ID_BITS 48
-#define META_TIME_ID_TAG (UINT64_C(0x7fff) << META_TIME_ID_BITS) /* above every seq */
+#define META_TIME_ID_TAG  (UINT64_C(0x7fff) << META_TIME_ID_BITS) /* above every seq */
 /* What stands for seq in its public id; a meta_version_ref may have either. */
 static inline uint64_t meta_row_public_seq(const struct meta_row *row)
 {
@@ -343,8 +343,8 @@ enum meta_command_type {
 };
 #define META_COMMAND_VERSION 1     /* first byte of an encoded command */
 #define META_COMMAND_NAMED 2       /* likewise: one whose request has a name */
-#define META_COMMAND_LEVELED 3     /* likewise: its head states its level as a number, and has none of the bits below */
-#define META_COMMAND_LEVELED_FROM 11u /* the lowest level that is encoded so */
+#define META_COMMAND_LEVELED      3       /* likewise: its head states its level as a number, and has none of the bits below */
+#define META_COMMAND_LEVELED_FROM 11u     /* the lowest level that is encoded so */
 #define META_COMMAND_MORE 0x4000   /* bit of an encoded type: leader_ms (u64) follows it, and the fields of level 2 are there */
 #define META_COMMAND_LEVEL_4 0x2000 /* likewise: some field has a value that level 4 was the first to know */
 #define META_COMMAND_LEVEL_6 0x1000 /* likewise */
@@ -461,7 +461,7 @@ struct meta_object_put {
     uint64_t map_revision;         /* of the cluster map that the extents were placed by. Shards at positions that got
                                       another disk since are missing; STALE if too few are left. 0: not checked */
     struct meta_attributes attributes; /* without a lock mode the bucket's default retention applies, from mtime_ms on */
-    uint64_t lost_seq;             /* of an adoption: the sequence number in the id that the version had; 0: not known */
+    uint64_t lost_seq;                 /* of an adoption: the sequence number in the id that the version had; 0: not known */
 };
 
 /* A small object of a packed extent. In a command they stand in the order of the map: by key, the newest version first. */

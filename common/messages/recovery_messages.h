@@ -8,9 +8,9 @@
 
 #include "common/messages/cluster_messages.h"
 
-#define KEY_COPY_NAME_BYTES_MAX 95
+#define KEY_COPY_NAME_BYTES_MAX   95
 #define KEY_COPY_RECORD_BYTES_MAX (512u << 10)
-#define KEY_COPY_PAGE_MAX 256
+#define KEY_COPY_PAGE_MAX         256
 
 /* [CLUSTER_GREET] from any process to a voter, which needs no leader to answer. */
 struct cluster_greeting {
@@ -50,8 +50,8 @@ struct key_copy_page {
 
 #define RECOVERY_MESSAGES(X) X(cluster_greeting) X(cluster_greeting_reply) X(key_copy) X(key_copy_put) X(key_copy_list) X(key_copy_page)
 
-#define X(message)                                                    \
-    void message##_encode(struct enc *enc, const struct message *in); \
+#define X(message)                                                                                                                         \
+    void message##_encode(struct enc *enc, const struct message *in);                                                                      \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct message *ret);
 RECOVERY_MESSAGES(X)
 #undef X

@@ -12,7 +12,6 @@
 #include "gateway/data/cluster_map.h"
 #include "gateway/data/map_view.h"
 
-
 /* Nodes are added, and never leave. */
 struct cluster_map_node {
     struct cluster_map_node *next;

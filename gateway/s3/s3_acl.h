@@ -35,8 +35,8 @@ struct s3_grant {
 };
 
 struct s3_acl {
-    struct slice owner_id;     /* empty: the document names none */
-    struct slice owner_name;   /* of an answer */
+    struct slice owner_id;   /* empty: the document names none */
+    struct slice owner_name; /* of an answer */
     struct s3_grant *grants;
     size_t grant_count;        /* at most S3_GRANTS_MAX */
 };

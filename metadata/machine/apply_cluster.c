@@ -175,9 +175,9 @@ enum errc apply_session_settle(struct apply *a, const struct meta_session_close 
     return rc;
 }
 
-#define REBUILT_STEP (UINT64_C(1) << 32)
-#define REBUILT_COUNTS_PER_MS 16                 /* more than any of these counters sustains */
-#define REBUILT_PLAUSIBLE_MS (UINT64_C(1) << 40) /* a clock before 2004 has not been set */
+#define REBUILT_STEP          (UINT64_C(1) << 32)
+#define REBUILT_COUNTS_PER_MS 16                  /* more than any of these counters sustains */
+#define REBUILT_PLAUSIBLE_MS  (UINT64_C(1) << 40) /* a clock before 2004 has not been set */
 
 void apply_rebuilt(struct apply *a)
 {

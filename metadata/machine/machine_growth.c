@@ -67,9 +67,12 @@ static enum machine_growth attributes_growth(const struct meta_version_set *set)
 static enum machine_growth command_growth(struct machine *machine, const struct meta_command *command, struct arena *arena)
 {
     switch ((enum meta_command_type)command->type) {
-    case META_CMD_OBJECT_DELETE: return delete_growth(machine, &command->object_delete, arena);
-    case META_CMD_DOCUMENT_PUT: return document_growth(&command->document_put);
-    case META_CMD_VERSION_SET: return attributes_growth(&command->version_set);
+    case META_CMD_OBJECT_DELETE:
+        return delete_growth(machine, &command->object_delete, arena);
+    case META_CMD_DOCUMENT_PUT:
+        return document_growth(&command->document_put);
+    case META_CMD_VERSION_SET:
+        return attributes_growth(&command->version_set);
     case META_CMD_BUCKET_CREATE:
     case META_CMD_OBJECT_PUT:
     case META_CMD_UPLOAD_CREATE:
@@ -77,14 +80,16 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_OBJECT_ADOPT:
     case META_CMD_VERSION_ADOPT:
     case META_CMD_OBJECTS_UNPACK:
-    case META_CMD_VERSION_COPY: return GROWTH_ORDINARY;
+    case META_CMD_VERSION_COPY:
+        return GROWTH_ORDINARY;
     case META_CMD_UPLOAD_COMPLETE:
     case META_CMD_USAGE_PUT:
     case META_CMD_IDENTITY_PUT:
     case META_CMD_IDENTITY_SET:
     case META_CMD_NOTIFICATION_PUT:
     case META_CMD_REPLICATION_PUT:
-    case META_CMD_VERSION_REWRAP: return GROWTH_ESSENTIAL;
+    case META_CMD_VERSION_REWRAP:
+        return GROWTH_ESSENTIAL;
     case META_CMD_BUCKET_DELETE:
     case META_CMD_BUCKET_VERSIONING:
     case META_CMD_BUCKET_CLASS:
@@ -115,7 +120,8 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_QUOTA_PUT:
     case META_CMD_READER_PUT:
     case META_CMD_JOURNAL_TRIM:
-    case META_CMD_REPLICATION_ACK: return GROWTH_NONE;
+    case META_CMD_REPLICATION_ACK:
+        return GROWTH_NONE;
     }
     return GROWTH_ORDINARY;
 }

@@ -75,7 +75,7 @@ struct voter_dirs {
     unsigned known_count;          /* DIRs that it names */
     struct voter_replacement replacements[VOTER_DIRS_MAX]; /* asked for, in order, each until the voter is idle */
     unsigned replacement_count;
-    unsigned wanted_least;         /* mirrors, by voter_mirrors_want(); the next generation records it */
+    unsigned wanted_least; /* mirrors, by voter_mirrors_want(); the next generation records it */
 };
 
 enum voter_phase {
@@ -130,7 +130,7 @@ struct voter_peer {
     uint64_t refuses_ns;           /* since when it refuses what stands behind an entry that it had confirmed; 0: it does not */
     uint64_t bytes;                /* of messages under way to it */
     unsigned calls;
-    enum voter_room room;          /* as it said with its last answer */
+    enum voter_room room; /* as it said with its last answer */
 };
 
 /* raft's core, what it decided, and the messages between voters. Written by voter_raft.c. */
@@ -188,8 +188,8 @@ struct voter_space {
     struct voter_dir_space dirs[VOTER_DIRS_MAX];
     unsigned count;
     uint64_t state_bytes;
-    uint64_t accepted_bytes;       /* of the commands since then */
-    enum voter_room majority;      /* of the voters, if this one leads */
+    uint64_t accepted_bytes;  /* of the commands since then */
+    enum voter_room majority; /* of the voters, if this one leads */
     enum voter_room logged;
 };
 

@@ -124,7 +124,8 @@ static enum errc state_renew(struct rebuild *rebuild, struct error *e)
         rc = machine_rebuilt(rebuild->machine, rebuild->info.index, env_wall_ms(rebuild->config->env), e);
         rc = rc == ERRC_OK ? others_remove(rebuild, e) : rc;
         for (unsigned i = 0; rc == ERRC_OK && i < rebuild->config->setting_count; i++) {
-            rc = command_apply(rebuild, &(struct meta_command){ .type = META_CMD_SETTING_PUT, .setting_put = rebuild->config->settings[i] }, e);
+            rc = command_apply(rebuild, &(struct meta_command){ .type = META_CMD_SETTING_PUT, .setting_put = rebuild->config->settings[i] },
+                               e);
         }
     }
     return rc == ERRC_OK ? checkpoint_make(rebuild->config->env, rebuild->kv, rebuild->mirror.dir, rebuild->info, e) : rc;

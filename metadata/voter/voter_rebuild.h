@@ -27,7 +27,7 @@ struct voter_rebuild_config {
     bool complete;           /* it holds all that was ever acknowledged: sessions go on, the position stays */
     void (*on_removed)(void *data, struct slice name); /* another voter that is taken out of the map */
     void *data;
-    unsigned setting_count;  /* are put into the new state */
+    unsigned setting_count; /* are put into the new state */
     const struct meta_setting_put *settings;
 };
 

@@ -13,9 +13,9 @@
 
 #include <string.h>
 
-#define EXHAUSTED_SHARE 40 /* half of the reserve */
+#define EXHAUSTED_SHARE     40 /* half of the reserve */
 #define EXHAUSTED_BYTES_MAX (UINT64_C(256) << 20)
-#define ROOMY_SHARE 10
+#define ROOMY_SHARE         10
 
 bool voter_dir_is_exhausted(struct env *env, const char *path)
 {

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
-#define TIGHT_LOG_SHARE 8                        /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
+#define TIGHT_LOG_SHARE      8                   /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
 
 /* NULL: it has not been measured. */
 static const struct voter_dir_space *space_of(const struct voter *voter, unsigned index)

@@ -97,8 +97,8 @@ void voter_generation_done(struct voter *voter); /* it is durable */
 void voter_mirror_retire(struct voter *voter, unsigned index); /* idle: the DIR stays in service, without the log */
 
 /* voter_space.c */
-enum voter_room voter_own_room(const struct voter *voter); /* of its fullest mirror */
-enum voter_room voter_room(const struct voter *voter);     /* and of a majority of the voters */
+enum voter_room voter_own_room(const struct voter *voter);                                          /* of its fullest mirror */
+enum voter_room voter_room(const struct voter *voter);                                              /* and of a majority of the voters */
 MUST_CHECK enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e); /* NO_SPACE */
 bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may_use_reserve);
 void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */
@@ -217,7 +217,7 @@ void voter_checkpoints_open(struct voter *voter);  /* a start begins: nothing is
 MUST_CHECK enum errc voter_checkpoint_find(struct voter *voter, unsigned mirror, uint64_t last, struct error *e);
 void voter_checkpoint_begin(struct voter *voter); /* if one is due */
 void voter_checkpoint_at(struct voter *voter, uint64_t index); /* one as soon as this is applied */
-void voter_checkpoint_ask(struct voter *voter); /* one soon, though the log is short */
+void voter_checkpoint_ask(struct voter *voter);                /* one soon, though the log is short */
 void voter_checkpoint_now(struct voter *voter); /* a mirror has none that it can use */
 void voter_checkpoint_log(struct voter *voter, uint64_t bytes); /* the log grew */
 /* The state in this mirror is damaged, and what its newest checkpoint shares with it: a new one that shares nothing. */

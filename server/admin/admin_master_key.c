@@ -48,7 +48,9 @@ static const char *advice_of(struct server *server, const struct key_standing *s
         return is_voter ? "the one voter's disk tells the credentials: add voters, or " OFFER
                         : "each directory alone tells the credentials: " OFFER;
     }
-    return standing->is_settled || standing->kind == MASTER_KEY_SHARES ? NULL : "one that holds it is away or cannot be written: keep former key files until that is over";
+    return standing->is_settled || standing->kind == MASTER_KEY_SHARES
+               ? NULL
+               : "one that holds it is away or cannot be written: keep former key files until that is over";
 }
 
 json_t *admin_master_key_json(struct server *server)

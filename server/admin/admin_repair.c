@@ -55,9 +55,9 @@ json_t *admin_disks_away_json(struct server *server, const struct meta_cluster_r
         (void)json_object_set_new(json, "given_up", json_boolean(view.given_up));
         (void)json_object_set_new(json, "maintenance", json_boolean(view.maintenance));
         json_number_set(json, "away_seconds", view.away_s);
-        (void)json_object_set_new(json, "given_up_in_seconds", view.given_up || view.maintenance || view.lacks_spare
-                                                                   ? json_null()
-                                                                   : json_integer((json_int_t)view.left_s));
+        (void)json_object_set_new(json, "given_up_in_seconds",
+                                  view.given_up || view.maintenance || view.lacks_spare ? json_null()
+                                                                                        : json_integer((json_int_t)view.left_s));
         (void)json_object_set_new(json, "needs_replacement", json_boolean(view.lacks_spare));
         (void)json_array_append_new(disks, json);
     }

@@ -40,9 +40,9 @@ static json_t *member_json(struct server *server, const struct meta_cluster_repl
     id_hex(server->node_id.bytes, self);
     const char *node = member->self ? self : member->node;
     bool knows_lag = member->match_index > 0 && last_index >= member->match_index; /* only the leader does */
-    json_t *json = json_pack("{s:s,s:s,s:b,s:o,s:s,s:s}", "node", node, "role", member->votes ? "voter" : "stand-by", "leads", member->leads,
-                             "entries_behind", knows_lag ? json_integer((json_int_t)(last_index - member->match_index)) : json_null(),
-                             "name", "", "address", "");
+    json_t *json = json_pack(
+        "{s:s,s:s,s:b,s:o,s:s,s:s}", "node", node, "role", member->votes ? "voter" : "stand-by", "leads", member->leads, "entries_behind",
+        knows_lag ? json_integer((json_int_t)(last_index - member->match_index)) : json_null(), "name", "", "address", "");
     struct node_id id;
     if (id_from_hex(node, strlen(node), id.bytes)) {
         process_describe(server, map, id, json);
@@ -84,14 +84,16 @@ char *quorum_view_waiting_text(struct server *server)
         const char *name = json_string_value(json_object_get(member, "name"));
         bool votes = strcmp(json_string_value(json_object_get(member, "role")), "voter") == 0;
         if (votes && !json_is_true(json_object_get(member, "reachable"))) {
-            enc_format(&names, "%s%s", names.len > 0 ? ", " : "", name[0] != '\0' ? name : json_string_value(json_object_get(member, "address")));
+            enc_format(&names, "%s%s", names.len > 0 ? ", " : "",
+                       name[0] != '\0' ? name : json_string_value(json_object_get(member, "address")));
         }
     }
-    char *text = names.len > 0 ? mem_format("no metadata voter leads now: waiting for %.*s. Start the missing voters; if a majority is lost "
-                                            "for good, see 'cairn metadata recover --help'. Next: cairn metadata list",
-                                            (int)names.len, (const char *)names.data)
-                               : mem_strdup("no metadata voter leads now, or it is still starting: the voters' logs have the cause. "
-                                            "Next: cairn metadata list");
+    char *text = names.len > 0
+                     ? mem_format("no metadata voter leads now: waiting for %.*s. Start the missing voters; if a majority is lost "
+                                  "for good, see 'cairn metadata recover --help'. Next: cairn metadata list",
+                                  (int)names.len, (const char *)names.data)
+                     : mem_strdup("no metadata voter leads now, or it is still starting: the voters' logs have the cause. "
+                                  "Next: cairn metadata list");
     enc_free(&names);
     json_decref(view);
     return text;

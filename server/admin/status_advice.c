@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define CA_NOTICE_DAYS 365
-#define SHELL_SAFE "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
+#define SHELL_SAFE     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
 
 struct advice {
     const json_t *status;
@@ -92,7 +92,8 @@ static void redundancy_advise(const struct advice *advice)
         return;
     }
     if (behind > 0 && advice->is_cluster) {
-        advise(advice->problems, "metadata_behind", "cairn metadata list", "%lld metadata voters are offline or behind. Start them.", behind);
+        advise(advice->problems, "metadata_behind", "cairn metadata list", "%lld metadata voters are offline or behind. Start them.",
+               behind);
     } else if (behind > 0) {
         advise(advice->problems, "metadata_behind", "cairn disk list",
                "%lld copies of the metadata are missing. They are made when a disk with free space is online.", behind);
@@ -126,7 +127,8 @@ static void service_advise(const struct advice *advice)
         advise(advice->problems, "key_service_failing", "cairn kms service list",
                "A key service is failing. Objects that are encrypted with its keys cannot be read or written.");
     }
-    json_array_foreach(json_object_get(status, "clocks_off"), index, row) {
+    json_array_foreach(json_object_get(status, "clocks_off"), index, row)
+    {
         const long long seconds = llabs(number_of(row, "seconds"));
         advise(seconds >= CLOCK_USELESS_S ? advice->problems : advice->notices, "clock_off", "timedatectl set-ntp true",
                "The clocks of %s and the leader differ by %lld s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
@@ -151,7 +153,8 @@ static void limits_advise(const struct advice *advice)
     }
     if (number_of(status, "voters_full") > 0) {
         advise(advice->notices, "voter_full", "cairn metadata list",
-               "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.", number_of(status, "voters_full"));
+               "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.",
+               number_of(status, "voters_full"));
     }
 }
 
@@ -172,7 +175,8 @@ static void recovery_advise(const struct advice *advice)
                "KMS keys that are newer than the restored backup have not been read back yet. Start all storage nodes.");
     }
     if (json_array_size(json_object_get(authority, "waiting_for")) > 0) {
-        advise(advice->notices, "ca_rotation", "cairn ca status", "The rotation of the certificate authority is waiting for some processes.");
+        advise(advice->notices, "ca_rotation", "cairn ca status",
+               "The rotation of the certificate authority is waiting for some processes.");
     } else if (json_is_object(authority) && number_of(authority, "days_left") < CA_NOTICE_DAYS) {
         advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %lld days left. Rotate it.",
                number_of(authority, "days_left"));

@@ -64,7 +64,7 @@ struct cluster {
     pthread_mutex_t guard;
     pthread_mutex_t yield_guard;   /* one hand-over at a time */
     /* Each part is written by the file of its name, and guarded by `guard` but for what is said to be on admin_jobs. */
-    struct voter_links links;      /* so is identity.book guarded */
+    struct voter_links links; /* so is identity.book guarded */
     struct node_links nodes;
     struct cluster_hearing hearing;
     struct cluster_topology topology;

@@ -34,8 +34,9 @@ static enum errc issuer_key_settle(struct server *server, const char *pem, uint3
         return ERRC_OK;
     }
     if (generation > 0 && !atomic_load(&server->keeper->is_open)) {
-        return error_set(e, ERRC_UNAVAILABLE, "the certificate authority's key needs the master key: wait for the other voters, or start "
-                                              "once with --recovery-file");
+        return error_set(e, ERRC_UNAVAILABLE,
+                         "the certificate authority's key needs the master key: wait for the other voters, or start "
+                         "once with --recovery-file");
     }
     char *key = NULL;
     enum errc rc = authority_key(secret_of(server), generation, &key, e);
@@ -193,7 +194,8 @@ static json_t *laggards_json(struct server *server)
 static enum errc step_take(struct server *server, struct error *e)
 {
     char *pem = NULL;
-    enum errc rc = authority_bundle_advance(server->cluster->ca_pem, secret_of(server), (int64_t)(env_wall_ms(server->env) / 1000), &pem, e);
+    enum errc rc =
+        authority_bundle_advance(server->cluster->ca_pem, secret_of(server), (int64_t)(env_wall_ms(server->env) / 1000), &pem, e);
     rc = rc == ERRC_OK ? bundle_install(server, pem, e) : rc;
     mem_free(pem);
     return rc;

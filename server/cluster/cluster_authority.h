@@ -23,10 +23,10 @@ struct server;
 /* Written by cluster_authority.c. */
 struct cluster_authority {
     struct authority_bundle bundle;
-    char *issuer_key_pem;         /* voters only; NULL: not derived yet */
-    bool has_issued_certificate;  /* this process's certificate is from the issuer */
-    struct json_t *reports;       /* voters only: the progress of other processes, by node id */
-    _Atomic int64_t not_after_s;  /* any thread */
+    char *issuer_key_pem;        /* voters only; NULL: not derived yet */
+    bool has_issued_certificate; /* this process's certificate is from the issuer */
+    struct json_t *reports;      /* voters only: the progress of other processes, by node id */
+    _Atomic int64_t not_after_s; /* any thread */
 };
 
 /* The identity's files have been read. */

@@ -16,7 +16,7 @@
 struct meta_cluster_reply;
 struct server;
 
-#define CLOCK_USELESS_S 900 /* every signature of a client is refused */
+#define CLOCK_USELESS_S 900   /* every signature of a client is refused */
 #define CLOCK_OFF_MS 60000 /* so much is said */
 
 MUST_CHECK enum errc cluster_clock_start(struct server *server, struct error *e);

@@ -17,13 +17,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROUND_MS 2000
-#define URGENT_ROUND_MS 500 /* without a leader, or during a rotation */
-#define CALL_TIMEOUT_NS UINT64_C(2000000000)
+#define ROUND_MS             2000
+#define URGENT_ROUND_MS      500 /* without a leader, or during a rotation */
+#define CALL_TIMEOUT_NS      UINT64_C(2000000000)
 #define OLD_RELEASE_PAUSE_NS UINT64_C(60000000000) /* it logs every call that it does not know */
-#define SEARCH_LOG_NS UINT64_C(30000000000)
-#define PROBES_MAX (SERVER_JOIN_MAX + CLUSTER_VOTERS_MAX)
-#define PROBE_CALLS_MAX 2
+#define SEARCH_LOG_NS        UINT64_C(30000000000)
+#define PROBES_MAX           (SERVER_JOIN_MAX + CLUSTER_VOTERS_MAX)
+#define PROBE_CALLS_MAX      2
 
 /* An address at which the search accepts any voter of this cluster. */
 struct probe {
@@ -37,10 +37,10 @@ struct cluster_greeter {
     struct cluster_duty duty;
     struct tls_context *unverified;
     struct probe probes[PROBES_MAX];
-    unsigned pending;           /* calls of this round */
+    unsigned pending;                       /* calls of this round */
     bool has_found_voter, has_found_leader; /* in this round */
-    bool searches;              /* the previous round found no leader */
-    struct error failure;       /* of the last call that failed */
+    bool searches;                          /* the previous round found no leader */
+    struct error failure;                   /* of the last call that failed */
     uint64_t log_due_ns;
 };
 
@@ -90,8 +90,11 @@ static void call_start(struct cluster_greeter *greeter, struct rpc_channel *chan
 {
     struct greeting_call *greeting = mem_alloc(sizeof(*greeting));
     *greeting = (struct greeting_call){ .head = head, .greeter = greeter, .probe = probe };
-    greeting->call = (struct rpc_call){ .method = method, .head = enc_slice(&greeting->head), .reply_to = greeter->server->completions,
-                                        .deadline_ns = env_now_ns(greeter->server->env) + CALL_TIMEOUT_NS, .done = done };
+    greeting->call = (struct rpc_call){ .method = method,
+                                        .head = enc_slice(&greeting->head),
+                                        .reply_to = greeter->server->completions,
+                                        .deadline_ns = env_now_ns(greeter->server->env) + CALL_TIMEOUT_NS,
+                                        .done = done };
     greeter->pending++;
     rpc_call_start(channel, &greeting->call);
 }
@@ -143,8 +146,12 @@ static void probe_aim(struct cluster_greeter *greeter, struct probe *probe, cons
         rpc_client_move(probe->offer_client, address);
         return;
     }
-    struct rpc_client_config config = { .env = greeter->server->env, .loop = cluster->out_loop, .tls = greeter->unverified,
-                                        .address = address, .role = ROLE_METADATA, .calls_max = PROBE_CALLS_MAX };
+    struct rpc_client_config config = { .env = greeter->server->env,
+                                        .loop = cluster->out_loop,
+                                        .tls = greeter->unverified,
+                                        .address = address,
+                                        .role = ROLE_METADATA,
+                                        .calls_max = PROBE_CALLS_MAX };
     probe->offer_client = rpc_client_create(&config);
     config.tls = cluster->tls;
     config.cluster = cluster->identity.cluster;

@@ -22,7 +22,7 @@
 #include "server/cluster/voter_links.h"
 
 #define BEAT_MS 1000
-#define TALES_MAX (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */
+#define TALES_MAX       (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */
 #define BEAT_TIMEOUT_NS UINT64_C(5000000000)
 #define SPACE_BEATS 5 /* so often a gateway asks how full the disks are: twice in the time for which its map takes one to be full */
 #define REFUSAL_LOG_NS UINT64_C(60000000000)

@@ -24,7 +24,7 @@
 #define TOKEN_ID_BYTES 8
 #define TOKEN_SECRET_BYTES 16
 #define JOIN_TIMEOUT_NS UINT64_C(15000000000)
-#define ALONE_TIMEOUT_NS UINT64_C(3000000000)
+#define ALONE_TIMEOUT_NS   UINT64_C(3000000000)
 #define DAY_S 86400
 
 struct token {
@@ -393,13 +393,17 @@ enum errc cluster_identity_create(struct server *server, const struct recovery_f
     char *issuer_key = NULL;
     char *request = NULL;
     enum errc rc = authority_bundle_parse(secrets->ca_pem, &bundle, e);
-    rc = rc == ERRC_OK ? authority_key((struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, bundle.issuer, &issuer_key, e) : rc;
+    rc = rc == ERRC_OK
+             ? authority_key((struct authority_secret){ secrets->ca_key_pem, &secrets->credentials }, bundle.issuer, &issuer_key, e)
+             : rc;
     rc = rc == ERRC_OK ? certificate_key_create(&cluster->key_pem, e) : rc;
     rc = rc == ERRC_OK ? node_id_of(cluster->key_pem, &cluster->identity.node, e) : rc;
     const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
     rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
     rc = rc == ERRC_OK ? certificate_issue(secrets->ca_pem, issuer_key, request, &self, &cluster->certificate_pem, e) : rc;
-    const char *const files[][2] = { { "ca.key", secrets->ca_key_pem }, { "ca.pem", secrets->ca_pem }, { "node.key", cluster->key_pem },
+    const char *const files[][2] = { { "ca.key", secrets->ca_key_pem },
+                                     { "ca.pem", secrets->ca_pem },
+                                     { "node.key", cluster->key_pem },
                                      { "node.pem", cluster->certificate_pem } };
     for (size_t i = 0; rc == ERRC_OK && i < sizeof(files) / sizeof(files[0]); i++) {
         rc = certificate_file_write(server->env, server->options.data, files[i][0], files[i][1], e);
@@ -420,8 +424,9 @@ static enum errc certificates_make(struct server *server, struct error *e)
     const struct certificate_identity self = cluster_certificate_identity(server, cluster->identity.node, ROLE_METADATA);
     char *request = NULL;
     enum errc rc = certificate_key_create(&cluster->ca_key_pem, e);
-    rc = rc == ERRC_OK ? certificate_ca_create(cluster->ca_key_pem, self.cluster, now_s - DAY_S,
-                                               now_s + AUTHORITY_LIFE_S, &cluster->ca_pem, e) : rc;
+    rc = rc == ERRC_OK
+             ? certificate_ca_create(cluster->ca_key_pem, self.cluster, now_s - DAY_S, now_s + AUTHORITY_LIFE_S, &cluster->ca_pem, e)
+             : rc;
     rc = rc == ERRC_OK ? certificate_request_create(cluster->key_pem, self.node, &request, e) : rc;
     rc = rc == ERRC_OK ? certificate_issue(cluster->ca_pem, cluster->ca_key_pem, request, &self,
                                            &cluster->certificate_pem, e) : rc;

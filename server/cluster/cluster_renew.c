@@ -21,7 +21,7 @@
 
 #define DAY_S 86400
 #define URGENT_S ((int64_t)7 * DAY_S)
-#define LOOK_MS 1000u /* between two looks: the wall clock may be set, or the CA rotated */
+#define LOOK_MS        1000u /* between two looks: the wall clock may be set, or the CA rotated */
 #define RETRY_MS_MIN 1000u
 #define RETRY_MS_MAX 3600000u
 #define ASK_TIMEOUT_NS UINT64_C(5000000000) /* a stop waits for it */
@@ -262,7 +262,7 @@ static void look(struct cluster_duty *duty)
     bool own = server->cluster->ca_key_pem != NULL;
     int64_t now_s = wall_s(self);
     bool too_long = own && life_of(&self->held) > server->options.certificate_life_s; /* the option is new since it was made */
-    bool is_early = own && now_s < self->held.not_before_s; /* it was issued while the clock ran ahead */
+    bool is_early = own && now_s < self->held.not_before_s;                           /* it was issued while the clock ran ahead */
     bool is_due = now_s >= self->due_s || too_long || is_early || !server->cluster->authority.has_issued_certificate;
     if (!is_due || env_now_ns(server->env) < self->retry_ns) {
         cluster_duty_sleep(&self->duty, LOOK_MS);

@@ -99,8 +99,14 @@ static enum errc seed_from(struct server *server, struct rpc_channel *channel, s
 {
     struct seed_wait wait = { .error = ERROR_INIT };
     const struct voter_seed_config config = {
-        .env = server->env, .executor = server->meta_executor, .channel = channel, .cluster = server->dirs.cluster,
-        .dir = cluster_voter_dir(server), .raft_id = cluster_raft_id(server->node_id), .done = on_seeded, .data = &wait,
+        .env = server->env,
+        .executor = server->meta_executor,
+        .channel = channel,
+        .cluster = server->dirs.cluster,
+        .dir = cluster_voter_dir(server),
+        .raft_id = cluster_raft_id(server->node_id),
+        .done = on_seeded,
+        .data = &wait,
     };
     waiter_init(&wait.waiter);
     voter_seed_start(&config);

@@ -1,7 +1,7 @@
 #include "server/cluster/dir_spare.h"
 
-#include "common/io/log.h"
 #include "common/base/mem.h"
+#include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/server_background.h"

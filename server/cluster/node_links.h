@@ -25,7 +25,7 @@ struct cluster_peer {
 
 /* Written by node_links.c. */
 struct node_links {
-    struct cluster_peer *peers;    /* grows: replaced nodes stay until the process ends */
+    struct cluster_peer *peers; /* grows: replaced nodes stay until the process ends */
     unsigned count;
     uint64_t revision;             /* of the newest map that they were made from */
 };

@@ -8,11 +8,11 @@
 
 #include <stdio.h>
 
-#define RESERVE_PERCENT 5                           /* the same that shards leave free */
+#define RESERVE_PERCENT         5                   /* the same that shards leave free */
 #define VOTER_RESERVE_BYTES_MAX (UINT64_C(1) << 30) /* a cluster's voter shares its reserve with no shards */
-#define NEARLY_FULL_BYTES (UINT64_C(4) << 30)
-#define NEARLY_FULL_MS 200
-#define USUAL_MS 3000
+#define NEARLY_FULL_BYTES       (UINT64_C(4) << 30)
+#define NEARLY_FULL_MS          200
+#define USUAL_MS                3000
 
 struct space_watch {
     struct server *server;

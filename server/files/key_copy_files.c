@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FOLDER "key-copies"
-#define FILE_VERSION 1
-#define FRAME_BYTES 5 /* version and checksum */
+#define FOLDER         "key-copies"
+#define FILE_VERSION   1
+#define FRAME_BYTES    5 /* version and checksum */
 #define FILE_BYTES_MAX (KEY_COPY_RECORD_BYTES_MAX + 256)
-#define PAGE_BYTES (1u << 20)
+#define PAGE_BYTES     (1u << 20)
 
 /* The record's name in hex, which sorts as the name does. */
 struct file_name {
@@ -46,7 +46,8 @@ static size_t file_read(struct env *env, const char *folder, const struct file_n
     }
     rc = env->vt->pread(env, file, buffer, FILE_BYTES_MAX, 0, &len, NULL);
     env->vt->close(env, file);
-    bool is_whole = rc == ERRC_OK && len > FRAME_BYTES && buffer[0] == FILE_VERSION && load_le32(buffer + len - 4) == crc32c(buffer, len - 4) &&
+    bool is_whole = rc == ERRC_OK && len > FRAME_BYTES && buffer[0] == FILE_VERSION &&
+                    load_le32(buffer + len - 4) == crc32c(buffer, len - 4) &&
                     key_copy_decode(slice_of(buffer + 1, len - FRAME_BYTES), ret_copy) == ERRC_OK &&
                     strcmp(file_name_of(ret_copy->name).text, name->text) == 0;
     return is_whole ? len : 0;

@@ -15,7 +15,7 @@
 /* Whoever holds one wipes it. */
 struct recovery_file {
     struct credentials credentials;
-    char ca_pem[RECOVERY_PEM_BYTES_MAX];     /* both are empty for `cairn server`, and in a file from before level 11 */
+    char ca_pem[RECOVERY_PEM_BYTES_MAX]; /* both are empty for `cairn server`, and in a file from before level 11 */
     char ca_key_pem[RECOVERY_PEM_BYTES_MAX];
 };
 

@@ -10,9 +10,9 @@
 #include "server/kms/kms_parts.h"
 #include "server/server.h"
 
-#define CALL_TIMEOUT_NS UINT64_C(5000000000)
-#define LOOK_NS UINT64_C(3000000000)
-#define VERIFY_NS UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
+#define CALL_TIMEOUT_NS  UINT64_C(5000000000)
+#define LOOK_NS          UINT64_C(3000000000)
+#define VERIFY_NS        UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
 #define PAGE_ARENA_BYTES (4u << 20)
 
 struct key_copies {
@@ -52,8 +52,8 @@ static struct holders *holders_find(struct server *server)
         if (disks[i].map_state == META_DISK_REMOVED) {
             continue;
         }
-        if (!cluster_map_disk_gone(server->map, holder->disk) && cluster_map_channel(server->map, holder->disk, &holder->channel) == ERRC_OK &&
-            holder->channel != NULL) {
+        if (!cluster_map_disk_gone(server->map, holder->disk) &&
+            cluster_map_channel(server->map, holder->disk, &holder->channel) == ERRC_OK && holder->channel != NULL) {
             holders->count++;
         } else if (disks[i].map_state != META_DISK_OUT) {
             holders->offline_count++;
@@ -70,8 +70,11 @@ static void on_answer(struct rpc_call *call)
 
 static void call_start(struct server *server, struct holder *holder, uint16_t method)
 {
-    holder->call = (struct rpc_call){ .method = method, .head = enc_slice(&holder->head), .reply_to = server->completions,
-                                      .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS, .done = on_answer };
+    holder->call = (struct rpc_call){ .method = method,
+                                      .head = enc_slice(&holder->head),
+                                      .reply_to = server->completions,
+                                      .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS,
+                                      .done = on_answer };
     waiter_init(&holder->waiter);
     rpc_call_start(holder->channel, &holder->call);
 }
@@ -239,7 +242,8 @@ static enum errc pass_if_needed(struct key_copies *copies, bool is_partial, stru
     struct pass pass = { .server = server };
     uint64_t health = cluster_map_health(server->map);
     enum errc rc = revision_read(server, &pass.revision, e);
-    if (rc != ERRC_OK || (pass.revision == copies->revision && health == copies->health && env_now_ns(server->env) < copies->verify_due_ns)) {
+    if (rc != ERRC_OK ||
+        (pass.revision == copies->revision && health == copies->health && env_now_ns(server->env) < copies->verify_due_ns)) {
         return rc;
     }
     copies->revision = pass.revision;

@@ -33,8 +33,9 @@ bool key_restore_permits_changes(struct server *server, struct kms_fault *fault)
     }
     bool is_pending = key_restore_is_pending(state);
     json_decref(state);
-    return !is_pending || kms_fail(fault, KMS_UNAVAILABLE, "Keys cannot be changed until the restore has read their copies from every disk: "
-                                                           "see 'cairn status'.");
+    return !is_pending || kms_fail(fault, KMS_UNAVAILABLE,
+                                   "Keys cannot be changed until the restore has read their copies from every disk: "
+                                   "see 'cairn status'.");
 }
 
 static bool has_prefix(const char *name, const char *prefix)

@@ -7,7 +7,7 @@
 #include "server/server.h"
 
 #define TEXT_ARENA_BYTES (1u << 30) /* keys and footers of all extents */
-#define FINDINGS_MAX 1000 /* in an answer; the salvage bucket lists all that were set aside */
+#define FINDINGS_MAX     1000       /* in an answer; the salvage bucket lists all that were set aside */
 
 bool salvage_stopped(const struct salvage_walk *walk)
 {

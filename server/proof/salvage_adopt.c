@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#define ASIDE_KEY_KEPT_BYTES (KEY_BYTES_MAX - 128) /* leaves room for the bucket's name, the time and the nonce */
+#define ASIDE_KEY_KEPT_BYTES  (KEY_BYTES_MAX - 128) /* leaves room for the bucket's name, the time and the nonce */
 #define ASIDE_BUCKET_ATTEMPTS 1000
 
 struct adoption {
@@ -74,9 +74,12 @@ static enum errc aside_bucket_try(struct salvage_walk *walk, uint8_t *ret_outcom
     struct server *server = walk->server;
     const struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
-        .bucket_create.bucket = { .name = slice_str(walk->aside_name), .owner = server->root->account.canonical_id,
-                                  .region = server->s3.config.region, .created_ms = env_wall_ms(server->env),
-                                  .class_k = server->class_k, .class_m = server->class_m },
+        .bucket_create.bucket = { .name = slice_str(walk->aside_name),
+                                  .owner = server->root->account.canonical_id,
+                                  .region = server->s3.config.region,
+                                  .created_ms = env_wall_ms(server->env),
+                                  .class_k = server->class_k,
+                                  .class_m = server->class_m },
     };
     struct salvage_bucket found = { .exists = false };
     bool is_roots = false;
@@ -96,7 +99,8 @@ static enum errc aside_bucket_settle(struct salvage_walk *walk, uint8_t *ret_out
 {
     enum errc rc = ERRC_OK;
     *ret_outcome = META_BUCKET_EXISTS;
-    for (unsigned i = 1; rc == ERRC_OK && walk->aside_bucket == 0 && *ret_outcome == META_BUCKET_EXISTS && i <= ASIDE_BUCKET_ATTEMPTS; i++) {
+    for (unsigned i = 1; rc == ERRC_OK && walk->aside_bucket == 0 && *ret_outcome == META_BUCKET_EXISTS && i <= ASIDE_BUCKET_ATTEMPTS;
+         i++) {
         (void)snprintf(walk->aside_name, sizeof(walk->aside_name), "cairn-salvage-%u", i);
         rc = aside_bucket_try(walk, ret_outcome);
     }
@@ -165,9 +169,16 @@ static enum errc version_copy_aside(struct adoption *adoption, const struct meta
     char *key = aside_key(adoption, &old->row);
     const struct meta_command command = {
         .type = META_CMD_VERSION_COPY,
-        .version_copy = { .source_bucket = put->bucket_id, .source_key = put->key, .source_seq = old->row.seq, .source_nonce = old->row.nonce,
-                          .bucket_id = walk->aside_bucket, .key = slice_str(key), .keeps_time = true, .nonce = old->row.nonce,
-                          .mtime_ms = old->row.mtime_ms, .bytes = enc_slice(&bytes) },
+        .version_copy = { .source_bucket = put->bucket_id,
+                          .source_key = put->key,
+                          .source_seq = old->row.seq,
+                          .source_nonce = old->row.nonce,
+                          .bucket_id = walk->aside_bucket,
+                          .key = slice_str(key),
+                          .keeps_time = true,
+                          .nonce = old->row.nonce,
+                          .mtime_ms = old->row.mtime_ms,
+                          .bytes = enc_slice(&bytes) },
     };
     enum errc rc = propose(walk, &command, ret_outcome);
     if (rc == ERRC_OK && (*ret_outcome == META_OK || *ret_outcome == META_EXISTS)) {
@@ -189,7 +200,8 @@ static enum errc old_version_keep(struct adoption *adoption, const struct meta_o
         return ERRC_OK;
     }
     if (adoption->bucket.record.versioning == META_VERSIONING_UNSET && exists) { /* clients may rename onto the key meanwhile */
-        (void)snprintf(adoption->replaced_etag, sizeof(adoption->replaced_etag), "%.*s", (int)old->row.etag.len, (const char *)old->row.etag.data);
+        (void)snprintf(adoption->replaced_etag, sizeof(adoption->replaced_etag), "%.*s", (int)old->row.etag.len,
+                       (const char *)old->row.etag.data);
         put->conditions.if_match = slice_str(adoption->replaced_etag);
     } else if (adoption->bucket.record.versioning == META_VERSIONING_UNSET) {
         put->conditions.if_none_match = slice_str("*");
@@ -211,8 +223,14 @@ static enum errc null_version_keep(struct adoption *adoption, uint8_t *ret_outco
 {
     struct salvage_walk *walk = adoption->walk;
     const struct meta_object_put *put = &adoption->command->object_put;
-    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = put->bucket_id, .key = put->key, .has_version = true,
-                                      .version.null_version = true, .want_body = true, .want_data = true, .range_length = INLINE_BYTES_MAX };
+    const struct meta_query query = { .type = META_QRY_OBJECT,
+                                      .bucket_id = put->bucket_id,
+                                      .key = put->key,
+                                      .has_version = true,
+                                      .version.null_version = true,
+                                      .want_body = true,
+                                      .want_data = true,
+                                      .range_length = INLINE_BYTES_MAX };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, SALVAGE_ARENA_BYTES);

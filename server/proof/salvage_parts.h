@@ -46,7 +46,7 @@ struct salvage {
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
     struct error error;
-    json_t *findings;              /* salvage_report() */
+    json_t *findings; /* salvage_report() */
 };
 
 struct salvage_disk {

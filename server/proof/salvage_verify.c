@@ -24,7 +24,10 @@ static void check_start(struct server *server, struct shard_check *check, struct
 {
     check->head = (struct enc)ENC_INIT;
     node_shard_name_encode(&check->head, &name);
-    check->call = (struct rpc_call){ .method = method, .head = enc_slice(&check->head), .reply_to = server->completions, .done = on_checked,
+    check->call = (struct rpc_call){ .method = method,
+                                     .head = enc_slice(&check->head),
+                                     .reply_to = server->completions,
+                                     .done = on_checked,
                                      .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS };
     waiter_init(&check->waiter);
     rpc_call_start(channel, &check->call);
@@ -113,8 +116,13 @@ bool salvage_key_verify(struct salvage_walk *walk, const struct meta_body *body,
     if (wrap.mode != SSE_KMS && wrap.mode != SSE_DSSE) {
         return true;
     }
-    struct key_check check = { .call = { .step = KEY_KMS_OPEN, .key_id = wrap.arn, .context = wrap.context, .blob = wrap.blob,
-                                         .is_shared = wrap.bucket_key, .executor = walk->server->completions, .done = on_key } };
+    struct key_check check = { .call = { .step = KEY_KMS_OPEN,
+                                         .key_id = wrap.arn,
+                                         .context = wrap.context,
+                                         .blob = wrap.blob,
+                                         .is_shared = wrap.bucket_key,
+                                         .executor = walk->server->completions,
+                                         .done = on_key } };
     waiter_init(&check.waiter);
     if (key_service_ask(walk->server->store.keys, &check.call)) {
         on_key(&check.call);

@@ -139,7 +139,8 @@ enum reason cairn_partner_delete(struct lane *lane, const struct item *item)
     struct replica_manifest manifest = { .is_mirror = lane->errand->slot == META_SLOT_MIRROR };
     struct s3_call call;
     /* A listing does not tell the id of a null version. The manifest needs some id, but the parameter says what is deleted. */
-    version_id_encode(lane->partner->shop->cipher, item->version.null_version ? 1 : item->version.seq, item->version.nonce, false, manifest.id);
+    version_id_encode(lane->partner->shop->cipher, item->version.null_version ? 1 : item->version.seq, item->version.nonce, false,
+                      manifest.id);
     lane_call_init(lane, &call, "DELETE");
     s3_call_param(&call, "versionId", slice_str(manifest.is_mirror && item->was_null ? "null" : manifest.id));
     if (manifest.is_mirror) { /* what the first site has let go, the second one does not keep */

@@ -22,9 +22,9 @@
 /* What the operator has saved: a recovery file, the small files of a voter in --data, or both. */
 struct saved {
     struct recovery_file secrets;
-    bool has_credentials;    /* in `secrets` */
-    bool has_identity;       /* --data has the small files */
-    bool has_clear_file;     /* and their credentials are not encrypted */
+    bool has_credentials; /* in `secrets` */
+    bool has_identity;    /* --data has the small files */
+    bool has_clear_file;  /* and their credentials are not encrypted */
 };
 
 /* Everything that a voter cannot be without, and that a backup does not hold. */
@@ -77,7 +77,8 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
         return small_files_take(server, saved, e);
     }
     if (!saved->has_credentials) {
-        return error_set(e, ERRC_INVALID, "'%s/identity' is not there: give --recovery-file, or put a voter's saved files there", options->data);
+        return error_set(e, ERRC_INVALID, "'%s/identity' is not there: give --recovery-file, or put a voter's saved files there",
+                         options->data);
     }
     if (saved->secrets.ca_pem[0] == '\0') {
         return error_set(e, ERRC_INVALID, "'%s' has no certificate authority: put the voter's files that were saved with it into '%s'",
@@ -131,7 +132,8 @@ static enum errc identity_settle(struct server *server, const struct saved *save
 }
 
 /* Steps 3 and 4. The report comes first, since a rebuild that is killed after step 4 does not run again. */
-static enum errc state_create(struct server *server, struct voter_rebuild_config config, const struct backup_survey *survey, struct error *e)
+static enum errc state_create(struct server *server, struct voter_rebuild_config config, const struct backup_survey *survey,
+                              struct error *e)
 {
     const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
                                                  { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") } };
@@ -152,8 +154,13 @@ static enum errc rebuild(struct server *server, const struct saved *saved, const
 {
     const char *data = server->options.data;
     struct backup_survey survey = { .credentials = saved->has_credentials ? &saved->secrets.credentials : NULL, .voter = server->node_id };
-    const struct voter_rebuild_config config = { .env = server->env, .kv_factory = kv_factory_rocksdb(), .cluster = server->dirs.cluster,
-                                                 .dir.path = data, .term = backup->term, .on_removed = on_removed, .data = &survey };
+    const struct voter_rebuild_config config = { .env = server->env,
+                                                 .kv_factory = kv_factory_rocksdb(),
+                                                 .cluster = server->dirs.cluster,
+                                                 .dir.path = data,
+                                                 .term = backup->term,
+                                                 .on_removed = on_removed,
+                                                 .data = &survey };
     enum errc rc = saved->has_identity ? ERRC_OK : process_identity_lock(server->env, data, &server->cluster->lock, e);
     rc = rc == ERRC_OK ? voter_rebuild_begin(server->env, config.cluster, &config.dir, e) : rc;
     if (rc != ERRC_OK) {

@@ -149,10 +149,18 @@ static enum errc start_voter(struct server *server, struct error *e)
         }
     }
     const struct voter_config config = {
-        .env = server->env, .kv_factory = kv_factory_rocksdb(), .executor = server->meta_executor,
-        .query_pool = server->query_pool, .cluster = server->dirs.cluster, .dir_count = count, .dirs = dirs,
-        .mirrors_wanted = wanted, .bootstrap = server->first_start, .has_exhausted_dir = has_exhausted_dir(server),
-        .start_without_count = server->options.start_without_count, .start_without = server->options.start_without,
+        .env = server->env,
+        .kv_factory = kv_factory_rocksdb(),
+        .executor = server->meta_executor,
+        .query_pool = server->query_pool,
+        .cluster = server->dirs.cluster,
+        .dir_count = count,
+        .dirs = dirs,
+        .mirrors_wanted = wanted,
+        .bootstrap = server->first_start,
+        .has_exhausted_dir = has_exhausted_dir(server),
+        .start_without_count = server->options.start_without_count,
+        .start_without = server->options.start_without,
         .on_event = server_on_voter_event,
     };
     enum errc rc = voter_open(&config, &server->voter, e);

@@ -14,11 +14,11 @@
 
 #include <stdlib.h>
 
-#define OPEN_AFTER_MS 4000
-#define LOG_EVERY_MS 30000
+#define OPEN_AFTER_MS   4000
+#define LOG_EVERY_MS    30000
 #define CONNECTIONS_MAX 64
-#define IDLE_MS 5000
-#define DRAIN_MS 1000
+#define IDLE_MS         5000
+#define DRAIN_MS        1000
 
 struct waiting_port {
     struct server *server;
@@ -62,9 +62,16 @@ static enum errc front_open(struct waiting_port *port, struct error *e)
 {
     struct server *server = port->server;
     const struct http_front_options options = {
-        .env = server->env, .loops = &port->loop, .loop_count = 1, .address = server->options.admin_listen.host,
-        .port = server->options.admin_listen.port, .tls = server->tls, .handler = { on_request, admin_call_bad, server },
-        .connections_max = CONNECTIONS_MAX, .idle_deadline_ms = IDLE_MS, .body_deadline_ms = IDLE_MS,
+        .env = server->env,
+        .loops = &port->loop,
+        .loop_count = 1,
+        .address = server->options.admin_listen.host,
+        .port = server->options.admin_listen.port,
+        .tls = server->tls,
+        .handler = { on_request, admin_call_bad, server },
+        .connections_max = CONNECTIONS_MAX,
+        .idle_deadline_ms = IDLE_MS,
+        .body_deadline_ms = IDLE_MS,
     };
     return http_front_start(&options, &port->front, e);
 }

@@ -7,17 +7,17 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
-#define X(message)                                                   \
-    static void message##_try(struct slice bytes)                    \
-    {                                                                \
-        struct message decoded;                                      \
-        struct enc enc = ENC_INIT;                                   \
-        if (message##_decode(bytes, &decoded) == ERRC_OK) {          \
-            message##_encode(&enc, &decoded);                        \
-            enum errc rc = message##_decode(enc_slice(&enc), &decoded); \
-            ASSERT(rc == ERRC_OK);                                   \
-        }                                                            \
-        enc_free(&enc);                                              \
+#define X(message)                                                                                                                         \
+    static void message##_try(struct slice bytes)                                                                                          \
+    {                                                                                                                                      \
+        struct message decoded;                                                                                                            \
+        struct enc enc = ENC_INIT;                                                                                                         \
+        if (message##_decode(bytes, &decoded) == ERRC_OK) {                                                                                \
+            message##_encode(&enc, &decoded);                                                                                              \
+            enum errc rc = message##_decode(enc_slice(&enc), &decoded);                                                                    \
+            ASSERT(rc == ERRC_OK);                                                                                                         \
+        }                                                                                                                                  \
+        enc_free(&enc);                                                                                                                    \
     }
 RECOVERY_MESSAGES(X)
 #undef X

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #define DISK_PREFIX "/slow/d"
-#define DISKS_MAX 10
-#define SYNC_US 25000
-#define READ_US 8000
+#define DISKS_MAX   10
+#define SYNC_US     25000
+#define READ_US     8000
 
 static pthread_mutex_t busy[DISKS_MAX];
 

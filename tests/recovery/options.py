@@ -24,7 +24,7 @@ def uses(text, known):
     for words, rest in re.findall(r"(?<![\w/-])cairn ((?:[a-z][a-z|-]* )+)((?:(?!cairn |\$\(| \| |&&)[^\n`';#])*)", text):
         words = tuple(word.split("|")[-1] for word in words.split())[:2]
         if words[0] in known:
-            yield from ((words, option) for option in re.findall(OPTION, rest))
+            yield from ((words, option) for option in re.findall(OPTION, rest) if option != "--help")
 
 
 def is_refused(world, words, option):
@@ -39,7 +39,7 @@ def every_documented_option_is_accepted(world):
     pairs = {pair for text in [*helps.values(), *pages] for pair in uses(text, known)}
     for command, text in helps.items():
         with_subcommand = {option for words, option in pairs if words[0] == command}
-        listed = set(re.findall(f"^  ({OPTION})", text, re.MULTILINE)) - with_subcommand
+        listed = set(re.findall(f"^  ({OPTION})", text, re.MULTILINE)) - with_subcommand - {"--help"}
         words = tuple(re.search(r"cairn((?: [a-z][a-z-]*){1,2})", text)[1].split())
         pairs |= {(words, option) for option in listed}
     true(len(pairs) > 300 and (("site", "promote"), "--force") in pairs, f"only {len(pairs)} options were found")

@@ -20,14 +20,14 @@
 
 #include <cmocka.h>
 
-#define HOSTS_MAX 5
-#define NOBODY HOSTS_MAX
-#define DISK_BYTES (64u << 20)
-#define TICK_MS 20
-#define GREETING_TICKS 25
-#define CHANGE_TICKS 250
-#define ELECTION_TICKS 3000
-#define MOMENTS 4
+#define HOSTS_MAX        5
+#define NOBODY           HOSTS_MAX
+#define DISK_BYTES       (64u << 20)
+#define TICK_MS          20
+#define GREETING_TICKS   25
+#define CHANGE_TICKS     250
+#define ELECTION_TICKS   3000
+#define MOMENTS          4
 #define TASKS_PER_MOMENT 12
 
 enum fault { FAULT_CRASH, FAULT_PARTITION, FAULT_COUNT };
@@ -156,7 +156,10 @@ static void on_answer(struct rpc_call *call)
 /* From a client that no partition affects. Frees the request. */
 static enum errc ask_run(struct world *w, unsigned host, uint16_t method, struct ask *ask)
 {
-    ask->call = (struct rpc_call){ .method = method, .head = enc_slice(&ask->head), .reply_to = w->home, .done = on_answer,
+    ask->call = (struct rpc_call){ .method = method,
+                                   .head = enc_slice(&ask->head),
+                                   .reply_to = w->home,
+                                   .done = on_answer,
                                    .deadline_ns = env_now_ns(env_sim_env(w->sim)) + UINT64_C(2000000000) };
     rpc_call_start(net_sim_channel(w->net, NOBODY, 0, host), &ask->call);
     if (w->is_armed) {
@@ -318,7 +321,9 @@ static void any_majority_elects_a_leader(void **state)
     for (unsigned voters = 1; voters < HOSTS_MAX; voters++) {
         for (unsigned victim = 0; victim <= voters; victim++) {
             for (unsigned i = 0; i < MEMBER_REMOVE * FAULT_COUNT * MOMENTS; i++) {
-                const struct plan plan = { .voters = voters, .victim = victim, .moment = i % MOMENTS,
+                const struct plan plan = { .voters = voters,
+                                           .victim = victim,
+                                           .moment = i % MOMENTS,
                                            .fault = (enum fault)(i / MOMENTS % FAULT_COUNT),
                                            .change = (enum member_change)(MEMBER_ADD + i / MOMENTS / FAULT_COUNT) };
                 plan_run(plan, ++seed);

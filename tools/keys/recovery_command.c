@@ -47,7 +47,8 @@ static enum errc file_check(const struct admin_options *options, const char *pat
     recovery_proof(&file.credentials, proof);
     json_t *body = json_pack("{s:s,s:b}", "proof", proof, "has_ca", file.ca_pem[0] != '\0');
     mem_wipe(&file, sizeof(file));
-    return cluster_post(options, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK ? ERRC_OK : error_wrap(e, "checking '%s'", path);
+    return cluster_post(options, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK ? ERRC_OK
+                                                                                             : error_wrap(e, "checking '%s'", path);
 }
 
 int recovery_command_run(int argc, char **argv)

@@ -244,11 +244,8 @@ static void sealed_answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commands),
-        cmocka_unit_test(requests_and_answers),
-        cmocka_unit_test(sealed_commands),
-        cmocka_unit_test(sealed_answers),
-        cmocka_unit_test(later_fields_state_their_level),
+        cmocka_unit_test(commands),       cmocka_unit_test(requests_and_answers),           cmocka_unit_test(sealed_commands),
+        cmocka_unit_test(sealed_answers), cmocka_unit_test(later_fields_state_their_level),
     };
     arena_init(&arena, 1u << 30);
     return cmocka_run_group_tests(tests, NULL, NULL);

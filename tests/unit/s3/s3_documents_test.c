@@ -256,7 +256,7 @@ static void listings_are_written_whole(void **state)
     s3_result_list(&out, &result);
     enc_u8(&out, 0);
     assert_non_null(strstr((const char *)out.data, "<NextMarker>p/</NextMarker>"));
-    assert_non_null(strstr((const char *)out.data, "<Owner><ID>id</ID></Owner>"));
+    assert_non_null(strstr((const char *)out.data, "<Owner><ID>id</ID><DisplayName>me</DisplayName></Owner>"));
     enc_free(&out);
 }
 

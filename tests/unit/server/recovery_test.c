@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #define ROUNDS 2000
-#define NOW_S 1800000000
+#define NOW_S  1800000000
 
 static int sim_begin(void **state)
 {
@@ -138,14 +138,22 @@ static void only_problems_change_the_state(void **state)
         const char *fields;
         bool is_problem;
     } conditions[] = {
-        { "{\"writes_refused\":\"full\"}", true },        { "{\"code_unwritable\":\"8+4\"}", true },
-        { "{\"key_services_failing\":[{}]}", true },      { "{\"clocks_off\":[{\"seconds\":-900}]}", true },
-        { "{\"gateways_running\":0}", true },             { "{\"stripes_by_strength\":{\"unreadable\":1}}", true },
-        { "{\"degraded_stripes\":5}", true },             { "{\"metadata_replicas_behind\":1}", true },
-        { "{\"disks_in_doubt\":1}", true },               { "{\"recovery_file_exported\":false}", false },
-        { "{\"disks_away\":[{\"path\":\"/d\"}]}", false }, { "{\"repair_paused\":true}", false },
-        { "{\"ca\":{\"days_left\":3}}", false },          { "{\"needs_salvage\":true}", false },
-        { "{\"disks_refused\":4}", false },               { "{\"nodes_running\":64}", false },
+        { "{\"writes_refused\":\"full\"}", true },
+        { "{\"code_unwritable\":\"8+4\"}", true },
+        { "{\"key_services_failing\":[{}]}", true },
+        { "{\"clocks_off\":[{\"seconds\":-900}]}", true },
+        { "{\"gateways_running\":0}", true },
+        { "{\"stripes_by_strength\":{\"unreadable\":1}}", true },
+        { "{\"degraded_stripes\":5}", true },
+        { "{\"metadata_replicas_behind\":1}", true },
+        { "{\"disks_in_doubt\":1}", true },
+        { "{\"recovery_file_exported\":false}", false },
+        { "{\"disks_away\":[{\"path\":\"/d\"}]}", false },
+        { "{\"repair_paused\":true}", false },
+        { "{\"ca\":{\"days_left\":3}}", false },
+        { "{\"needs_salvage\":true}", false },
+        { "{\"disks_refused\":4}", false },
+        { "{\"nodes_running\":64}", false },
     };
     for (unsigned round = 0; round < ROUNDS; round++) {
         json_t *status = json_pack("{s:s,s:{},s:i,s:i,s:b}", "state", "ok", "links", "versions", 1, "gateways_running", 1,
@@ -169,8 +177,10 @@ static void only_problems_change_the_state(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_damaged_file_is_refused_or_says_the_same), cmocka_unit_test(one_file_fits_every_step_of_every_rotation),
-        cmocka_unit_test(what_a_voter_has_just_said_beats_hearsay),   cmocka_unit_test(the_newest_copy_of_a_key_wins_in_any_order),
+        cmocka_unit_test(a_damaged_file_is_refused_or_says_the_same),
+        cmocka_unit_test(one_file_fits_every_step_of_every_rotation),
+        cmocka_unit_test(what_a_voter_has_just_said_beats_hearsay),
+        cmocka_unit_test(the_newest_copy_of_a_key_wins_in_any_order),
         cmocka_unit_test(only_problems_change_the_state),
     };
     return cmocka_run_group_tests(tests, sim_begin, sim_end);
