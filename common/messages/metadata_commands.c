@@ -783,7 +783,7 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
 {
     struct fields_input in = { dec_of(bytes), arena, false };
     memset(ret, 0, sizeof(*ret));
-    if (is_leveled(bytes)) {
+    if (bytes.len > 0 && bytes.data[0] == META_COMMAND_LEVELED) { /* also if it is cut short */
         return leveled_decode(&in, ret);
     }
     struct command_head head = head_decode(&in.dec);

@@ -56,6 +56,7 @@ struct data_store {
     _Atomic uint64_t read_latency_ns; /* moving average of shard reads: the hedge delay grows from it */
     _Atomic uint64_t reads_decoded;   /* stripes that needed parity: metrics */
     _Atomic uint64_t reads_hedged;
+    _Atomic uint64_t last_request_ms;  /* in the shards of the latest object that may have several extents */
     _Atomic uint64_t extents_degraded; /* written with a shard missing or in a smaller code */
 };
 

@@ -353,6 +353,17 @@ static void open_begin(struct object_writer *writer)
     extents_begin(writer, count);
 }
 
+/* A salvage takes extents with the same key, session and time for those of one object, so no two such objects may share a time. */
+static uint64_t unique_request_ms(struct data_store *store, uint64_t wall_ms)
+{
+    uint64_t last_ms = atomic_load(&store->last_request_ms);
+    uint64_t unique_ms;
+    do {
+        unique_ms = wall_ms > last_ms ? wall_ms : last_ms + 1;
+    } while (!atomic_compare_exchange_weak(&store->last_request_ms, &last_ms, unique_ms));
+    return unique_ms;
+}
+
 struct object_writer *object_writer_open(struct data_store *store, const struct object_writer_params *params)
 {
     ASSERT(params->class_k >= 1 && params->class_k <= CODE_K_MAX);
@@ -371,6 +382,9 @@ struct object_writer *object_writer_open(struct data_store *store, const struct 
     writer->is_open = params->slack_bytes > WRITER_HELD_BYTES_MAX;
     ASSERT(IMPLIES(writer->is_open, params->slack_bytes == params->length));
     writer->sure = !writer->holds || params->length > WRITER_HELD_BYTES_MAX ? params->length - params->slack_bytes : 0;
+    if (writer->holds || params->length > extent_bytes_max(writer)) {
+        writer->params.owner.proposer_wall_ms = unique_request_ms(store, params->owner.proposer_wall_ms);
+    }
     writer_begin(writer);
     return writer;
 }

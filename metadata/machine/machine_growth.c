@@ -79,17 +79,17 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_UPLOAD_PART:
     case META_CMD_OBJECT_ADOPT:
     case META_CMD_VERSION_ADOPT:
-    case META_CMD_OBJECTS_UNPACK:
     case META_CMD_VERSION_COPY:
         return GROWTH_ORDINARY;
     case META_CMD_UPLOAD_COMPLETE:
     case META_CMD_USAGE_PUT:
-    case META_CMD_IDENTITY_PUT:
-    case META_CMD_IDENTITY_SET:
+    case META_CMD_OBJECTS_UNPACK: /* it frees a mostly deleted extent */
     case META_CMD_NOTIFICATION_PUT:
     case META_CMD_REPLICATION_PUT:
     case META_CMD_VERSION_REWRAP:
         return GROWTH_ESSENTIAL;
+    case META_CMD_IDENTITY_PUT: /* records are encrypted, so a revocation looks like any other change; it must always work */
+    case META_CMD_IDENTITY_SET:
     case META_CMD_BUCKET_DELETE:
     case META_CMD_BUCKET_VERSIONING:
     case META_CMD_BUCKET_CLASS:

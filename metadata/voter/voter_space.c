@@ -11,6 +11,7 @@
 #include <string.h>
 
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
+#define KEPT_BYTES_MAX       (UINT64_C(4) << 30) /* of the reserve, only for what frees space */
 #define TIGHT_LOG_SHARE      8                   /* on a full disk, a log of this fraction of the reserve gets a checkpoint */
 
 /* NULL: it has not been measured. */
@@ -38,7 +39,8 @@ static enum voter_room mirror_room(const struct voter *voter, unsigned index)
     if (space == NULL || space->free_bytes >= space->reserve_bytes + promised_bytes(voter)) {
         return VOTER_ROOM_ENOUGH;
     }
-    return space->free_bytes >= space->reserve_bytes / 2 + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
+    const uint64_t kept_bytes = space->reserve_bytes / 2 < KEPT_BYTES_MAX ? space->reserve_bytes / 2 : KEPT_BYTES_MAX;
+    return space->free_bytes >= kept_bytes + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
 }
 
 enum voter_room voter_own_room(const struct voter *voter)

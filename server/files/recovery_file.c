@@ -8,6 +8,7 @@
 #include "server/files/authority_bundle.h"
 #include "server/files/master_key.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -86,15 +87,30 @@ enum errc recovery_file_parse(const char *text, const char *name, struct recover
     return ERRC_OK;
 }
 
+/* People keep this file in editors and password managers, which change white space at the ends of lines. `text` has room for len + 2. */
+static void line_ends_normalize(char *text, size_t len)
+{
+    size_t kept = 0;
+    text[len] = '\n';
+    for (size_t at = 0; at <= len; at++) {
+        while (text[at] == '\n' && kept > 0 && isspace((unsigned char)text[kept - 1]) != 0) {
+            kept--;
+        }
+        text[kept++] = text[at];
+    }
+    text[kept] = '\0';
+}
+
 enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e)
 {
-    char text[TEXT_FILE_BYTES_MAX + 1];
+    char text[TEXT_FILE_BYTES_MAX + 2];
     struct error why = ERROR_INIT;
-    enum errc rc = text_file_read(env, path, 1, text, &why);
+    enum errc rc = text_file_read_unchecked(env, path, text, &why);
     if (rc == ERRC_OK) {
+        line_ends_normalize(text, strlen(text));
         rc = recovery_file_parse(text, path, ret, e);
     } else {
-        rc = rc == ERRC_FORMAT || rc == ERRC_CORRUPT ? damaged(path, e) : error_set(e, ERRC_INVALID, "%s", why.text);
+        rc = error_set(e, ERRC_INVALID, "%s", why.text);
     }
     mem_wipe(text, sizeof(text));
     return rc;

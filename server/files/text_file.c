@@ -73,7 +73,7 @@ enum errc text_file_check(const char *text, const char *name, unsigned format, s
     return ERRC_OK;
 }
 
-enum errc text_file_read(struct env *env, const char *path, unsigned format, char *ret_text, struct error *e)
+enum errc text_file_read_unchecked(struct env *env, const char *path, char *ret_text, struct error *e)
 {
     size_t len = 0;
     struct env_file *file = NULL;
@@ -87,7 +87,13 @@ enum errc text_file_read(struct env *env, const char *path, unsigned format, cha
         return rc;
     }
     ret_text[len] = '\0';
-    return text_file_check(ret_text, path, format, e);
+    return ERRC_OK;
+}
+
+enum errc text_file_read(struct env *env, const char *path, unsigned format, char *ret_text, struct error *e)
+{
+    const enum errc rc = text_file_read_unchecked(env, path, ret_text, e);
+    return rc == ERRC_OK ? text_file_check(ret_text, path, format, e) : rc;
 }
 
 size_t text_file_seal(char *text, size_t len)

@@ -14,6 +14,7 @@
 /* Reads and checks; `ret_text` has TEXT_FILE_BYTES_MAX + 1 bytes. NOT_FOUND; CORRUPT: it does not hold together; FORMAT:
  * its format is above `format`. */
 MUST_CHECK enum errc text_file_read(struct env *env, const char *path, unsigned format, char *ret_text, struct error *e);
+MUST_CHECK enum errc text_file_read_unchecked(struct env *env, const char *path, char *ret_text, struct error *e);
 /* Checks a text that came another way. `name` is for messages. */
 MUST_CHECK enum errc text_file_check(const char *text, const char *name, unsigned format, struct error *e);
 /* Appends the CRC line to the `len` bytes in `text` (its capacity: TEXT_FILE_BYTES_MAX); returns the new length. */

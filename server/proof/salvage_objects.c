@@ -25,6 +25,10 @@ static int object_order(const struct salvage_extent *a, const struct salvage_ext
     order = order != 0 ? order : number_order(a->key.len, b->key.len);
     order = order != 0 ? order : number_order(a->moved, b->moved);
     order = order != 0 ? order : number_order(a->session, b->session);
+    order = order != 0 ? order : number_order(a->is_whole_object, b->is_whole_object);
+    if (order == 0 && a->is_whole_object) { /* several requests for one key may begin in the same millisecond */
+        return memcmp(a->extent.id.bytes, b->extent.id.bytes, ID_BYTES);
+    }
     return order != 0 ? order : number_order(a->wall_ms, b->wall_ms);
 }
 
@@ -264,6 +268,7 @@ enum errc salvage_objects(struct salvage_walk *walk)
 {
     for (size_t i = 0; i < walk->extent_count; i++) {
         walk->extents[i].moved = salvage_is_move(&walk->extents[i]);
+        walk->extents[i].is_whole_object = object_whole(walk, &(struct salvage_object){ .first = i, .count = 1 });
     }
     if (walk->extent_count > 0) {
         qsort(walk->extents, walk->extent_count, sizeof(*walk->extents), extent_order);

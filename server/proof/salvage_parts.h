@@ -65,6 +65,7 @@ struct salvage_extent {
     struct extent extent;          /* as it is to be recorded; group and positions come last */
     uint64_t bucket, session, offset, wall_ms;
     bool part;
+    bool is_whole_object;          /* it needs no other extent */
     bool moved;                    /* salvage_is_move(): it stands by itself */
     struct slice key;              /* of salvage_walk.bytes, as is the next */
     struct slice footer;

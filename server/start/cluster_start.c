@@ -16,9 +16,9 @@
 #include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
-#include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/cluster/voter_links.h"
+#include "server/cluster/server_logs.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
 #include "server/users/users_lookup.h"
@@ -287,60 +287,21 @@ const server_step *cluster_steps(enum server_command command)
     static const server_step recover[] = { server_step_executors, cluster_step_recover, NULL };
     static const server_step rebuild[] = { server_step_executors, cluster_step_rebuild, NULL };
     static const server_step metadata[] = {
-        step_probe,
-        server_step_executors,
-        step_out_loop,
-        cluster_identity_start,
-        cluster_renew_start,
-        cluster_greeting_start,
-        cluster_step_voter,
-        step_port,
-        waiting_port_begin,
-        cluster_step_member,
-        step_voter_register_await,
-        process_keys_start,
-        step_node_loops,
-        step_map,
-        server_step_session,
-        step_serve,
-        server_step_logs,
-        server_step_admin,
-        NULL,
+        step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_renew_start, cluster_greeting_start,
+        cluster_step_voter, step_port, waiting_port_begin, cluster_step_member, step_voter_register_await, process_keys_start,
+        step_node_loops, step_map, server_step_session, step_serve, server_step_logs, server_step_admin, NULL,
     };
     static const server_step storage_node[] = {
-        step_probe,         server_step_executors,
-        step_out_loop,      cluster_identity_start,
-        step_disks,         server_step_node,
-        server_step_scrubs, cluster_greeting_start,
-        step_voter_client,  step_node_loops,
-        step_port,          cluster_renew_start,
-        step_heartbeat,     NULL,
+        step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,
+        cluster_greeting_start, step_voter_client, step_node_loops, step_port, cluster_renew_start, step_heartbeat, NULL,
     };
     static const server_step gateway[] = {
-        server_step_tls,
-        step_probe,
-        server_step_executors,
-        step_out_loop,
-        cluster_identity_start,
+        server_step_tls,     step_probe,           server_step_executors, step_out_loop,     cluster_identity_start,
         cluster_greeting_start,
-        step_voter_client,
-        step_voter_await,
-        process_keys_start,
-        step_node_loops,
-        step_map,
-        server_step_session,
-        cluster_renew_start,
-        step_heartbeat,
-        cluster_clock_start,
-        server_step_loops,
-        server_step_identities,
-        server_step_logs,
-        server_step_cache,
-        server_step_gateway,
-        server_step_defaults,
-        server_step_admin,
-        server_step_front,
-        NULL,
+        step_voter_client,   step_voter_await,     process_keys_start,    step_node_loops,   step_map,
+        server_step_session, cluster_renew_start,  step_heartbeat,        cluster_clock_start, server_step_loops,
+        server_step_identities, server_step_logs,  server_step_cache,     server_step_gateway, server_step_defaults,
+        server_step_admin,   server_step_front,    NULL,
     };
     switch (command) {
     case SERVER_CLUSTER_INIT:

@@ -169,7 +169,7 @@ static enum errc start_voter(struct server *server, struct error *e)
     } else if (config.has_exhausted_dir) {
         const struct error cause = *e;
         error_clear(e);
-        return error_set(e, rc, "a disk is full: free some space on it, or add an empty directory to the command (%s)", cause.text);
+        return error_set(e, rc, "free some space on each full disk; if only the metadata has filled them, a new directory is enough (%s)", cause.text);
     }
     return rc == ERRC_OK && !server->first_start ? server_class_check(server, e) : rc;
 }

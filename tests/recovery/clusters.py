@@ -6,6 +6,8 @@
 import random
 import shutil
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from drill import VOTER_FILES
 from model import LARGE_SIZES, SSE, Model
@@ -112,6 +114,24 @@ def the_files_of_a_replaced_voter_restore_an_upgraded_cluster(world):
     model.check()
 
 
+def concurrent_versions_of_one_key_are_all_salvaged(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    back_up(cluster, model)
+    together = threading.Barrier(10)
+
+    def write(s3):
+        for number in range(15):
+            together.wait()
+            model.put(s3, "locked", f"key{number}", [20000], {})
+    with ThreadPoolExecutor(together.parties) as pool:
+        list(pool.map(write, [cluster.s3() for _ in range(together.parties)]))
+    cluster.restore()
+    cluster.run("metadata", "salvage", "--discard")
+    model.check()
+
+
 def a_restore_keeps_the_last_state_of_kms_keys(world):
     cluster = Cluster(world)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -138,6 +158,8 @@ def wrong_files_are_refused_before_anything_is_written(world):
         each.run("recovery", "export", each.recovery_file)
     cluster.back_up()
     text = cluster.recovery_file.read_bytes()
+    cluster.recovery_file.write_bytes(text.replace(b"\n", b" \r\n").rstrip())  # as an editor or a password manager may leave it
+    cluster.run("recovery", "check", cluster.recovery_file)
     middle = len(text) // 2
     damaged = {"empty": b"", "cut": text[:middle], "flipped": text[:middle] + bytes([text[middle] ^ 1]) + text[middle + 1:],
                "foreign": other.recovery_file.read_bytes()}
@@ -295,5 +317,5 @@ if __name__ == "__main__":
         a_restore_keeps_the_last_state_of_kms_keys, wrong_files_are_refused_before_anything_is_written, a_killed_rebuild_can_be_run_again,
         a_cluster_moves_to_new_addresses, a_voter_recovers_from_a_clock_that_was_ahead, a_gateway_with_a_wrong_clock_is_not_ready,
         the_authority_is_rotated_while_clients_work, a_removed_gateway_gets_no_secrets, a_full_leader_hands_over,
-        a_node_that_counts_as_online_takes_commands,
+        a_node_that_counts_as_online_takes_commands, concurrent_versions_of_one_key_are_all_salvaged,
     ])

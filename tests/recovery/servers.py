@@ -192,7 +192,7 @@ def key_shares_are_as_strong_as_data_of_a_removed_class(world):
 
 def owners_have_display_names(world):
     server = Single(world, "s", 1).up()
-    user = server.ask("user", "create", "carol", "--display-name", "Carol")
+    user = server.ask("user", "create", "carol", "--display-name", "Carol", "--policy", "readwrite")
     carol = server.s3()
     carol.access, carol.secret = user["access_key"], user["secret_key"]
     ok(carol.request("PUT", "/hers"))

@@ -13,7 +13,8 @@
 static const char help[] =
     "Usage: cairn recovery export|check FILE [OPTION]...\n"
     "The recovery file holds the secrets that no backup contains. It is needed when all voters are lost, or too many key shares.\n"
-    "It stays valid across all rotations of keys and of the certificate authority. Both commands require the root keys.\n"
+    "It stays valid when encryption keys or the certificate authority are rotated. Export it again after changing the root keys,\n"
+    "since a restore brings back those in the file. Both commands require the root keys.\n"
     "export  write it to FILE, which must not exist. Whoever has this file and the disks can read all data\n"
     "check   verify that FILE is intact and belongs to this store. The file itself is not sent\n";
 

@@ -79,10 +79,10 @@ static void silence(void **state)
 }
 
 /* The client's own check of the server is off: it is the server that has to refuse. */
-static void refused_in_handshake(const struct wire_ca *ca, int64_t from_s, int64_t to_s, const char *word)
+static void refused_in_handshake(const struct wire_ca *ca, enum cluster_role role, int64_t from_s, int64_t to_s, const char *word)
 {
     struct rpc_frame frame;
-    SSL *ssl = raw_tls(world.address, ca, ROLE_GATEWAY, 7, from_s, to_s);
+    SSL *ssl = raw_tls(world.address, ca, role, 7, from_s, to_s);
     if (ssl != NULL) { /* in TLS 1.3 a client learns it with its first read */
         assert_false(raw_tls_read_frame(ssl, &frame));
     }
@@ -95,20 +95,21 @@ static void foreign_ca(void **state)
     (void)state;
     struct wire_ca foreign;
     wire_ca_init(&foreign, 0xc1); /* says that it is the same cluster */
-    refused_in_handshake(&foreign, -10, 100, "certificate");
+    refused_in_handshake(&foreign, ROLE_GATEWAY, -10, 100, "certificate");
     wire_ca_done(&foreign);
 }
 
 static void expired(void **state)
 {
     (void)state;
-    refused_in_handshake(&world.ca, -100, -1, "expired");
+    refused_in_handshake(&world.ca, ROLE_GATEWAY, -100, -1, "expired");
 }
 
 static void not_yet_valid(void **state)
 {
     (void)state;
-    refused_in_handshake(&world.ca, 1000, 2000, "not yet valid");
+    /* Other roles are let in, or a voter's wrong clock would lock them out: they cannot issue their own certificates. */
+    refused_in_handshake(&world.ca, ROLE_METADATA, 1000, 2000, "not yet valid");
 }
 
 /* The CA of the cluster, but its certificate names another cluster. */

@@ -83,6 +83,8 @@ static int setup(void **state)
     const struct cluster_map_config map = { .env = world.server.env, .executor = world.server.completions };
     world.server.map = cluster_map_create(&map);
     map_install(1, node_b, "a:1");
+    static struct cluster_peer peers[2];
+    world.cluster.nodes.peers = peers;
     world.cluster.nodes.peers[0] = (struct cluster_peer){ .node = node_a, .current = true, .address = "a:1" };
     world.cluster.nodes.peers[1] = (struct cluster_peer){ .node = node_b, .current = true, .address = "b:1" };
     world.cluster.nodes.count = 2;

@@ -107,6 +107,8 @@ static int setup(void **state)
     cluster_map_disk_state(server->map, disk_a, DISK_ONLINE, 0, 0);
     assert_int_equal(pthread_mutex_init(&world.cluster.guard, NULL), 0);
     world.node.channel.vt = &node_vt;
+    static struct cluster_peer peers[1];
+    world.cluster.nodes.peers = peers;
     world.cluster.nodes.peers[0] = (struct cluster_peer){ .node = node_a, .current = true, .client = &world.node };
     world.cluster.nodes.count = 1;
     world.cluster.hearing.heard[0] = (struct cluster_heard){ .node = node_a, .role = ROLE_STORAGE_NODE };
