@@ -50,10 +50,10 @@ bool authority_bundle_is_genuine(const char *pem, struct authority_secret secret
     for (; pem != NULL && is_genuine; pem = certificate_next(pem)) {
         uint32_t generation = 0;
         int64_t not_after_s = 0;
-        char *key = NULL;
+        char *key_pem = NULL;
         is_genuine = certificate_ca_inspect(pem, &generation, &not_after_s, NULL) == ERRC_OK &&
-                     authority_key(secret, generation, &key, NULL) == ERRC_OK && certificate_key_fits(pem, key, NULL) == ERRC_OK;
-        certificate_key_free(key);
+                     authority_key(secret, generation, &key_pem, NULL) == ERRC_OK && certificate_key_fits(pem, key_pem, NULL) == ERRC_OK;
+        certificate_key_free(key_pem);
     }
     return is_genuine;
 }

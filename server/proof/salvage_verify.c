@@ -53,7 +53,7 @@ bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent)
     struct shard_check *checks = mem_zalloc(count * sizeof(*checks));
     for (unsigned i = 0; i < count; i++) {
         extent->missing |= shards[i].channel == NULL ? UINT32_C(1) << i : 0;
-        if ((extent->missing >> i & 1) == 0) {
+        if (shards[i].channel != NULL && (extent->missing >> i & 1) == 0) {
             check_start(walk->server, &checks[i], shards[i].channel, RPC_NODE_SHARD_VERIFY,
                         (struct node_shard_name){ shards[i].disk, extent->id, (uint8_t)i });
         }

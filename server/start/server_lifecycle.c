@@ -169,7 +169,8 @@ static enum errc start_voter(struct server *server, struct error *e)
     } else if (config.has_exhausted_dir) {
         const struct error cause = *e;
         error_clear(e);
-        return error_set(e, rc, "free some space on each full disk; if only the metadata has filled them, a new directory is enough (%s)", cause.text);
+        return error_set(e, rc, "free some space on each full disk; if only the metadata has filled them, a new directory is enough (%s)",
+                         cause.text);
     }
     return rc == ERRC_OK && !server->first_start ? server_class_check(server, e) : rc;
 }

@@ -1,4 +1,5 @@
 /* Preloaded into a server: a mock of hard disks. Each directory .../slow/dN serves one sync or read at a time, and slowly. */
+#undef _FORTIFY_SOURCE /* it defines pread inline */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE
 #endif
@@ -19,9 +20,9 @@ static pthread_mutex_t busy[DISKS_MAX];
 static void disk_occupy(int fd, useconds_t duration_us)
 {
     char link[64];
-    char path[PATH_MAX] = "";
+    char target[PATH_MAX] = "";
     (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-    const char *disk = readlink(link, path, sizeof(path) - 1) > 0 ? strstr(path, DISK_PREFIX) : NULL;
+    const char *disk = readlink(link, target, sizeof(target) - 1) > 0 ? strstr(target, DISK_PREFIX) : NULL;
     if (disk == NULL) {
         return;
     }

@@ -83,15 +83,15 @@ static void one_file_fits_every_step_of_every_rotation(void **state)
     for (uint32_t step = 1; step <= 3 * AUTHORITY_PHASE_COUNT; step++) {
         struct authority_bundle bundle;
         char *next = NULL;
-        char *key = NULL;
+        char *key_pem = NULL;
         assert_int_equal(authority_bundle_advance(pem, secret, NOW_S, &next, NULL), ERRC_OK);
         mem_free(pem);
         pem = next;
         assert_int_equal(authority_bundle_parse(pem, &bundle, NULL), ERRC_OK);
         assert_int_equal(bundle.step, step);
-        assert_int_equal(authority_key(secret, bundle.issuer, &key, NULL), ERRC_OK);
-        assert_int_equal(certificate_key_fits(pem, key, NULL), ERRC_OK);
-        certificate_key_free(key);
+        assert_int_equal(authority_key(secret, bundle.issuer, &key_pem, NULL), ERRC_OK);
+        assert_int_equal(certificate_key_fits(pem, key_pem, NULL), ERRC_OK);
+        certificate_key_free(key_pem);
         assert_true(authority_bundle_is_genuine(pem, secret));
         assert_false(authority_bundle_is_genuine(pem, (struct authority_secret){ other.ca_key_pem, &file.credentials }));
         assert_false(authority_bundle_is_genuine(pem, (struct authority_secret){ file.ca_key_pem, &other.credentials }));
