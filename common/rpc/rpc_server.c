@@ -76,7 +76,7 @@ struct bar {
 
 enum errc server_bar_error(struct error *e)
 {
-    return error_set(e, ERRC_DENIED, "this node was removed from the cluster: join with an empty --data");
+    return error_set(e, ERRC_DENIED, RPC_REMOVED_TEXT);
 }
 
 enum errc server_bar_check(const struct rpc_server *self, struct node_id node, struct error *e)

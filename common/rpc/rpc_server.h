@@ -81,4 +81,7 @@ void rpc_server_stop(struct rpc_server *server, uint32_t grace_ms, void (*stoppe
 void rpc_server_status(struct rpc_server *server, struct rpc_server_status *ret);
 void rpc_server_destroy(struct rpc_server *server); /* after `stopped`; NULL is fine */
 
+/* A refused connection reaches its caller as UNAVAILABLE with the peer's reason. Every release words this reason so. */
+#define RPC_REMOVED_TEXT "this node was removed from the cluster: join with an empty --data"
+
 #endif

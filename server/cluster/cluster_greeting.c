@@ -42,6 +42,7 @@ struct cluster_greeter {
     bool searches;                          /* the previous round found no leader */
     struct error failure;                   /* of the last call that failed */
     uint64_t log_due_ns;
+    atomic_bool is_removed;
 };
 
 struct greeting_call {
@@ -113,6 +114,9 @@ static void on_greeted(struct rpc_call *call)
         unsigned count = greeter->searches || reply.voter_count == 0 ? reply.voter_count : 1;
         voter_links_learn(server, reply.voters, count, VOTER_SOURCE_GREETING);
         cluster_authority_learn(server, reply.authority);
+    } else if (strstr(call->error.text, RPC_REMOVED_TEXT) != NULL) {
+        greeter->has_found_voter = true;
+        atomic_store(&greeter->is_removed, true);
     } else if (probe != NULL && call->status == ERRC_UNSUPPORTED) {
         probe->paused_until_ns = env_now_ns(server->env) + OLD_RELEASE_PAUSE_NS;
     } else if (probe != NULL) {
@@ -229,6 +233,11 @@ enum errc cluster_greeting_start(struct server *server, struct error *e)
     cluster_duty_init(&greeter->duty, server->completions, round_begin);
     cluster_duty_begin(&greeter->duty);
     return ERRC_OK;
+}
+
+bool cluster_greeting_says_removed(const struct server *server)
+{
+    return atomic_load(&server->cluster->greeter->is_removed);
 }
 
 void cluster_greeting_stop(struct server *server)

@@ -11,12 +11,16 @@
 
 #include "common/base/error.h"
 
+#include <stdbool.h>
+
 struct rpc_call;
 struct server;
 
 /* A step of the start, once the identity is known. */
 MUST_CHECK enum errc cluster_greeting_start(struct server *server, struct error *e);
 void cluster_greeting_stop(struct server *server); /* waits */
+/* A voter has refused this process because it was removed. Any thread, between start and stop. */
+bool cluster_greeting_says_removed(const struct server *server);
 /* On a voter: answers CLUSTER_GREET and AUTHORITY_OFFER. Any thread. */
 void cluster_greeting_serve(struct server *server, struct rpc_call *call);
 

@@ -218,6 +218,9 @@ static enum errc step_voter_register_await(struct server *server, struct error *
     enum errc rc = step_voter_register(server, e);
     while (rc == ERRC_UNAVAILABLE || rc == ERRC_TIMEOUT) {
         error_clear(e);
+        if (cluster_greeting_says_removed(server)) {
+            return error_set(e, ERRC_DENIED, RPC_REMOVED_TEXT);
+        }
         (void)sleep(1);
         rc = step_voter_register(server, e);
     }

@@ -168,7 +168,9 @@ def newer_objects_come_back(world):
         check_late(cluster, named, etag)
         again = json.loads(site.cairn("metadata", "salvage", "--json"))
         equal(again["objects_back"], 0, f"once more: {again}")
-        true(again["part_extents"] > 0 and again["objects_refused"] > 0, f"what is left: {again}")
+        true(again["part_extents"] > 0, f"what is left: {again}")
+        kept = [key for key in cluster.s3().list_all("cairn-salvage-1") if key.startswith("unknown-bucket-")]
+        true([cluster.s3().get("cairn-salvage-1", key).body for key in kept] == [pattern("x", 100000)], f"of the young bucket: {kept}")
         gone = json.loads(site.cairn("metadata", "salvage", "--discard", "--json"))
         true(gone["sessions_discarded"] >= 2, f"the rest is discarded: {gone}")
         equal(json.loads(site.cairn("metadata", "salvage", "--json"))["extents"], 0, "extents of forgotten sessions")
