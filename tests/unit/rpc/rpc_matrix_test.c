@@ -62,6 +62,10 @@ static const struct row {
     { "CREDENTIALS_GET", METADATA | GATEWAY },
     { "SHARES_GET", METADATA },
     { "SHARES_PUT", METADATA },
+    { "CLUSTER_GREET", METADATA | NODE | GATEWAY },
+    { "AUTHORITY_OFFER", STRANGER },
+    { "KEY_COPY_PUT", METADATA | GATEWAY },
+    { "KEY_COPY_LIST", METADATA },
     { "ADMIN_REQUEST", METADATA },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
