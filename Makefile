@@ -157,7 +157,7 @@ bench-tail: build ## p99 with a slow disk, and rates under overload: the section
 bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
 	@tools/bench/latency.sh
 
-bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks (2 minutes)
+bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
 	@tests/recovery/bench_repair.py
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)

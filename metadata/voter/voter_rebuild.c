@@ -155,7 +155,9 @@ enum errc voter_rebuild_inspect(const struct voter_rebuild_config *config,
     struct rebuild rebuild = { .config = config };
     char *folder = voter_rebuild_folder(config->dir.path);
     enum errc rc = state_open(&rebuild, folder, e);
-    rc = rc == ERRC_OK ? inspect(config->data, rebuild.machine, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = inspect(config->data, rebuild.machine, e);
+    }
     state_close(&rebuild);
     mem_free(folder);
     return rc;

@@ -48,7 +48,9 @@ enum voter_room voter_own_room(const struct voter *voter)
     enum voter_room worst = VOTER_ROOM_ENOUGH;
     for (unsigned i = 0; i < voter->dirs.count; i++) {
         const enum voter_room room = mirror_room(voter, i);
-        worst = room > worst ? room : worst;
+        if (room > worst) {
+            worst = room;
+        }
     }
     return worst;
 }

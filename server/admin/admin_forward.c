@@ -36,9 +36,8 @@ static struct admin_answer answer_take(const struct rpc_call *call)
     return (struct admin_answer){ reply.status, text };
 }
 
-/* UNAVAILABLE: not by that voter, and why. Else there is an answer. */
-static enum errc ask(struct server *server, struct rpc_channel *channel, struct slice head, struct admin_answer *ret_answer,
-                     struct error *e)
+/* UNAVAILABLE: not by that voter. Else there is an answer. */
+static enum errc ask(struct server *server, struct rpc_channel *channel, struct slice head, struct admin_answer *ret_answer)
 {
     struct rpc_call call = { .method = RPC_ADMIN_REQUEST, .head = head,
                              .deadline_ns = env_now_ns(server->env) + ANSWER_TIMEOUT_NS };
@@ -50,9 +49,6 @@ static enum errc ask(struct server *server, struct rpc_channel *channel, struct 
                                 call.error.code != ERRC_OK ? call.error.text : errc_text(rc));
         *ret_answer = admin_answer_error(503, text);
         mem_free(text);
-    } else {
-        error_clear(e); /* of the voter asked before */
-        (void)error_set(e, rc, "%s", call.error.code != ERRC_OK ? call.error.text : errc_text(rc));
     }
     rpc_call_release(&call);
     return rc == ERRC_UNAVAILABLE ? rc : ERRC_OK;
@@ -63,7 +59,6 @@ struct admin_answer admin_forward(struct server *server, const struct admin_requ
     const struct timespec pause = { 0, PAUSE_NS };
     struct admin_answer answer = { 0 };
     struct enc head = ENC_INIT;
-    struct error e = ERROR_INIT;
     enum errc rc = ERRC_UNAVAILABLE;
     uint64_t until_ns = env_now_ns(server->env) + ELECTION_NS;
     admin_request_encode(&head, request);
@@ -71,7 +66,7 @@ struct admin_answer admin_forward(struct server *server, const struct admin_requ
         struct metadata_voter voters[CLUSTER_VOTERS_MAX];
         unsigned count = voter_links_list(server, voters);
         for (unsigned i = 0; i < count && rc == ERRC_UNAVAILABLE; i++) {
-            rc = ask(server, voters[i].channel, enc_slice(&head), &answer, &e);
+            rc = ask(server, voters[i].channel, enc_slice(&head), &answer);
         }
         if (rc == ERRC_UNAVAILABLE) {
             (void)nanosleep(&pause, NULL);

@@ -48,9 +48,11 @@ static const char *advice_of(struct server *server, const struct key_standing *s
         return is_voter ? "the one voter's disk tells the credentials: add voters, or " OFFER
                         : "each directory alone tells the credentials: " OFFER;
     }
-    return standing->is_settled || standing->kind == MASTER_KEY_SHARES
-               ? NULL
-               : "one that holds it is away or cannot be written: keep former key files until that is over";
+    const bool uses_key_files = standing->kind != MASTER_KEY_SHARES || server->options.old_master_key_file != NULL;
+    if (standing->is_settled || !uses_key_files) {
+        return NULL;
+    }
+    return "a directory or voter is offline or not writable: keep the former key files until it is back or replaced";
 }
 
 json_t *admin_master_key_json(struct server *server)

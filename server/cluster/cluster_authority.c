@@ -99,8 +99,12 @@ static enum errc bundle_install(struct server *server, const char *pem, struct e
     if (rc == ERRC_OK && cluster->ca_key_pem != NULL) {
         rc = issuer_key_settle(server, pem, bundle.issuer, e);
     }
-    rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "ca.pem", pem, e) : rc;
-    rc = rc == ERRC_OK ? tls_context_reload(cluster->tls, &material, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = certificate_file_write(server->env, server->options.data, "ca.pem", pem, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = tls_context_reload(cluster->tls, &material, e);
+    }
     if (rc != ERRC_OK) {
         LOG_WARN(log_event("authority_not_changed"), log_error_of(e));
         return rc;
@@ -196,7 +200,9 @@ static enum errc step_take(struct server *server, struct error *e)
     char *pem = NULL;
     enum errc rc =
         authority_bundle_advance(server->cluster->ca_pem, secret_of(server), (int64_t)(env_wall_ms(server->env) / 1000), &pem, e);
-    rc = rc == ERRC_OK ? bundle_install(server, pem, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = bundle_install(server, pem, e);
+    }
     mem_free(pem);
     return rc;
 }

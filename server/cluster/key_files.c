@@ -2,6 +2,7 @@
 
 #include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "server/files/recovery_file.h"
 #include "server/kms/transit_client.h"
 
 #include <stdio.h>

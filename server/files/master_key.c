@@ -98,19 +98,6 @@ enum errc master_key_file_read(const char *path, struct master_key *ret, struct 
     return rc;
 }
 
-enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e)
-{
-    char text[TEXT_FILE_BYTES_MAX + 1];
-    struct error why = ERROR_INIT;
-    enum errc rc = text_file_read(env, path, 1, text, &why);
-    rc = rc == ERRC_OK ? credentials_parse(text, path, ret, &why) : rc;
-    mem_wipe(text, sizeof(text));
-    if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
-        return error_set(e, ERRC_INVALID, "'%s' is no file of 'cairn credentials --export', or it is damaged", path);
-    }
-    return rc == ERRC_OK ? rc : error_set(e, ERRC_INVALID, "%s", why.text);
-}
-
 void recovery_proof(const struct credentials *credentials, char ret_text[MASTER_KEY_ID_TEXT_BYTES])
 {
     uint8_t proof[MASTER_KEY_ID_BYTES];

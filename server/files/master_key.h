@@ -35,7 +35,6 @@ void master_key_of_cluster(const struct credentials *credentials, struct master_
 /* NOT_FOUND: no such file. INVALID: it holds no key. */
 MUST_CHECK enum errc master_key_file_read(const char *path, struct master_key *ret, struct error *e);
 /* A recovery file is the credentials in clear. The proof shows that one has it, and tells nothing of it. */
-MUST_CHECK enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e);
 void recovery_proof(const struct credentials *credentials, char ret_text[MASTER_KEY_ID_TEXT_BYTES]);
 /* A file that holds a secret: durable, mode 0600, never over another one (EXISTS). */
 MUST_CHECK enum errc secret_file_create(const char *path, struct slice bytes, struct error *e);

@@ -27,12 +27,6 @@ static enum errc pem_read(struct env *env, const char *data, const char *name, c
     return rc;
 }
 
-enum errc recovery_file_authority_read(struct env *env, const char *data, struct recovery_file *file, struct error *e)
-{
-    enum errc rc = pem_read(env, data, "ca.key", file->ca_key_pem, e);
-    return rc == ERRC_OK ? pem_read(env, data, "ca.pem", file->ca_pem, e) : rc;
-}
-
 static size_t pem_print(char *text, size_t len, const char *name, const char *pem)
 {
     len += (size_t)snprintf(text + len, TEXT_FILE_BYTES_MAX - len, "%s=", name);
@@ -70,6 +64,21 @@ static bool authority_is_whole(const struct recovery_file *file)
            authority_bundle_is_genuine(file->ca_pem, (struct authority_secret){ file->ca_key_pem, &file->credentials });
 }
 
+enum errc recovery_file_authority_read(struct env *env, const char *data, struct recovery_file *file, struct error *e)
+{
+    enum errc rc = pem_read(env, data, "ca.key", file->ca_key_pem, e);
+    if (rc != ERRC_OK) {
+        mem_wipe(file->ca_key_pem, sizeof(file->ca_key_pem));
+        return rc;
+    }
+    if (pem_read(env, data, "ca.pem", file->ca_pem, NULL) == ERRC_OK && file->ca_pem[0] != '\0' && authority_is_whole(file)) {
+        return ERRC_OK;
+    }
+    mem_wipe(file->ca_key_pem, sizeof(file->ca_key_pem));
+    mem_wipe(file->ca_pem, sizeof(file->ca_pem));
+    return error_set(e, ERRC_INVALID, "'%s/ca.pem' cannot be read, or does not match ca.key", data);
+}
+
 static enum errc damaged(const char *name, struct error *e)
 {
     return error_set(e, ERRC_INVALID, "'%s' is not a recovery file, or it is damaged", name);
@@ -101,13 +110,39 @@ static void line_ends_normalize(char *text, size_t len)
     text[kept] = '\0';
 }
 
+static enum errc normalized_read(struct env *env, const char *path, char ret_text[TEXT_FILE_BYTES_MAX + 2], struct error *e)
+{
+    enum errc rc = text_file_read_unchecked(env, path, ret_text, e);
+    if (rc == ERRC_OK) {
+        line_ends_normalize(ret_text, strlen(ret_text));
+    }
+    return rc;
+}
+
+enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX + 2];
+    struct error why = ERROR_INIT;
+    enum errc rc = normalized_read(env, path, text, &why);
+    if (rc == ERRC_OK) {
+        rc = text_file_check(text, path, 1, &why);
+    }
+    if (rc == ERRC_OK) {
+        rc = credentials_parse(text, path, ret, &why);
+    }
+    mem_wipe(text, sizeof(text));
+    if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
+        return error_set(e, ERRC_INVALID, "'%s' is no file of 'cairn credentials --export', or it is damaged", path);
+    }
+    return rc == ERRC_OK ? rc : error_set(e, ERRC_INVALID, "%s", why.text);
+}
+
 enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e)
 {
     char text[TEXT_FILE_BYTES_MAX + 2];
     struct error why = ERROR_INIT;
-    enum errc rc = text_file_read_unchecked(env, path, text, &why);
+    enum errc rc = normalized_read(env, path, text, &why);
     if (rc == ERRC_OK) {
-        line_ends_normalize(text, strlen(text));
         rc = recovery_file_parse(text, path, ret, e);
     } else {
         rc = error_set(e, ERRC_INVALID, "%s", why.text);

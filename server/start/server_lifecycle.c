@@ -167,10 +167,7 @@ static enum errc start_voter(struct server *server, struct error *e)
     if (rc == ERRC_OK) {
         metadata_client_init(&server->meta, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);
     } else if (config.has_exhausted_dir) {
-        const struct error cause = *e;
-        error_clear(e);
-        return error_set(e, rc, "free some space on each full disk; if only the metadata has filled them, a new directory is enough (%s)",
-                         cause.text);
+        return error_wrap(e, "free some space on each full disk (if only the metadata has filled them, a new directory is enough)");
     }
     return rc == ERRC_OK && !server->first_start ? server_class_check(server, e) : rc;
 }

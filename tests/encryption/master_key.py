@@ -263,6 +263,30 @@ def a_key_file_is_taken_changed_and_given_up(world):
     check(world.up(dirs).s3())
 
 
+def the_old_key_file_is_needed_while_a_directory_is_offline(world):
+    dirs, key = world.dirs(3), key_file(world, "old.key")
+    equal(world.up(dirs, "--master-key-file", key).stop(), 0, "exit status")
+    os.rename(dirs[2], dirs[2] + ".offline")
+    up = world.up(dirs[:2], "--old-master-key-file", key)
+    status = kept(up)
+    equal(status["settled"], False, "settled without a directory")
+    has(status["advice"] or "", "former key files", f"the advice of {status}")
+    equal(up.stop(), 0, "exit status")
+    os.rename(dirs[2] + ".offline", dirs[2])
+    status = kept(world.up(dirs, "--old-master-key-file", key))
+    equal([status[name] for name in ("kept", "settled", "advice")], ["shares", True, None], "with all directories")
+
+
+def a_recovery_file_with_other_line_ends_starts_a_server(world):
+    dirs, key, recovery = world.dirs(1), key_file(world, "lost.key"), Path(world.base, "recovery")
+    up = world.up(dirs, "--master-key-file", key)
+    fill(up.s3())
+    equal(up.stop(), 0, "exit status")
+    equal(world.cairn("credentials", "--export", str(recovery), "--master-key-file", key, *dirs).returncode, 0, "export")
+    recovery.write_bytes(recovery.read_bytes().replace(b"\n", b" \r\n").rstrip())
+    check(world.up(dirs, "--recovery-file", str(recovery)).s3())
+
+
 def without_any_key_what_is_not_encrypted_is_served(world):
     dirs, key = world.dirs(1), key_file(world, "lost.key")
     up = world.up(dirs, "--master-key-file", key)
@@ -561,7 +585,8 @@ CASES = (the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of
          no_core_file_unless_it_is_asked_for, customers_keys_are_in_no_record, a_damaged_share_is_mended,
          a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
          a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
-         a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step)
+         the_old_key_file_is_needed_while_a_directory_is_offline, a_recovery_file_with_other_line_ends_starts_a_server,
+a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step)
 
 if __name__ == "__main__":
     run_cases("master_key", {case.__name__: case for case in CASES})

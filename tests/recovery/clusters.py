@@ -174,6 +174,17 @@ def wrong_files_are_refused_before_anything_is_written(world):
         equal(list(voter.data.glob("*")), [], f"what the file '{name}' has left")
 
 
+def an_export_says_that_it_lacks_a_damaged_authority(world):
+    cluster = Cluster(world, nodes=0)
+    data = cluster.voters[0].data
+    true("certificate authority" not in world.run("credentials", "--export", cluster.recovery_file, data).stderr, "no warning")
+    (data / "ca.key").write_text("damaged")
+    partial = world.folder / "partial"
+    done = world.run("credentials", "--export", partial, data)
+    true("lacks the certificate authority" in done.stderr, f"the warning: {done}")
+    equal(["ca_key=" in path.read_text() for path in (cluster.recovery_file, partial)], [True, False], "which file has the key")
+
+
 def a_killed_rebuild_can_be_run_again(world):
     cluster = Cluster(world, nodes=0)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -318,4 +329,5 @@ if __name__ == "__main__":
         a_cluster_moves_to_new_addresses, a_voter_recovers_from_a_clock_that_was_ahead, a_gateway_with_a_wrong_clock_is_not_ready,
         the_authority_is_rotated_while_clients_work, a_removed_gateway_gets_no_secrets, a_full_leader_hands_over,
         a_node_that_counts_as_online_takes_commands, concurrent_versions_of_one_key_are_all_salvaged,
+        an_export_says_that_it_lacks_a_damaged_authority,
     ])

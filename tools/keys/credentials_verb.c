@@ -121,11 +121,18 @@ static enum errc dirs_open(const struct request *request, struct credentials *re
 static enum errc export_write(const struct request *request, const struct credentials *credentials, struct error *e)
 {
     struct recovery_file file = { .credentials = *credentials };
-    struct error why = ERROR_INIT;
+    struct error fault = ERROR_INIT;
     enum errc rc = ERRC_NOT_FOUND; /* only voters have a certificate authority */
     for (unsigned i = 0; i < request->dir_count && rc != ERRC_OK && !request->gives_up; i++) {
-        error_clear(&why);
+        struct error why = ERROR_INIT;
         rc = recovery_file_authority_read(env_real(), request->dirs[i], &file, &why);
+        if (rc != ERRC_NOT_FOUND) {
+            fault = why;
+        }
+    }
+    if (fault.code != ERRC_OK) { /* the credentials alone are still worth saving */
+        (void)fprintf(stderr, "cairn: the file lacks the certificate authority, which a rebuild needs: %s. Export from another voter.\n",
+                      fault.text);
     }
     rc = recovery_file_create(request->export, &file, e);
     mem_wipe(&file, sizeof(file));

@@ -2,6 +2,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "server/files/master_key.h"
+#include "server/files/recovery_file.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/keys/key_verbs.h"
