@@ -136,6 +136,8 @@ struct data_state {                    /* data executor */
     struct segment *active;
 };
 
+#define VERIFY_ROUND_MAX 64
+
 struct punch;
 struct compaction;
 struct care_state {                    /* care executor */
@@ -152,6 +154,8 @@ struct care_state {                    /* care executor */
     bool scrub_running;
     struct index_scrub scrub;
     uint64_t scrub_unsaved_bytes;
+    struct node_op *verifies[VERIFY_ROUND_MAX]; /* SHARD_VERIFY calls that wait for the next round */
+    unsigned verify_count;
 };
 
 struct node_disk {
@@ -276,6 +280,7 @@ void read_submit(struct node_op *op);                        /* stat, list: on t
 struct shard_check {
     struct shard_meta meta;     /* borrows memory */
     struct enc memory;          /* owner: the caller */
+    struct spans *spans;        /* reads that it shares with other checks; may be NULL */
 };
 /* Reads all of a shard and checks it. Blocks. CORRUPT, NOT_FOUND (freed meanwhile), IO. */
 MUST_CHECK enum errc shard_verify(struct node_disk *disk, const struct shard_name *name, bool cells,

@@ -9,6 +9,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "storage-node/node_spans.h"
 
 #define READ_BUFFER_BYTES (1u << 20)
 #define JOINT_READ_BYTES_MAX (64u << 10) /* up to here header and cells are read at once */
@@ -33,7 +34,7 @@ static enum errc file_read(struct node_disk *disk, struct env_file *file, void *
 /* A segment for the time of a read: its own file may be closed meanwhile (segment_open). */
 struct place_segment {
     struct env_file *file;
-    uint64_t salt;
+    uint64_t number, salt;
 };
 
 /* The record at the entry's place is that of this shard. */
@@ -59,7 +60,18 @@ struct shard_place {
     uint64_t cells_offset;
     bool nowait;
     bool direct;                   /* files of its own, that read the disk and not memory (place_close) */
+    struct spans *spans;           /* may be NULL */
 };
+
+static enum errc place_read(const struct shard_place *place, const struct place_segment *segment, void *target, size_t len, uint64_t offset,
+                            struct error *e)
+{
+    const struct span_range range = { segment->number, offset, len };
+    if (place->spans != NULL && spans_read(place->spans, place->disk->env, segment->file, range, target)) {
+        return ERRC_OK;
+    }
+    return file_read(place->disk, segment->file, target, len, offset, place->nowait, e);
+}
 
 static enum errc place_open(const struct shard_place *place, uint64_t number, struct place_segment *ret, struct error *e)
 {
@@ -67,6 +79,7 @@ static enum errc place_open(const struct shard_place *place, uint64_t number, st
     if (segment == NULL) {
         return error_set(e, ERRC_CORRUPT, "the shard's segment is missing on %s", place->disk->path);
     }
+    ret->number = number;
     ret->salt = segment->salt;
     if (place->nowait) {
         ret->file = atomic_load(&segment->file);
@@ -119,13 +132,12 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
     size_t skip = joint ? RECORD_HEADER_BYTES : 0;
     uint8_t head[RECORD_HEADER_BYTES];
     struct buffer *buffer = buffer_new(len + skip);
-    enum errc rc = file_read(place->disk, place->cells->file, buffer->data, len + skip,
-                             place->cells_offset + start - skip, place->nowait, e);
+    enum errc rc = place_read(place, place->cells, buffer->data, len + skip, place->cells_offset + start - skip, e);
     if (rc == ERRC_OK && joint) {
         memcpy(head, buffer->data, sizeof(head));
         memmove(buffer->data, buffer->data + skip, len);
     } else if (rc == ERRC_OK && header) {
-        rc = file_read(place->disk, place->cells->file, head, sizeof(head), entry->log_offset, place->nowait, e);
+        rc = place_read(place, place->cells, head, sizeof(head), entry->log_offset, e);
     }
     buffer->len = len;
     if (rc == ERRC_OK && header) {
@@ -270,7 +282,7 @@ static enum errc verify_record(struct shard_place *place, struct shard_check *re
     const struct index_entry *entry = &place->entry;
     uint8_t head[RECORD_HEADER_BYTES];
     struct record_header header;
-    enum errc rc = file_read(place->disk, place->log->file, head, sizeof(head), entry->log_offset, false, e);
+    enum errc rc = place_read(place, place->log, head, sizeof(head), entry->log_offset, e);
     if (rc == ERRC_OK) {
         rc = record_matches(&place->name, entry, place->log, head, e);
     }
@@ -281,8 +293,7 @@ static enum errc verify_record(struct shard_place *place, struct shard_check *re
     ASSERT(rc == ERRC_OK); /* record_matches() has decoded it */
     enc_reset(&ret->memory);
     uint8_t *meta = enc_reserve(&ret->memory, header.meta_bytes);
-    rc = file_read(place->disk, place->log->file, meta, header.meta_bytes,
-                   entry->log_offset + record_meta_offset(&header), false, e);
+    rc = place_read(place, place->log, meta, header.meta_bytes, entry->log_offset + record_meta_offset(&header), e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -313,7 +324,7 @@ enum errc shard_verify(struct node_disk *disk, const struct shard_name *name, bo
                        struct shard_check *ret, struct index_entry *ret_entry, struct error *e)
 {
     /* What a disk lost or what rotted on it since it was written, memory would hide. */
-    struct shard_place place = { .disk = disk, .name = *name, .direct = cells && disk->direct };
+    struct shard_place place = { .disk = disk, .name = *name, .direct = cells && disk->direct, .spans = ret->spans };
     struct enc memory = ENC_INIT;
     enum errc rc = ERRC_OK;
     for (unsigned i = 0; i < RELOCATED_RETRIES_MAX; i++) {
@@ -327,9 +338,10 @@ enum errc shard_verify(struct node_disk *disk, const struct shard_name *name, bo
         }
         place_close(&place);
         grace_leave(disk->segments, slot);
-        if (rc != ERRC_CORRUPT || !place_changed(&place)) {
+        if (rc != ERRC_CORRUPT || (place.spans == NULL && !place_changed(&place))) {
             break;
         }
+        place.spans = NULL; /* a span may have been read before this shard was written into one of its gaps */
         error_clear(e);
     }
     *ret_entry = place.entry;
@@ -340,10 +352,10 @@ enum errc shard_verify(struct node_disk *disk, const struct shard_name *name, bo
 
 /* ---- stat, verify, list ---- */
 
-static void stat_run(struct node_op *op)
+static void stat_run(struct node_op *op, struct spans *spans)
 {
     struct shard_name name = { .extent = op->m.name.extent, .index = op->m.name.index };
-    struct shard_check check = { .memory = ENC_INIT };
+    struct shard_check check = { .memory = ENC_INIT, .spans = spans };
     struct index_entry entry;
     bool cells = op->call->method == RPC_NODE_SHARD_VERIFY;
     enum errc rc = shard_verify(op->disk, &name, cells, &check, &entry, &op->error);
@@ -396,20 +408,78 @@ static enum errc list_names(struct node_op *op, struct error *e)
 static void on_log_passed(struct log_op *log, enum errc rc, struct error *e)
 {
     struct node_op *op = container_of(log, struct node_op, log);
-    (void)rc; /* the disk is out of service then: other_run() sees it */
+    (void)rc; /* the disk is out of service then: other_answer() sees it */
     (void)e;
     executor_post(op->disk->care_executor, &op->task); /* as read_fetch() */
 }
 
-static void other_run(struct task *task)
+static void other_answer(struct node_op *op, struct spans *spans)
 {
-    struct node_op *op = container_of(task, struct node_op, task);
     if (!node_op_begin(op) || !disk_readable(op->disk)) {
         node_op_finish(op, disk_refusal(op->disk, &op->error));
     } else if (op->call->method == RPC_NODE_SHARD_LIST) {
         node_op_finish(op, list_names(op, &op->error));
     } else {
-        stat_run(op);
+        stat_run(op, spans);
+    }
+}
+
+/* It does not touch the call, which can still be refused if the disk hangs. An error shows again in the check itself. */
+static void shard_plan(const struct node_op *op, struct spans *spans)
+{
+    const struct shard_name name = { .extent = op->m.name.extent, .index = op->m.name.index };
+    struct enc memory = ENC_INIT;
+    struct index_entry entry;
+    if (disk_readable(op->disk) && index_get(op->disk, &name, false, &memory, &entry, NULL) == ERRC_OK) {
+        const struct record_header header = { .body_bytes = entry.body_bytes, .meta_bytes = entry.meta_bytes };
+        spans_plan(spans, (struct span_range){ entry.log_segment, entry.log_offset, record_bytes(&header) });
+        if (entry.large) {
+            spans_plan(spans, (struct span_range){ entry.data_segment, entry.data_offset, entry.shard_bytes });
+        }
+    }
+    enc_free(&memory);
+}
+
+static void stat_arrive(struct task *task)
+{
+    struct node_op *op = container_of(task, struct node_op, task);
+    struct spans spans = { .count = 0 };
+    shard_plan(op, &spans);
+    other_answer(op, &spans);
+    spans_free(&spans);
+}
+
+static void list_arrive(struct task *task)
+{
+    other_answer(container_of(task, struct node_op, task), NULL);
+}
+
+static void verify_round(struct node_disk *disk, void *data)
+{
+    struct care_state *care = &disk->care;
+    struct spans spans = { .count = 0 };
+    (void)data;
+    for (unsigned i = 0; i < care->verify_count; i++) {
+        shard_plan(care->verifies[i], &spans);
+    }
+    for (unsigned i = 0; i < care->verify_count; i++) {
+        other_answer(care->verifies[i], &spans);
+    }
+    care->verify_count = 0;
+    spans_free(&spans);
+}
+
+/* The round is queued behind the calls that have already arrived, so they all take part in it. */
+static void verify_arrive(struct task *task)
+{
+    struct node_op *op = container_of(task, struct node_op, task);
+    struct node_disk *disk = op->disk;
+    if (disk->care.verify_count == VERIFY_ROUND_MAX) {
+        verify_round(disk, NULL);
+    }
+    disk->care.verifies[disk->care.verify_count++] = op;
+    if (disk->care.verify_count == 1) {
+        disk_post(disk, disk->care_executor, verify_round, NULL);
     }
 }
 
@@ -417,11 +487,12 @@ static void other_run(struct task *task)
 void read_submit(struct node_op *op)
 {
     bool behind_log = op->call->method == RPC_NODE_SHARD_VERIFY;
-    op->task.run = other_run;
+    op->task.run = op->call->method == RPC_NODE_SHARD_LIST ? list_arrive : stat_arrive;
     if (!node_op_await(op)) {
         return;
     }
     if (behind_log) {
+        op->task.run = verify_arrive;
         op->log.kind = LOG_NOTE;
         op->log.done = on_log_passed;
         log_submit(op->disk, &op->log);

@@ -4,6 +4,9 @@
 
 #define COST_FAR 1024 /* more than any load */
 
+#define SMALL_EXTENT_BYTES_MAX (1u << 20)
+#define SMALL_PER_PLACE        12
+
 /* table->count: it has none. */
 static unsigned row_find(const struct load_table *table, const uint8_t id[ID_BYTES])
 {
@@ -41,6 +44,7 @@ void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, cons
     struct cluster_map_shard sources[CODE_SHARDS_MAX];
     struct cluster_map_shard targets[CODE_SHARDS_MAX];
     *ret = (struct rebuild_claim){ .load = load, .urgent = extent->missing != 0 && meta_repair_rank(extent) == 0 };
+    ret->is_small = extent->stored_bytes <= SMALL_EXTENT_BYTES_MAX;
     if (cluster_map_locate(map, extent, sources) != ERRC_OK || cluster_map_locate(map, &plan->after, targets) != ERRC_OK) {
         return; /* its rebuild ends at once */
     }
@@ -76,12 +80,19 @@ static uint16_t window_within(const struct rebuild_load *load, unsigned window)
     return (uint16_t)(window < 1 ? 1 : window < most ? window : most);
 }
 
+unsigned rebuild_load_weight(const struct rebuild_load *load, unsigned count, unsigned small)
+{
+    ASSERT(small <= count);
+    return load->is_local && !load->serving ? count - small + small / SMALL_PER_PLACE : count;
+}
+
 static bool has_room(const struct rebuild_claim *claim, struct claim_place place)
 {
     const struct load_row *disk = &claim->load->disks.rows[place.disk];
     const struct load_row *node = &claim->load->nodes.rows[place.node];
     unsigned window = claim->urgent ? REBUILD_WINDOW_MAX : window_within(claim->load, disk->window);
-    return disk->under_way < window && (claim->load->is_local || node->under_way < node->window);
+    return rebuild_load_weight(claim->load, disk->under_way, disk->small) < window &&
+           (claim->load->is_local || node->under_way < node->window);
 }
 
 static bool all_have_room(const struct rebuild_claim *claim, const struct claim_place *places, uint32_t shards)
@@ -112,13 +123,15 @@ static uint32_t source_best(const struct rebuild_claim *claim, uint32_t shards)
     return best;
 }
 
-static void places_count(struct rebuild_load *load, const struct claim_place *places, uint32_t shards, int step)
+static void places_count(const struct rebuild_claim *claim, const struct claim_place *places, uint32_t shards, int step)
 {
+    struct rebuild_load *load = claim->load;
     for (; shards != 0; shards &= shards - 1) {
         struct load_row *disk = &load->disks.rows[places[__builtin_ctz(shards)].disk];
         struct load_row *node = &load->nodes.rows[places[__builtin_ctz(shards)].node];
         ASSERT(step > 0 || (disk->under_way > 0 && node->under_way > 0));
         disk->under_way = (uint16_t)(disk->under_way + step);
+        disk->small = (uint16_t)(disk->small + (claim->is_small ? step : 0));
         node->under_way = (uint16_t)(node->under_way + step);
     }
 }
@@ -137,16 +150,18 @@ bool rebuild_claim_take(struct rebuild_claim *claim)
         read |= next;
     }
     claim->read = read;
-    places_count(claim->load, claim->sources, claim->read, 1);
-    places_count(claim->load, claim->targets, claim->written, 1);
+    claim->load->small_claims += claim->is_small ? 1 : 0;
+    places_count(claim, claim->sources, claim->read, 1);
+    places_count(claim, claim->targets, claim->written, 1);
     return true;
 }
 
 void rebuild_claim_give(struct rebuild_claim *claim)
 {
-    places_count(claim->load, claim->sources, claim->read, -1);
-    places_count(claim->load, claim->targets, claim->written, -1);
+    places_count(claim, claim->sources, claim->read, -1);
+    places_count(claim, claim->targets, claim->written, -1);
     claim->read = 0;
+    claim->load->small_claims -= claim->is_small ? 1 : 0;
 }
 
 static void windows_move(struct rebuild_load *load, const struct claim_place *places, uint32_t shards, bool slow)

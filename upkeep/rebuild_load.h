@@ -24,11 +24,13 @@ struct load_table {
     struct load_row {
         uint8_t id[ID_BYTES];
         uint16_t under_way, window;
+        uint16_t small; /* of those under way on a disk */
     } rows[REBUILD_LOAD_IDS_MAX];
 };
 
 struct rebuild_load { /* begins as zeros */
     struct load_table disks, nodes;
+    unsigned small_claims; /* that are taken */
     bool serving;
     bool is_local; /* no shard passes a network port, so only the disks set limits */
 };
@@ -46,11 +48,15 @@ struct rebuild_claim {
     uint32_t written;                                                      /* targets */
     unsigned needed;                                                       /* sources in all */
     bool urgent;
+    bool is_small; /* its time goes into syncs, which many can share, rather than into bytes */
     uint32_t read; /* while it is taken: the sources that it counts on */
 };
 
 /* Whether clients are served, from now on. What is under way goes on. */
 void rebuild_load_serving(struct rebuild_load *load, bool serving);
+
+/* What `count` rebuilds weigh against a limit, `small` of which are small: on an idle single server, several of those count as one. */
+unsigned rebuild_load_weight(const struct rebuild_load *load, unsigned count, unsigned small);
 
 void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, const struct extent *extent, const struct rebuild_plan *plan,
                         struct rebuild_claim *ret);

@@ -195,11 +195,16 @@ static void job_fetch(struct pool_job *job)
 
 /* ---- all ---- */
 
+static bool may_begin(const struct rebuild_pool *pool, unsigned most)
+{
+    return pool->begun_count < REBUILD_POOL_MAX && rebuild_load_weight(&pool->load, pool->begun_count, pool->load.small_claims) < most;
+}
+
 static void jobs_begin(struct rebuild_pool *pool)
 {
     unsigned most = list_empty(&pool->waiting) ? 0 : begun_max(pool);
     rebuild_load_serving(&pool->load, serves_clients(pool));
-    for (struct list *node = pool->waiting.next; node != &pool->waiting && pool->begun_count < most;) {
+    for (struct list *node = pool->waiting.next; node != &pool->waiting && may_begin(pool, most);) {
         struct pool_job *job = container_of(node, struct pool_job, node);
         node = node->next;
         if (!pool->config.held(pool->config.data, job->extent.id) && job_enter(job)) {
