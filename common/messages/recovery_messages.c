@@ -4,7 +4,8 @@
 
 static FIELDS(cluster_greeting,
     BYTES(cluster_greeting, address, CLUSTER_ADDRESS_BYTES_MAX),
-    UINT(cluster_greeting, authority_progress));
+    UINT(cluster_greeting, authority_progress),
+    UINT(cluster_greeting, removed_sum));
 
 static FIELDS(cluster_voter,
     RAW(cluster_voter, node.bytes),
@@ -12,7 +13,8 @@ static FIELDS(cluster_voter,
 static FIELDS(cluster_greeting_reply,
     BOOL(cluster_greeting_reply, leads),
     BYTES(cluster_greeting_reply, authority, CLUSTER_PEM_BYTES_MAX),
-    LIST(cluster_greeting_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter));
+    LIST(cluster_greeting_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter),
+    BYTES(cluster_greeting_reply, removed_gateways, REMOVED_GATEWAYS_BYTES_MAX));
 
 static FIELDS(key_copy,
     BYTES_IN(key_copy, name, 1, KEY_COPY_NAME_BYTES_MAX),

@@ -12,10 +12,13 @@
 #define KEY_COPY_RECORD_BYTES_MAX (512u << 10)
 #define KEY_COPY_PAGE_MAX         256
 
+#define REMOVED_GATEWAYS_BYTES_MAX (1u << 20) /* more ids than a map can hold */
+
 /* [CLUSTER_GREET] from any process to a voter, which needs no leader to answer. */
 struct cluster_greeting {
     struct slice address;        /* of a voter that greets; otherwise empty */
     uint32_t authority_progress; /* server/cluster/cluster_authority.h */
+    uint32_t removed_sum;        /* CRC32C of the last `removed_gateways` that the caller got */
 };
 
 struct cluster_greeting_reply {
@@ -23,6 +26,7 @@ struct cluster_greeting_reply {
     struct slice authority; /* the CA certificates as PEM; empty if the caller has no use for them */
     uint32_t voter_count;   /* the voter that answers, then those whose addresses it has just confirmed */
     struct cluster_voter voters[CLUSTER_VOTERS_MAX];
+    struct slice removed_gateways; /* node ids, for a storage node; empty if it has them */
 };
 
 struct key_copy {

@@ -23,6 +23,7 @@
 #include "server/cluster/node_fence.h"
 #include "server/cluster/node_links.h"
 #include "server/cluster/node_permits.h"
+#include "server/cluster/removed_gateways.h"
 #include "server/cluster/voter_links.h"
 #include "server/files/process_identity.h"
 #include "server/server.h"
@@ -66,6 +67,7 @@ struct cluster {
     /* Each part is written by the file of its name, and guarded by `guard` but for what is said to be on admin_jobs. */
     struct voter_links links; /* so is identity.book guarded */
     struct node_links nodes;
+    struct removed_gateways removed;
     struct cluster_hearing hearing;
     struct cluster_topology topology;
     struct cluster_watch watch;

@@ -114,6 +114,7 @@ static void on_greeted(struct rpc_call *call)
         unsigned count = greeter->searches || reply.voter_count == 0 ? reply.voter_count : 1;
         voter_links_learn(server, reply.voters, count, VOTER_SOURCE_GREETING);
         cluster_authority_learn(server, reply.authority);
+        removed_gateways_learn(server, reply.removed_gateways);
     } else if (strstr(call->error.text, RPC_REMOVED_TEXT) != NULL) {
         greeter->has_found_voter = true;
         atomic_store(&greeter->is_removed, true);
@@ -134,7 +135,7 @@ static void greet(struct cluster_greeter *greeter, struct rpc_channel *channel, 
 {
     const struct server *server = greeter->server;
     const struct cluster_greeting message = { slice_str(is_voter(server) ? server->cluster->identity.address : ""),
-                                              cluster_authority_progress(server) };
+                                              cluster_authority_progress(server), removed_gateways_heard_sum(greeter->server) };
     struct enc head = ENC_INIT;
     cluster_greeting_encode(&head, &message);
     call_start(greeter, channel, probe, RPC_CLUSTER_GREET, head, on_greeted);
@@ -280,7 +281,13 @@ static enum errc greeting_answer(struct server *server, struct rpc_call *call)
     voter_links_book(server, &book);
     const struct cluster_voter self = { server->node_id, slice_str(cluster->identity.address) };
     reply.voter_count = voter_book_greeting(&book, self, env_now_ns(server->env), reply.voters);
+    struct enc removed = ENC_INIT;
+    if (call->peer->role == ROLE_STORAGE_NODE) {
+        removed_gateways_tell(server, message.removed_sum, &removed);
+    }
+    reply.removed_gateways = enc_slice(&removed);
     cluster_greeting_reply_encode(&call->reply, &reply);
+    enc_free(&removed);
     return ERRC_OK;
 }
 

@@ -124,6 +124,7 @@ void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
     }
     if (newest) {
         removed_bar(cluster, map);
+        removed_gateways_take(&cluster->removed, map);
     }
     (void)pthread_mutex_unlock(&cluster->guard);
     if (newest) {

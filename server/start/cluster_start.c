@@ -102,6 +102,7 @@ static void port_open_there(void *data)
         service_route(cluster->port, RPC_SERVICE_META, voter_channel(server->voter));
         service_route(cluster->port, RPC_SERVICE_CLUSTER, &cluster->service);
     } else {
+        removed_gateways_load(server);
         cluster_node_service_init(server);
         node_permits_init(&cluster->permits, server->env, node_channel(server->node));
         node_fence_init(&cluster->fence, &cluster->permits.channel);
@@ -407,6 +408,7 @@ void cluster_free(struct server *server)
     cluster_authority_free(&cluster->authority);
     voter_links_free(cluster);
     mem_free(cluster->nodes.peers);
+    enc_free(&cluster->removed.ids);
     cluster_hand_free(cluster->hand);
     loop_end(cluster->in_loop);
     loop_end(cluster->out_loop);
