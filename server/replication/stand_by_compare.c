@@ -17,6 +17,11 @@ struct listing {
 };
 
 /* Only the metadata's definite answer that the version does not exist leads to a delete. */
+static bool is_absent(const struct comparison *comparison, uint8_t outcome)
+{
+    return outcome == META_NO_KEY || outcome == META_NO_VERSION || (outcome == META_NO_BUCKET && comparison->is_bucket_deleted);
+}
+
 static enum reason version_compare(struct listing *listing, struct slice key, const struct item *deletion)
 {
     struct lane *lane = listing->lane;
@@ -24,7 +29,7 @@ static enum reason version_compare(struct listing *listing, struct slice key, co
         .type = META_QRY_OBJECT, .bucket_id = lane->errand->bucket_id, .key = key, .has_version = true, .version = deletion->version
     };
     const enum reason reason = lane_ask(lane, &lane->version, &query);
-    if (reason == REASON_NONE && (lane_version(lane)->outcome == META_NO_KEY || lane_version(lane)->outcome == META_NO_VERSION)) {
+    if (reason == REASON_NONE && is_absent(listing->comparison, lane_version(lane)->outcome)) {
         listing->comparison->on_extra(listing->comparison->data, key, deletion);
     }
     job_call_end(&lane->version);

@@ -8,6 +8,7 @@
 #include "server/replication/lane.h"
 
 struct comparison {
+    bool is_bucket_deleted; /* its journal says so */
     void (*on_extra)(void *data, struct slice key, const struct item *deletion); /* in the order of the keys */
     void *data;
     /* results */

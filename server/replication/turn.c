@@ -388,7 +388,7 @@ static bool extras_delete(struct run *run, struct comparison *comparison)
 {
     const struct progress before = run->progress;
     struct lane *lane = &run->turn->lanes[0];
-    *comparison = (struct comparison){ .on_extra = extra_add, .data = &run->work };
+    *comparison = (struct comparison){ .is_bucket_deleted = run->page->reader.closed, .on_extra = extra_add, .data = &run->work };
     const enum reason reason = probe(run) ? stand_by_compare(lane, slice_of(before.key, before.key_len), comparison) : run->turn->reason;
     if (reason != REASON_NONE) {
         wait_note(run, reason_waits(reason) ? reason : REASON_BUSY, lane->problem);
@@ -431,6 +431,29 @@ static bool walk_do(struct run *run)
     return work_tell(run, &before, run->cursor);
 }
 
+/* One page of a deleted bucket whose last deletes the journal has dropped. It comes before the journal, whose end removes the reader. */
+static void deleted_bucket_compare(struct run *run, uint64_t missed)
+{
+    struct progress *progress = &run->progress;
+    struct comparison comparison;
+    if (progress->walk == WALK_NONE || missed > progress->missed_at_walk) {
+        progress->walk = WALK_OWED;
+        progress->key_len = 0;
+        progress->missed_at_walk = missed;
+    }
+    if (!extras_delete(run, &comparison)) {
+        return;
+    }
+    const struct progress before = *progress;
+    progress->key_len = (uint16_t)comparison.last_len;
+    memcpy(progress->key, comparison.last, comparison.last_len);
+    if (comparison.is_complete) {
+        progress->walk = WALK_NONE;
+        progress->missed_compared = missed;
+    }
+    (void)work_tell(run, &before, run->cursor); /* otherwise the next turn repeats this page */
+}
+
 /* ---- the turn ---- */
 
 /* False: there is no such destination any more. */
@@ -461,8 +484,12 @@ static enum turn_end page_do(struct run *run)
     const struct progress stored = *progress;
     run->turn->habit.is_probed = run->turn->habit.is_probed &&
         stored.edition == page->destination.edition; /* else it may be another bucket */
+    const uint64_t missed = run->errand.slot == META_SLOT_MIRROR ? page->reader.dropped + run->dropped : 0;
+    if (page->reader.closed && missed > progress->missed_compared) {
+        deleted_bucket_compare(run, missed);
+        return run->turn->reason != REASON_NONE ? TURN_WAITS : TURN_MORE;
+    }
     if (!page->reader.closed) {
-        const uint64_t missed = run->errand.slot == META_SLOT_MIRROR ? page->reader.dropped + run->dropped : 0;
         progress->is_due = progress->is_due || missed > progress->missed_at_walk;
         progress_plan(progress, page, wall_ms(run));
         if (progress->walk != WALK_NONE && progress->key_len == 0) {
