@@ -47,6 +47,11 @@ static void format_salvage(const json_t *json)
                      format_number(json, "objects_unreadable"),
                  format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"), format_number(json, "lone_extents"),
                  format_number(json, "part_extents"));
+    if (format_number(json, "objects_set_aside") > 0) {
+        (void)printf("            Those under another name are private to root, and have no object lock.\n");
+    }
+    (void)printf("No shards   record these changes after the backup, so they are lost: most objects up to 8 KiB, copies, clones,\n"
+                 "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/RECOVERY.md.\n");
     if (format_number(json, "objects_held") > 0) {
         (void)printf("Held back   %lld objects, by an object lock or a process of an older version: run it again without these\n",
                      format_number(json, "objects_held"));

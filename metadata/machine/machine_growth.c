@@ -1,6 +1,7 @@
 #include "metadata/machine/machine_growth.h"
 
 #include "common/messages/metadata_messages.h"
+#include "metadata/machine/machine_state.h"
 
 #define ARENA_BYTES (64u << 20) /* a limit, not an allocation */
 
@@ -14,24 +15,24 @@ static bool state_ask(struct machine *machine, const struct meta_query *query, s
     return rc == ERRC_OK;
 }
 
-static bool bucket_has_versions(struct machine *machine, uint64_t bucket_id, struct arena *arena)
+static uint8_t bucket_versioning(struct machine *machine, uint64_t bucket_id, struct arena *arena)
 {
     const struct meta_query query = { .type = META_QRY_BUCKET, .bucket_id = bucket_id };
     struct enc bytes = ENC_INIT;
     struct meta_buckets_reply reply;
-    const bool has_versions = state_ask(machine, &query, &bytes) &&
-                              meta_buckets_reply_decode(enc_slice(&bytes), arena, &reply) == ERRC_OK && reply.count == 1 &&
-                              reply.buckets[0].versioning != 0;
+    uint8_t versioning = META_VERSIONING_UNSET;
+    if (state_ask(machine, &query, &bytes) && meta_buckets_reply_decode(enc_slice(&bytes), arena, &reply) == ERRC_OK && reply.count == 1) {
+        versioning = reply.buckets[0].versioning;
+    }
     enc_free(&bytes);
-    return has_versions;
+    return versioning;
 }
 
-static bool object_exists(struct machine *machine, uint64_t bucket_id, struct slice key, struct arena *arena)
+static bool version_exists(struct machine *machine, const struct meta_query *query, struct arena *arena)
 {
-    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = bucket_id, .key = key };
     struct enc bytes = ENC_INIT;
     struct meta_object_reply reply;
-    const bool exists = state_ask(machine, &query, &bytes) && meta_object_reply_decode(enc_slice(&bytes), arena, &reply) == ERRC_OK &&
+    const bool exists = state_ask(machine, query, &bytes) && meta_object_reply_decode(enc_slice(&bytes), arena, &reply) == ERRC_OK &&
                         reply.outcome == META_OK && !reply.row.delete_marker;
     enc_free(&bytes);
     return exists;
@@ -40,10 +41,17 @@ static bool object_exists(struct machine *machine, uint64_t bucket_id, struct sl
 /* Markers over existing objects are limited by their number. Markers for other keys are not. */
 static enum machine_growth delete_growth(struct machine *machine, const struct meta_object_delete *request, struct arena *arena)
 {
-    if (request->has_version || !bucket_has_versions(machine, request->bucket_id, arena)) {
+    const uint8_t versioning = bucket_versioning(machine, request->bucket_id, arena);
+    if (request->has_version || versioning == META_VERSIONING_UNSET) {
         return GROWTH_NONE;
     }
-    return object_exists(machine, request->bucket_id, request->key, arena) ? GROWTH_ESSENTIAL : GROWTH_ORDINARY;
+    const struct meta_query current = { .type = META_QRY_OBJECT, .bucket_id = request->bucket_id, .key = request->key };
+    struct meta_query null_version = current;
+    null_version.has_version = null_version.version.null_version = true;
+    if (versioning == META_VERSIONING_SUSPENDED && version_exists(machine, &null_version, arena)) {
+        return GROWTH_NONE; /* the marker replaces it */
+    }
+    return version_exists(machine, &current, arena) ? GROWTH_ESSENTIAL : GROWTH_ORDINARY;
 }
 
 /* An operator expires data and shuts writers out with these documents. */
@@ -61,6 +69,17 @@ static enum machine_growth attributes_growth(const struct meta_version_set *set)
     const bool adds_tags = (set->parts & META_SET_TAGS) != 0 && set->attributes.tags.len > 0;
     const bool adds_grants = (set->parts & META_SET_ACL) != 0 && set->attributes.acl.len > 0;
     return adds_tags || adds_grants ? GROWTH_ORDINARY : GROWTH_ESSENTIAL;
+}
+
+/* Records are encrypted, so a revocation looks like any other change of a record that exists. It must always work. */
+static enum machine_growth identity_growth(struct machine *machine, struct slice name, bool is_put)
+{
+    struct key key;
+    struct enc record = ENC_INIT;
+    key_table_raw(&key, TABLE_IDENTITY, name.data, name.len);
+    const bool is_new = is_put && machine->kv->vt->get(machine->kv, key_slice(&key), false, &record, NULL) == ERRC_NOT_FOUND;
+    enc_free(&record);
+    return is_new ? GROWTH_ESSENTIAL : GROWTH_NONE;
 }
 
 /* There is no default case, so that the compiler asks for a decision about each new command. */
@@ -88,8 +107,10 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_REPLICATION_PUT:
     case META_CMD_VERSION_REWRAP:
         return GROWTH_ESSENTIAL;
-    case META_CMD_IDENTITY_PUT: /* records are encrypted, so a revocation looks like any other change; it must always work */
+    case META_CMD_IDENTITY_PUT:
+        return identity_growth(machine, command->identity_put.access_key, !command->identity_put.remove);
     case META_CMD_IDENTITY_SET:
+        return identity_growth(machine, command->identity_set.name, command->identity_set.step == META_IDENTITY_PUT);
     case META_CMD_BUCKET_DELETE:
     case META_CMD_BUCKET_VERSIONING:
     case META_CMD_BUCKET_CLASS:

@@ -23,28 +23,30 @@ unsigned admin_recovery_export(const struct admin_query *query, json_t **ret_jso
     return rc == ERRC_OK ? 200 : 500;
 }
 
-/* What tells a sufficient file. It changes when a server becomes a cluster, or when lost credentials are replaced. Gives. */
+/* What tells a sufficient file. It changes when a server becomes a cluster, and with the root keys. Gives. */
 static json_t *file_description(const struct server *server)
 {
     char proof[MASTER_KEY_ID_TEXT_BYTES];
     recovery_proof(&server->credentials, proof);
-    return json_pack("{s:s,s:b}", "proof", proof, "has_ca", server->cluster != NULL);
+    return json_pack("{s:s,s:b,s:I}", "proof", proof, "has_ca", server->cluster != NULL, "generation",
+                     (json_int_t)server->credentials.generation);
 }
 
 unsigned admin_recovery_check(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     json_t *wanted = file_description(server);
+    const bool is_current = json_equal(json_object_get(query->body, "generation"), json_object_get(wanted, "generation")) != 0;
     unsigned status = 200;
     if (json_equal(json_object_get(query->body, "proof"), json_object_get(wanted, "proof")) == 0) {
         status = server_fail(e, 409, "it is the recovery file of another cluster");
     } else if (server->cluster != NULL && !json_is_true(json_object_get(query->body, "has_ca"))) {
         status = server_fail(e, 409, "it lacks the cluster's certificate authority: make a new one with 'cairn recovery export FILE'");
-    } else if (json_setting_put(server, SETTING_RECOVERY_FILE, json_incref(wanted), e) != ERRC_OK) {
+    } else if (is_current && json_setting_put(server, SETTING_RECOVERY_FILE, json_incref(wanted), e) != ERRC_OK) {
         status = 503;
     }
     json_decref(wanted);
-    *ret_json = json_object();
+    *ret_json = json_pack("{s:b}", "has_current_root_keys", is_current);
     json_id_set(*ret_json, "cluster_id", server->dirs.cluster.bytes);
     return status;
 }

@@ -164,7 +164,7 @@ static void recovery_advise(const struct advice *advice)
     const json_t *authority = json_object_get(status, "ca");
     if (!flag_of(status, "recovery_file_exported")) {
         advise(advice->notices, "recovery_file", "cairn recovery export cairn-recovery.txt",
-               "No recovery file has been exported. Export one, and keep it secret and on another machine.");
+               "No recovery file has the current root keys. Export one, and keep it secret and on another machine.");
     }
     if (flag_of(status, "needs_salvage")) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",

@@ -93,6 +93,9 @@ static bool revision_take(struct kms_store *store, uint64_t revision, uint64_t b
 
 static bool metadata_fail(struct kms_fault *fault, const struct error *e)
 {
+    if (e->code == ERRC_NO_SPACE) {
+        return kms_fail(fault, KMS_UNAVAILABLE, "The key cannot be stored: %s", e->text);
+    }
     return kms_fail(fault, KMS_UNAVAILABLE, "The metadata service, which has the keys, does not answer: %s", e->text);
 }
 

@@ -274,6 +274,9 @@ static void adopted_count(const struct adoption *adoption)
         salvage_report(adoption->walk, adoption->bucket.name, put->key, why.text, NULL);
         return;
     }
+    if (put->lost_seq == 0 && adoption->bucket.record.versioning == META_VERSIONING_ENABLED) {
+        salvage_report(adoption->walk, adoption->bucket.name, put->key, "it has a new version id: the upgrade is not finished", NULL);
+    }
     atomic_fetch_add(&counts->objects, 1);
     atomic_fetch_add(&counts->bytes, put->row.size);
 }

@@ -135,6 +135,9 @@ static enum errc user_make(struct server *server, const struct default_user *use
         json_decref(query.body);
         if (status == 200) {
             LOG_INFO(log_event("default_user_made"), log_text("user", user->name), log_text("policy", user->policy));
+        } else if (why.code == ERRC_NO_SPACE) { /* a full store must still start, in order to delete */
+            LOG_WARN(log_event("metadata_full"), log_text("user", user->name), log_error_of(&why));
+            status = 200;
         } else if (status == 409 && user_look(&query, &(struct error)ERROR_INIT) == 200) { /* another gateway that starts was first */
             status = 200;
         }

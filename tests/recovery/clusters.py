@@ -5,18 +5,25 @@
 """
 import random
 import shutil
+import socket
+import ssl
+import struct
 import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from drill import VOTER_FILES
 from model import LARGE_SIZES, SSE, Model
-from stores import DAY_S, Cluster, new_address, ok, run_cases, take_space
+from stores import DAY_S, MIB, TESTS, Cluster, new_address, ok, run_cases, take_space
 
 # isort: split
 import past_program
 from counter import equal, true
 from waiting import until
+
+sys.path.append(str(TESTS / "encryption"))
+from open_credentials import crc32c  # noqa: E402
 
 RELEASED = "34b47c5"  # the same program as 97b3db3, and built for other suites already
 
@@ -130,6 +137,40 @@ def concurrent_versions_of_one_key_are_all_salvaged(world):
     cluster.restore()
     cluster.run("metadata", "salvage", "--discard")
     model.check()
+
+
+def concurrent_objects_of_several_extents_are_salvaged(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    back_up(cluster, model)
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(lambda _: model.put(cluster.s3(), "locked", "key", [65 * MIB], {}), range(3)))
+    equal(cluster.restore()[1]["objects_back"], 3, "objects that came back")
+    model.check()
+
+
+def the_copies_of_a_destroyed_key_are_destroyed(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.run("kms", "key", "create", "doomed")
+    cluster.back_up()
+    cluster.run("kms", "key", "schedule-delete", "doomed", "--days", "7")
+
+    def largest_copy(node):
+        return max(path.stat().st_size for path in (node.disks[0] / "key-copies").iterdir() if not path.suffix)
+    empty_bytes_max = 110  # the name, the revision and the checksum
+    true(all(largest_copy(node) > empty_bytes_max for node in cluster.nodes), "every disk has the key")
+    absent, voter, later = cluster.nodes[0].kill(), cluster.voters[0], world.shifted_clock(8 * DAY_S)
+    voter.kill().start(env=later).ready()
+    until("the jump of the clock is noticed", lambda: "lifecycle_day_waits" in voter.log())
+    cluster.run("lifecycle", "confirm-day", env=later)
+    voter.kill().start(env=later)
+    until("the key is destroyed", lambda: "kms_key_destroyed" in voter.log())
+    absent.start()
+    until("no disk has the key", lambda: all(largest_copy(node) <= empty_bytes_max for node in cluster.nodes))
+    cluster.restore()
+    equal([key for key in cluster.ask("kms", "key", "list")["keys"] if key["state"] == "enabled"], [], "keys that a restore enables")
 
 
 def a_restore_keeps_the_last_state_of_kms_keys(world):
@@ -294,7 +335,46 @@ def a_removed_gateway_gets_no_secrets(world):
     equal(cluster.voters[0].log().count("credentials_given"), given, "how often credentials were given")
 
 
+def answer_to_hello(node, caller):
+    """Opens a connection as `caller` does (docs/formats/rpc.md). Returns the text of a refusal, or an empty one."""
+    identity = dict(line.split("=", 1) for line in (caller.data / "identity").read_text().splitlines() if "=" in line)
+    hello = struct.pack("<HH16s16sBH", 1, 2, bytes.fromhex(identity["cluster"]), bytes.fromhex(identity["node"]), 0, 11)
+    header = struct.pack("<4sHBxQHHIIHHII4x", b"CRC1", 2, 1, 0, 0, 0, len(hello), 0, 0, 0, 0, crc32c(hello))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.load_verify_locations(caller.data / "ca.pem")
+    context.load_cert_chain(caller.data / "node.pem", caller.data / "node.key")
+    with context.wrap_socket(socket.create_connection(tuple(node.listen.split(":")))) as connection, connection.makefile("rb") as answer:
+        connection.sendall(header + struct.pack("<I", crc32c(header)) + hello)
+        (text_bytes,) = struct.unpack_from("<H", answer.read(48), 30)
+        return answer.read(text_bytes).decode()
+
+
+def storage_nodes_refuse_a_removed_gateway(world):
+    cluster = Cluster(world)
+    removed, node = cluster.join("gateway").ready().kill(), cluster.nodes[0]
+    equal(answer_to_hello(node, removed), "", "the refusal of a member")
+    absent = cluster.nodes[1].kill()
+    cluster.run("node", "remove", removed.name)
+    absent.start().ready()
+    until("every node refuses it", lambda: all("removed" in answer_to_hello(each, removed) for each in cluster.nodes))
+    until("the node has stored that", (node.data / "removed-gateways").exists)
+    cluster.voters[0].kill()
+    node.kill().start().ready()
+    true("removed" in answer_to_hello(node, removed), "it is refused after a start without a voter")
+    equal(answer_to_hello(node, cluster.gateways[0]), "", "the refusal of the other gateway")
+
+
 # ---- limits ----
+
+def processes_beyond_the_limit_are_refused(world):
+    cluster = Cluster(world, nodes=0)
+    cluster.gateways += [cluster.join("gateway").ready() for _ in range(63)]
+    until("the status names the limit", lambda: "process_limit" in cluster.advice("notices"))
+    extra = cluster.join("gateway")
+    until(lambda: f"the refusal names the limit: {extra.log()}", lambda: "at most 64" in extra.log())
+    ok(cluster.s3().request("PUT", "/afterwards"))
+
 
 def disks_beyond_the_limit_are_refused(world):
     cluster = Cluster(world, nodes=4, disks=60)
@@ -329,5 +409,6 @@ if __name__ == "__main__":
         a_cluster_moves_to_new_addresses, a_voter_recovers_from_a_clock_that_was_ahead, a_gateway_with_a_wrong_clock_is_not_ready,
         the_authority_is_rotated_while_clients_work, a_removed_gateway_gets_no_secrets, a_full_leader_hands_over,
         a_node_that_counts_as_online_takes_commands, concurrent_versions_of_one_key_are_all_salvaged,
-        an_export_says_that_it_lacks_a_damaged_authority,
+        an_export_says_that_it_lacks_a_damaged_authority, storage_nodes_refuse_a_removed_gateway, processes_beyond_the_limit_are_refused,
+        concurrent_objects_of_several_extents_are_salvaged, the_copies_of_a_destroyed_key_are_destroyed,
     ])

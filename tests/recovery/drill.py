@@ -5,6 +5,7 @@ After each action, everything that was acknowledged must still be there, except 
 A seed fixes the actions and the requests, but not the timing of the processes.
 """
 import argparse
+import contextlib
 import itertools
 import random
 import shutil
@@ -23,7 +24,8 @@ REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/v
                "<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
                "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
-           "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
+           "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
+WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
 
 
@@ -118,6 +120,10 @@ class Drill:
         self.cluster.run("kms", "cluster-key", "rotate")
         self.model.create_key()
 
+    def rotate_master_key(self):
+        self.cluster.insist("master-key", "split", str(self.cluster.recovery_file))
+        self.cluster.insist("master-key", "rotate")
+
     def rotate_ca(self):
         self.cluster.run("ca", "rotate", "--wait", "2m")
 
@@ -164,7 +170,8 @@ class Drill:
 
     def perform(self, action):
         self.model.work(25)
-        getattr(self, action)()
+        with contextlib.nullcontext() if action in WITHOUT_CLIENTS else self.model.writing():
+            getattr(self, action)()
         self.cluster.settle()
         self.model.check()
         self.model.check_replication(self.world.vault)

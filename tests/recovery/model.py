@@ -1,6 +1,12 @@
 """Clients that use many features at random, and a model of everything that was acknowledged to them."""
 import base64
+import contextlib
+import copy
 import hashlib
+import http.client
+import random
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from stores import ok
@@ -72,8 +78,8 @@ class Version:
 
 
 class Model:
-    def __init__(self, store, random):
-        self.store, self.random = store, random
+    def __init__(self, store, generator):
+        self.store, self.random = store, generator
         self.versions, self.kms_keys, self.count = [], [], 0
         ok(store.s3().request("PUT", "/plain"))
         ok(store.s3().request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}))
@@ -132,6 +138,15 @@ class Model:
                                    {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": RETAIN_UNTIL}])
         self.put(s3, "locked", f"document{self.random.randrange(4)}", headers={**self.encryption(), **lock})
 
+    def upload(self, s3):
+        key, tag, body = self.name("parts"), self.name("tag"), self.random.randbytes(self.random.choice(LARGE_SIZES))
+        path = f"/locked/{key}"
+        query = "uploadId=" + ok(s3.request("POST", path, "uploads", headers={"x-amz-tagging": f"t={tag}"})).value("UploadId")
+        etag = ok(s3.request("PUT", path, f"partNumber=1&{query}", body, {"content-md5": md5_base64(body)})).headers["etag"]
+        parts = f"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part></CompleteMultipartUpload>"
+        version_id = ok(s3.request("POST", path, query, parts.encode())).headers["x-amz-version-id"]
+        self.versions.append(Version("locked", key, version_id, hashlib.sha256(body).hexdigest(), [tag], is_restorable=False))
+
     def add_marker(self, s3):
         ok(s3.delete("locked", f"document{self.random.randrange(4)}"))
 
@@ -168,9 +183,30 @@ class Model:
     def work(self, count):
         s3 = self.store.s3()
         operations = {self.put_object: 4, self.put_version: 5, self.rotate_log: 3, self.overwrite: 1, self.add_marker: 1,
-                      self.put_expiring: 1, self.retag: 2, self.delete: 3}
+                      self.put_expiring: 1, self.retag: 2, self.delete: 3, self.upload: 1}
         for operation in self.random.choices(list(operations), list(operations.values()), k=count):
             operation(s3)
+
+    @contextlib.contextmanager
+    def writing(self):
+        """Another client writes versions meanwhile. Its requests may fail; those that were acknowledged join the model at the end."""
+        other, is_over = copy.copy(self), threading.Event()
+        other.random, other.versions, other.kms_keys = random.Random(self.random.random()), [], self.kms_keys[:]
+
+        def write():
+            while not is_over.wait(0.3):
+                with contextlib.suppress(OSError, http.client.HTTPException):
+                    response = other.try_put(self.store.s3(), "locked", "meanwhile", other.random.choice(SMALL_SIZES + LARGE_SIZES[:3]),
+                                             other.encryption())
+                    true(response.status in (200, 503, 507) or response.code == "RequestTimeTooSkewed", f"the answer is {response!r}")
+        with ThreadPoolExecutor(1) as pool:
+            writer = pool.submit(write)
+            try:
+                yield
+            finally:
+                is_over.set()
+            writer.result()
+        self.versions += other.versions
 
     # ---- what must be true ----
 

@@ -10,7 +10,7 @@ import shutil
 
 from clusters import RELEASED
 from model import VERSIONING, Model, configure, delete_prefix, tagging
-from stores import MIB, Single, ok, run_cases, take_space
+from stores import MIB, SECRET, Single, ok, run_cases, take_space
 
 # isort: split
 import past_program
@@ -77,6 +77,23 @@ def a_full_server_reads_deletes_and_restarts(world):
     model.check()
     delete_prefix(s3, "plain", "fill")
     until("writes are accepted again", lambda: s3.put("plain", "again", bytes(MIB)).status == 200)
+
+
+def deletes_and_revocations_may_use_all_of_the_reserve(world):
+    server = on_small_disks(world).up()
+    s3 = server.s3()
+    ok(s3.request("PUT", "/suspended"))
+    ok(configure(s3, "/suspended", "versioning", VERSIONING.replace("Enabled", "Suspended")))
+    ok(s3.put("suspended", "key", b"x"))
+    server.run("user", "create", "carol")
+    for disk in server.disks:
+        take_space(disk, 2)
+    names = (f"user{number}" for number in itertools.count())
+    until("new users are refused", lambda: "full" in server.run("user", "create", next(names), status=None).stderr)
+    s3 = server.up(env={"CAIRN_DEFAULT_USERS": f"dave:{SECRET}:readonly"}).s3()
+    server.run("user", "disable", "carol")
+    ok(s3.delete("suspended", "key"))
+    equal(s3.delete("suspended", "absent").status, 507, "a marker for no object")
 
 
 def a_store_that_the_release_filled_starts_with_a_new_directory(world):
@@ -190,6 +207,18 @@ def key_shares_are_as_strong_as_data_of_a_removed_class(world):
     true(server.s3().get("old", "safe").body == body, "the object is intact")
 
 
+def new_root_keys_ask_for_a_new_recovery_file(world):
+    server = Single(world, "s", 3).up()
+    server.run("recovery", "export", "first")
+    server.run("master-key", "rotate")
+    equal(list(server.up().advice("notices")), [], "notices after a rotation of the master key")
+    world.root_keys["CAIRN_ROOT_SECRET_KEY"] = world.env["CAIRN_SECRET_KEY"] = world.env["CAIRN_SECRET_KEY"][::-1]
+    true("earlier root keys" in server.up().run("recovery", "check", "first").stdout, "the check names the old keys")
+    equal(list(server.advice("notices")), ["recovery_file"], "notices with new root keys")
+    server.run("recovery", "export", "second")
+    equal(list(server.advice("notices")), [], "notices after the export")
+
+
 def owners_have_display_names(world):
     server = Single(world, "s", 1).up()
     user = server.ask("user", "create", "carol", "--display-name", "Carol", "--policy", "readwrite")
@@ -245,6 +274,32 @@ def a_standby_behind_the_journal_repeats_the_deletes(world):
     equal(standby.s3().get("plain", keys[1]).body, b"new", "an overwritten object")
 
 
+def a_standby_behind_the_journal_deletes_a_bucket(world):
+    first, standby = Single(world, "first", 1).up(), Single(world, "standby", 1).up()
+    s3, keys = first.s3(), [f"key{number}" for number in range(450)]
+    first.add_remote("far", standby)
+    first.run("site", "add", "far")
+    for bucket in ("deleted", "reused"):
+        ok(s3.request("PUT", f"/{bucket}"))
+        for key in keys:
+            ok(s3.put(bucket, key, b"old"))
+    first.await_standby()
+    standby.kill()
+    first.run("journal", "limit", "--age", "2s")
+    for bucket in ("deleted", "reused"):
+        s3.delete_all(bucket, keys)
+        ok(s3.request("DELETE", f"/{bucket}"))
+    ok(s3.request("PUT", "/reused"))
+    ok(s3.put("reused", keys[0], b"new"))
+    until("the journal has dropped the changes", lambda: first.ask("site", "status")["deletes_lost"] >= 900)
+    first.run("journal", "limit", "--age", "7d")
+    standby.up()
+    first.await_standby()
+    standby.run("site", "promote", "--force")
+    equal(standby.s3().request("GET", "/").values("Name"), ["reused"], "the standby's buckets")
+    equal((standby.s3().list_all("reused"), standby.s3().get("reused", keys[0]).body), (keys[:1], b"new"), "the new bucket")
+
+
 if __name__ == "__main__":
     run_cases("recovery", [
         a_standby_behind_the_journal_repeats_the_deletes, a_full_server_reads_deletes_and_restarts,
@@ -252,4 +307,6 @@ if __name__ == "__main__":
         the_status_ends_with_the_command_that_repairs, a_spare_disk_is_used_after_the_repair_wait,
         an_empty_directory_is_a_spare_but_an_empty_mount_point_is_not, copies_written_during_an_outage_are_recoded,
         the_metadata_is_as_strong_as_the_strongest_class, key_shares_are_as_strong_as_data_of_a_removed_class, owners_have_display_names,
+        a_standby_behind_the_journal_deletes_a_bucket, new_root_keys_ask_for_a_new_recovery_file,
+        deletes_and_revocations_may_use_all_of_the_reserve,
     ])

@@ -108,3 +108,14 @@ tests:
             exp_annotations:
               summary: The key service safe is away, sealed, or refuses the credentials.
               runbook: OPERATIONS.md#a-key-service-fails
+
+  - name: a certificate authority that expires in 100 days, and one that has years left
+    interval: 1m
+    input_series:
+      - {series: 'cairn_ca_expiry_seconds{cairn="a",job="j",instance="v1"}', values: '8647200x120'}
+      - {series: 'cairn_ca_expiry_seconds{cairn="b",job="j",instance="v2"}', values: '300000000x120'}
+    promql_expr_test:
+      - eval_time: 2h
+        expr: count by (cairn) (ALERTS{alertname="CairnAuthorityEnds",alertstate="firing"})
+        exp_samples:
+          - {labels: '{cairn="a"}', value: 1}

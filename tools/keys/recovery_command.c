@@ -23,6 +23,9 @@ static void format_checked(const json_t *json)
     (void)printf("'%s' is a valid recovery file of cluster %s.\n"
                  "It is not encrypted. Keep it in a safe place, off these machines and apart from the backups.\n",
                  format_text(json, "file"), format_text(json, "cluster_id"));
+    if (json_is_false(json_object_get(json, "has_current_root_keys"))) {
+        (void)printf("It holds earlier root keys, and a restore would bring them back. Export a new one.\n");
+    }
 }
 
 static enum errc file_export(const struct admin_options *options, const char *path, struct error *e)
@@ -46,7 +49,8 @@ static enum errc file_check(const struct admin_options *options, const char *pat
         return rc;
     }
     recovery_proof(&file.credentials, proof);
-    json_t *body = json_pack("{s:s,s:b}", "proof", proof, "has_ca", file.ca_pem[0] != '\0');
+    json_t *body = json_pack("{s:s,s:b,s:I}", "proof", proof, "has_ca", file.ca_pem[0] != '\0', "generation",
+                             (json_int_t)file.credentials.generation);
     mem_wipe(&file, sizeof(file));
     return cluster_post(options, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK ? ERRC_OK
                                                                                              : error_wrap(e, "checking '%s'", path);
