@@ -9,7 +9,6 @@
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/shard_call.h"
 
-#define SESSIONS_MAX 4096
 #define NAME_BYTES (ID_BYTES + 1)
 #define LIST_LIMIT NODE_FREE_MAX    /* so that one page is freed by one call */
 #define INTERVAL_MS_DEFAULT 30000u
@@ -315,7 +314,8 @@ static void close_ask(struct orphan_sweep *sweep)
 
 static void session_end(struct orphan_sweep *sweep)
 {
-    if (session_now(sweep)->clean && !sweep->again && sweep->done_count < SESSIONS_MAX) {
+    if (session_now(sweep)->clean && !sweep->again) {
+        sweep->done_ids = mem_realloc(sweep->done_ids, (sweep->done_count + 1) * sizeof(*sweep->done_ids));
         sweep->done_ids[sweep->done_count++] = session_now(sweep)->id;
     }
     sweep->session_at++;
@@ -362,11 +362,11 @@ static void sessions_done(struct meta_op *op)
         return;
     }
     uint64_t own = session_number(sweep->config.store->session);
-    bool full = op->sessions.count == LIST_ROWS_MAX;
+    bool full = op->sessions.count == SESSIONS_PAGE_ROWS;
     sweep->sessions_from = full ? op->sessions.sessions[op->sessions.count - 1].id + 1 : 0;
     sweep->session_count = 0;
     sweep->again = false;
-    for (uint32_t i = 0; i < op->sessions.count && sweep->session_count < SESSIONS_MAX; i++) {
+    for (uint32_t i = 0; i < op->sessions.count && sweep->session_count < SESSIONS_PAGE_ROWS; i++) {
         const struct meta_session *s = &op->sessions.sessions[i];
         bool leftover = s->open && s->id < own && node_id_equal(s->node, sweep->config.node);
         if ((!s->open || leftover) && !already_done(sweep, s->id)) {
@@ -393,7 +393,7 @@ static void timer_run(struct task *task)
         timer_start(sweep->config.executor, &sweep->timer, MAY_MS);
         return;
     }
-    struct meta_query query = { .type = META_QRY_SESSIONS, .from = sweep->sessions_from, .limit = LIST_ROWS_MAX };
+    struct meta_query query = { .type = META_QRY_SESSIONS, .from = sweep->sessions_from, .limit = SESSIONS_PAGE_ROWS };
     sweep->busy = true;
     op_begin(sweep, sessions_done);
     meta_query(sweep->config.store->meta, &sweep->op, &query);
@@ -406,8 +406,7 @@ struct orphan_sweep *orphan_sweep_start(const struct orphan_sweep_config *config
     if (sweep->config.interval_ms == 0) {
         sweep->config.interval_ms = INTERVAL_MS_DEFAULT;
     }
-    sweep->sessions = mem_zalloc(SESSIONS_MAX * sizeof(struct swept_session));
-    sweep->done_ids = mem_zalloc(SESSIONS_MAX * sizeof(uint64_t));
+    sweep->sessions = mem_zalloc(SESSIONS_PAGE_ROWS * sizeof(struct swept_session));
     sweep->interval_factor = 1;
     sweep->timer.task.run = timer_run;
     timer_start(config->executor, &sweep->timer, 0);

@@ -29,6 +29,7 @@
 #define INLINE_BYTES_MAX (64u << 10)      /* hard limit of the format; the gateway's threshold is lower */
 #define EXTENT_REFS_MAX 1024              /* direct references of a version or of one part's manifest */
 #define LIST_ROWS_MAX 1001
+#define SESSIONS_PAGE_ROWS    1000 /* the most that a voter answers; a shorter page is the last */
 #define CHECKSUM_BYTES_MAX 64
 #define ETAG_BYTES_MAX 64
 

@@ -38,6 +38,8 @@ struct limits_watch {
     bool wants, has_told;   /* something: in this round; as the others have it */
     struct other others[RATE_GATEWAYS_MAX];
     unsigned other_count, at;
+    uint64_t oldest_open;     /* the sessions before it are closed, and stay so */
+    uint64_t next_session;    /* of the next page */
     void (*done)(void *data); /* of the first look, or of the stop */
     void *data;
     bool stopping;
@@ -169,14 +171,23 @@ static void other_note(struct limits_watch *watch, struct node_id node)
     }
 }
 
-static void others_take(struct limits_watch *watch, const struct meta_sessions_reply *reply)
+static void sessions_take(struct limits_watch *watch, const struct meta_sessions_reply *reply)
 {
-    unsigned kept = 0;
     for (uint32_t i = 0; i < reply->count; i++) {
-        if (reply->sessions[i].open && !node_id_equal(reply->sessions[i].node, watch->config.node)) {
-            other_note(watch, reply->sessions[i].node);
+        const struct meta_session *session = &reply->sessions[i];
+        if (!session->open && watch->oldest_open == watch->next_session) {
+            watch->oldest_open = session->id + 1;
+        }
+        watch->next_session = session->id + 1;
+        if (session->open && !node_id_equal(session->node, watch->config.node)) {
+            other_note(watch, session->node);
         }
     }
+}
+
+static void others_settle(struct limits_watch *watch)
+{
+    unsigned kept = 0;
     for (unsigned i = 0; i < watch->other_count; i++) {
         if (watch->others[i].is_there) {
             watch->others[kept] = watch->others[i];
@@ -187,20 +198,29 @@ static void others_take(struct limits_watch *watch, const struct meta_sessions_r
     }
     watch->other_count = kept;
     watch->at = 0;
+    other_ask(watch);
 }
+
+static void sessions_page_ask(struct limits_watch *watch);
 
 static void on_sessions(struct meta_op *op)
 {
     if (op->status == ERRC_OK) {
-        others_take(op->data, &op->sessions);
+        sessions_take(op->data, &op->sessions);
     }
-    go_on(op->data, other_ask);
+    go_on(op->data, op->status == ERRC_OK && op->sessions.count == SESSIONS_PAGE_ROWS ? sessions_page_ask : others_settle);
+}
+
+static void sessions_page_ask(struct limits_watch *watch)
+{
+    const struct meta_query query = { .type = META_QRY_SESSIONS, .from = watch->next_session, .limit = SESSIONS_PAGE_ROWS };
+    ask(watch, &query, on_sessions);
 }
 
 static void sessions_ask(struct limits_watch *watch)
 {
-    const struct meta_query query = { .type = META_QRY_SESSIONS };
-    ask(watch, &query, on_sessions);
+    watch->next_session = watch->oldest_open;
+    sessions_page_ask(watch);
 }
 
 static void on_told(struct meta_op *op)

@@ -18,7 +18,7 @@
 #define RATE_DEBT_MS 1000
 #define RATE_LOTS_PER_SECOND 20
 #define RATE_LOT_BYTES_MIN 1024
-#define RATE_GATEWAYS_MAX 64 /* others, whose wants are heard */
+#define RATE_GATEWAYS_MAX    128 /* others, whose wants are heard; more than the gateways and voters that a cluster can have */
 
 struct rate_meters;
 

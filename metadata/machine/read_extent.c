@@ -206,7 +206,7 @@ enum errc read_sessions_query(struct reader *r)
     struct key first, end;
     struct kv_iterator *it;
     struct meta_sessions_reply reply = { 0 };
-    uint32_t limit = read_limit(r, READ_ROWS_MAX);
+    uint32_t limit = read_limit(r, SESSIONS_PAGE_ROWS);
     reply.sessions = arena_zalloc(r->arena, limit * sizeof(*reply.sessions));
     if (reply.sessions == NULL) {
         return error_set(r->e, ERRC_LIMIT, "metadata query: too large");

@@ -272,6 +272,12 @@ static enum errc serve_query(struct fake_meta *meta, struct rpc_call *call, stru
         serve_extents(meta, &query, &call->reply);
     } else if (query.type == META_QRY_SESSIONS) {
         struct meta_sessions_reply answer = { meta->session_count, meta->sessions };
+        for (; answer.count > 0 && answer.sessions->id < query.from; answer.count--) {
+            answer.sessions++;
+        }
+        if (answer.count > SESSIONS_PAGE_ROWS) {
+            answer.count = SESSIONS_PAGE_ROWS;
+        }
         meta_sessions_reply_encode(&call->reply, &answer);
     } else {
         return ERRC_UNSUPPORTED;

@@ -10,7 +10,7 @@
 #define FAKE_EXTENTS 64
 #define FAKE_GC 64
 #define FAKE_MORE 1000
-#define FAKE_SESSIONS 8
+#define FAKE_SESSIONS (SESSIONS_PAGE_ROWS + 8)
 
 struct fake_meta {
     struct rpc_channel channel; /* first */

@@ -786,6 +786,30 @@ static void parts_are_expanded_and_many_items_freed(void **state)
     data_world_close(&world);
 }
 
+static void orphans_go_after_a_thousand_sessions(void **state)
+{
+    (void)state;
+    bool stopped = false;
+    open_world(6);
+    world_write(&world, 4, 2, 60000, 6, &object);
+    struct fake_meta *meta = &world.meta_service;
+    const uint64_t own = session_number(world.session);
+    assert_int_equal(meta->session_count, 1);
+    meta->sessions[SESSIONS_PAGE_ROWS] = meta->sessions[0];
+    meta->sessions[SESSIONS_PAGE_ROWS].open = false;
+    for (unsigned i = 0; i < SESSIONS_PAGE_ROWS; i++) {
+        meta->sessions[i] = (struct meta_session){ .id = own - 1, .node = { { 2 } }, .open = true };
+    }
+    meta->session_count = SESSIONS_PAGE_ROWS + 1;
+    struct orphan_sweep *sweep =
+        orphan_sweep_start(&(struct orphan_sweep_config){ .store = &world.store, .executor = executor, .interval_ms = 1000 });
+    run_for(30000);
+    assert_int_equal(fake_node_shards(&world.node), 0);
+    orphan_sweep_stop(sweep, on_stopped, &stopped);
+    run_for(2000);
+    data_world_close(&world);
+}
+
 static void orphans_of_closed_sessions_go_and_nothing_else(void **state)
 {
     (void)state;
@@ -915,6 +939,7 @@ int main(void)
         cmocka_unit_test(garbage_waits_for_readers_and_absent_disks),
         cmocka_unit_test(parts_are_expanded_and_many_items_freed),
         cmocka_unit_test(orphans_of_closed_sessions_go_and_nothing_else),
+        cmocka_unit_test(orphans_go_after_a_thousand_sessions),
         cmocka_unit_test(suspects_are_looked_at_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

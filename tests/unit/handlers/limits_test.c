@@ -252,6 +252,51 @@ static void clients_leave_while_they_are_slowed(void **state)
     exchange_free(&x);
 }
 
+/* Returns how many of 300 requests in one round are served. */
+static unsigned burst(void)
+{
+    unsigned served = 0;
+    for (unsigned i = 0; i < 300; i++) {
+        struct exchange x;
+        call(&x, "HEAD", "/bucket", NULL, NULL);
+        served += world.last_status == 200 ? 1 : 0;
+        exchange_free(&x);
+    }
+    rounds(1);
+    return served;
+}
+
+/* The gateway with the id 02... wants just what this one does. */
+static void wants_mirror(void)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str("rate-wants/01000000000000000000000000000000") };
+    struct enc question = ENC_INIT;
+    struct enc answer = ENC_INIT;
+    struct enc wants = ENC_INIT;
+    struct meta_setting_reply reply;
+    meta_query_encode(&question, &query);
+    assert_int_equal(machine_query(world.machine, enc_slice(&question), false, &answer, NULL), ERRC_OK);
+    assert_int_equal(meta_setting_reply_decode(enc_slice(&answer), NULL, &reply), ERRC_OK);
+    enc_raw(&wants, reply.value.data, reply.value.len);
+    setting_put("rate-wants/02000000000000000000000000000000", &wants);
+    enc_free(&question);
+    enc_free(&answer);
+}
+
+static void a_rate_is_shared_after_a_thousand_sessions(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i <= SESSIONS_PAGE_ROWS; i++) {
+        world_command(&(struct meta_command){ .type = META_CMD_SESSION_OPEN, .session_open.node = { { i < SESSIONS_PAGE_ROWS ? 3 : 2 } } });
+    }
+    rate_put(100, 0, 0);
+    for (unsigned round = 0; round < 6; round++) {
+        (void)burst();
+        wants_mirror();
+    }
+    assert_in_range(burst(), 40, 60);
+}
+
 static void wants_are_told_only_while_there_are_some(void **state)
 {
     (void)state;
@@ -272,10 +317,12 @@ static void wants_are_told_only_while_there_are_some(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(what_the_commit_refuses_leaves_no_shard), TEST(only_what_cannot_fit_is_refused_unread),
-        TEST(versions_free_nothing_but_the_null_version), TEST(a_part_may_replace_itself), TEST(nothing_is_asked_where_there_are_no_quotas),
-        TEST(transfers_are_slowed_and_whole), TEST(small_objects_are_paid_by_who_comes_next), TEST(clients_leave_while_they_are_slowed),
-        TEST(wants_are_told_only_while_there_are_some), TEST(an_upload_waits_for_the_metadata_once_before_its_body),
+        TEST(what_the_commit_refuses_leaves_no_shard),    TEST(only_what_cannot_fit_is_refused_unread),
+        TEST(versions_free_nothing_but_the_null_version), TEST(a_part_may_replace_itself),
+        TEST(nothing_is_asked_where_there_are_no_quotas), TEST(transfers_are_slowed_and_whole),
+        TEST(small_objects_are_paid_by_who_comes_next),   TEST(clients_leave_while_they_are_slowed),
+        TEST(wants_are_told_only_while_there_are_some),   TEST(an_upload_waits_for_the_metadata_once_before_its_body),
+        TEST(a_rate_is_shared_after_a_thousand_sessions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
