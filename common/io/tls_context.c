@@ -173,7 +173,7 @@ enum errc tls_context_create_unverified(struct tls_context **ret_context, struct
 
 /* ---- both ---- */
 
-enum errc tls_context_reload(struct tls_context *context, const struct tls_material *material, struct error *e)
+enum errc tls_context_trust(struct tls_context *context, const struct tls_material *material, struct error *e)
 {
     SSL_CTX *server;
     SSL_CTX *client;
@@ -186,11 +186,19 @@ enum errc tls_context_reload(struct tls_context *context, const struct tls_mater
     SSL_CTX *old_client = context->client;
     context->server = server;
     context->client = client;
-    context->generation++;
     (void)pthread_mutex_unlock(&context->lock);
     SSL_CTX_free(old_server);
     SSL_CTX_free(old_client);
     return ERRC_OK;
+}
+
+enum errc tls_context_reload(struct tls_context *context, const struct tls_material *material, struct error *e)
+{
+    const enum errc rc = tls_context_trust(context, material, e);
+    (void)pthread_mutex_lock(&context->lock);
+    context->generation += rc == ERRC_OK ? 1 : 0;
+    (void)pthread_mutex_unlock(&context->lock);
+    return rc;
 }
 
 uint64_t tls_context_generation(struct tls_context *context)

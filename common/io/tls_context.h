@@ -36,6 +36,8 @@ MUST_CHECK enum errc tls_context_create_unverified(struct tls_context **ret_cont
 /* What follows uses the new material; after an error the old one stays. */
 MUST_CHECK enum errc tls_context_reload(struct tls_context *context, const struct tls_material *material,
                                         struct error *e);
+/* The same when only the CAs have changed. The generation stays, so that a whole cluster does not reconnect at once. */
+MUST_CHECK enum errc tls_context_trust(struct tls_context *context, const struct tls_material *material, struct error *e);
 /* Grows by one with each reload. */
 uint64_t tls_context_generation(struct tls_context *context);
 /* With a reference that the caller gives back (SSL_CTX_free). */

@@ -103,7 +103,7 @@ static enum errc bundle_install(struct server *server, const char *pem, struct e
         rc = certificate_file_write(server->env, server->options.data, "ca.pem", pem, e);
     }
     if (rc == ERRC_OK) {
-        rc = tls_context_reload(cluster->tls, &material, e);
+        rc = tls_context_trust(cluster->tls, &material, e);
     }
     if (rc != ERRC_OK) {
         LOG_WARN(log_event("authority_not_changed"), log_error_of(e));

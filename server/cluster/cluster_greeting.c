@@ -21,6 +21,7 @@
 #define URGENT_ROUND_MS      500 /* without a leader, or during a rotation */
 #define CALL_TIMEOUT_NS      UINT64_C(2000000000)
 #define OLD_RELEASE_PAUSE_NS UINT64_C(60000000000) /* it logs every call that it does not know */
+#define OFFER_PAUSE_NS       UINT64_C(10000000000) /* a voter may be silent because it has too many handshakes to do */
 #define SEARCH_LOG_NS        UINT64_C(30000000000)
 #define PROBES_MAX           (SERVER_JOIN_MAX + CLUSTER_VOTERS_MAX)
 #define PROBE_CALLS_MAX      2
@@ -29,7 +30,7 @@
 struct probe {
     char address[SERVER_ADDRESS_TEXT_BYTES];
     struct rpc_client *client, *offer_client;
-    uint64_t paused_until_ns;
+    uint64_t paused_until_ns, offer_due_ns;
 };
 
 struct cluster_greeter {
@@ -122,7 +123,9 @@ static void on_greeted(struct rpc_call *call)
         probe->paused_until_ns = env_now_ns(server->env) + OLD_RELEASE_PAUSE_NS;
     } else if (probe != NULL) {
         greeter->failure = call->error;
-        if (server->cluster->authority.bundle.step > 0) {
+        const uint64_t now_ns = env_now_ns(server->env);
+        if (server->cluster->authority.bundle.step > 0 && now_ns >= probe->offer_due_ns) {
+            probe->offer_due_ns = now_ns + OFFER_PAUSE_NS;
             struct enc head = ENC_INIT;
             enc_raw(&head, server->cluster->ca_pem, strlen(server->cluster->ca_pem));
             call_start(greeter, rpc_client_channel(probe->offer_client), probe, RPC_AUTHORITY_OFFER, head, on_call_end);
@@ -177,6 +180,16 @@ static void probe_greet(struct cluster_greeter *greeter, struct probe *probe, co
     }
 }
 
+static bool is_join_address(const struct cluster_greeter *greeter, const char *address)
+{
+    for (unsigned i = 0; i < greeter->server->options.join_count; i++) {
+        if (strcmp(greeter->probes[i].address, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void search(struct cluster_greeter *greeter)
 {
     const struct server_options *options = &greeter->server->options;
@@ -188,7 +201,9 @@ static void search(struct cluster_greeter *greeter)
     }
     voter_links_book(greeter->server, &book);
     for (unsigned i = 0; i < book.count; i++) {
-        probe_greet(greeter, &greeter->probes[SERVER_JOIN_MAX + i], book.voters[i].address);
+        if (!is_join_address(greeter, book.voters[i].address)) {
+            probe_greet(greeter, &greeter->probes[SERVER_JOIN_MAX + i], book.voters[i].address);
+        }
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define WAIT_S_MAX 86400
@@ -51,8 +52,12 @@ int ca_command_run(int argc, char **argv)
     json_t *json = NULL;
     enum errc rc = rotates ? cluster_post(&options, "/admin/v1/ca/rotate", json_object(), &json, &e)
                            : admin_request(&options, "GET", "/admin/v1/ca", NULL, &json, &e);
-    for (uint64_t waited_s = 0; rc == ERRC_OK && waited_s < wait_s && !is_complete(json); waited_s++) {
+    /* Once the cluster has answered, a failure only means waiting longer: the leader may change during a rotation. */
+    const time_t deadline = rc == ERRC_OK ? time(NULL) + (time_t)wait_s : 0;
+    while (time(NULL) < deadline && (rc != ERRC_OK || !is_complete(json))) {
         json_decref(json);
+        json = NULL;
+        error_clear(&e);
         (void)sleep(1);
         rc = admin_request(&options, "GET", "/admin/v1/ca", NULL, &json, &e);
     }
