@@ -460,8 +460,8 @@ def trickle(socks, done):
 
 def slow_uploads(t):
     """Clients that hardly send may not keep the memory that the uploads of others wait for."""
-    def head(i):
-        headers = t.s3.sign("PUT", f"/{B}/slow{i}", "", {"content-length": str(50 << 20)}, "UNSIGNED-PAYLOAD")
+    def head(i):  # the length is reserved on the disks, which all share one file system here
+        headers = t.s3.sign("PUT", f"/{B}/slow{i}", "", {"content-length": str(12 << 20)}, "UNSIGNED-PAYLOAD")
         return t.s3.head("PUT", f"/{B}/slow{i}", headers) + b"x" * 1000
     socks = many_sockets(t, SLOW_CLIENTS, head)
     done = threading.Event()

@@ -175,10 +175,22 @@ static enum errc map_load(struct env *env, struct map *map, const char *path, st
     return rc;
 }
 
+static bool is_full(struct kv_sim *sim)
+{
+    if (sim->factory->full_flushes == 0) {
+        return false;
+    }
+    sim->factory->full_flushes--;
+    return true;
+}
+
 static enum errc sim_flush(struct kv *kv, struct error *e)
 {
     struct kv_sim *sim = sim_of(kv);
     struct env *env = sim->factory->env;
+    if (is_full(sim)) {
+        return error_set(e, ERRC_NO_SPACE, "the disk is full");
+    }
     char *fresh = mem_format("%s/%s.new", sim->path, MAP_NAME);
     char *path = mem_format("%s/%s", sim->path, MAP_NAME);
     enum errc rc = map_write(env, &sim->map, fresh, true, e);

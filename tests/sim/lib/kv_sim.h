@@ -17,6 +17,7 @@ struct kv_sim_factory {
     struct env *env;            /* borrowed */
     unsigned flush_one_in;      /* writes between background flushes, on average; 0: never */
     const char *unreadable;     /* gets of a map whose path begins so answer IO; NULL: none do */
+    unsigned full_flushes;      /* so many of the next flushes and checkpoints answer NO_SPACE */
     bool damaged;               /* maps opened now have one block, chosen by the seed, that can't be read: CORRUPT */
 };
 

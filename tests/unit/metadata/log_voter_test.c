@@ -546,6 +546,23 @@ static void an_old_log_goes(void **state)
     vf_done(&f);
 }
 
+/* The error of one failure used to be left for the next, which asserted. */
+static void an_old_log_goes_after_failed_flushes(void **state)
+{
+    (void)state;
+    struct vf f;
+    vf_init(&f, 12, 2, 2);
+    f.checkpoint_log_bytes = 1u << 20;
+    assert_int_equal(vf_open(&f, true), ERRC_OK);
+    filled(&f, "big", 4);
+    f.kv.flush_one_in = 0;
+    f.kv.full_flushes = 4;
+    vf_run_ms(&f, 600000);
+    assert_int_equal(f.kv.full_flushes, 0);
+    vf_restart(&f);
+    vf_done(&f);
+}
+
 static void lost_store_comes_back_from_a_checkpoint(void **state)
 {
     (void)state;
@@ -676,6 +693,7 @@ int main(void)
         cmocka_unit_test(dir_that_returns_while_running_joins_again),
         cmocka_unit_test(checkpoint_cuts_the_log_and_restarts),
         cmocka_unit_test(an_old_log_goes),
+        cmocka_unit_test(an_old_log_goes_after_failed_flushes),
         cmocka_unit_test(lost_store_comes_back_from_a_checkpoint),
         cmocka_unit_test(damaged_checkpoint_is_not_believed),
         cmocka_unit_test(missing_checkpoint_is_made_anew),
