@@ -40,6 +40,7 @@ static void format_salvage(const json_t *json)
     format_findings(json);
     (void)printf("Found       %lld extents in %lld shards that no object refers to\n", format_number(json, "extents"),
                  format_number(json, "shards"));
+    (void)printf("Relocated   %lld extents whose shards had moved since the backup\n", format_number(json, "extents_relocated"));
     (void)printf("Back        %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
     (void)printf("Not back    %lld objects (%lld are kept under another name, %lld cannot be read),\n"
                  "            %lld extents of objects that are not whole, %lld of multipart uploads\n",

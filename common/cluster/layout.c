@@ -448,7 +448,7 @@ enum errc layout_plan(const struct layout_disk *disks, unsigned disk_count, cons
     plan->disks = disks;
     plan->disk_count = disk_count;
     if (disk_count > LAYOUT_DISKS_MAX || !layout_places(disks, disk_count, plan->places)) {
-        rc = error_set(e, ERRC_LIMIT, "more disks or nodes than a plan can hold");
+        rc = error_set(e, ERRC_LIMIT, "a plan can hold at most %d disks and %d nodes", LAYOUT_DISKS_MAX, SPREAD_DOMAINS_MAX);
     }
     plan->roomy = disk_count < LAYOUT_DISKS_MAX / 2;
     unsigned soft = room > ROOM_FOR_CLASSES ? room - ROOM_FOR_CLASSES : room;

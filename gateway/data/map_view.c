@@ -97,16 +97,18 @@ static bool in_one_domain(const struct meta_disk *a, const struct meta_disk *b, 
            (level < SPREAD_NODE || node_id_equal(a->node, b->node));
 }
 
-/* Failure domains get the number of the first disk that is in them. */
+/* Failure domains are numbered in the order of their first disks. The disks before `index` have their places. */
 static struct spread_place place_of(const struct disk_news *news, uint32_t index)
 {
     struct spread_place place;
     for (unsigned level = 0; level < SPREAD_LEVELS; level++) {
         uint32_t first = 0;
+        unsigned domains = 0;
         while (first < index && !in_one_domain(news[first].disk, news[index].disk, level)) {
+            domains += news[first].place.domain[level] == domains && domains < SPREAD_DOMAINS_MAX - 1 ? 1 : 0;
             first++;
         }
-        place.domain[level] = (uint16_t)(first < SPREAD_DOMAINS_MAX ? first : SPREAD_DOMAINS_MAX - 1);
+        place.domain[level] = first < index ? news[first].place.domain[level] : (uint16_t)domains;
     }
     return place;
 }

@@ -40,8 +40,10 @@ static enum errc state_absent(struct mirror *mirror, struct error *e)
     if (rc == ERRC_NOT_FOUND) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_EXISTS, "'%s' holds metadata already: it may be newer than the backup. Move it away first, or keep it "
-                     "and use 'cairn metadata recover'", mirror->dir);
+    return error_set(e, ERRC_EXISTS,
+                     "'%s' holds metadata already: it may be newer than the backup. Move it away first, or keep it "
+                     "and use 'cairn metadata recover'. If a rebuild wrote it, start the voter",
+                     mirror->dir);
 }
 
 enum errc voter_rebuild_begin(struct env *env, struct cluster_id cluster, const struct voter_dir *dir, struct error *e)

@@ -38,7 +38,7 @@ static const char *advice_of(struct server *server, const struct key_standing *s
     if (is_voter && !standing->opens) {
         return voter_level(server->voter) < MASTER_KEY_LEVEL
                    ? "each voter's and gateway's disk has the credentials in clear until all processes are upgraded"
-                   : "a voter's disk tells the credentials: keep a recovery file ('cairn credentials --export'), then 'cairn master-key "
+                   : "a voter's disk tells the credentials: keep a recovery file ('cairn recovery export'), then 'cairn master-key "
                      "split'; or " OFFER;
     }
     if (!standing->opens || standing->in_clear > 0) {

@@ -222,7 +222,7 @@ static unsigned rebalance_show(const struct admin_query *query, const struct met
     }
     background_progress(atomic_load(&server->background), &progress);
     json_t *json = json_object();
-    (void)json_object_set_new(json, "stopped", json_boolean(upkeep.rebalance_stopped));
+    (void)json_object_set_new(json, "stopped", json_boolean(upkeep.rebalance_stopped || upkeep.awaits_salvage));
     (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused));
     bool plans = cluster_topology_plans(server) || map->revision != cluster_map_revision(server->map);
     (void)json_object_set_new(json, "planning", json_boolean(plans));

@@ -4,6 +4,7 @@
 #include "common/messages/node_messages.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_hearing.h"
+#include "server/cluster/cluster_limits.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -151,11 +152,27 @@ static void limits_advise(const struct advice *advice)
         advise(advice->notices, "process_limit", "cairn node list",
                "The limit of %d running storage nodes and gateways is reached. Further ones are refused.", CLUSTER_NODES_MAX);
     }
+    if (number_of(status, "processes_joined") >= CLUSTER_JOINED_MAX / 2) {
+        advise(advice->notices, "join_limit", "cairn node list",
+               "%lld processes have joined; from %d on, new gateways are refused. Let gateways keep their --data when they restart.",
+               number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
+    }
     if (number_of(status, "voters_full") > 0) {
         advise(advice->notices, "voter_full", "cairn metadata list",
                "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.",
                number_of(status, "voters_full"));
     }
+}
+
+static void unknown_process_advise(const struct advice *advice, const json_t *process)
+{
+    const char *address = text_of(process, "address");
+    char *command = mem_format("cairn token create --role %s", text_of(process, "role"));
+    advise(
+        advice->problems, "process_unknown", command,
+        "The %s %s joined after the restored backup. Stop it, delete the file 'identity' in its --data, and start it with a new --token.",
+        text_of(process, "role"), address[0] != '\0' ? address : text_of(process, "id"));
+    mem_free(command);
 }
 
 static void recovery_advise(const struct advice *advice)
@@ -166,9 +183,13 @@ static void recovery_advise(const struct advice *advice)
         advise(advice->notices, "recovery_file", "cairn recovery export cairn-recovery.txt",
                "No recovery file has the current root keys. Export one, and keep it secret and on another machine.");
     }
+    const json_t *unknown = json_object_get(status, "processes_unknown");
+    for (size_t i = 0; i < json_array_size(unknown); i++) {
+        unknown_process_advise(advice, json_array_get(unknown, i));
+    }
     if (flag_of(status, "needs_salvage")) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",
-               "The metadata was restored from a backup. Objects that were written after the backup are missing until a salvage.");
+               "The metadata was restored. Until a salvage, nothing is rebalanced, and data written or moved after the backup is missing.");
     }
     if (flag_of(status, "kms_keys_pending")) {
         advise(advice->notices, "kms_keys_pending", "cairn node list",

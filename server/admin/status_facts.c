@@ -69,6 +69,30 @@ static unsigned full_voter_count(struct server *server)
     return full;
 }
 
+struct stranger_search {
+    const struct meta_cluster_reply *map;
+    uint64_t now_ns;
+    json_t *found;
+};
+
+static void on_heard(void *data, const struct cluster_heard *heard)
+{
+    const struct stranger_search *search = data;
+    if (heard->at_ns + CLUSTER_SILENT_NS > search->now_ns && meta_cluster_node(search->map, heard->node) == NULL) {
+        json_t *row = json_pack("{s:s,s:s}", "role", heard->role == ROLE_GATEWAY ? "gateway" : "storage-node", "address", heard->address);
+        json_id_set(row, "id", heard->node.bytes);
+        (void)json_array_append_new(search->found, row);
+    }
+}
+
+/* Running processes that joined after the backup from which the metadata was restored. */
+static json_t *unknown_processes_json(struct server *server, const struct meta_cluster_reply *map)
+{
+    struct stranger_search search = { map, env_now_ns(server->env), json_array() };
+    cluster_hearing_walk(server->cluster, on_heard, &search);
+    return search.found;
+}
+
 void status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct node_disk_status_reply *heard,
                       json_t *status)
 {
@@ -84,6 +108,8 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     }
     json_number_set(status, "gateways_running", cluster_running_count(server, ROLE_GATEWAY));
     json_number_set(status, "nodes_running", cluster_running_count(server, ROLE_STORAGE_NODE));
+    json_number_set(status, "processes_joined", map->node_count);
+    (void)json_object_set_new(status, "processes_unknown", unknown_processes_json(server, map));
     json_number_set(status, "disks_refused", refused_disk_count(map, heard));
     json_number_set(status, "voters_full", full_voter_count(server));
     (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));

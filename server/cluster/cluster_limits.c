@@ -1,5 +1,6 @@
 #include "server/cluster/cluster_limits.h"
 
+#include "common/base/mem.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
 
@@ -39,10 +40,45 @@ unsigned cluster_running_count(struct server *server, uint8_t role)
     return census.count;
 }
 
-enum errc cluster_limits_process(struct server *server, struct error *e)
+static enum errc cluster_limits_process(struct server *server, struct error *e)
 {
     if (cluster_running_count(server, ROLE_STORAGE_NODE) + cluster_running_count(server, ROLE_GATEWAY) < CLUSTER_NODES_MAX) {
         return ERRC_OK;
     }
     return error_set(e, ERRC_LIMIT, "a cluster can have at most %d running storage nodes and gateways", CLUSTER_NODES_MAX);
+}
+
+enum errc cluster_limits_join(struct server *server, const struct cluster_join *join, struct error *e)
+{
+    struct voter_book book;
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    const unsigned joined = server->cluster->nodes.joined_count;
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+    /* Gateways are what comes and goes. The others may use the slack, so that a lost node or voter can still be replaced. */
+    if (join->role == ROLE_GATEWAY && joined >= CLUSTER_JOINED_MAX) {
+        return error_set(e, ERRC_LIMIT, "at most %d processes can join a cluster, removed ones included", CLUSTER_JOINED_MAX);
+    }
+    if (join->role != ROLE_METADATA) {
+        return cluster_limits_process(server, e);
+    }
+    voter_links_book(server, &book);
+    if (book.count >= METADATA_VOTERS_MAX && voter_book_address(&book, join->node) == NULL) {
+        return error_set(e, ERRC_LIMIT, "a cluster can have at most %d voters and standbys", METADATA_VOTERS_MAX);
+    }
+    return ERRC_OK;
+}
+
+unsigned cluster_unknown_disk_count(struct server *server, const struct meta_cluster_reply *map)
+{
+    struct node_disk_status_reply *heard = mem_zalloc(sizeof(*heard));
+    struct enc texts = ENC_INIT;
+    unsigned unknown = 0;
+    cluster_disks(server, heard, &texts);
+    for (uint32_t i = 0; i < heard->count; i++) {
+        const struct node_disk_status_entry *entry = &heard->entries[i];
+        unknown += (entry->state == DISK_ONLINE || entry->state == DISK_FULL) && meta_cluster_disk(map, entry->disk) == NULL ? 1 : 0;
+    }
+    enc_free(&texts);
+    mem_free(heard);
+    return cluster_limits_disks(map, 1, NULL) == ERRC_OK ? unknown : 0;
 }

@@ -2,14 +2,20 @@
 #ifndef SERVER_CLUSTER_CLUSTER_LIMITS_H
 #define SERVER_CLUSTER_CLUSTER_LIMITS_H
 
+#include "common/messages/cluster_messages.h"
 #include "common/messages/metadata_messages.h"
 
 struct server;
 
 MUST_CHECK enum errc cluster_limits_disks(const struct meta_cluster_reply *map, unsigned added, struct error *e);
-/* For a storage node or gateway that wants to join. The voters' limit is checked when one becomes a member. */
-MUST_CHECK enum errc cluster_limits_process(struct server *server, struct error *e);
 /* Of the processes that this voter hears now. */
 unsigned cluster_running_count(struct server *server, uint8_t role);
+
+/* Processes that have ever joined: removed ones stay in the map, which has to fit one message. */
+#define CLUSTER_JOINED_MAX 20000
+/* LIMIT: there is no room for this process. */
+MUST_CHECK enum errc cluster_limits_join(struct server *server, const struct cluster_join *join, struct error *e);
+/* Disks in service that the map lacks although it has room for them. */
+unsigned cluster_unknown_disk_count(struct server *server, const struct meta_cluster_reply *map);
 
 #endif

@@ -160,7 +160,7 @@ static void on_join(struct server *server, struct rpc_call *call)
     }
     enum errc rc = join_check(join, use->node.key_hash, &call->error);
     struct error limit = ERROR_INIT;
-    if (rc == ERRC_OK && join->message.role != ROLE_METADATA && cluster_limits_process(server, &limit) != ERRC_OK) {
+    if (rc == ERRC_OK && cluster_limits_join(server, &join->message, &limit) != ERRC_OK) {
         rc = error_set(&call->error, ERRC_DENIED, "%s", limit.text); /* final: the process does not try again */
     }
     if (rc != ERRC_OK) {

@@ -171,6 +171,9 @@ bool stand_in_may(struct server *server, const struct meta_cluster_reply *map, c
 {
     struct cluster *cluster = server->cluster;
     struct error e = ERROR_INIT;
+    if (known == NULL && entry->shard_count > 0) {
+        return true; /* only disks of the map get shards, so it took these places before the metadata was restored from a backup */
+    }
     if (known == NULL && gone->state != META_DISK_OUT) {
         waits_log(server, map, gone, "an empty directory is where a disk was: is it mounted? See 'cairn status'");
         return false;

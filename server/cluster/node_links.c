@@ -123,6 +123,7 @@ void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
         }
     }
     if (newest) {
+        cluster->nodes.joined_count = map->node_count;
         removed_bar(cluster, map);
         removed_gateways_take(&cluster->removed, map);
     }

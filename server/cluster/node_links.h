@@ -27,6 +27,7 @@ struct cluster_peer {
 struct node_links {
     struct cluster_peer *peers; /* grows: replaced nodes stay until the process ends */
     unsigned count;
+    unsigned joined_count;         /* processes in that map, of all roles and states */
     uint64_t revision;             /* of the newest map that they were made from */
 };
 

@@ -15,7 +15,13 @@ struct server;
 struct upkeep_setting {
     bool repair_paused;     /* nothing is rebuilt or moved */
     bool rebalance_stopped; /* shards stay where they are as long as that is no risk */
+    bool awaits_salvage;    /* after a restore: nothing is rebalanced, and no former place of a shard is freed */
 };
+
+#define UPKEEP_SETTING       "upkeep"
+#define UPKEEP_SETTING_BYTES 2
+
+void upkeep_setting_encode(struct upkeep_setting upkeep, uint8_t ret_value[UPKEEP_SETTING_BYTES]);
 
 struct meta_query upkeep_setting_query(void);
 /* What the answer to that query says; where nothing was ever set all is at work. */

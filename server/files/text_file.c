@@ -84,7 +84,7 @@ enum errc text_file_read_unchecked(struct env *env, const char *path, char *ret_
     rc = env->vt->pread(env, file, ret_text, TEXT_FILE_BYTES_MAX, 0, &len, e);
     env->vt->close(env, file);
     if (rc != ERRC_OK) {
-        return rc;
+        return e != NULL ? error_wrap(e, "'%s'", path) : rc;
     }
     ret_text[len] = '\0';
     return ERRC_OK;

@@ -3,6 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/cluster/upkeep_setting.h"
 #include "server/json_setting.h"
 #include "server/server.h"
 
@@ -44,11 +45,16 @@ static void walk_free(struct salvage_walk *walk)
     mem_free(walk);
 }
 
-static enum errc disks_check(const struct salvage *salvage, struct error *e)
+static enum errc disks_check(const struct salvage_walk *walk, struct error *e)
 {
+    const struct salvage *salvage = walk->salvage;
     uint64_t away = atomic_load(&salvage->counts.disks_away);
     if (away == 0 || (salvage->partial && !salvage->discard)) {
         return ERRC_OK;
+    }
+    if (walk->unknown_disks > 0) {
+        return error_set(e, ERRC_UNAVAILABLE, "%u disks are newer than the backup and have not joined again yet: see 'cairn status'",
+                         walk->unknown_disks);
     }
     return error_set(e, ERRC_UNAVAILABLE, "%llu disks are away, and may have the rest of an object: bring them back%s",
                      (unsigned long long)away, salvage->discard ? "" : ", or say --partial if they are lost");
@@ -65,6 +71,17 @@ static enum errc held_check(const struct salvage *salvage, struct error *e)
                      "(enable their bucket's versioning again), or a process of an older version (upgrade it)", (unsigned long long)held);
 }
 
+static enum errc restore_finish(struct server *server, struct error *e)
+{
+    struct upkeep_setting upkeep = { .awaits_salvage = false };
+    enum errc rc = upkeep_setting_get(server, &upkeep, e);
+    if (rc == ERRC_OK && upkeep.awaits_salvage) {
+        upkeep.awaits_salvage = false;
+        rc = upkeep_setting_put(server, upkeep, e);
+    }
+    return rc == ERRC_OK ? json_setting_put(server, SETTING_RESTORE, json_pack("{s:b}", "needs_salvage", false), e) : rc;
+}
+
 static enum errc run(struct salvage *salvage, struct error *e)
 {
     struct salvage_walk *walk = mem_zalloc(sizeof(*walk));
@@ -72,12 +89,15 @@ static enum errc run(struct salvage *salvage, struct error *e)
     arena_init(&walk->arena, SALVAGE_ARENA_BYTES);
     arena_init(&walk->texts, TEXT_ARENA_BYTES);
     enum errc rc = salvage_shards(walk);
-    rc = rc == ERRC_OK ? disks_check(salvage, e) : rc;
+    rc = rc == ERRC_OK ? disks_check(walk, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = salvage_relocate(walk);
+    }
     rc = rc == ERRC_OK ? salvage_objects(walk) : rc;
-    rc = rc == ERRC_OK ? disks_check(salvage, e) : rc; /* some may have gone meanwhile */
+    rc = rc == ERRC_OK ? disks_check(walk, e) : rc; /* some may have gone meanwhile */
     rc = rc == ERRC_OK ? held_check(salvage, e) : rc;
     rc = rc == ERRC_OK && salvage->discard ? salvage_discard(walk) : rc;
-    rc = rc == ERRC_OK ? json_setting_put(salvage->server, SETTING_RESTORE, json_pack("{s:b}", "needs_salvage", false), e) : rc;
+    rc = rc == ERRC_OK ? restore_finish(salvage->server, e) : rc;
     walk_free(walk);
     return rc;
 }
@@ -108,6 +128,7 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->displaced, 0);
     atomic_store(&counts->set_aside, 0);
     atomic_store(&counts->unreadable, 0);
+    atomic_store(&counts->relocated, 0);
     atomic_store(&counts->discarded, 0);
 }
 
@@ -160,6 +181,7 @@ json_t *salvage_answer(struct salvage *salvage)
     count_add(json, "objects_displaced", &counts->displaced);
     count_add(json, "objects_set_aside", &counts->set_aside);
     count_add(json, "objects_unreadable", &counts->unreadable);
+    count_add(json, "extents_relocated", &counts->relocated);
     count_add(json, "objects_held", &counts->held);
     count_add(json, "sessions_discarded", &counts->discarded);
     return json;

@@ -2,7 +2,6 @@
 #include "server/proof/salvage_parts.h"
 
 #include "common/base/mem.h"
-#include "gateway/data/object_writer.h"
 #include "server/server.h"
 #include "server/wait.h"
 
@@ -47,79 +46,6 @@ static int time_order(const void *a, const void *b)
     int order = number_order(left->mtime_ms, right->mtime_ms);
     order = order != 0 ? order : number_order(left->seq, right->seq);
     return order != 0 ? order : number_order(left->first, right->first);
-}
-
-/* ---- places ---- */
-
-/* The shards that stand on disks of this group: *ret_extent gets their positions, the others are missing. */
-static unsigned group_try(const struct salvage_walk *walk, const struct salvage_extent *found, const struct meta_group *group,
-                          struct extent *ret_extent)
-{
-    unsigned shards = (unsigned)found->extent.code.k + found->extent.code.m;
-    uint64_t taken = 0;
-    *ret_extent = found->extent;
-    ret_extent->group = group->id;
-    ret_extent->missing = (uint32_t)((UINT64_C(1) << shards) - 1);
-    for (uint32_t s = 0; s < found->count; s++) {
-        const struct salvage_shard *shard = &walk->shards[found->first + s];
-        for (unsigned p = 0; p < group->disk_count && shard->index < shards; p++) {
-            if (disk_id_equal(group->disks[p], walk->disks[shard->disk].id) && (taken >> p & 1) == 0 &&
-                (ret_extent->missing >> shard->index & 1) != 0) {
-                ret_extent->position[shard->index] = (uint8_t)p;
-                ret_extent->missing &= ~(UINT32_C(1) << shard->index);
-                taken |= UINT64_C(1) << p;
-            }
-        }
-    }
-    unsigned free_place = 0;
-    for (unsigned i = 0; i < shards; i++) { /* where repair will put what is missing */
-        while ((ret_extent->missing >> i & 1) != 0 && free_place < group->disk_count && (taken >> free_place & 1) != 0) {
-            free_place++;
-        }
-        if ((ret_extent->missing >> i & 1) != 0) {
-            if (free_place == group->disk_count) {
-                return 0;
-            }
-            ret_extent->position[i] = (uint8_t)free_place++;
-        }
-    }
-    return shards - (unsigned)__builtin_popcount(ret_extent->missing);
-}
-
-/* The class of the group, or of the bucket where the group has none. Small ones are whole copies. */
-static void class_take(const struct salvage_walk *walk, const struct meta_group *group, const struct meta_bucket *bucket,
-                       struct extent *extent)
-{
-    bool classed = group->class_k > 0;
-    extent->class_m = classed ? group->class_m : bucket->class_m;
-    extent->class_k = object_writer_k(&walk->server->store, extent->logical_bytes, classed ? group->class_k : bucket->class_k,
-                                      extent->class_m);
-}
-
-bool salvage_place(const struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
-{
-    const struct extent_code *code = &found->extent.code;
-    struct extent best = found->extent;
-    unsigned best_rank = 0;
-    unsigned most = 0;
-    for (uint32_t i = 0; i < walk->map.group_count; i++) {
-        const struct meta_group *group = &walk->map.groups[i];
-        struct extent placed;
-        bool fits = group->class_k == 0 || (code->k <= group->class_k && code->m <= group->class_m);
-        unsigned here = fits ? group_try(walk, found, group, &placed) : 0;
-        if (here > 0) {
-            class_take(walk, group, bucket, &placed);
-            unsigned rank = 2 * here + (placed.class_k == code->k && placed.class_m == code->m ? 1 : 0);
-            if (rank > best_rank) {
-                best_rank = rank;
-                most = here;
-                best = placed;
-            }
-        }
-    }
-    found->extent = best;
-    found->extent.epoch = 1;
-    return code->k > 0 && most >= code->k;
 }
 
 /* ---- objects ---- */

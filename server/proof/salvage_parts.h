@@ -31,6 +31,7 @@ struct salvage_counts {
     _Atomic uint64_t displaced;    /* objects that a newer one has replaced, and that were set aside */
     _Atomic uint64_t set_aside;    /* those, and refused ones: they are in the salvage bucket */
     _Atomic uint64_t unreadable;   /* objects whose shards are damaged, or whose KMS key does not decrypt them */
+    _Atomic uint64_t relocated;    /* extents of the backup whose shards were found on other disks */
     _Atomic uint64_t discarded;    /* sessions */
 };
 
@@ -94,6 +95,7 @@ struct salvage_walk {
     struct meta_cluster_reply map;
     struct salvage_disk *disks;
     unsigned disk_count;
+    unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */
     uint64_t *sessions;            /* that are known, ascending */
     size_t session_count;
     uint64_t open_session;         /* the lowest that is open: what those below it wrote is all that they ever will. 0: none */
@@ -117,6 +119,8 @@ void salvage_report(struct salvage_walk *walk, const char *bucket, struct slice 
 /* salvage_verify.c */
 /* Has the nodes read and check every shard, and marks damaged ones as missing. False: fewer than k are whole. */
 bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent);
+/* Has the nodes read and check these shards. The code of one that is not intact is all zeros. */
+void salvage_codes_read(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent_code *ret_codes);
 /* Whether fewer than k of its shards can exist on all disks together. */
 bool salvage_extent_is_freed(struct salvage_walk *walk, const struct extent *extent);
 /* False, with the reason: the version is encrypted, and its KMS key does not decrypt it. */
@@ -133,11 +137,30 @@ MUST_CHECK enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id,
 MUST_CHECK enum errc salvage_adopt(struct salvage_walk *walk, struct meta_command *command, uint64_t lost_seq);
 /* salvage_shards.c: fills shards and extents. */
 MUST_CHECK enum errc salvage_shards(struct salvage_walk *walk);
+/* Reads walk->map again; pointers into it become invalid. */
+MUST_CHECK enum errc salvage_map_take(struct salvage_walk *walk, struct error *e);
+struct salvage_list { /* begins as zeros, with `disk` set */
+    unsigned disk;
+    struct enc names; /* the current page: extent id and index, in order. The caller frees it */
+    struct extent_id from;
+    bool has_ended;
+};
+/* A disk that does not answer is counted as away, and its list ends. */
+void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list);
+
+/* salvage_place.c. The last two may read the map again. */
+struct meta_group *salvage_group(const struct salvage_walk *walk, uint32_t id); /* NULL: there is none */
+/* Sets the extent's positions in its group; of two copies of a shard, the first counts. False: fewer than k have one. */
+bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent);
+/* The same in the group that has most of its shards, preferably one whose class is the extent's code. */
+bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
+
+/* salvage_relocate.c */
+MUST_CHECK enum errc salvage_relocate(struct salvage_walk *walk);
+
 /* salvage_objects.c: commits what is whole. */
 MUST_CHECK enum errc salvage_objects(struct salvage_walk *walk);
 void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *object);
-/* Into the group that has most of its shards, of several one whose class is the extent's code. False: no group has k of them. */
-bool salvage_place(const struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
 /* What is left may be freed. */
 MUST_CHECK enum errc salvage_discard(struct salvage_walk *walk);
 

@@ -3,6 +3,7 @@
 
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "server/cluster/cluster_limits.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 #include "server/wait.h"
@@ -11,20 +12,22 @@
 #include <string.h>
 
 #define CALL_NS UINT64_C(60000000000)
-#define LIST_NAMES 10000
+#define LIST_NAMES 1000 /* more than one extent can have on a disk */
 #define EXIST_IDS 1000
 #define NAME_BYTES (ID_BYTES + 1)
 
 /* ---- what is known ---- */
 
-static enum errc map_take(struct salvage_walk *walk)
+enum errc salvage_map_take(struct salvage_walk *walk, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_CLUSTER };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, e);
     if (rc == ERRC_OK) { /* its slices must outlive the op */
+        enc_reset(&walk->map_bytes);
+        arena_done(&walk->arena);
         meta_cluster_reply_encode(&walk->map_bytes, &op.cluster);
         rc = meta_cluster_reply_decode(enc_slice(&walk->map_bytes), &walk->arena, &walk->map);
     }
@@ -116,51 +119,51 @@ static enum errc names_take(struct salvage_walk *walk, unsigned disk, const uint
     return ERRC_OK;
 }
 
-static struct extent_id id_after(struct extent_id id)
+/* The shards of a page's last extent may go on behind it, so they are left to the next page. */
+static void page_take(struct salvage_list *list, struct slice names, bool has_more)
 {
-    for (unsigned i = ID_BYTES; i-- > 0 && ++id.bytes[i] == 0;) {
+    list->has_ended = !has_more || names.len == 0;
+    if (!list->has_ended) {
+        memcpy(list->from.bytes, names.data + names.len - NAME_BYTES, ID_BYTES);
+        while (names.len > 0 && memcmp(names.data + names.len - NAME_BYTES, list->from.bytes, ID_BYTES) == 0) {
+            names.len -= NAME_BYTES;
+        }
     }
-    return id;
+    enc_raw(&list->names, names.data, names.len);
 }
 
-/* One answer; *from is where to go on. A name may come twice: shards_sort() drops the second. UNAVAILABLE: the disk. */
-static enum errc list_once(struct salvage_walk *walk, unsigned disk, struct extent_id *from, bool *ret_more)
+void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list)
 {
-    const struct node_shard_list message = { .disk = walk->disks[disk].id, .first = *from, .limit = LIST_NAMES };
+    const struct salvage_disk *disk = &walk->disks[list->disk];
+    const struct node_shard_list message = { .disk = disk->id, .first = list->from, .limit = LIST_NAMES };
     struct node_shard_list_reply reply = { .count = 0 };
     struct enc head = ENC_INIT;
     node_shard_list_encode(&head, &message);
     struct rpc_call call = { .method = RPC_NODE_SHARD_LIST, .head = enc_slice(&head),
                              .deadline_ns = env_now_ns(walk->server->env) + CALL_NS };
-    enum errc rc = wait_call(walk->disks[disk].channel, walk->server->completions, &call);
-    rc = rc == ERRC_OK ? node_shard_list_reply_decode(enc_slice(&call.reply), &reply) : rc;
-    bool good = rc == ERRC_OK && reply.names.len == (size_t)reply.count * NAME_BYTES;
-    *ret_more = good && reply.count > 0 && reply.more;
-    if (good && reply.count > 0) {
-        struct extent_id last;
-        memcpy(last.bytes, reply.names.data + (size_t)(reply.count - 1) * NAME_BYTES, ID_BYTES);
-        *from = extent_id_equal(last, *from) ? id_after(last) : last; /* shards of the last one may go on behind it */
-        rc = names_take(walk, disk, reply.names.data, reply.count);
-    } else if (!good) {
-        rc = ERRC_UNAVAILABLE;
+    enc_reset(&list->names);
+    if (wait_call(disk->channel, walk->server->completions, &call) == ERRC_OK &&
+        node_shard_list_reply_decode(enc_slice(&call.reply), &reply) == ERRC_OK && reply.names.len == (size_t)reply.count * NAME_BYTES) {
+        page_take(list, reply.names, reply.more);
+    } else {
+        atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
+        list->has_ended = true;
     }
     rpc_call_release(&call);
     enc_free(&head);
-    return rc;
 }
 
 static enum errc lists_take(struct salvage_walk *walk)
 {
     enum errc rc = ERRC_OK;
     for (unsigned disk = 0; disk < walk->disk_count && rc == ERRC_OK; disk++) {
-        struct extent_id from = { { 0 } };
-        for (bool more = true; more && rc == ERRC_OK;) {
-            rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server ends") : list_once(walk, disk, &from, &more);
+        struct salvage_list list = { .disk = disk };
+        while (!list.has_ended && rc == ERRC_OK) {
+            salvage_list_next(walk, &list);
+            rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server ends")
+                                       : names_take(walk, disk, list.names.data, (uint32_t)(list.names.len / NAME_BYTES));
         }
-        if (rc == ERRC_UNAVAILABLE) {
-            atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
-            rc = ERRC_OK;
-        }
+        enc_free(&list.names);
     }
     return rc;
 }
@@ -176,16 +179,9 @@ static int shard_compare(const void *a, const void *b)
 
 static void shards_sort(struct salvage_walk *walk)
 {
-    size_t kept = 0;
     if (walk->shard_count > 0) {
         qsort(walk->shards, walk->shard_count, sizeof(*walk->shards), shard_compare);
     }
-    for (size_t i = 0; i < walk->shard_count; i++) {
-        if (kept == 0 || shard_compare(&walk->shards[kept - 1], &walk->shards[i]) != 0) {
-            walk->shards[kept++] = walk->shards[i];
-        }
-    }
-    walk->shard_count = kept;
 }
 
 /* ---- extents ---- */
@@ -305,9 +301,11 @@ static enum errc extents_ask(struct salvage_walk *walk)
 
 enum errc salvage_shards(struct salvage_walk *walk)
 {
-    enum errc rc = map_take(walk);
+    enum errc rc = salvage_map_take(walk, walk->e);
     if (rc == ERRC_OK) {
         disks_take(walk);
+        walk->unknown_disks = cluster_unknown_disk_count(walk->server, &walk->map);
+        atomic_fetch_add(&walk->salvage->counts.disks_away, walk->unknown_disks);
         rc = sessions_take(walk);
     }
     rc = rc == ERRC_OK ? lists_take(walk) : rc;

@@ -11,6 +11,7 @@
 struct shard_check {
     struct rpc_call call;
     struct enc head;
+    struct extent_code code; /* of an intact shard */
     struct waiter waiter;
 };
 
@@ -36,6 +37,10 @@ static void check_start(struct server *server, struct shard_check *check, struct
 static enum errc check_end(struct shard_check *check)
 {
     enum errc rc = waiter_wait(&check->waiter);
+    struct node_shard_stat_reply reply;
+    if (rc == ERRC_OK && node_shard_stat_reply_decode(enc_slice(&check->call.reply), &reply) == ERRC_OK) {
+        check->code = reply.header.code;
+    }
     rpc_call_release(&check->call);
     enc_free(&check->head);
     return rc;
@@ -69,6 +74,24 @@ bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent)
     }
     mem_free(checks);
     return whole >= extent->code.k;
+}
+
+void salvage_codes_read(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent_code *ret_codes)
+{
+    struct shard_check *checks = mem_zalloc(count * sizeof(*checks));
+    for (uint32_t i = 0; i < count; i++) {
+        const struct salvage_disk *disk = &walk->disks[shards[i].disk];
+        check_start(walk->server, &checks[i], disk->channel, RPC_NODE_SHARD_VERIFY,
+                    (struct node_shard_name){ disk->id, shards[i].extent, shards[i].index });
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const enum errc rc = check_end(&checks[i]);
+        ret_codes[i] = checks[i].code;
+        if (rc != ERRC_OK && rc != ERRC_CORRUPT && rc != ERRC_NOT_FOUND) {
+            atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
+        }
+    }
+    mem_free(checks);
 }
 
 /* On any disk, since repair may have moved it after the backup. */

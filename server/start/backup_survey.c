@@ -148,6 +148,17 @@ static enum errc restored_keys_begin(struct reading *reading)
     return rc;
 }
 
+/* Shards may have moved since the backup. A repair or a move by the old records could free them where they are now. */
+static enum errc upkeep_hold(struct reading *reading)
+{
+    struct meta_setting_reply stored = { .outcome = META_OK };
+    const enum errc rc = setting_read(reading, UPKEEP_SETTING, &stored.value);
+    struct upkeep_setting upkeep = upkeep_setting_of(&stored);
+    upkeep.awaits_salvage = true;
+    upkeep_setting_encode(upkeep, reading->survey->upkeep);
+    return rc;
+}
+
 enum errc backup_survey_run(void *data, struct machine *machine, struct error *e)
 {
     struct reading reading = { .survey = data, .machine = machine, .e = e };
@@ -161,6 +172,9 @@ enum errc backup_survey_run(void *data, struct machine *machine, struct error *e
     rc = rc == ERRC_OK ? buckets_survey(&reading) : rc;
     rc = rc == ERRC_OK ? processes_survey(&reading) : rc;
     rc = rc == ERRC_OK ? restored_keys_begin(&reading) : rc;
+    if (rc == ERRC_OK) {
+        rc = upkeep_hold(&reading);
+    }
     mem_wipe(reading.record_key, sizeof(reading.record_key));
     arena_done(&reading.arena);
     enc_free(&reading.answer);

@@ -7,6 +7,7 @@
 #define SERVER_START_BACKUP_SURVEY_H
 
 #include "common/base/codec.h"
+#include "server/cluster/upkeep_setting.h"
 #include "server/files/credentials.h"
 
 struct machine;
@@ -16,6 +17,7 @@ struct backup_survey {
     struct node_id voter;
 
     bool is_voter_removed;
+    uint8_t upkeep[UPKEEP_SETTING_BYTES];
     char *restored_keys; /* the value for SETTING_RESTORED_KEYS */
     struct enc report;   /* lines for the operator */
 };

@@ -44,22 +44,58 @@ static enum errc data_take(struct server *server, struct error *e)
     return rc;
 }
 
-static enum errc small_files_take(struct server *server, struct saved *saved, struct error *e)
+static enum errc node_key_check(struct env *env, const char *data, struct error *e)
 {
-    const struct server_options *options = &server->options;
+    char *key = NULL;
+    char *certificate = NULL;
+    const bool fits = certificate_file_read(env, data, "node.key", &key, NULL) == ERRC_OK &&
+                      certificate_file_read(env, data, "node.pem", &certificate, NULL) == ERRC_OK &&
+                      certificate_key_fits(certificate, key, NULL) == ERRC_OK;
+    certificate_key_free(key);
+    mem_free(certificate);
+    return fits ? ERRC_OK
+                : error_set(e, ERRC_INVALID, "'%s/node.key' or node.pem is damaged: use an empty --data and --recovery-file", data);
+}
+
+static enum errc clear_credentials_take(struct server *server, struct saved *saved, struct error *e)
+{
     struct sealed_credentials file = { .is_clear = false };
-    enum errc rc = data_take(server, e);
-    if (rc == ERRC_OK && saved->has_credentials && !cluster_id_equal(saved->secrets.credentials.cluster, server->dirs.cluster)) {
-        return error_set(e, ERRC_INVALID, "'%s' is the recovery file of another cluster than '%s'", options->recovery_file, options->data);
-    }
-    rc = rc == ERRC_OK ? recovery_file_authority_read(server->env, options->data, &saved->secrets, e) : rc;
-    rc = rc == ERRC_OK ? sealed_credentials_read(server->env, options->data, CREDENTIALS_NAME, &file, e) : rc;
+    const enum errc rc = sealed_credentials_read(server->env, server->options.data, CREDENTIALS_NAME, &file, e);
     if (rc == ERRC_OK && file.is_clear) {
         saved->secrets.credentials = file.clear;
         saved->has_credentials = saved->has_clear_file = true;
     }
     mem_wipe(&file, sizeof(file));
     return rc;
+}
+
+/* The credentials come first, because the key of a rotated certificate authority is derived from them. */
+static enum errc small_files_take(struct server *server, struct saved *saved, struct error *e)
+{
+    const struct server_options *options = &server->options;
+    if (data_take(server, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (saved->has_credentials && !cluster_id_equal(saved->secrets.credentials.cluster, server->dirs.cluster)) {
+        return error_set(e, ERRC_INVALID, "'%s' is the recovery file of another cluster than '%s'", options->recovery_file, options->data);
+    }
+    if (clear_credentials_take(server, saved, e) != ERRC_OK) {
+        return e->code;
+    }
+    const enum errc rc = recovery_file_authority_read(server->env, options->data, &saved->secrets, e);
+    return rc == ERRC_OK || saved->has_credentials ? rc : error_wrap(e, "the credentials are encrypted, so give --recovery-file");
+}
+
+/*
+ * A voter takes the certificate authority that nodes offer only if it is newer than all that it has. Saved in the first phase of a
+ * rotation, it would already have the new one, yet issue with the old one, which nobody trusts any more.
+ */
+static void rotation_forget(char *ca_pem)
+{
+    struct authority_bundle bundle;
+    if (authority_bundle_parse(ca_pem, &bundle, NULL) == ERRC_OK && bundle.step % AUTHORITY_PHASE_COUNT == AUTHORITY_TRUSTING) {
+        ca_pem[certificate_next(ca_pem) - ca_pem] = '\0';
+    }
 }
 
 static enum errc saved_take(struct server *server, struct saved *saved, struct error *e)
@@ -115,12 +151,25 @@ static void on_removed(void *data, struct slice name)
     (void)printf("Removed from the cluster: %.*s\n", (int)name.len, (const char *)name.data);
 }
 
+/* Its key is checked only now: a rebuild that was killed while it replaced the key leaves one that does not fit, and replaces it again. */
+static enum errc identity_keep(struct server *server, const struct saved *saved, struct error *e)
+{
+    const enum errc rc = node_key_check(server->env, server->options.data, e);
+    return rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "ca.pem", saved->secrets.ca_pem, e) : rc;
+}
+
+static enum errc identity_replace(struct server *server, const struct saved *saved, struct error *e)
+{
+    const enum errc rc = cluster_identity_create(server, &saved->secrets, e);
+    return rc == ERRC_OK || saved->has_credentials ? rc : error_wrap(e, "this voter needs a new certificate; give --recovery-file");
+}
+
 /* Step 2. A voter that had been removed is not taken back, because its key is on a disk that may have been given away. */
 static enum errc identity_settle(struct server *server, const struct saved *saved, bool is_removed, struct error *e)
 {
-    enum errc rc = !saved->has_identity || is_removed ? cluster_identity_create(server, &saved->secrets, e) : ERRC_OK;
+    enum errc rc = saved->has_identity && !is_removed ? identity_keep(server, saved, e) : identity_replace(server, saved, e);
     if (rc != ERRC_OK) {
-        return saved->has_credentials ? rc : error_wrap(e, "this voter needs a new certificate; give --recovery-file");
+        return rc;
     }
     if (saved->has_credentials && !saved->has_clear_file) { /* the first start encrypts them again */
         struct sealed_credentials file = { .cluster = server->dirs.cluster, .is_clear = true, .clear = saved->secrets.credentials };
@@ -136,6 +185,7 @@ static enum errc state_create(struct server *server, struct voter_rebuild_config
                               struct error *e)
 {
     const struct meta_setting_put settings[] = { { slice_str(SETTING_RESTORED_KEYS), slice_str(survey->restored_keys) },
+                                                 { slice_str(UPKEEP_SETTING), slice_of(survey->upkeep, sizeof(survey->upkeep)) },
                                                  { slice_str(SETTING_RESTORE), slice_str("{\"needs_salvage\":true}") } };
     (void)printf("These keys, access keys and policies may be out of date. Whatever was disabled, deleted, detached or revoked after\n"
                  "the backup is valid again, so repeat those changes. KMS keys are brought up to date from the storage nodes.\n%.*s",
@@ -190,6 +240,7 @@ enum errc cluster_step_rebuild(struct server *server, struct error *e)
     }
     enum errc rc = s3_client_init(&client, options->from, options->endpoint, e);
     rc = rc == ERRC_OK ? saved_take(server, &saved, e) : rc;
+    rotation_forget(saved.secrets.ca_pem);
     rc = rc == ERRC_OK ? backup_choose(server, &client, &backup, e) : rc;
     if (rc == ERRC_OK && !options->accepts_data_loss) {
         rc = error_set(e, ERRC_INVALID, "nothing was changed: if no voter is left, and this is the backup that you mean, say "

@@ -121,6 +121,71 @@ def the_files_of_a_replaced_voter_restore_an_upgraded_cluster(world):
     model.check()
 
 
+def a_restore_follows_shards_to_newer_nodes(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = with_objects(cluster)
+    with ThreadPoolExecutor(8) as pool:  # more than a page of a disk's list
+        list(pool.map(lambda number: model.put(cluster.s3(), "plain", f"many{number}", [140000], {}), range(1100)))
+    absent = cluster.nodes[0].kill()
+    model.work(10)  # written in a smaller code, which is replaced after the backup
+    back_up(cluster, model)
+    absent.start()
+    cluster.add_nodes(3)
+    cluster.settle()
+    for node in cluster.nodes[:2]:
+        cluster.run("node", "drain", node.name)
+    cluster.await_moves()
+    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2)
+    model.work(20)
+    cluster.lose_voters()
+    voter = cluster.machine("metadata")
+    cluster.rebuild(voter, "--recovery-file", cluster.recovery_file, "--listen", voter.listen, "--name", voter.name)
+    cluster.restart_around(voter)
+    true("process_unknown" in cluster.advice("problems"), "the status names the newer nodes")
+    true("newer than the backup" in cluster.run("metadata", "salvage", "--discard", status=1).stderr, "the salvage waits for them")
+    true(cluster.ask("rebalance", "status")["stopped"], "rebalancing waits")
+    report = cluster.salvage()
+    true(report["extents_relocated"] >= 1100, f"the report: {report}")
+    true(not cluster.ask("rebalance", "status")["stopped"], "rebalancing has resumed")
+    model.restored(report)
+    equal(cluster.ask("metadata", "salvage", "--discard")["extents_relocated"], 0, "what a second salvage relocates")
+    cluster.settle()
+    cluster.nodes[-1].kill()
+    model.check()
+
+
+def a_file_from_the_middle_of_a_rotation_restores(world):
+    cluster = Cluster(world)
+    model = with_objects(cluster)
+    absent = cluster.join("gateway").ready().kill()
+    cluster.run("ca", "rotate")
+    cluster.run("recovery", "export", cluster.recovery_file)
+    cluster.run("node", "remove", absent.name)
+    until("the rotation is over", lambda: all((member.data / "ca.pem").read_text().count("BEGIN") == 1 for member in cluster.members())
+          and cluster.ask("ca", "status")["phase"] == "settled")
+    back_up(cluster, model)
+    cluster.restore()
+    model.check()
+
+
+def the_files_of_a_voter_restore_after_a_rotation(world):
+    cluster = Cluster(world, nodes=0)
+    cluster.run("ca", "rotate", "--wait", "2m")
+    cluster.back_up()
+    voter = cluster.voters[0].kill()
+    shutil.rmtree(voter.data / "metadata")
+    for path in (voter.data / name for name in VOTER_FILES):
+        intact = path.read_bytes()
+        path.write_bytes(intact[:len(intact) // 2])
+        refused = cluster.rebuild(voter, status=None)
+        true(refused.returncode != 0 and path.name in refused.stderr, f"with a damaged {path.name}: {refused}")
+        path.write_bytes(intact)
+    cluster.rebuild(voter)
+    cluster.start_restored(voter)
+    ok(cluster.s3().request("PUT", "/afterwards"))
+
+
 def concurrent_versions_of_one_key_are_all_salvaged(world):
     cluster = Cluster(world)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -376,6 +441,15 @@ def processes_beyond_the_limit_are_refused(world):
     ok(cluster.s3().request("PUT", "/afterwards"))
 
 
+def a_tenth_voter_is_refused_before_it_joins(world):
+    cluster = Cluster(world, nodes=0)
+    for _ in range(8):
+        cluster.join("metadata").ready()
+    extra = cluster.join("metadata")
+    until(lambda: f"the refusal names the limit: {extra.log()}", lambda: "at most 9" in extra.log())
+    true(extra.name not in [node["name"] for node in cluster.ask("node", "list")["nodes"]], "it is not in the map")
+
+
 def disks_beyond_the_limit_are_refused(world):
     cluster = Cluster(world, nodes=4, disks=60)
     model = with_objects(cluster)
@@ -402,6 +476,8 @@ def a_full_leader_hands_over(world):
 
 if __name__ == "__main__":
     run_cases("recovery", [
+        a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,
+        the_files_of_a_voter_restore_after_a_rotation, a_tenth_voter_is_refused_before_it_joins,
         disks_beyond_the_limit_are_refused, nodes_change_their_addresses_many_times,
         a_majority_elects_a_voter_that_it_never_heard_of, a_dead_standby_is_not_promoted, a_voter_without_a_majority_says_whom_it_waits_for,
         an_old_recovery_file_restores_everything, the_files_of_a_replaced_voter_restore_an_upgraded_cluster,

@@ -19,12 +19,13 @@ from counter import Counter, NeedsPrivilege, equal, true
 from waiting import until
 
 VOTER_MEGABYTES = 160
+NODES_MAX = 6
 REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/vault</Role><Rule><ID>all</ID><Priority>1</Priority>"
                "<Status>Enabled</Status><Filter><Prefix></Prefix></Filter>"
                "<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
                "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
-           "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
+           "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
 WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
 
@@ -67,7 +68,10 @@ class Drill:
         until("the status is not ok", lambda: self.cluster.ask("status")["state"] != "ok")
         self.cluster.insist("disk", "replace", "--for", f"{node.name}:{disk}")
         self.cluster.settle()
-        self.back_up()  # as the runbook says: shards have moved
+
+    def add_node(self):
+        if len(self.cluster.nodes) < NODES_MAX:
+            self.cluster.add_nodes(1)
 
     def replace_voter(self):
         lost = self.cluster.voters[0].kill()

@@ -277,6 +277,18 @@ class Cluster(Store):
         self.insist("metadata", "promote", voter.name)
         return voter
 
+    def add_nodes(self, count):
+        self.nodes += [self.join("storage-node", 1) for _ in range(count)]
+        self.await_disks()
+        self.await_moves()
+
+    def await_moves(self):
+        until("all shards have moved", lambda: self.ask("rebalance", "plan")["extents_to_move"] == 0)
+
+    def await_disks(self):
+        until(lambda: f"all disks are online: {self.run('disk', 'list').stdout}",
+              lambda: [disk["state"] for disk in self.ask("disk", "list")["disks"]] == ["online" for node in self.nodes for _ in node.disks])
+
     def remove_voter(self, voter):
         self.insist("metadata", "remove", voter.name)
         self.voters.remove(voter.kill())
@@ -304,15 +316,27 @@ class Cluster(Store):
         return self.world.run("metadata", "rebuild", "--from", *self.backup_place(), "--data", voter.data, *options,
                               "--i-accept-data-loss", **expected)
 
-    def start_restored(self, voter):
-        """Returns the report of the salvage."""
+    def restart_around(self, voter):
         self.voters = [voter.start().ready()]
         for member in self.nodes + self.gateways:
             member.kill().start(*self.join_option())
+        until("all storage nodes are heard", lambda: self.ask("status")["nodes_running"] == len(self.nodes))
+
+    def salvage(self):
+        """Returns its report."""
+        unknown = [process["address"] for process in self.ask("status")["processes_unknown"]]
+        for node in self.nodes:
+            if node.listen in unknown:
+                (node.kill().data / "identity").unlink()
+                node.start(*self.join_option(), "--token", self.ask("token", "create", "--role", node.role)["token"])
         for member in self.members():
             member.ready()
-        until("all disks are online", lambda: all(disk["state"] == "online" for disk in self.ask("disk", "list")["disks"]))
+        self.await_disks()
         return self.ask("metadata", "salvage")
+
+    def start_restored(self, voter):
+        self.restart_around(voter)
+        return self.salvage()
 
     def restore(self):
         """On a new machine. Returns what the rebuild printed, and the report of the salvage."""

@@ -1,0 +1,221 @@
+/*
+ * Salvage follows shards that a repair, a drain or a rebalance has moved since the backup.
+ *
+ * It merges the sorted lists of all disks, so it sees each extent's shards together with one page per disk in memory. For one extent:
+ *   1 the group gets the disks that it lacks (salvage_place.c)   a crash leaves unused spares
+ *   2 the record gets the new places, by compare-and-set         done
+ */
+#include "common/base/mem.h"
+#include "server/cluster/upkeep_setting.h"
+#include "server/proof/salvage_parts.h"
+#include "server/server.h"
+
+#include <string.h>
+
+#define NAME_BYTES (ID_BYTES + 1)
+#define FOUND_MAX  (4 * CODE_SHARDS_MAX) /* a shard may have copies that were not freed yet */
+
+struct cursor {
+    struct salvage_list list;
+    size_t at; /* in list.names */
+};
+
+struct found {
+    uint32_t count;
+    struct salvage_shard shards[FOUND_MAX];
+};
+
+/* NULL: the disk has no more. */
+static const uint8_t *cursor_name(struct salvage_walk *walk, struct cursor *cursor)
+{
+    if (cursor->at == cursor->list.names.len && !cursor->list.has_ended) {
+        salvage_list_next(walk, &cursor->list);
+        cursor->at = 0;
+    }
+    return cursor->at < cursor->list.names.len ? cursor->list.names.data + cursor->at : NULL;
+}
+
+/* The shards of the next extent. False: there is none. */
+static bool found_next(struct salvage_walk *walk, struct cursor *cursors, struct found *ret)
+{
+    const uint8_t *lowest = NULL;
+    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
+        const uint8_t *name = cursor_name(walk, &cursors[disk]);
+        if (name != NULL && (lowest == NULL || memcmp(name, lowest, ID_BYTES) < 0)) {
+            lowest = name;
+        }
+    }
+    if (lowest == NULL) {
+        return false;
+    }
+    struct extent_id id;
+    memcpy(id.bytes, lowest, ID_BYTES);
+    ret->count = 0;
+    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
+        const uint8_t *name = cursor_name(walk, &cursors[disk]);
+        for (; name != NULL && memcmp(name, id.bytes, ID_BYTES) == 0; name = cursor_name(walk, &cursors[disk])) {
+            if (ret->count < FOUND_MAX) {
+                ret->shards[ret->count++] = (struct salvage_shard){ id, (uint16_t)disk, name[ID_BYTES] };
+            }
+            cursors[disk].at += NAME_BYTES;
+        }
+    }
+    return true;
+}
+
+/* Moves the shards that are where the record says to the front, where they are preferred to copies. Returns their number. */
+static uint32_t recorded_first(const struct salvage_walk *walk, const struct extent *extent, struct found *found)
+{
+    const struct meta_group *group = salvage_group(walk, extent->group);
+    uint32_t recorded = 0;
+    for (uint32_t i = 0; group != NULL && i < found->count; i++) {
+        const struct salvage_shard shard = found->shards[i];
+        if (shard.index < extent->code.k + extent->code.m && extent->position[shard.index] < group->disk_count &&
+            disk_id_equal(group->disks[extent->position[shard.index]], walk->disks[shard.disk].id)) {
+            found->shards[i] = found->shards[recorded];
+            found->shards[recorded++] = shard;
+        }
+    }
+    return recorded;
+}
+
+static bool code_equal(const struct extent_code *a, const struct extent_code *b)
+{
+    return a->matrix == b->matrix && a->k == b->k && a->m == b->m && a->cell_bytes == b->cell_bytes;
+}
+
+/* A repair may have rewritten the extent in a larger code. Keeps the intact shards of the code that has the most to spare. */
+static bool code_choose(struct salvage_walk *walk, struct found *found, struct extent_code *ret_code)
+{
+    struct extent_code codes[FOUND_MAX];
+    int most_spare = -1;
+    salvage_codes_read(walk, found->shards, found->count, codes);
+    for (uint32_t i = 0; i < found->count; i++) {
+        uint32_t indexes = 0;
+        for (uint32_t j = 0; j < found->count; j++) {
+            if (found->shards[j].index < codes[i].k + codes[i].m && code_equal(&codes[i], &codes[j])) {
+                indexes |= UINT32_C(1) << found->shards[j].index;
+            }
+        }
+        if (codes[i].k > 0 && __builtin_popcount(indexes) - codes[i].k > most_spare) {
+            most_spare = __builtin_popcount(indexes) - codes[i].k;
+            *ret_code = codes[i];
+        }
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < found->count; i++) {
+        if (code_equal(&codes[i], ret_code)) {
+            found->shards[kept++] = found->shards[i];
+        }
+    }
+    found->count = kept;
+    return most_spare >= 0;
+}
+
+/* Its own, unless that is a converted server's group, which cannot take more disks. */
+static const struct meta_group *group_choose(const struct salvage_walk *walk, const struct extent *extent)
+{
+    const struct meta_group *own = salvage_group(walk, extent->group);
+    for (uint32_t i = 0; own != NULL && own->class_k == 0 && i < walk->map.group_count; i++) {
+        const struct meta_group *group = &walk->map.groups[i];
+        if (group->class_k >= extent->class_k && group->class_m == extent->class_m) {
+            return group;
+        }
+    }
+    return own;
+}
+
+static int spare_count(const struct extent *extent)
+{
+    return extent->code.m - __builtin_popcount(extent->missing);
+}
+
+/*
+ * Until the first salvage has finished, no copy is freed (upkeep_setting.h). Later a list may name copies that are about to be freed,
+ * so then only an extent that cannot be read as it is recorded is changed.
+ */
+static enum errc extent_relocate(struct salvage_walk *walk, struct extent before, struct found *found, bool are_copies_kept)
+{
+    const uint32_t recorded = recorded_first(walk, &before, found);
+    const struct meta_group *group = group_choose(walk, &before);
+    if (recorded == found->count || group == NULL) {
+        return ERRC_OK;
+    }
+    struct extent after = before;
+    after.group = group->id;
+    after.epoch++;
+    if (!are_copies_kept && salvage_extent_verify(walk, &before)) {
+        return ERRC_OK;
+    }
+    if (!code_choose(walk, found, &after.code) || !salvage_group_enter(walk, found->shards, found->count, &after)) {
+        return ERRC_OK; /* fsck names its objects, if they are unreadable */
+    }
+    if (spare_count(&after) <= (int)recorded - before.code.k) {
+        return ERRC_OK;
+    }
+    after.is_stopgap = before.is_stopgap && code_equal(&before.code, &after.code);
+    const struct meta_command command = {
+        .type = META_CMD_EXTENT_REPAIRED,
+        .extent_repaired = { .id = before.id, .epoch = before.epoch, .after = after, .map_revision = walk->map.revision },
+    };
+    uint8_t outcome = META_OK;
+    const enum errc rc = wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (outcome != META_OK) {
+        return ERRC_CONFLICT;
+    }
+    atomic_fetch_add(&walk->salvage->counts.relocated, 1);
+    return ERRC_OK;
+}
+
+/* CONFLICT, without an error text: the record or the map has changed meanwhile. */
+static enum errc found_try(struct salvage_walk *walk, struct found *found, bool are_copies_kept)
+{
+    const struct meta_query query = { .type = META_QRY_EXTENT, .extent = found->shards[0].extent };
+    struct meta_op op;
+    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, NULL, &op, &query, walk->e);
+    if (rc == ERRC_OK && op.extent.outcome == META_OK) {
+        rc = extent_relocate(walk, op.extent.extent, found, are_copies_kept);
+    }
+    meta_op_release(&op);
+    return rc;
+}
+
+/* A client that reads the extent marks its shards as missing, one after the other. */
+static enum errc found_follow(struct salvage_walk *walk, struct found *found, bool are_copies_kept)
+{
+    for (unsigned attempt = 0; attempt <= CODE_SHARDS_MAX; attempt++) {
+        if (salvage_stopped(walk)) {
+            return error_set(walk->e, ERRC_CANCELED, "the server is stopping");
+        }
+        const enum errc rc = found_try(walk, found, are_copies_kept);
+        if (rc != ERRC_CONFLICT || walk->e->code != ERRC_OK) {
+            return rc;
+        }
+        if (salvage_map_take(walk, walk->e) != ERRC_OK) {
+            return walk->e->code;
+        }
+    }
+    return error_set(walk->e, ERRC_CONFLICT, "the record of a moved extent keeps changing: run the salvage again");
+}
+
+enum errc salvage_relocate(struct salvage_walk *walk)
+{
+    struct upkeep_setting upkeep = { .repair_paused = false };
+    struct found found = { .count = 0 };
+    struct cursor *cursors = mem_zalloc((walk->disk_count + 1) * sizeof(*cursors));
+    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
+        cursors[disk].list.disk = disk;
+    }
+    enum errc rc = upkeep_setting_get(walk->server, &upkeep, walk->e);
+    while (rc == ERRC_OK && found_next(walk, cursors, &found)) {
+        rc = found_follow(walk, &found, upkeep.awaits_salvage);
+    }
+    for (unsigned disk = 0; disk < walk->disk_count; disk++) {
+        enc_free(&cursors[disk].list.names);
+    }
+    mem_free(cursors);
+    return rc;
+}
