@@ -6,6 +6,8 @@
  */
 #include "metadata/machine/journal_rows.h"
 
+#include "common/base/level.h"
+
 struct readers {
     struct meta_journal journal;
     struct meta_reader *all;       /* META_READERS_MAX; in the order of their keys, then the new ones */
@@ -100,10 +102,16 @@ static void reader_remove(struct apply *a, struct readers *readers, struct meta_
     memmove(reader, reader + 1, (size_t)(&readers->all[--readers->journal.readers] - reader) * sizeof(*reader));
 }
 
+/* A site's mirror may still have to compare a deleted bucket with the standby's, after the last change in the journal. */
+static bool has_walk_left(const struct apply *a, const struct meta_reader *reader)
+{
+    return reader->kind == META_READER_REPLICA && reader->greets && machine_level(a->m) >= LEVEL_RECOVERY;
+}
+
 /* It gets no more than there is. */
 static void reader_close(struct apply *a, struct readers *readers, struct meta_reader *reader)
 {
-    if (reader->cursor == readers->journal.last) {
+    if (reader->cursor == readers->journal.last && !has_walk_left(a, reader)) {
         reader_remove(a, readers, reader);
         return;
     }
@@ -284,7 +292,7 @@ static enum errc reader_ack(struct apply *a, struct readers *readers, const stru
         return ERRC_OK;
     }
     *ret_cursor = cmd->cursor > reader->cursor ? cmd->cursor : reader->cursor;
-    if (reader->closed && cmd->cursor >= reader->until) {
+    if (reader->closed && cmd->cursor >= reader->until && !has_walk_left(a, reader)) {
         struct meta_reader *follower = reader_find(readers, cmd->kind, cmd->name, true);
         follower->dropped += follower != reader ? reader->dropped + cmd->dropped : 0;
         reader_write(a, readers, follower);
@@ -453,7 +461,7 @@ enum errc apply_reader_progress(struct apply *a, const struct meta_replication_a
     }
     struct meta_reader *reader = reader_find(&readers, META_READER_REPLICA, cmd->name, false);
     if (reader != NULL) {
-        reader->greets = walks && !reader->closed;
+        reader->greets = reader->closed ? cmd->walks && machine_level(a->m) >= LEVEL_RECOVERY : walks;
         filter_write(a, &readers, reader, cmd->progress);
     }
     rc = reader_ack(a, &readers, &ack, &cursor);

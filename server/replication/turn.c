@@ -208,10 +208,18 @@ static bool ack_send(struct run *run, const struct progress *progress, uint64_t 
     struct enc bytes = ENC_INIT;
     uint8_t outcome;
     progress_encode(&bytes, progress);
-    const struct meta_command command = { .type = META_CMD_REPLICATION_ACK, .replication_ack = {
-        .bucket_id = run->errand.bucket_id, .name = run->reader, .id = run->page->reader.id, .cursor = cursor, .dropped = run->dropped,
-        .edition = run->page->destination.edition, .progress = enc_slice(&bytes), .count = count, .marks = marks,
-        .walks = progress->walk != WALK_NONE || progress->is_due || run->has_failed || run->page->lag.failed > 0 } };
+    const bool has_more_walks = !run->page->reader.closed && (progress->is_due || run->has_failed || run->page->lag.failed > 0);
+    const struct meta_command command = { .type = META_CMD_REPLICATION_ACK,
+                                          .replication_ack = { .bucket_id = run->errand.bucket_id,
+                                                               .name = run->reader,
+                                                               .id = run->page->reader.id,
+                                                               .cursor = cursor,
+                                                               .dropped = run->dropped,
+                                                               .edition = run->page->destination.edition,
+                                                               .progress = enc_slice(&bytes),
+                                                               .count = count,
+                                                               .marks = marks,
+                                                               .walks = progress->walk != WALK_NONE || has_more_walks } };
     enum errc rc = wait_outcome(caller->meta, caller->executor, &command, &outcome, &e);
     enc_free(&bytes);
     if (rc != ERRC_OK) {
@@ -497,7 +505,7 @@ static enum turn_end page_do(struct run *run)
         }
     }
     progress->walk = page->reader.closed ? WALK_NONE : progress->walk;
-    bool is_idle = progress->walk == WALK_NONE && page->through == run->cursor;
+    bool is_idle = !page->reader.closed && progress->walk == WALK_NONE && page->through == run->cursor;
     if (is_idle && stored.edition == progress->edition && stored.retry_ms == progress->retry_ms &&
         page->reader.greets == (page->lag.failed > 0)) {
         return page->reader.greets ? TURN_IDLE : TURN_THROUGH;

@@ -286,12 +286,16 @@ def a_standby_behind_the_journal_deletes_a_bucket(world):
     first.await_standby()
     standby.kill()
     first.run("journal", "limit", "--age", "2s")
+    (cursor,) = [reader["cursor"] for reader in first.ask("journal", "list")["readers"] if reader["bucket"] == "reused"]
     for bucket in ("deleted", "reused"):
         s3.delete_all(bucket, keys)
-        ok(s3.request("DELETE", f"/{bucket}"))
+    ok(s3.request("DELETE", "/deleted"))
+    until("the journal has dropped the changes", lambda: first.ask("site", "status")["deletes_lost"] >= 900)
+    until(lambda: f"the mirror has passed the gap: {first.ask('journal', 'list')}",
+          lambda: [reader["cursor"] for reader in first.ask("journal", "list")["readers"] if reader["bucket"] == "reused"] != [cursor])
+    ok(s3.request("DELETE", "/reused"))
     ok(s3.request("PUT", "/reused"))
     ok(s3.put("reused", keys[0], b"new"))
-    until("the journal has dropped the changes", lambda: first.ask("site", "status")["deletes_lost"] >= 900)
     first.run("journal", "limit", "--age", "7d")
     standby.up()
     first.await_standby()
