@@ -53,6 +53,13 @@ static void format_salvage(const json_t *json)
     }
     (void)printf("No shards   record these changes after the backup, so they are lost: most objects up to 8 KiB, copies, clones,\n"
                  "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/RECOVERY.md.\n");
+    const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
+    if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
+        (void)printf(
+            "WARNING     %lld extents have too few shards. If a storage node joined after the backup, start it and run this again\n"
+            "            before --discard, which would destroy objects that need its shards.\n",
+            incomplete);
+    }
     if (format_number(json, "objects_held") > 0) {
         (void)printf("Held back   %lld objects, by an object lock or a process of an older version: run it again without these\n",
                      format_number(json, "objects_held"));

@@ -35,6 +35,7 @@ struct extent_rebuild {
     struct cluster_map_shard where[CODE_SHARDS_MAX];   /* of `after` */
     struct cluster_map_shard sources[CODE_SHARDS_MAX]; /* of the extent as it is */
     unsigned stat_next;
+    unsigned stat_found;
     struct shard_header header;          /* from STAT; owner's key in `key` */
     uint8_t *key;
     struct enc footer;
@@ -201,6 +202,12 @@ static void stat_suspect(struct extent_rebuild *r, const struct shard_call *call
     }
 }
 
+/* A recode clears its targets. After a restore they may hold the only whole set, so it first makes sure that it has enough sources. */
+static unsigned stats_needed(const struct extent_rebuild *r)
+{
+    return r->plan.recode ? r->params.extent.code.k : 1;
+}
+
 static void stat_done(struct shard_call *call)
 {
     struct extent_rebuild *r = call->owner;
@@ -208,7 +215,7 @@ static void stat_done(struct shard_call *call)
     r->pending--;
     stat_suspect(r, call);
     if (call->status == ERRC_OK && node_shard_stat_reply_decode(enc_slice(&call->call.reply), &reply) == ERRC_OK &&
-        extent_id_equal(reply.header.extent, r->params.extent.id)) {
+        extent_id_equal(reply.header.extent, r->params.extent.id) && ++r->stat_found == stats_needed(r)) {
         r->header = reply.header;
         r->key = (uint8_t *)mem_strndup((const char *)reply.header.owner.key.data, reply.header.owner.key.len);
         r->header.owner.key.data = r->key;
@@ -237,7 +244,7 @@ static void stat_ask(struct extent_rebuild *r)
     const struct extent *extent = &r->params.extent;
     unsigned shard = 0;
     if (!stat_pick(r, &shard)) {
-        rebuild_end(r, ERRC_UNAVAILABLE, "no shard of it answers");
+        rebuild_end(r, ERRC_UNAVAILABLE, r->stat_found == 0 ? "no shard of it answers" : "too few of its shards answer");
         return;
     }
     struct shard_call *call = shard_call_new(r->store, r->params.executor, RPC_NODE_SHARD_STAT, &r->sources[shard],

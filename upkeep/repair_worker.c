@@ -40,7 +40,6 @@ struct repair_worker {
     struct repair_walk *walk;
     bool walking;                  /* a run is under way */
     bool paused;
-    bool keeps_retired;
     struct retired_sets *retired;
     bool retired_waits; /* for a read or a rebuild to end: the next pass is near */
     struct spin_lock lock;
@@ -360,8 +359,6 @@ static void timer_run(struct task *task)
     if (!may_work(worker)) {
         worker->idle_ms = worker->config.idle_ms; /* it costs nothing to ask again */
         worker_sleep(worker);
-    } else if (worker->keeps_retired) {
-        retired_over(worker, false);
     } else {
         retired_sets_run(worker->retired);
     }
@@ -441,11 +438,6 @@ void repair_worker_pause(struct repair_worker *worker, bool paused)
         rebuild_pool_cancel(worker->pool, false);
         repair_walk_cancel(worker->walk);
     }
-}
-
-void repair_worker_keep_retired(struct repair_worker *worker, bool keeps)
-{
-    worker->keeps_retired = keeps;
 }
 
 void repair_worker_balance(struct repair_worker *worker, bool balance)

@@ -47,8 +47,6 @@ struct repair_worker *repair_worker_start(const struct repair_worker_config *con
 void repair_worker_kick(struct repair_worker *worker);     /* on the executor: look now */
 /* On the executor. Nothing is rebuilt or moved while it is paused; what is under way ends first. */
 void repair_worker_pause(struct repair_worker *worker, bool paused);
-/* On the executor. While this is set, shards in places that no record names any more are not freed (retired_sets.h). */
-void repair_worker_keep_retired(struct repair_worker *worker, bool keeps);
 void repair_worker_balance(struct repair_worker *worker, bool balance); /* on the executor: repair_walk_balance() */
 void repair_worker_stop(struct repair_worker *worker, void (*done)(void *data), void *data); /* freed before done */
 struct repair_crew *repair_worker_crew(struct repair_worker *worker); /* lives as long as the worker; NULL: it has none */

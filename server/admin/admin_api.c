@@ -15,6 +15,7 @@
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_greeting.h"
 #include "server/cluster/server_logs.h"
 #include "server/server.h"
 #include "server/wait.h"
@@ -301,6 +302,10 @@ static void healthz(struct server *server, struct admin_call *call)
 
 static void readyz(struct server *server, struct admin_call *call)
 {
+    if (cluster_greeting_says_removed(server)) {
+        admin_call_reply(call, 503, "text/plain", slice_str("not ready\nthis process was removed from the cluster\n"));
+        return;
+    }
     const long long ahead_s = cluster_clock_ahead_ms(server) / 1000;
     const bool is_ready = server_ready(server) && !cluster_clock_is_useless(server);
     char text[READY_TEXT_BYTES];

@@ -26,6 +26,7 @@ static enum errc say(struct server *server, enum flag flag, bool value, struct e
     enum errc rc = upkeep_setting_get(server, &upkeep, e);
     if (rc == ERRC_OK) {
         *(flag == REPAIR_PAUSED ? &upkeep.repair_paused : &upkeep.rebalance_stopped) = value;
+        upkeep.awaits_salvage = upkeep.awaits_salvage && (flag != REPAIR_PAUSED || value); /* `repair resume` overrides it */
         rc = upkeep_setting_put(server, upkeep, e);
     }
     if (rc == ERRC_OK) {
@@ -99,7 +100,7 @@ static unsigned repair_show(const struct admin_query *query, const struct meta_c
     background_progress(atomic_load(&server->background), &progress);
     uint64_t waiting = strength.extents - strength.extents_full;
     json_t *json = json_object();
-    (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused));
+    (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused || upkeep.awaits_salvage));
     (void)json_object_set_new(json, "held", json_boolean(server->cluster != NULL && cluster_watch_many_silent(server, map)));
     json_number_set(json, "queued_extents", waiting);
     (void)json_object_set_new(json, "eta_seconds", json_eta(waiting, progress.extents_per_second));
@@ -141,6 +142,9 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
     bool dry_run = json_is_true(json_object_get(query->body, "dry_run"));
     if (upkeep_setting_get(server, &upkeep, e) != ERRC_OK || disk_holdings_count(server, &held, e) != ERRC_OK) {
         return 503;
+    }
+    if (upkeep.awaits_salvage) {
+        return server_fail(e, 409, "repair is paused after a restore: run 'cairn metadata salvage' first");
     }
     if (upkeep.repair_paused) {
         return server_fail(e, 409, "repair is paused: 'cairn repair resume' first");
@@ -222,8 +226,8 @@ static unsigned rebalance_show(const struct admin_query *query, const struct met
     }
     background_progress(atomic_load(&server->background), &progress);
     json_t *json = json_object();
-    (void)json_object_set_new(json, "stopped", json_boolean(upkeep.rebalance_stopped || upkeep.awaits_salvage));
-    (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused));
+    (void)json_object_set_new(json, "stopped", json_boolean(upkeep.rebalance_stopped));
+    (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused || upkeep.awaits_salvage));
     bool plans = cluster_topology_plans(server) || map->revision != cluster_map_revision(server->map);
     (void)json_object_set_new(json, "planning", json_boolean(plans));
     json_number_set(json, "extents_to_move", misplaced.extents);

@@ -87,6 +87,12 @@ static void redundancy_advise(const struct advice *advice)
     const long long unreadable = number_of(json_object_get(status, "stripes_by_strength"), "unreadable");
     const long long behind = number_of(status, "metadata_replicas_behind");
     const long long degraded = number_of(status, "degraded_stripes") - behind;
+    if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
+        advise(advice->problems, "salvage_first", "cairn metadata salvage",
+               "%lld stripes lack shards, which may have moved since the backup. Add --partial if offline disks are gone for good.",
+               degraded);
+        return;
+    }
     if (unreadable > 0) {
         advise(advice->problems, "data_unreadable", "cairn fsck",
                "%lld stripes cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.", unreadable);
@@ -189,7 +195,7 @@ static void recovery_advise(const struct advice *advice)
     }
     if (flag_of(status, "needs_salvage")) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",
-               "The metadata was restored. Until a salvage, nothing is rebalanced, and data written or moved after the backup is missing.");
+               "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");
     }
     if (flag_of(status, "kms_keys_pending")) {
         advise(advice->notices, "kms_keys_pending", "cairn node list",

@@ -59,6 +59,7 @@ struct cluster {
     struct cluster_hand *hand;     /* storage nodes and gateways */
     struct cluster_renewal *renewal;
     struct cluster_greeter *greeter;
+    atomic_bool is_removed; /* a voter has answered a greeting so */
     struct cluster_authority authority;
     struct waiting_port *waiting_port; /* voters only, while they start */
     _Atomic int64_t certificate_end_s; /* of the certificate in use, seconds since 1970; 0: none yet */

@@ -43,7 +43,6 @@ struct cluster_greeter {
     bool searches;                          /* the previous round found no leader */
     struct error failure;                   /* of the last call that failed */
     uint64_t log_due_ns;
-    atomic_bool is_removed;
 };
 
 struct greeting_call {
@@ -118,7 +117,7 @@ static void on_greeted(struct rpc_call *call)
         removed_gateways_learn(server, reply.removed_gateways);
     } else if (strstr(call->error.text, RPC_REMOVED_TEXT) != NULL) {
         greeter->has_found_voter = true;
-        atomic_store(&greeter->is_removed, true);
+        atomic_store(&server->cluster->is_removed, true);
     } else if (probe != NULL && call->status == ERRC_UNSUPPORTED) {
         probe->paused_until_ns = env_now_ns(server->env) + OLD_RELEASE_PAUSE_NS;
     } else if (probe != NULL) {
@@ -253,7 +252,7 @@ enum errc cluster_greeting_start(struct server *server, struct error *e)
 
 bool cluster_greeting_says_removed(const struct server *server)
 {
-    return atomic_load(&server->cluster->greeter->is_removed);
+    return server->cluster != NULL && atomic_load(&server->cluster->is_removed);
 }
 
 void cluster_greeting_stop(struct server *server)

@@ -13,6 +13,7 @@
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
+#include "server/cluster/restore_state.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/voter_links.h"
@@ -110,6 +111,11 @@ static bool disk_put(struct server *server, const struct meta_node *node, const 
     };
     if (gone != NULL) {
         command.disk_put.disk.replaces = gone->id;
+    }
+    struct error e = ERROR_INIT;
+    if (known == NULL && entry->shard_count > 0 && restore_state_put(server, true, &e) != ERRC_OK) { /* it is newer than a backup */
+        LOG_WARN(log_event("topology_not_changed"), log_text("what", "a disk"), log_error_of(&e));
+        return false;
     }
     bool put = propose(server, &command, "a disk") == ERRC_OK;
     if (put && retired) {

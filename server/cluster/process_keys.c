@@ -11,6 +11,7 @@
 #include <time.h>
 
 #define LOOK_MS 2000
+#define WAIT_LOG_NS         UINT64_C(15000000000)
 #define ASK_PAUSE_NS 250000000
 #define SETTING_ARENA_BYTES (1u << 20)
 
@@ -181,6 +182,7 @@ static enum errc secret_await(struct server *server, struct error *e)
     const struct timespec pause = { 0, ASK_PAUSE_NS };
     struct metadata_voter others[CLUSTER_VOTERS_MAX];
     struct credentials told;
+    uint64_t log_due_ns = 0;
     for (bool said = false;; said = true) {
         struct error why = ERROR_INIT;
         enum errc rc = voter_credentials_ask(server, server->voter != NULL && !said, &told, &why);
@@ -199,7 +201,8 @@ static enum errc secret_await(struct server *server, struct error *e)
         if (voter_links_list(server, others) == 0) {
             return error_set(e, rc, "%s, and no other voter to ask: start once with --recovery-file", why.text);
         }
-        if (!said) {
+        if (env_now_ns(server->env) >= log_due_ns) {
+            log_due_ns = env_now_ns(server->env) + WAIT_LOG_NS;
             LOG_WARN(log_event("waits_for_master_key"), log_error_of(&why));
         }
         (void)nanosleep(&pause, NULL);

@@ -102,10 +102,7 @@ static void on_repair_failed(void *data, const struct extent *extent, const stru
 static void upkeep_take(void *data, struct upkeep_setting upkeep)
 {
     struct server_background *background = data;
-    upkeep.rebalance_stopped = upkeep.rebalance_stopped || upkeep.awaits_salvage;
-    if (repairs(background)) {
-        repair_worker_keep_retired(background->repair, upkeep.awaits_salvage);
-    }
+    upkeep.repair_paused = upkeep.repair_paused || upkeep.awaits_salvage;
     if (repairs(background) && upkeep.rebalance_stopped != background->upkeep.rebalance_stopped) {
         repair_worker_balance(background->repair, !upkeep.rebalance_stopped);
     }

@@ -15,7 +15,7 @@ struct server;
 struct upkeep_setting {
     bool repair_paused;     /* nothing is rebuilt or moved */
     bool rebalance_stopped; /* shards stay where they are as long as that is no risk */
-    bool awaits_salvage;    /* after a restore: nothing is rebalanced, and no former place of a shard is freed */
+    bool awaits_salvage;    /* repair is paused too, because the records may be older than the disks */
 };
 
 #define UPKEEP_SETTING       "upkeep"

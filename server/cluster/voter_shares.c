@@ -141,9 +141,12 @@ static enum errc caller_check(struct server *server, const struct rpc_peer *peer
     bool mapped = voter_own_map(server, &arena, &reply, &map);
     const struct meta_node *node = mapped ? meta_cluster_node(&map, peer->node) : NULL;
     enum errc rc = ERRC_OK;
-    if (node == NULL || voter_level(server->voter) < MASTER_KEY_LEVEL) {
-        rc =
-            error_set(e, ERRC_UNAVAILABLE, "this voter does not know the caller yet, or the cluster's level is below %u", MASTER_KEY_LEVEL);
+    if (node == NULL && mapped) {
+        rc = error_set(e, ERRC_UNAVAILABLE,
+                       "the voter does not know this process yet. If it joined after a restored backup, "
+                       "delete the file 'identity' in its --data and start it with a new --token");
+    } else if (node == NULL || voter_level(server->voter) < MASTER_KEY_LEVEL) {
+        rc = error_set(e, ERRC_UNAVAILABLE, "this voter has no map yet, or the cluster's level is below %u", MASTER_KEY_LEVEL);
     } else if (node->state == META_NODE_REMOVED_FOR_EVER || node->role != peer->role) {
         rc = error_set(e, ERRC_DENIED, "this process was removed from the cluster: join with an empty --data");
         LOG_WARN(log_event("credentials_refused"), log_text("peer", peer->address), log_slice("name", node->name));
@@ -212,8 +215,11 @@ enum errc voter_credentials_ask(struct server *server, bool connected_only, stru
     struct error why = ERROR_INIT;
     for (unsigned i = 0; i < (connected_only ? count : 2 * count) && !file.is_clear && why.code != ERRC_DENIED; i++) {
         if (is_connected(server, voters[i % count].node) == (i < count)) {
-            error_clear(&why);
-            (void)ask(server, voters[i % count].channel, RPC_CREDENTIALS_GET, SLICE_EMPTY, &file, &why);
+            struct error answer = ERROR_INIT;
+            (void)ask(server, voters[i % count].channel, RPC_CREDENTIALS_GET, SLICE_EMPTY, &file, &answer);
+            if (why.code == ERRC_OK || answer.code == ERRC_DENIED) { /* connected voters come first, and have more to say */
+                why = answer;
+            }
         }
     }
     bool told = file.is_clear;

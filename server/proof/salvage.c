@@ -3,8 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "server/cluster/upkeep_setting.h"
-#include "server/json_setting.h"
+#include "server/cluster/restore_state.h"
 #include "server/server.h"
 
 #define TEXT_ARENA_BYTES (1u << 30) /* keys and footers of all extents */
@@ -71,17 +70,6 @@ static enum errc held_check(const struct salvage *salvage, struct error *e)
                      "(enable their bucket's versioning again), or a process of an older version (upgrade it)", (unsigned long long)held);
 }
 
-static enum errc restore_finish(struct server *server, struct error *e)
-{
-    struct upkeep_setting upkeep = { .awaits_salvage = false };
-    enum errc rc = upkeep_setting_get(server, &upkeep, e);
-    if (rc == ERRC_OK && upkeep.awaits_salvage) {
-        upkeep.awaits_salvage = false;
-        rc = upkeep_setting_put(server, upkeep, e);
-    }
-    return rc == ERRC_OK ? json_setting_put(server, SETTING_RESTORE, json_pack("{s:b}", "needs_salvage", false), e) : rc;
-}
-
 static enum errc run(struct salvage *salvage, struct error *e)
 {
     struct salvage_walk *walk = mem_zalloc(sizeof(*walk));
@@ -97,7 +85,7 @@ static enum errc run(struct salvage *salvage, struct error *e)
     rc = rc == ERRC_OK ? disks_check(walk, e) : rc; /* some may have gone meanwhile */
     rc = rc == ERRC_OK ? held_check(salvage, e) : rc;
     rc = rc == ERRC_OK && salvage->discard ? salvage_discard(walk) : rc;
-    rc = rc == ERRC_OK ? restore_finish(salvage->server, e) : rc;
+    rc = rc == ERRC_OK ? restore_state_put(salvage->server, false, e) : rc;
     walk_free(walk);
     return rc;
 }
@@ -129,6 +117,7 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->set_aside, 0);
     atomic_store(&counts->unreadable, 0);
     atomic_store(&counts->relocated, 0);
+    atomic_store(&counts->incomplete, 0);
     atomic_store(&counts->discarded, 0);
 }
 
@@ -182,6 +171,7 @@ json_t *salvage_answer(struct salvage *salvage)
     count_add(json, "objects_set_aside", &counts->set_aside);
     count_add(json, "objects_unreadable", &counts->unreadable);
     count_add(json, "extents_relocated", &counts->relocated);
+    count_add(json, "extents_incomplete", &counts->incomplete);
     count_add(json, "objects_held", &counts->held);
     count_add(json, "sessions_discarded", &counts->discarded);
     return json;

@@ -32,6 +32,7 @@ struct salvage_counts {
     _Atomic uint64_t set_aside;    /* those, and refused ones: they are in the salvage bucket */
     _Atomic uint64_t unreadable;   /* objects whose shards are damaged, or whose KMS key does not decrypt them */
     _Atomic uint64_t relocated;    /* extents of the backup whose shards were found on other disks */
+    _Atomic uint64_t incomplete;   /* extents of the backup of which some shards were found, but too few */
     _Atomic uint64_t discarded;    /* sessions */
 };
 
@@ -119,8 +120,13 @@ void salvage_report(struct salvage_walk *walk, const char *bucket, struct slice 
 /* salvage_verify.c */
 /* Has the nodes read and check every shard, and marks damaged ones as missing. False: fewer than k are whole. */
 bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent);
-/* Has the nodes read and check these shards. The code of one that is not intact is all zeros. */
-void salvage_codes_read(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent_code *ret_codes);
+bool salvage_code_equal(const struct extent_code *a, const struct extent_code *b);
+/*
+ * A repair may have rewritten an extent in a larger code and not freed the old shards yet. Asks the nodes with `method` (SHARD_STAT or
+ * SHARD_VERIFY), and keeps the good shards of the code that has the most to spare, in their order. False: no code has k of them.
+ */
+bool salvage_code_choose(struct salvage_walk *walk, uint16_t method, struct salvage_shard *shards, uint32_t *count,
+                         struct extent_code *ret_code);
 /* Whether fewer than k of its shards can exist on all disks together. */
 bool salvage_extent_is_freed(struct salvage_walk *walk, const struct extent *extent);
 /* False, with the reason: the version is encrypted, and its KMS key does not decrypt it. */
@@ -148,8 +154,10 @@ struct salvage_list { /* begins as zeros, with `disk` set */
 /* A disk that does not answer is counted as away, and its list ends. */
 void salvage_list_next(struct salvage_walk *walk, struct salvage_list *list);
 
-/* salvage_place.c. The last two may read the map again. */
+/* salvage_place.c. All but the first may read the map again. */
 struct meta_group *salvage_group(const struct salvage_walk *walk, uint32_t id); /* NULL: there is none */
+/* The position of the shard's disk, which is added to the group if needed. GROUP_DISKS_MAX: it has none. */
+unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard);
 /* Sets the extent's positions in its group; of two copies of a shard, the first counts. False: fewer than k have one. */
 bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent);
 /* The same in the group that has most of its shards, preferably one whose class is the extent's code. */

@@ -1,4 +1,5 @@
 /* Salvage records shards where they are: it finds a placement group for them, and adds the disks that the group lacks. */
+#include "common/rpc/rpc_schema.h"
 #include "gateway/data/object_writer.h"
 #include "server/proof/salvage_parts.h"
 #include "server/server.h"
@@ -49,14 +50,19 @@ static unsigned group_try(const struct salvage_walk *walk, const struct salvage_
     return shards - (unsigned)__builtin_popcount(ret_extent->missing);
 }
 
-static void disk_append(struct meta_group *group, struct disk_id disk)
+static unsigned position_of(const struct meta_group *group, struct disk_id disk)
 {
     for (unsigned i = 0; i < group->disk_count; i++) {
         if (disk_id_equal(group->disks[i], disk)) {
-            return;
+            return i;
         }
     }
-    if (group->disk_count < GROUP_DISKS_MAX) {
+    return GROUP_DISKS_MAX;
+}
+
+static void disk_append(struct meta_group *group, struct disk_id disk)
+{
+    if (position_of(group, disk) == GROUP_DISKS_MAX && group->disk_count < GROUP_DISKS_MAX) {
         group->disks[group->disk_count++] = disk;
     }
 }
@@ -94,13 +100,19 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
     return false;
 }
 
+unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard)
+{
+    return group_widen(walk, id, shard, 1) ? position_of(salvage_group(walk, id), walk->disks[shard->disk].id) : GROUP_DISKS_MAX;
+}
+
 bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent)
 {
-    if (!group_widen(walk, extent->group, shards, count)) {
-        atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* so nothing is discarded */
-        return false;
+    if (group_widen(walk, extent->group, shards, count) &&
+        group_try(walk, shards, count, salvage_group(walk, extent->group), extent) >= extent->code.k) {
+        return true;
     }
-    return group_try(walk, shards, count, salvage_group(walk, extent->group), extent) >= extent->code.k;
+    atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* so nothing is discarded */
+    return false;
 }
 
 /* The class of the group, or of the bucket where the group has none. Small ones are whole copies. */
@@ -115,13 +127,13 @@ static void class_take(const struct salvage_walk *walk, const struct meta_group 
 
 bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
 {
-    const struct extent_code code = found->extent.code;
-    const struct salvage_shard *shards = &walk->shards[found->first];
-    struct extent best = found->extent;
-    unsigned best_rank = 0;
-    if (code.k == 0 || found->count < code.k) {
+    struct salvage_shard *shards = &walk->shards[found->first];
+    if (found->extent.code.k == 0 || !salvage_code_choose(walk, RPC_NODE_SHARD_STAT, shards, &found->count, &found->extent.code)) {
         return false;
     }
+    const struct extent_code code = found->extent.code;
+    struct extent best = found->extent;
+    unsigned best_rank = 0;
     for (uint32_t i = 0; i < walk->map.group_count; i++) {
         const struct meta_group *group = &walk->map.groups[i];
         if (group->class_k > 0 && (code.k > group->class_k || code.m > group->class_m)) {

@@ -6,6 +6,7 @@
  *   2 the record gets the new places, by compare-and-set         done
  */
 #include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/proof/salvage_parts.h"
 #include "server/server.h"
@@ -79,39 +80,6 @@ static uint32_t recorded_first(const struct salvage_walk *walk, const struct ext
     return recorded;
 }
 
-static bool code_equal(const struct extent_code *a, const struct extent_code *b)
-{
-    return a->matrix == b->matrix && a->k == b->k && a->m == b->m && a->cell_bytes == b->cell_bytes;
-}
-
-/* A repair may have rewritten the extent in a larger code. Keeps the intact shards of the code that has the most to spare. */
-static bool code_choose(struct salvage_walk *walk, struct found *found, struct extent_code *ret_code)
-{
-    struct extent_code codes[FOUND_MAX];
-    int most_spare = -1;
-    salvage_codes_read(walk, found->shards, found->count, codes);
-    for (uint32_t i = 0; i < found->count; i++) {
-        uint32_t indexes = 0;
-        for (uint32_t j = 0; j < found->count; j++) {
-            if (found->shards[j].index < codes[i].k + codes[i].m && code_equal(&codes[i], &codes[j])) {
-                indexes |= UINT32_C(1) << found->shards[j].index;
-            }
-        }
-        if (codes[i].k > 0 && __builtin_popcount(indexes) - codes[i].k > most_spare) {
-            most_spare = __builtin_popcount(indexes) - codes[i].k;
-            *ret_code = codes[i];
-        }
-    }
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < found->count; i++) {
-        if (code_equal(&codes[i], ret_code)) {
-            found->shards[kept++] = found->shards[i];
-        }
-    }
-    found->count = kept;
-    return most_spare >= 0;
-}
-
 /* Its own, unless that is a converted server's group, which cannot take more disks. */
 static const struct meta_group *group_choose(const struct salvage_walk *walk, const struct extent *extent)
 {
@@ -130,30 +98,67 @@ static int spare_count(const struct extent *extent)
     return extent->code.m - __builtin_popcount(extent->missing);
 }
 
+/* A copy that the lost metadata was about to free. The repair worker frees the places of a retired set that no record names. */
+static enum errc copy_retire(struct salvage_walk *walk, const struct extent *extent, const struct salvage_shard *copy)
+{
+    struct meta_command command = { .type = META_CMD_EXTENT_MOVES, .extent_moves = { *extent } };
+    uint8_t *positions = command.extent_moves.after.position;
+    const unsigned count = (unsigned)extent->code.k + extent->code.m;
+    const unsigned position = copy->index < count ? salvage_group_position(walk, extent->group, copy) : GROUP_DISKS_MAX;
+    if (position == GROUP_DISKS_MAX) {
+        return ERRC_OK;
+    }
+    uint8_t *same = memchr(positions, (int)position, count); /* the positions of a set have to differ */
+    if (same != NULL) {
+        *same = positions[copy->index];
+    }
+    positions[copy->index] = (uint8_t)position;
+    uint8_t outcome = META_OK;
+    return wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e);
+}
+
+/* Only of an extent whose recorded shards are all intact. */
+static enum errc copies_discard(struct salvage_walk *walk, struct extent extent, const struct found *found, uint32_t recorded)
+{
+    enum errc rc = ERRC_OK;
+    if (walk->salvage->discard && salvage_extent_verify(walk, &extent) && extent.missing == 0) {
+        for (uint32_t i = recorded; i < found->count && rc == ERRC_OK; i++) {
+            rc = copy_retire(walk, &extent, &found->shards[i]);
+        }
+    }
+    return rc;
+}
+
 /*
- * Until the first salvage has finished, no copy is freed (upkeep_setting.h). Later a list may name copies that are about to be freed,
- * so then only an extent that cannot be read as it is recorded is changed.
+ * Repair is paused until the first salvage has finished. Later a list may name copies that it is writing or about to free, so then
+ * only an extent that cannot be read as it is recorded is changed. Repair frees nothing of those.
  */
-static enum errc extent_relocate(struct salvage_walk *walk, struct extent before, struct found *found, bool are_copies_kept)
+static enum errc extent_relocate(struct salvage_walk *walk, struct extent before, struct found *found, bool is_repair_paused)
 {
     const uint32_t recorded = recorded_first(walk, &before, found);
     const struct meta_group *group = group_choose(walk, &before);
     if (recorded == found->count || group == NULL) {
+        atomic_fetch_add(&walk->salvage->counts.incomplete, found->count < before.code.k ? 1 : 0);
         return ERRC_OK;
+    }
+    if (recorded == (uint32_t)before.code.k + before.code.m) {
+        return copies_discard(walk, before, found, recorded);
     }
     struct extent after = before;
     after.group = group->id;
     after.epoch++;
-    if (!are_copies_kept && salvage_extent_verify(walk, &before)) {
+    if (!is_repair_paused && salvage_extent_verify(walk, &before)) {
         return ERRC_OK;
     }
-    if (!code_choose(walk, found, &after.code) || !salvage_group_enter(walk, found->shards, found->count, &after)) {
+    if (!salvage_code_choose(walk, RPC_NODE_SHARD_VERIFY, found->shards, &found->count, &after.code) ||
+        !salvage_group_enter(walk, found->shards, found->count, &after)) {
+        atomic_fetch_add(&walk->salvage->counts.incomplete, 1);
         return ERRC_OK; /* fsck names its objects, if they are unreadable */
     }
     if (spare_count(&after) <= (int)recorded - before.code.k) {
         return ERRC_OK;
     }
-    after.is_stopgap = before.is_stopgap && code_equal(&before.code, &after.code);
+    after.is_stopgap = before.is_stopgap && salvage_code_equal(&before.code, &after.code);
     const struct meta_command command = {
         .type = META_CMD_EXTENT_REPAIRED,
         .extent_repaired = { .id = before.id, .epoch = before.epoch, .after = after, .map_revision = walk->map.revision },
@@ -171,26 +176,26 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
 }
 
 /* CONFLICT, without an error text: the record or the map has changed meanwhile. */
-static enum errc found_try(struct salvage_walk *walk, struct found *found, bool are_copies_kept)
+static enum errc found_try(struct salvage_walk *walk, struct found *found, bool is_repair_paused)
 {
     const struct meta_query query = { .type = META_QRY_EXTENT, .extent = found->shards[0].extent };
     struct meta_op op;
     enum errc rc = wait_query(&walk->server->meta, walk->server->completions, NULL, &op, &query, walk->e);
     if (rc == ERRC_OK && op.extent.outcome == META_OK) {
-        rc = extent_relocate(walk, op.extent.extent, found, are_copies_kept);
+        rc = extent_relocate(walk, op.extent.extent, found, is_repair_paused);
     }
     meta_op_release(&op);
     return rc;
 }
 
 /* A client that reads the extent marks its shards as missing, one after the other. */
-static enum errc found_follow(struct salvage_walk *walk, struct found *found, bool are_copies_kept)
+static enum errc found_follow(struct salvage_walk *walk, struct found *found, bool is_repair_paused)
 {
     for (unsigned attempt = 0; attempt <= CODE_SHARDS_MAX; attempt++) {
         if (salvage_stopped(walk)) {
             return error_set(walk->e, ERRC_CANCELED, "the server is stopping");
         }
-        const enum errc rc = found_try(walk, found, are_copies_kept);
+        const enum errc rc = found_try(walk, found, is_repair_paused);
         if (rc != ERRC_CONFLICT || walk->e->code != ERRC_OK) {
             return rc;
         }

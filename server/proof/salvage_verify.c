@@ -65,6 +65,9 @@ bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent)
     }
     for (unsigned i = 0; i < count; i++) {
         enum errc rc = (extent->missing >> i & 1) == 0 ? check_end(&checks[i]) : ERRC_NOT_FOUND;
+        if (rc == ERRC_OK && !salvage_code_equal(&checks[i].code, &extent->code)) {
+            rc = ERRC_NOT_FOUND;
+        }
         whole += rc == ERRC_OK ? 1 : 0;
         if (rc == ERRC_CORRUPT || rc == ERRC_NOT_FOUND) {
             extent->missing |= UINT32_C(1) << i;
@@ -76,22 +79,56 @@ bool salvage_extent_verify(struct salvage_walk *walk, struct extent *extent)
     return whole >= extent->code.k;
 }
 
-void salvage_codes_read(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent_code *ret_codes)
+bool salvage_code_equal(const struct extent_code *a, const struct extent_code *b)
 {
-    struct shard_check *checks = mem_zalloc(count * sizeof(*checks));
+    return a->matrix == b->matrix && a->k == b->k && a->m == b->m && a->cell_bytes == b->cell_bytes;
+}
+
+/* How many of its shards the code has beyond k. */
+static int code_spare_count(const struct extent_code *code, const struct salvage_shard *shards, const struct shard_check *checks,
+                            uint32_t count)
+{
+    uint32_t indexes = 0;
     for (uint32_t i = 0; i < count; i++) {
+        if (shards[i].index < code->k + code->m && salvage_code_equal(code, &checks[i].code)) {
+            indexes |= UINT32_C(1) << shards[i].index;
+        }
+    }
+    return code->k > 0 ? __builtin_popcount(indexes) - code->k : -1;
+}
+
+bool salvage_code_choose(struct salvage_walk *walk, uint16_t method, struct salvage_shard *shards, uint32_t *count,
+                         struct extent_code *ret_code)
+{
+    const uint32_t asked = *count;
+    struct shard_check *checks = mem_zalloc((asked + 1) * sizeof(*checks));
+    for (uint32_t i = 0; i < asked; i++) {
         const struct salvage_disk *disk = &walk->disks[shards[i].disk];
-        check_start(walk->server, &checks[i], disk->channel, RPC_NODE_SHARD_VERIFY,
+        check_start(walk->server, &checks[i], disk->channel, method,
                     (struct node_shard_name){ disk->id, shards[i].extent, shards[i].index });
     }
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < asked; i++) {
         const enum errc rc = check_end(&checks[i]);
-        ret_codes[i] = checks[i].code;
         if (rc != ERRC_OK && rc != ERRC_CORRUPT && rc != ERRC_NOT_FOUND) {
             atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
         }
     }
+    int most_spare = -1;
+    for (uint32_t i = 0; i < asked; i++) {
+        const int spare = code_spare_count(&checks[i].code, shards, checks, asked);
+        if (spare > most_spare) {
+            most_spare = spare;
+            *ret_code = checks[i].code;
+        }
+    }
+    *count = 0;
+    for (uint32_t i = 0; i < asked && most_spare >= 0; i++) {
+        if (salvage_code_equal(&checks[i].code, ret_code)) {
+            shards[(*count)++] = shards[i];
+        }
+    }
     mem_free(checks);
+    return most_spare >= 0;
 }
 
 /* On any disk, since repair may have moved it after the backup. */

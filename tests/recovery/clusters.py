@@ -23,7 +23,7 @@ from counter import equal, true
 from waiting import until
 
 sys.path.append(str(TESTS / "encryption"))
-from open_credentials import crc32c  # noqa: E402
+from open_credentials import crc32c
 
 RELEASED = "34b47c5"  # the same program as 97b3db3, and built for other suites already
 
@@ -144,14 +144,60 @@ def a_restore_follows_shards_to_newer_nodes(world):
     cluster.restart_around(voter)
     true("process_unknown" in cluster.advice("problems"), "the status names the newer nodes")
     true("newer than the backup" in cluster.run("metadata", "salvage", "--discard", status=1).stderr, "the salvage waits for them")
-    true(cluster.ask("rebalance", "status")["stopped"], "rebalancing waits")
+    true(cluster.ask("repair", "status")["paused"], "repair is paused")
     report = cluster.salvage()
     true(report["extents_relocated"] >= 1100, f"the report: {report}")
-    true(not cluster.ask("rebalance", "status")["stopped"], "rebalancing has resumed")
+    true(not cluster.ask("repair", "status")["paused"], "repair has resumed")
     model.restored(report)
     equal(cluster.ask("metadata", "salvage", "--discard")["extents_relocated"], 0, "what a second salvage relocates")
     cluster.settle()
     cluster.nodes[-1].kill()
+    model.check()
+
+
+def a_restore_tells_the_codes_of_a_recoded_extent_apart(world):
+    cluster = Cluster(world, nodes=4, code="3+1")
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    absent = cluster.nodes[3].kill()
+    until("the node is offline", lambda: cluster.ask("status")["disks_away"])
+    for number in range(20):
+        if number == 10:
+            back_up(cluster, model)
+        model.put(cluster.s3(), "plain", f"key{number}", [600000], {})
+    cluster.gateways[0].kill()  # old shards are kept for as long as it may be reading them
+    absent.start()
+    until("the extents are recoded", lambda: cluster.ask("status")["stripes_by_strength"]["smaller_code"] == 0)
+    cluster.nodes[0].kill()
+    until("only the stopped node has old shards",
+          lambda: all(disk["shards"] <= 21 for disk in cluster.ask("disk", "list")["disks"] if disk["state"] == "online"))
+    cluster.lose_voters()
+    voter = cluster.machine("metadata")
+    cluster.rebuild(voter, "--recovery-file", cluster.recovery_file, "--listen", voter.listen, "--name", voter.name)
+    cluster.restart_around(voter)
+    cluster.run("repair", "resume")
+    until("repair has tried the old records", lambda: cluster.ask("repair", "status")["failed_extents"] >= 10)
+    equal(cluster.salvage()["extents_relocated"], 10, "relocated extents")
+    model.check()
+    cluster.run("metadata", "salvage", "--discard")
+    cluster.insist("fsck")
+    model.check()
+
+
+def processes_that_return_after_the_salvage_say_what_to_do(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = with_objects(cluster)
+    back_up(cluster, model)
+    cluster.add_nodes(1)
+    node, gateway = cluster.nodes.pop().kill(), cluster.join("gateway").ready().kill()
+    cluster.restore()
+    gateway.start(*cluster.join_option())
+    until(lambda: f"the gateway names the remedy: {gateway.log()}", lambda: "delete the file 'identity'" in gateway.log())
+    (node.data / "identity").unlink()
+    cluster.nodes.append(node.start(*cluster.join_option(), "--token", cluster.ask("token", "create", "--role", node.role)["token"]))
+    until("the status asks for another salvage", lambda: "needs_salvage" in cluster.advice("notices"))
+    cluster.salvage()
     model.check()
 
 
@@ -417,12 +463,13 @@ def answer_to_hello(node, caller):
 
 def storage_nodes_refuse_a_removed_gateway(world):
     cluster = Cluster(world)
-    removed, node = cluster.join("gateway").ready().kill(), cluster.nodes[0]
+    removed, node = cluster.join("gateway").ready(), cluster.nodes[0]
     equal(answer_to_hello(node, removed), "", "the refusal of a member")
     absent = cluster.nodes[1].kill()
     cluster.run("node", "remove", removed.name)
     absent.start().ready()
     until("every node refuses it", lambda: all("removed" in answer_to_hello(each, removed) for each in cluster.nodes))
+    until("it is not ready", lambda: "removed" in removed.page("/readyz")[1])
     until("the node has stored that", (node.data / "removed-gateways").exists)
     cluster.voters[0].kill()
     node.kill().start().ready()
@@ -476,6 +523,7 @@ def a_full_leader_hands_over(world):
 
 if __name__ == "__main__":
     run_cases("recovery", [
+        a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,
         the_files_of_a_voter_restore_after_a_rotation, a_tenth_voter_is_refused_before_it_joins,
         disks_beyond_the_limit_are_refused, nodes_change_their_addresses_many_times,

@@ -214,14 +214,14 @@ class Single(Process, Store):
 
 
 class Cluster(Store):
-    def __init__(self, world, name="c", voters=1, nodes=3, disks=1, voter_megabytes=0, program=None):
+    def __init__(self, world, name="c", voters=1, nodes=3, disks=1, voter_megabytes=0, program=None, code="2+1"):
         self.world, self.home, self.voter_megabytes = world, world.folder / name, voter_megabytes
         self.program = program or binary()
         self.recovery_file = self.home / "recovery.txt"
         self.made = 0
         first = self.machine("metadata")
         self.voters = [first]
-        world.run("cluster", "init", "--data", first.data, "--listen", first.listen, "--name", first.name, "--erasure", "2+1",
+        world.run("cluster", "init", "--data", first.data, "--listen", first.listen, "--name", first.name, "--erasure", code,
                   env=world.root_keys, program=self.program)
         first.start().ready()
         self.nodes = [self.join("storage-node", disks) for _ in range(nodes)]
@@ -286,8 +286,9 @@ class Cluster(Store):
         until("all shards have moved", lambda: self.ask("rebalance", "plan")["extents_to_move"] == 0)
 
     def await_disks(self):
+        wanted = ["online" for node in self.nodes for _ in node.disks]
         until(lambda: f"all disks are online: {self.run('disk', 'list').stdout}",
-              lambda: [disk["state"] for disk in self.ask("disk", "list")["disks"]] == ["online" for node in self.nodes for _ in node.disks])
+              lambda: [disk["state"] for disk in self.ask("disk", "list")["disks"]] == wanted)
 
     def remove_voter(self, voter):
         self.insist("metadata", "remove", voter.name)
