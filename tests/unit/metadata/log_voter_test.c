@@ -556,9 +556,15 @@ static void an_old_log_goes_after_failed_flushes(void **state)
     assert_int_equal(vf_open(&f, true), ERRC_OK);
     filled(&f, "big", 4);
     f.kv.flush_one_in = 0;
-    f.kv.full_flushes = 4;
-    vf_run_ms(&f, 600000);
-    assert_int_equal(f.kv.full_flushes, 0);
+    for (unsigned round = 0; round < 2; round++) {
+        f.kv.full_flushes = 2; /* the flush, and the checkpoint after it */
+        vf_run_ms(&f, 300000);
+        assert_int_equal(f.kv.full_flushes, 0);
+        filled(&f, "big", 4);
+    }
+    const uint64_t before = vf_status(&f)->checkpoint_index;
+    vf_run_ms(&f, 300000);
+    assert_true(vf_status(&f)->checkpoint_index > before);
     vf_restart(&f);
     vf_done(&f);
 }
