@@ -38,6 +38,7 @@ from lifecycle import clock_ahead, expires, rules_put
 from lifecycle import rule as lifecycle_rule
 from logs import deletion, document, log_to
 from overload import slow_syncs
+from ports import free_port
 from quotas import verb
 from replica_world import Store
 from scrub import flip
@@ -204,6 +205,18 @@ def a_cluster_loses_processes(world):
 def certificates_are_short(world):
     with cluster_of(nodes=2, gateways=1, life="10d") as cluster, Prometheus(world, main=admins(cluster)) as prometheus:
         has(prometheus.fires("CairnCertificateEnds")[0], "ends in 9d 23h")
+
+
+def the_authority_is_old(world):
+    data, listen, admin_address = os.path.join(world.base, "voter"), f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+    subprocess.run([binary(), "cluster", "init", "--data", data, "--listen", listen], capture_output=True, check=True,
+                   env={**os.environ, **clock_ahead(world, -3550 * 86400)})
+    with subprocess.Popen([binary(), "metadata", "--data", data, "--listen", listen, "--admin-listen", admin_address]) as voter:
+        try:
+            with Prometheus(world, main=[admin_address]) as prometheus:
+                has(prometheus.fires("CairnAuthorityEnds")[0], "cairn ca rotate")
+        finally:
+            voter.kill()
 
 
 def disks_fill_up(world):
@@ -423,7 +436,7 @@ def no_alert_was_left_out(world):
 CASES = {case.__name__: case for case in (
     a_quiet_night, a_cluster_loses_processes, certificates_are_short, disks_fill_up, data_is_damaged, the_metadata_is_away, syncs_are_slow,
     limits_are_reached, targets_fail, remotes_fail, logs_lose_records, the_clock_jumps, labels_are_wrong, the_server_is_older,
-    no_alert_was_left_out)}
+    the_authority_is_old, no_alert_was_left_out)}
 
 if __name__ == "__main__":
     run_cases("watch", CASES)
