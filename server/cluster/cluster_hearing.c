@@ -104,8 +104,9 @@ static bool disks_are_news(struct node_id node, const struct cluster_map_disk *d
 }
 
 /* A storage node's word, under the guard. True: the map wants to be looked at. */
-static bool word_take(struct server *server, struct node_id node, const struct node_heartbeat *message)
+static bool word_take(struct server *server, struct cluster_heard *heard, const struct node_heartbeat *message)
 {
+    const struct node_id node = heard->node;
     struct cluster *cluster = server->cluster;
     struct node_disk_status_reply *word = mem_zalloc(sizeof(*word));
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
@@ -115,8 +116,12 @@ static bool word_take(struct server *server, struct node_id node, const struct n
     if (message->disks.len > 0 && node_disk_status_reply_decode(message->disks, word) != ERRC_OK) {
         word->count = 0;
     }
-    disks_note(server, node, disks, count, word);
     const char *known = cluster_peer_address(cluster, node);
+    heard->is_moving = known != NULL && address[0] != '\0' && strcmp(known, address) != 0;
+    if (heard->is_moving) {
+        word->count = 0;
+    }
+    disks_note(server, node, disks, count, word);
     bool news = disks_are_news(node, disks, count, word) || known == NULL || strcmp(known, address) != 0 ||
                 cluster->topology.changed_ns != 0;
     mem_free(disks);
@@ -263,7 +268,7 @@ enum errc cluster_heartbeat_take(struct server *server, const struct rpc_peer *p
         text_take(heard->version, sizeof(heard->version), message->version);
         enc_reset(&heard->disks);
         enc_raw(&heard->disks, message->disks.data, message->disks.len);
-        *ret_kick = peer->role == ROLE_STORAGE_NODE && word_take(server, peer->node, message);
+        *ret_kick = peer->role == ROLE_STORAGE_NODE && word_take(server, heard, message);
         silence_judge(server);
     }
     (void)pthread_mutex_unlock(&cluster->guard);
@@ -281,7 +286,7 @@ void cluster_disks(struct server *server, struct node_disk_status_reply *ret_rep
     (void)pthread_mutex_lock(&cluster->guard);
     for (unsigned i = 0; i < cluster->hearing.count; i++) {
         const struct cluster_heard *heard = &cluster->hearing.heard[i];
-        if (heard->disks.len > 0 && now_ns - heard->at_ns < CLUSTER_SILENT_NS) {
+        if (heard->disks.len > 0 && !heard->is_moving && now_ns - heard->at_ns < CLUSTER_SILENT_NS) {
             starts[count++] = ret_text->len;
             enc_raw(ret_text, heard->disks.data, heard->disks.len);
         }

@@ -30,6 +30,7 @@ struct cluster_heard {
     uint64_t at_ns;                /* when it last spoke; 0: not yet */
     uint64_t other_ns;             /* when another one with this id last did; 0: never */
     uint64_t other_logged_ns;
+    bool is_moving;                /* the map had another address at its last heartbeat, so its disks cannot be reached yet */
     int64_t ahead_ms;              /* a gateway's clock, of ours: cluster_clock.h */
     struct enc disks;              /* an encoded node_disk_status_reply, or empty */
 };

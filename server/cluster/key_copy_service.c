@@ -4,6 +4,7 @@
 #include "common/rpc/rpc_schema.h"
 #include "server/files/key_copy_files.h"
 #include "server/server.h"
+#include "storage-node/superblock.h"
 
 /* Gives; NULL: the disk is not in service, and whatever is at its path must not be written. */
 static char *path_of(struct server *server, struct disk_id disk)
@@ -20,6 +21,13 @@ static char *path_of(struct server *server, struct disk_id disk)
     return path;
 }
 
+/* The node needs a moment to notice that a disk was unmounted or swapped. A file in the new directory would keep it from being used. */
+static bool is_at(struct server *server, const char *dir, struct disk_id disk)
+{
+    struct superblock superblock;
+    return superblock_read(server->env, dir, NULL, &superblock, NULL) == ERRC_OK && disk_id_equal(superblock.disk, disk);
+}
+
 static enum errc answer(struct server *server, struct rpc_call *call)
 {
     struct key_copy_put put = { .copy.revision = 0 };
@@ -28,8 +36,10 @@ static enum errc answer(struct server *server, struct rpc_call *call)
     if ((is_put ? key_copy_put_decode(call->head, &put) : key_copy_list_decode(call->head, &list)) != ERRC_OK) {
         return error_set(&call->error, ERRC_CORRUPT, "the request is malformed");
     }
-    char *dir = path_of(server, is_put ? put.disk : list.disk);
-    if (dir == NULL) {
+    const struct disk_id disk = is_put ? put.disk : list.disk;
+    char *dir = path_of(server, disk);
+    if (dir == NULL || !is_at(server, dir, disk)) {
+        mem_free(dir);
         return error_set(&call->error, ERRC_UNAVAILABLE, "the disk is not in service");
     }
     enum errc rc = is_put ? key_copy_files_put(server->env, dir, &put.copy, &call->error)

@@ -82,6 +82,10 @@ static enum errc run(struct salvage *salvage, struct error *e)
         rc = salvage_relocate(walk);
     }
     rc = rc == ERRC_OK ? salvage_objects(walk) : rc;
+    if (rc == ERRC_OK && walk->has_copies) { /* they would outlive a delete of their object, and the next salvage would undo it */
+        atomic_store(&salvage->counts.incomplete, 0);
+        rc = salvage_relocate(walk);
+    }
     rc = rc == ERRC_OK ? disks_check(walk, e) : rc; /* some may have gone meanwhile */
     rc = rc == ERRC_OK ? held_check(salvage, e) : rc;
     rc = rc == ERRC_OK && salvage->discard ? salvage_discard(walk) : rc;

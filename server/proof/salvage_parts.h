@@ -97,6 +97,7 @@ struct salvage_walk {
     struct salvage_disk *disks;
     unsigned disk_count;
     unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */
+    bool has_copies;               /* a shard of a forgotten session is on two disks */
     uint64_t *sessions;            /* that are known, ascending */
     size_t session_count;
     uint64_t open_session;         /* the lowest that is open: what those below it wrote is all that they ever will. 0: none */
@@ -163,7 +164,7 @@ bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *
 /* The same in the group that has most of its shards, preferably one whose class is the extent's code. */
 bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket);
 
-/* salvage_relocate.c */
+/* salvage_relocate.c: records where shards have moved, and retires the surplus copies of intact extents. */
 MUST_CHECK enum errc salvage_relocate(struct salvage_walk *walk);
 
 /* salvage_objects.c: commits what is whole. */

@@ -121,7 +121,7 @@ static enum errc copy_retire(struct salvage_walk *walk, const struct extent *ext
 static enum errc copies_discard(struct salvage_walk *walk, struct extent extent, const struct found *found, uint32_t recorded)
 {
     enum errc rc = ERRC_OK;
-    if (walk->salvage->discard && salvage_extent_verify(walk, &extent) && extent.missing == 0) {
+    if (salvage_extent_verify(walk, &extent) && extent.missing == 0) {
         for (uint32_t i = recorded; i < found->count && rc == ERRC_OK; i++) {
             rc = copy_retire(walk, &extent, &found->shards[i]);
         }

@@ -196,6 +196,7 @@ static void extents_group(struct salvage_walk *walk)
             last->extent.id = walk->shards[i].extent;
             last->first = (uint32_t)i;
         }
+        walk->has_copies = walk->has_copies || (last->count > 0 && walk->shards[i - 1].index == walk->shards[i].index);
         last->count++;
     }
 }
@@ -233,6 +234,54 @@ static enum errc extents_filter(struct salvage_walk *walk)
     }
     walk->extent_count = kept;
     return rc;
+}
+
+static int extent_id_order(const void *id, const void *element)
+{
+    const struct salvage_extent *found = element;
+    return memcmp(id, found->extent.id.bytes, ID_BYTES);
+}
+
+/* Empties the extents that a page of retired sets names. Advances *from; 0 after the last page. */
+static enum errc retired_page(struct salvage_walk *walk, uint64_t *from)
+{
+    const struct meta_query query = { .type = META_QRY_RETIRED, .from = *from, .limit = LIST_ROWS_MAX };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, SALVAGE_ARENA_BYTES);
+    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    *from = 0;
+    for (uint32_t i = 0; rc == ERRC_OK && i < op.gc.count; i++) {
+        const struct meta_gc_item *item = &op.gc.items[i];
+        struct salvage_extent *found = bsearch(item->extent.id.bytes, walk->extents, walk->extent_count, sizeof(*found), extent_id_order);
+        if (found != NULL) {
+            found->count = 0;
+        }
+        *from = item->seq + 1;
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+/* An extent that has a retired set and no record was deleted. Its remaining shards are about to be freed. */
+static enum errc retired_drop(struct salvage_walk *walk)
+{
+    uint64_t from = 0;
+    do {
+        const enum errc rc = retired_page(walk, &from);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+    } while (from != 0);
+    size_t kept = 0;
+    for (size_t i = 0; i < walk->extent_count; i++) {
+        if (walk->extents[i].count > 0) {
+            walk->extents[kept++] = walk->extents[i];
+        }
+    }
+    walk->extent_count = kept;
+    return ERRC_OK;
 }
 
 static bool header_take(struct salvage_walk *walk, struct salvage_extent *found, const struct node_shard_stat_reply *reply)
@@ -313,6 +362,9 @@ enum errc salvage_shards(struct salvage_walk *walk)
         shards_sort(walk);
         extents_group(walk);
         rc = extents_filter(walk);
+    }
+    if (rc == ERRC_OK) {
+        rc = retired_drop(walk);
     }
     return rc == ERRC_OK ? extents_ask(walk) : rc;
 }

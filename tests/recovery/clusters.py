@@ -184,6 +184,36 @@ def a_restore_tells_the_codes_of_a_recoded_extent_apart(world):
     model.check()
 
 
+def a_second_salvage_does_not_undo_deletes(world):
+    cluster = Cluster(world, nodes=4)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    back_up(cluster, model)
+    for number in range(30):
+        model.put(cluster.s3(), "plain", f"key{number}", [9000], {})  # so small that each shard is a whole copy
+    cluster.gateways[0].kill()  # old shards are kept for as long as it may be reading them
+    cluster.run("node", "drain", cluster.nodes[0].name)
+    cluster.await_moves()
+    cluster.restore()
+    model.check()
+    for version in model.versions:
+        ok(version.request(cluster.s3(), "DELETE"))
+        version.is_deleted = True
+    until("the recorded shards are freed", lambda: cluster.ask("status")["gc_items"] == 0)
+    equal(cluster.ask("metadata", "salvage", "--discard")["objects_back"], 0, "what a second salvage recovers")
+    model.check()
+
+
+def no_key_copy_is_written_to_a_swapped_disk(world):
+    cluster = Cluster(world, nodes=4)
+    for node in cluster.nodes:  # each is a race with the node, which soon notices the swap
+        disk = node.disks[0]
+        disk.rename(disk.with_suffix(".lost"))
+        disk.mkdir()
+        cluster.run("kms", "key", "create", f"alias/{node.name}")
+        true(not (disk / "key-copies").exists(), "the new directory has no key copies")
+
+
 def processes_that_return_after_the_salvage_say_what_to_do(world):
     cluster = Cluster(world)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -523,6 +553,7 @@ def a_full_leader_hands_over(world):
 
 if __name__ == "__main__":
     run_cases("recovery", [
+        a_second_salvage_does_not_undo_deletes, no_key_copy_is_written_to_a_swapped_disk,
         a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,
         the_files_of_a_voter_restore_after_a_rotation, a_tenth_voter_is_refused_before_it_joins,

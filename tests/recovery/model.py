@@ -3,7 +3,6 @@ import base64
 import contextlib
 import copy
 import hashlib
-import http.client
 import random
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -13,7 +12,7 @@ from stores import ok
 
 # isort: split
 from counter import equal, true
-from s3http import md5_base64, quote
+from s3http import Broken, md5_base64, quote
 from waiting import until
 
 INLINE_BYTES_MAX = 8192
@@ -195,7 +194,7 @@ class Model:
 
         def write():
             while not is_over.wait(0.3):
-                with contextlib.suppress(OSError, http.client.HTTPException):
+                with contextlib.suppress(OSError, Broken):
                     response = other.try_put(self.store.s3(), "locked", "meanwhile", other.random.choice(SMALL_SIZES + LARGE_SIZES[:3]),
                                              other.encryption())
                     true(response.status in (200, 503, 507) or response.code == "RequestTimeTooSkewed", f"the answer is {response!r}")

@@ -20,7 +20,7 @@ import scratch  # noqa: E402
 from counter import Counter, NeedsPrivilege, choose, true  # noqa: E402
 from ports import free_port  # noqa: E402
 from s3http import S3  # noqa: E402
-from server import binary  # noqa: E402
+from server import binary, read_metric  # noqa: E402
 from waiting import until  # noqa: E402
 
 ACCESS, SECRET = "TEST" + secrets.token_hex(8).upper(), secrets.token_hex(20)
@@ -301,6 +301,9 @@ class Cluster(Store):
         for member in self.members():
             member.start(*self.join_option())
         self.settle()
+        revision = read_metric(self.leader().admin, "cairn_map_revision")  # a gateway learns of it with its next heartbeat
+        until("the gateways know the new addresses",
+              lambda: all(read_metric(gateway.admin, "cairn_map_revision") >= revision for gateway in self.gateways))
 
     def backup_place(self):
         return [f"s3://backups/{self.home.name}", "--endpoint", f"http://{self.world.vault.endpoint()}"]
