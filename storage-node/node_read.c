@@ -13,6 +13,7 @@
 
 #define READ_BUFFER_BYTES (1u << 20)
 #define JOINT_READ_BYTES_MAX (64u << 10) /* up to here header and cells are read at once */
+#define JOINT_DISK_READ_BYTES_MAX (256u << 10) /* if they are not cached: a second read costs more than moving the cells */
 #define RELOCATED_RETRIES_MAX 4          /* compaction moved the record while it was being read */
 #define LIST_LIMIT_MAX 10000
 
@@ -128,7 +129,7 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
                           shard_cell_bytes(entry->cell_bytes, entry->cell_count, entry->shard_bytes,
                                            first + count - 1));
     bool header = !entry->large && first == 0;
-    bool joint = header && len <= JOINT_READ_BYTES_MAX;
+    bool joint = header && len <= (place->nowait ? JOINT_READ_BYTES_MAX : JOINT_DISK_READ_BYTES_MAX);
     size_t skip = joint ? RECORD_HEADER_BYTES : 0;
     uint8_t head[RECORD_HEADER_BYTES];
     struct buffer *buffer = buffer_new(len + skip);

@@ -10,6 +10,9 @@
 #define TICK_MS  50
 #define ALONE_NS UINT64_C(2000000000) /* since it was last allowed to work: the next repairer waits longer than that */
 
+#define BATCH_MS     250
+#define BATCH_AGE_MS 500 /* a rebuild that is quicker would lose too much by waiting */
+
 enum rebuild_state {
     REBUILD_STATING,
     REBUILD_ADOPTING,
@@ -52,7 +55,8 @@ struct extent_rebuild {
     uint64_t map_revision;               /* that `after` was placed by */
     struct session_read pin;             /* with `pinned`, from NOTING to the end */
     bool pinned;
-    bool publish_again;                  /* at the next tick */
+    uint64_t started_ms, batch_ms; /* batch_ms: when its next step is due; 0: it does not wait */
+    bool publish_again;            /* at the next tick */
     bool canceled;
     uint64_t allowed_ns;                 /* when it was last known that it may work */
     struct task step_task;
@@ -555,8 +559,28 @@ static void call_refused(struct extent_rebuild *r)
     }
 }
 
+/* A steady trickle of commits and proposals keeps hard disks busy with syncs. So slow rebuilds take these steps at the same instants,
+ * and share a sync. True: the timer continues it. */
+static bool batch_await(struct extent_rebuild *r)
+{
+    const uint64_t now_ms = env_now_ns(r->store->env) / 1000000;
+    if (r->batch_ms == 0 && r->params.is_one_of_many && now_ms - r->started_ms >= BATCH_AGE_MS) {
+        r->batch_ms = (now_ms / BATCH_MS + 1) * BATCH_MS;
+    }
+    if (now_ms >= r->batch_ms) {
+        r->batch_ms = 0;
+        return false;
+    }
+    timer_stop(r->params.executor, &r->timer);
+    timer_start(r->params.executor, &r->timer, r->batch_ms - now_ms);
+    return true;
+}
+
 static void check_step(struct extent_rebuild *r)
 {
+    if (r->checking && batch_await(r)) {
+        return;
+    }
     if (r->checking) {
         r->state = REBUILD_PUBLISHING;
         publish(r);
@@ -593,6 +617,9 @@ static void rebuild_advance(struct extent_rebuild *r)
         }
         break;
     case REBUILD_COMMITTING:
+        if (batch_await(r)) {
+            break;
+        }
         r->state = REBUILD_CHECKING;
         r->committing = true;
         targets_call(r, RPC_NODE_SHARD_COMMIT, r->plan.targets);
@@ -648,7 +675,7 @@ static void timer_run(struct task *task)
     if (r->publish_again && r->state == REBUILD_PUBLISHING && r->pending == 0) {
         publish(r);
     }
-    if (r->call_status != ERRC_OK || r->state == REBUILD_OVER) {
+    if (r->call_status != ERRC_OK || r->state == REBUILD_OVER || r->batch_ms != 0) {
         step_post(r);
     }
 }
@@ -659,6 +686,7 @@ struct extent_rebuild *extent_rebuild_start(struct data_store *store, const stru
     struct extent_rebuild *r = mem_zalloc(sizeof(*r));
     r->store = store;
     r->params = *params;
+    r->started_ms = env_now_ns(store->env) / 1000000;
     list_init(&r->calls);
     r->step_task.run = step_run;
     r->timer.task.run = timer_run;

@@ -49,6 +49,7 @@ struct extent_rebuild_params {
                                     their group is free for them (struct cluster_map_stand). Groups of a class only */
     uint64_t bytes_per_second;   /* of what is read; 0: as fast as it goes */
     bool no_clients;             /* as in shard_copy_work, if this process carries the bytes */
+    bool is_one_of_many;         /* it may wait a moment to share a sync with the others */
     struct repair_crew *crew;    /* who may carry the bytes; NULL: this process does */
     const struct rebuild_claim *claim; /* with a crew; borrowed until done */
     bool (*may)(void *data);     /* false: it is canceled. Asked again and again; NULL: always */

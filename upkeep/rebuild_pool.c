@@ -6,6 +6,7 @@
 
 #define WAITING_PER_PLACE 8   /* to choose from, for each that may be under way */
 #define LOCAL_JOBS_MAX    64
+#define MANY_JOBS         32
 #define SERVING_NS        UINT64_C(1000000000) /* after a request, the next one is expected for so long */
 #define RANK_MOVE         256 /* behind every meta_repair_rank() */
 
@@ -153,6 +154,7 @@ static void job_rebuild(struct pool_job *job)
         .misplaced = job->stand.misplaced,
         .bytes_per_second = config->bytes_per_second,
         .no_clients = config->served != NULL && !job->pool->load.serving,
+        .is_one_of_many = config->served != NULL && job->pool->begun_count >= MANY_JOBS,
         .crew = job->pool->crew,
         .claim = &job->claim,
         .may = config->may,

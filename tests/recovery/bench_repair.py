@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from stores import TESTS, Single, World, ok
 
-ROUNDS, CLIENTS, OBJECTS_EACH, OBJECT_BYTES = 3, 16, 50, 300000
+ROUNDS, CLIENTS, OBJECTS_EACH, OBJECT_BYTES = 3, 16, 125, 300000
 
 
 def measure(world):
