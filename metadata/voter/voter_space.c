@@ -91,6 +91,9 @@ enum voter_room voter_room(const struct voter *voter)
 
 enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e)
 {
+    if (voter->space.majority != VOTER_ROOM_ENOUGH) {
+        voter->space.majority = majority_room(voter); /* a new leader may have heard only its full predecessor when it last looked */
+    }
     const enum voter_room room = voter_room(voter);
     if (room != VOTER_ROOM_ENOUGH && voter->stores.now != NULL) {
         const enum machine_growth growth = machine_command_growth(voter->stores.now->machine, command);
