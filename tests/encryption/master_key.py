@@ -394,7 +394,7 @@ def split(cluster):
     """Returns the recovery file, and what it holds."""
     datas = [voter["data"] for voter in voters_of(cluster)]
     recovery, credentials = os.path.join(cluster.folder, "recovery"), opens(datas[:1])
-    has(cluster.status()["master_key"]["advice"], ["cairn credentials --export", "cairn master-key split"], "what status asks for")
+    has(cluster.status()["master_key"]["advice"], ["cairn recovery export", "cairn master-key split"], "what status asks for")
     equal(run("credentials", "--export", recovery, datas[0]).returncode, 0, "export")
     has(cluster.cli("master-key", "split", recovery), "any 2 of 3 voters", "split")
     until("no voter has them in clear", lambda: all(seals(data) for data in datas))
