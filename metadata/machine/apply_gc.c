@@ -46,6 +46,42 @@ void gc_retire(struct apply *a, const struct extent *before)
     apply_put(a, &key, value);
 }
 
+static enum errc retired_forget(struct apply *a, struct slice set_key, struct slice set_value)
+{
+    struct gc_record record;
+    struct key key;
+    if (set_key.len != 9 || record_gc_decode(set_value, &record) != ERRC_OK) {
+        return record_error(a->e, ERRC_CORRUPT, "a retired set of shards");
+    }
+    key_table_raw(&key, TABLE_EXTENT, record.extent.id.bytes, ID_BYTES);
+    const enum errc rc = apply_get(a, &key, machine_record(a->m));
+    if (rc == ERRC_OK) {
+        key_table_raw(&key, TABLE_RETIRED, set_key.data + 1, 8);
+        apply_delete(a, &key);
+    }
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+}
+
+/* A set in a backup may name the targets of a move that finished later. The salvage retires what is really surplus. */
+enum errc apply_retired_rebuilt(struct apply *a)
+{
+    struct kv *kv = a->m->kv;
+    struct key first, end;
+    enum errc rc = ERRC_OK;
+    key_begin(&first, TABLE_RETIRED);
+    key_begin(&end, TABLE_RETIRED + 1);
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    for (kv->vt->iterator_seek(it, key_slice(&first)); rc == ERRC_OK && kv->vt->iterator_valid(it); kv->vt->iterator_next(it)) {
+        a->m->scratch_used = 0; /* there may be any number of them */
+        rc = retired_forget(a, kv->vt->iterator_key(it), kv->vt->iterator_value(it));
+    }
+    if (rc == ERRC_OK) {
+        rc = kv->vt->iterator_error(it, a->e);
+    }
+    kv->vt->iterator_destroy(it);
+    return rc;
+}
+
 bool gc_body_outlives(const struct body_record *body)
 {
     return body->data_kind == META_DATA_PARTS || body->ref_count > READ_EXTENTS_MAX;

@@ -414,6 +414,9 @@ enum errc machine_rebuilt(struct machine *m, uint64_t index, uint64_t wall_ms, s
     enum errc rc = apply_buckets_rebuilt(&a);
     apply_jobs_rebuilt(&a);
     rc = rc == ERRC_OK ? apply_identities_rebuilt(&a) : rc;
+    if (rc == ERRC_OK) {
+        rc = apply_retired_rebuilt(&a);
+    }
     rc = rc == ERRC_OK ? commit(m, index, 0, e) : rc;
     m->broken = rc != ERRC_OK;
     return rc;

@@ -30,6 +30,40 @@ static enum errc extent_now(struct reader *r, struct extent_id id, struct extent
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 
+/* All zeros: the group has no such position. */
+static enum errc disk_of(struct reader *r, const struct extent *extent, unsigned shard, struct disk_id *ret_disk)
+{
+    struct key key;
+    struct group_record record;
+    *ret_disk = (struct disk_id){ { 0 } };
+    key_begin(&key, TABLE_GROUP);
+    key_u32(&key, extent->group);
+    const enum errc rc = read_get(r, &key, &r->value);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    }
+    if (record_group_decode(enc_slice(&r->value), &record) != ERRC_OK) {
+        return record_error(r->e, ERRC_CORRUPT, "a group");
+    }
+    if (extent->position[shard] < record.group.disk_count) {
+        *ret_disk = record.group.disks[extent->position[shard]];
+    }
+    return ERRC_OK;
+}
+
+/* A salvage can put an extent into another group while some of its shards stay where they are. */
+static enum errc disks_compare(struct reader *r, const struct extent *set, const struct extent *now, unsigned shard, bool *ret_is_same)
+{
+    struct disk_id was, is;
+    enum errc rc = disk_of(r, set, shard, &was);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = disk_of(r, now, shard, &is);
+    *ret_is_same = !disk_id_is_zero(was) && disk_id_equal(was, is);
+    return rc;
+}
+
 /* The bits of the set's shards that the extent does not have any more. */
 static enum errc unnamed_shards(struct reader *r, const struct extent *set, uint32_t *ret_shards)
 {
@@ -39,6 +73,9 @@ static enum errc unnamed_shards(struct reader *r, const struct extent *set, uint
     *ret_shards = 0;
     for (unsigned i = 0; rc == ERRC_OK && i < (unsigned)set->code.k + set->code.m; i++) {
         bool named = i < named_count && now.group == set->group && now.position[i] == set->position[i];
+        if (i < named_count && now.group != set->group) {
+            rc = disks_compare(r, set, &now, i, &named);
+        }
         *ret_shards |= (uint32_t)!named << i;
     }
     return rc;

@@ -89,7 +89,8 @@ static void redundancy_advise(const struct advice *advice)
     const long long degraded = number_of(status, "degraded_stripes") - behind;
     if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
         advise(advice->problems, "salvage_first", "cairn metadata salvage",
-               "%lld stripes lack shards, which may have moved since the backup. Add --partial if offline disks are gone for good.",
+               "%lld stripes lack shards, which may have moved since the backup. Bring offline disks back first, "
+               "or add --partial if they are gone for good.",
                degraded);
         return;
     }

@@ -76,7 +76,8 @@ unsigned cluster_unknown_disk_count(struct server *server, const struct meta_clu
     cluster_disks(server, heard, &texts);
     for (uint32_t i = 0; i < heard->count; i++) {
         const struct node_disk_status_entry *entry = &heard->entries[i];
-        unknown += (entry->state == DISK_ONLINE || entry->state == DISK_FULL) && meta_cluster_disk(map, entry->disk) == NULL ? 1 : 0;
+        const bool has_shards = (entry->state == DISK_ONLINE || entry->state == DISK_FULL) && entry->shard_count > 0;
+        unknown += has_shards && meta_cluster_disk(map, entry->disk) == NULL ? 1 : 0;
     }
     enc_free(&texts);
     mem_free(heard);

@@ -3,6 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/cluster/cluster_limits.h"
 #include "server/cluster/restore_state.h"
 #include "server/server.h"
 
@@ -70,6 +71,31 @@ static enum errc held_check(const struct salvage *salvage, struct error *e)
                      "(enable their bucket's versioning again), or a process of an older version (upgrade it)", (unsigned long long)held);
 }
 
+/* In this order, a disk that is just joining is seen either as unknown or in the map. */
+static enum errc newcomers_check(struct salvage_walk *walk, struct error *e)
+{
+    const enum errc rc = salvage_map_take(walk, e);
+    if (rc == ERRC_OK &&
+        (walk->map.disk_count != walk->first_disk_count || cluster_unknown_disk_count(walk->server, &walk->map) > walk->unknown_disks)) {
+        return error_set(e, ERRC_CONFLICT, "disks have joined during the salvage: run it again");
+    }
+    return rc;
+}
+
+static enum errc run_finish(struct salvage_walk *walk, struct error *e)
+{
+    if (newcomers_check(walk, e) != ERRC_OK || (walk->salvage->discard && salvage_discard(walk) != ERRC_OK) ||
+        restore_state_put(walk->server, false, e) != ERRC_OK) {
+        return e->code;
+    }
+    const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
+    struct error later = ERROR_INIT;
+    if (rc != ERRC_OK && restore_state_put(walk->server, true, &later) != ERRC_OK) {
+        LOG_WARN(log_event("topology_not_changed"), log_text("what", "the request for a salvage"), log_error_of(&later));
+    }
+    return rc;
+}
+
 static enum errc run(struct salvage *salvage, struct error *e)
 {
     struct salvage_walk *walk = mem_zalloc(sizeof(*walk));
@@ -88,8 +114,9 @@ static enum errc run(struct salvage *salvage, struct error *e)
     }
     rc = rc == ERRC_OK ? disks_check(walk, e) : rc; /* some may have gone meanwhile */
     rc = rc == ERRC_OK ? held_check(salvage, e) : rc;
-    rc = rc == ERRC_OK && salvage->discard ? salvage_discard(walk) : rc;
-    rc = rc == ERRC_OK ? restore_state_put(salvage->server, false, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = run_finish(walk, e);
+    }
     walk_free(walk);
     return rc;
 }

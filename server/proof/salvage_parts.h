@@ -97,7 +97,8 @@ struct salvage_walk {
     struct salvage_disk *disks;
     unsigned disk_count;
     unsigned unknown_disks;        /* that nodes report and the map lacks; they count as away */
-    bool has_copies;               /* a shard of a forgotten session is on two disks */
+    uint32_t first_disk_count;     /* of the map, when the disks were listed */
+    bool has_copies;               /* an extent that is adopted or relocated has surplus shards */
     uint64_t *sessions;            /* that are known, ascending */
     size_t session_count;
     uint64_t open_session;         /* the lowest that is open: what those below it wrote is all that they ever will. 0: none */

@@ -130,16 +130,47 @@ static enum errc copies_discard(struct salvage_walk *walk, struct extent extent,
 }
 
 /*
+ * Too few shards were found; fsck names the objects if they are unreadable. After a partial salvage the rest may be on a disk that comes
+ * back. A move by the old record would fail and free its targets, which may be just those shards. So the record is told what it lacks:
+ * then repair only looks for the marked shards, and takes back those that it finds.
+ */
+static enum errc incomplete_note(struct salvage_walk *walk, const struct extent *extent, uint32_t present)
+{
+    const uint32_t all = (uint32_t)((UINT64_C(1) << (extent->code.k + extent->code.m)) - 1);
+    const struct meta_command command = { .type = META_CMD_EXTENT_MISSING, .extent_missing = { extent->id, all & ~present } };
+    uint8_t outcome = META_OK;
+    atomic_fetch_add(&walk->salvage->counts.incomplete, 1);
+    return walk->salvage->partial ? wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e) : ERRC_OK;
+}
+
+/* `after` has every intact shard of `before` in the same place, and some more. */
+static bool only_adds(const struct extent *before, const struct extent *after)
+{
+    if (before->group != after->group || !salvage_code_equal(&before->code, &after->code) || (after->missing & ~before->missing) != 0) {
+        return false;
+    }
+    for (unsigned i = 0; i < (unsigned)before->code.k + before->code.m; i++) {
+        if ((before->missing >> i & 1) == 0 && before->position[i] != after->position[i]) {
+            return false;
+        }
+    }
+    return after->missing != before->missing;
+}
+
+/*
  * Repair is paused until the first salvage has finished. Later a list may name copies that it is writing or about to free, so then
- * only an extent that cannot be read as it is recorded is changed. Repair frees nothing of those.
+ * an extent that can be read as it is recorded keeps all that it has.
  */
 static enum errc extent_relocate(struct salvage_walk *walk, struct extent before, struct found *found, bool is_repair_paused)
 {
     const uint32_t recorded = recorded_first(walk, &before, found);
     const struct meta_group *group = group_choose(walk, &before);
+    uint32_t present = 0;
+    for (uint32_t i = 0; i < recorded; i++) {
+        present |= UINT32_C(1) << found->shards[i].index;
+    }
     if (recorded == found->count || group == NULL) {
-        atomic_fetch_add(&walk->salvage->counts.incomplete, found->count < before.code.k ? 1 : 0);
-        return ERRC_OK;
+        return found->count < before.code.k ? incomplete_note(walk, &before, present) : ERRC_OK;
     }
     if (recorded == (uint32_t)before.code.k + before.code.m) {
         return copies_discard(walk, before, found, recorded);
@@ -147,15 +178,16 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
     struct extent after = before;
     after.group = group->id;
     after.epoch++;
-    if (!is_repair_paused && salvage_extent_verify(walk, &before)) {
-        return ERRC_OK;
+    const bool must_keep = !is_repair_paused && salvage_extent_verify(walk, &before);
+    if (must_keep && before.missing == 0) {
+        return copies_discard(walk, before, found, recorded);
     }
+    const uint32_t listed = found->count;
     if (!salvage_code_choose(walk, RPC_NODE_SHARD_VERIFY, found->shards, &found->count, &after.code) ||
         !salvage_group_enter(walk, found->shards, found->count, &after)) {
-        atomic_fetch_add(&walk->salvage->counts.incomplete, 1);
-        return ERRC_OK; /* fsck names its objects, if they are unreadable */
+        return must_keep ? ERRC_OK : incomplete_note(walk, &before, present);
     }
-    if (spare_count(&after) <= (int)recorded - before.code.k) {
+    if (spare_count(&after) <= (int)recorded - before.code.k || (must_keep && !only_adds(&before, &after))) {
         return ERRC_OK;
     }
     after.is_stopgap = before.is_stopgap && salvage_code_equal(&before.code, &after.code);
@@ -172,6 +204,7 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
         return ERRC_CONFLICT;
     }
     atomic_fetch_add(&walk->salvage->counts.relocated, 1);
+    walk->has_copies = walk->has_copies || listed > (uint32_t)after.code.k + after.code.m;
     return ERRC_OK;
 }
 

@@ -353,6 +353,7 @@ enum errc salvage_shards(struct salvage_walk *walk)
     enum errc rc = salvage_map_take(walk, walk->e);
     if (rc == ERRC_OK) {
         disks_take(walk);
+        walk->first_disk_count = walk->map.disk_count;
         walk->unknown_disks = cluster_unknown_disk_count(walk->server, &walk->map);
         atomic_fetch_add(&walk->salvage->counts.disks_away, walk->unknown_disks);
         rc = sessions_take(walk);

@@ -5,6 +5,7 @@
 """
 import random
 import shutil
+import signal
 import socket
 import ssl
 import struct
@@ -20,6 +21,7 @@ from stores import DAY_S, MIB, TESTS, Cluster, new_address, ok, run_cases, take_
 # isort: split
 import past_program
 from counter import equal, true
+from server import read_metric
 from waiting import until
 
 sys.path.append(str(TESTS / "encryption"))
@@ -195,12 +197,105 @@ def a_second_salvage_does_not_undo_deletes(world):
     cluster.run("node", "drain", cluster.nodes[0].name)
     cluster.await_moves()
     cluster.restore()
+    check_that_deletes_last(cluster, model)
+
+
+def check_that_deletes_last(cluster, model):
     model.check()
     for version in model.versions:
         ok(version.request(cluster.s3(), "DELETE"))
         version.is_deleted = True
     until("the recorded shards are freed", lambda: cluster.ask("status")["gc_items"] == 0)
     equal(cluster.ask("metadata", "salvage", "--discard")["objects_back"], 0, "what a second salvage recovers")
+    model.check()
+
+
+def restore_without(cluster, absent):
+    """Up to the salvage."""
+    for node in absent:
+        cluster.nodes.remove(node.kill())
+    cluster.lose_voters()
+    voter = cluster.machine("metadata")
+    cluster.rebuild(voter, "--recovery-file", cluster.recovery_file, "--listen", voter.listen, "--name", voter.name)
+    cluster.restart_around(voter)
+    cluster.gateways[0].ready()
+
+
+def bring_back(cluster, nodes):
+    cluster.nodes += [node.start(*cluster.join_option()) for node in nodes]
+    cluster.await_disks()
+
+
+def moved_shards_survive_a_partial_salvage(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    for number in range(300):
+        model.put(cluster.s3(), "plain", f"key{number}", [9000, 400000], {})
+    back_up(cluster, model)
+    cluster.run("repair", "pause")
+    cluster.nodes += [cluster.join("storage-node", 1) for _ in range(2)]
+    cluster.await_disks()
+    for node in cluster.nodes[:2]:
+        cluster.run("node", "drain", node.name)
+    cluster.run("repair", "resume")
+    until("shards are moving", lambda: cluster.ask("repair", "status")["extents_under_way"] > 0)
+    back_up(cluster, model)
+    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2 and
+          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    targets = cluster.nodes[3:]
+    restore_without(cluster, targets)
+    cluster.run("metadata", "salvage", "--partial")
+    bring_back(cluster, targets)
+    checks = read_metric(cluster.voters[0].admin, "cairn_repair_checks_total")
+    until("the leader has worked by the old records",
+          lambda: read_metric(cluster.voters[0].admin, "cairn_repair_checks_total") >= checks + 8)
+    cluster.salvage()
+    model.check()
+
+
+def a_later_salvage_records_the_shards_of_a_returned_disk(world):
+    cluster = Cluster(world, nodes=4)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    back_up(cluster, model)
+    for number in range(120):
+        model.put(cluster.s3(), "plain", f"key{number}", [9000], {})
+    absent = cluster.nodes[3:]
+    restore_without(cluster, absent)
+    cluster.run("repair", "pause")  # stands for a long queue
+    cluster.run("metadata", "salvage", "--partial")
+    bring_back(cluster, absent)
+    true(cluster.salvage()["extents_relocated"] > 0, "the salvage records shards of the returned disk")
+    cluster.run("repair", "resume")
+    cluster.settle()
+    check_that_deletes_last(cluster, model)
+
+
+def a_disk_that_joins_during_a_salvage_is_not_forgotten(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = with_objects(cluster)
+    back_up(cluster, model)
+    cluster.add_nodes(1)
+    late = cluster.nodes[3]
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda number: model.put(cluster.s3(), "plain", f"many{number}", [9000], {}), range(300)))
+    restore_without(cluster, [late])
+    cluster.await_disks()
+    until("the keys are restored", lambda: not cluster.ask("status")["kms_keys_pending"])
+    (late.data / "identity").unlink()
+    token = cluster.ask("token", "create", "--role", late.role)["token"]
+    cluster.nodes[0].child.send_signal(signal.SIGSTOP)  # the salvage waits for its list
+    with ThreadPoolExecutor(1) as pool:
+        salvage = pool.submit(cluster.run, "metadata", "salvage", "--partial", status=None)
+        until("the salvage has begun", lambda: "/metadata/salvage" in cluster.voters[0].log())
+        cluster.nodes.append(late.start(*cluster.join_option(), "--token", token))
+        until("the disk has joined", lambda: "disk_joins" in cluster.voters[0].log())
+        cluster.nodes[0].child.send_signal(signal.SIGCONT)
+        true(salvage.result().returncode == 0 or "have joined" in salvage.result().stderr, f"the salvage says: {salvage.result().stderr}")
+    true(cluster.ask("status")["needs_salvage"], "the status still asks for a salvage")
+    cluster.salvage()
     model.check()
 
 
@@ -545,6 +640,7 @@ def a_full_leader_hands_over(world):
     take_space(full.data.parent, 4)
     until("another voter leads", lambda: cluster.leader() is not full)
     until("the status names the full voter", lambda: "voter_full" in cluster.advice("notices"))
+    until("the new leader has heard all voters", lambda: cluster.ask("status")["metadata_replicas_behind"] == 0)
     ok(cluster.s3().request("PUT", "/afterwards"))
     take_space(next(voter for voter in cluster.voters if voter not in (full, cluster.leader())).data.parent, 4)
     until("a full majority refuses writes", lambda: cluster.s3().put("afterwards", "small", b"x").status == 507)
@@ -553,6 +649,8 @@ def a_full_leader_hands_over(world):
 
 if __name__ == "__main__":
     run_cases("recovery", [
+        moved_shards_survive_a_partial_salvage, a_later_salvage_records_the_shards_of_a_returned_disk,
+        a_disk_that_joins_during_a_salvage_is_not_forgotten,
         a_second_salvage_does_not_undo_deletes, no_key_copy_is_written_to_a_swapped_disk,
         a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,

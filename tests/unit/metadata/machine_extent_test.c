@@ -546,6 +546,32 @@ static void first_sets_are_remembered(void **state)
     fixture_close(&f);
 }
 
+static void retired_sets_spare_what_may_be_in_use(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f);
+    group_make(&f);
+    const struct meta_group other = { .id = 2, .disk_count = 6, .disks = { disk(2), disk(1), disk(3), disk(4), disk(5), disk(6) } };
+    assert_int_equal(group_outcome(&f, other), META_OK);
+    const uint64_t bucket = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
+    const struct extent live = fixture_extent(&f, BYTES);
+    const struct extent_ref ref = whole(&live);
+    const struct meta_command put = put_extents(&f, bucket, "k", 1, &live, 1, &ref);
+    assert_int_equal(fixture_apply(&f, &put).outcome, META_OK);
+    struct meta_command moves = { .type = META_CMD_EXTENT_MOVES, .extent_moves = { live } };
+    moves.extent_moves.after.group = other.id;
+    assert_int_equal(fixture_apply(&f, &moves).outcome, META_OK);
+    assert_int_equal(retired(&f, 0).items[0].extent.missing, 3); /* the other shards are on the same disks in both groups */
+
+    moves.extent_moves.after = fixture_extent(&f, BYTES); /* it has no record, so only its set survives a restore */
+    assert_int_equal(fixture_apply(&f, &moves).outcome, META_OK);
+    assert_int_equal(machine_rebuilt(f.machine, f.index + 100, 0, NULL), ERRC_OK);
+    assert_int_equal(retired(&f, 0).count, 1);
+    assert_true(extent_id_equal(retired(&f, 0).items[0].extent.id, moves.extent_moves.after.id));
+    fixture_close(&f);
+}
+
 static void disk_replaced(void **state)
 {
     (void)state;
@@ -704,6 +730,7 @@ int main(void)
         cmocka_unit_test(repair_order_and_cas),
         cmocka_unit_test(disk_replaced),
         cmocka_unit_test(first_sets_are_remembered),
+        cmocka_unit_test(retired_sets_spare_what_may_be_in_use),
         cmocka_unit_test(a_rank_that_moves_skips_nobody),
         cmocka_unit_test(many_references_leave_in_steps),
         cmocka_unit_test(ranges_join_extents),
