@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -69,7 +70,10 @@ func follow[T metav1.Object](resource string, l listener[T]) {
 	l.InitializeKubeClient(kube)
 	l.InitializeBucketClient(buckets)
 	l.InitializeEventRecorder(events.NewRecorder(scheme.Scheme, core.EventSource{Component: "cosi"}))
-	for before := map[types.UID]T{}; ; time.Sleep(pollEvery) {
+	// The loops take turns. Shown a claim while the sidecar marks it ready, COSI's controller writes "not ready" over that for good.
+	turn := must(syscall.Open(os.Getenv("KUBECONFIG"), syscall.O_RDONLY, 0))
+for before := map[types.UID]T{}; ; time.Sleep(pollEvery) {
+		must(0, syscall.Flock(turn, syscall.LOCK_EX))
 		now := map[types.UID]T{}
 		list := must(buckets.ObjectstorageV1alpha1().RESTClient().Get().Resource(resource).Do(ctx).Get())
 		for _, item := range must[[]runtime.Object](meta.ExtractList(list)) {
@@ -83,6 +87,7 @@ func follow[T metav1.Object](resource string, l listener[T]) {
 			}
 		}
 		before = now
+		must(0, syscall.Flock(turn, syscall.LOCK_UN))
 	}
 }
 
