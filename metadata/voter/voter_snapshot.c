@@ -36,13 +36,17 @@ static void describe(struct voter *voter, struct rpc_call *call, uint64_t index_
         voter_advance(voter);
         return;
     }
+    voter->fetch.read_ns = env_now_ns(voter->env); /* no further checkpoint begins for a while */
+    if (voter->checkpoints.under_way) {            /* it would remove this one before the caller has read it */
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "a checkpoint is being made"));
+        return;
+    }
     const struct snapshot_description description = {
         .cluster = voter->dirs.state.cluster,
         .index = voter->checkpoints.newest.index,
         .members = voter->raft.members,
         .entry = { entry->term, entry->type, enc_slice(&entry->data) },
     };
-    voter->fetch.read_ns = env_now_ns(voter->env);
     snapshot_description_encode(&call->reply, &description);
     rpc_call_finish(call, ERRC_OK);
 }
