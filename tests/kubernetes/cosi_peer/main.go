@@ -14,7 +14,8 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"syscall"
+	"path/filepath"
+"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -71,7 +72,7 @@ func follow[T metav1.Object](resource string, l listener[T]) {
 	l.InitializeBucketClient(buckets)
 	l.InitializeEventRecorder(events.NewRecorder(scheme.Scheme, core.EventSource{Component: "cosi"}))
 	// The loops take turns. Shown a claim while the sidecar marks it ready, COSI's controller writes "not ready" over that for good.
-	turn := must(syscall.Open(os.Getenv("KUBECONFIG"), syscall.O_RDONLY, 0))
+	turn := must(syscall.Open(filepath.Dir(os.Getenv("KUBECONFIG")), syscall.O_RDONLY, 0))
 for before := map[types.UID]T{}; ; time.Sleep(pollEvery) {
 		must(0, syscall.Flock(turn, syscall.LOCK_EX))
 		now := map[types.UID]T{}
