@@ -41,7 +41,6 @@ def alone(kind, world):
             if key == "before":
                 broker.stop()
                 broker.start()
-                s3.close()  # a broker's restart can take longer than the server keeps an idle connection
         equal(sorted({record["s3"]["object"]["key"] for record in records_of(broker.messages())}), ["after", "before"], "events")
         equal(up.stop(), 0, f"exit status: {up.log[-3000:]}")
     finally:

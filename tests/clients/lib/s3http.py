@@ -8,7 +8,9 @@ import datetime
 import hashlib
 import hmac
 import re
+import select
 import socket
+import time
 import urllib.parse
 import zlib
 from xml.sax.saxutils import escape
@@ -145,6 +147,15 @@ class S3:
         return b"".join(out)
 
     # ---- connection ----
+    answered_at = None
+
+    def close_if_expired(self):
+        """The server closes idle connections. One that it closes soon after an answer still fails the next request."""
+        if self.sock is not None and self.answered_at is not None and time.monotonic() - self.answered_at > 5:
+            poll = select.poll()
+            poll.register(self.sock, select.POLLRDHUP)
+            if poll.poll(0):
+                self.close()
     def close(self):
         if self.sock is not None:
             self.sock.close()
@@ -213,6 +224,7 @@ class S3:
                 body = self._exactly(int(headers.get("content-length", "0")))
         if headers.get("connection", "").lower() == "close" and not self.keep_open:
             self.close()
+        self.answered_at = time.monotonic()
         return Response(status, headers, body)
 
     def raw(self, data, method="GET", fresh=True):
@@ -240,6 +252,7 @@ class S3:
         if body or method in ("PUT", "POST"):
             headers.setdefault("content-length", str(len(body)))
         target = path + ("?" + query if query else "")
+        self.close_if_expired()
         reused = self.sock is not None
         data = self.head(method, target, headers) + body
         try:

@@ -15,7 +15,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-"syscall"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -73,7 +73,7 @@ func follow[T metav1.Object](resource string, l listener[T]) {
 	l.InitializeEventRecorder(events.NewRecorder(scheme.Scheme, core.EventSource{Component: "cosi"}))
 	// The loops take turns. Shown a claim while the sidecar marks it ready, COSI's controller writes "not ready" over that for good.
 	turn := must(syscall.Open(filepath.Dir(os.Getenv("KUBECONFIG")), syscall.O_RDONLY, 0))
-for before := map[types.UID]T{}; ; time.Sleep(pollEvery) {
+	for before := map[types.UID]T{}; ; time.Sleep(pollEvery) {
 		must(0, syscall.Flock(turn, syscall.LOCK_EX))
 		now := map[types.UID]T{}
 		list := must(buckets.ObjectstorageV1alpha1().RESTClient().Get().Resource(resource).Do(ctx).Get())
