@@ -156,6 +156,7 @@ class S3:
             poll.register(self.sock, select.POLLRDHUP)
             if poll.poll(0):
                 self.close()
+
     def close(self):
         if self.sock is not None:
             self.sock.close()
