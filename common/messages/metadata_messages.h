@@ -284,7 +284,9 @@ struct meta_body {
  * VERSION_ADOPT   object_put: an OBJECT_ADOPT that was refused for a newer version, into a bucket with versions: below what is newer,
  *                 and never the current one (PRECONDITION: there is nothing newer, or no versions)
  * SESSION_SETTLE  session_close, of a forgotten session: what it left and nobody refers to may be freed
+ * HISTORY_RESUME  after `cairn metadata recover`: later commands may have been lost, so the state continues as that of a backup does
  */
+/* clang-format off */
 /*    type               number level  struct                  name */
 #define META_COMMANDS(X)                                                          \
     X(BUCKET_CREATE,      1,    1,     meta_bucket_create,     bucket_create)     \
@@ -335,7 +337,9 @@ struct meta_body {
     X(REPLICATION_PUT,   46,    8,     meta_replication_put,   replication_put)   \
     X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)   \
     X(IDENTITY_SET,      48,    9,     meta_identity_set,      identity_set)      \
-    X(VERSION_REWRAP,    49,    10,    meta_version_rewrap,    version_rewrap)
+    X(VERSION_REWRAP,    49,    10,    meta_version_rewrap,    version_rewrap)    \
+    X(HISTORY_RESUME,    50,    11,    meta_history_resume,    history_resume)
+/* clang-format on */
 
 enum meta_command_type {
 #define X(type, number, level, message, name) META_CMD_##type = (number),
@@ -573,6 +577,9 @@ struct meta_extent_repaired {      /* compare-and-set on (id, epoch): publishes 
 /* Shards are about to be written where the record does not name them. What then is not named by it, because the repair failed or its
  * process ended, is found by META_QRY_RETIRED, and freed. */
 struct meta_extent_moves { struct extent after; };
+struct meta_history_resume {
+    uint64_t wall_ms;
+};
 struct meta_extent_missing {       /* shards found lost; enters the repair queue; epoch + 1 if that is news */
     struct extent_id id;
     uint32_t shards;               /* bits to add to `missing` */

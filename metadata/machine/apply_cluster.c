@@ -179,9 +179,10 @@ enum errc apply_session_settle(struct apply *a, const struct meta_session_close 
 #define REBUILT_COUNTS_PER_MS 16                  /* more than any of these counters sustains */
 #define REBUILT_PLAUSIBLE_MS  (UINT64_C(1) << 40) /* a clock before 2004 has not been set */
 
-void apply_rebuilt(struct apply *a)
+enum errc apply_history_resume(struct apply *a, const struct meta_history_resume *cmd)
 {
     struct machine *m = a->m;
+    a->leader_ms = cmd->wall_ms;
     for (unsigned i = 0; i < m->open_count; i++) {
         struct key key;
         key_table_u64(&key, TABLE_SESSION, m->open_sessions[i]);
@@ -192,6 +193,11 @@ void apply_rebuilt(struct apply *a)
     m->counters.status.sessions_open = 0;
     m->counters.next_session = apply_rebuilt_counter(a, m->counters.next_session);
     m->counters.revision = apply_rebuilt_counter(a, m->counters.revision);
+    enum errc rc = apply_buckets_rebuilt(a);
+    if (rc == ERRC_OK) {
+        rc = apply_identities_rebuilt(a);
+    }
+    return rc == ERRC_OK ? apply_retired_rebuilt(a) : rc;
 }
 
 /* A fixed step would give two rebuilds from one backup the same sessions, and so the same extent ids. The clock tells them apart. */

@@ -408,15 +408,10 @@ enum errc machine_rebuilt(struct machine *m, uint64_t index, uint64_t wall_ms, s
         return error_set(e, ERRC_INTERNAL, "the state machine stopped at an earlier error");
     }
     ASSERT(index > m->position.index);
-    struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters, .leader_ms = wall_ms };
+    struct apply a = { .m = m, .e = e, .index = index, .counters_before = m->counters };
     command_begin(m);
-    apply_rebuilt(&a);
-    enum errc rc = apply_buckets_rebuilt(&a);
     apply_jobs_rebuilt(&a);
-    rc = rc == ERRC_OK ? apply_identities_rebuilt(&a) : rc;
-    if (rc == ERRC_OK) {
-        rc = apply_retired_rebuilt(&a);
-    }
+    enum errc rc = apply_history_resume(&a, &(struct meta_history_resume){ wall_ms });
     rc = rc == ERRC_OK ? commit(m, index, 0, e) : rc;
     m->broken = rc != ERRC_OK;
     return rc;

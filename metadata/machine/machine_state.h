@@ -396,7 +396,7 @@ MUST_CHECK enum errc apply_session_reserve(struct apply *a, const struct meta_se
 MUST_CHECK enum errc apply_session_close(struct apply *a, const struct meta_session_close *cmd);
 MUST_CHECK enum errc apply_session_settle(struct apply *a, const struct meta_session_close *cmd);
 MUST_CHECK enum errc apply_session_forgotten(struct apply *a, uint64_t session); /* STALE unless it is */
-void apply_rebuilt(struct apply *a);
+MUST_CHECK enum errc apply_history_resume(struct apply *a, const struct meta_history_resume *cmd);
 MUST_CHECK enum errc apply_retired_rebuilt(struct apply *a); /* forgets the retired sets of live extents */
 /* Where a counter of the backup continues: above every value that the lost metadata can have used. */
 uint64_t apply_rebuilt_counter(const struct apply *a, uint64_t value);

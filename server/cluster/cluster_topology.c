@@ -17,6 +17,7 @@
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/voter_links.h"
+#include "server/proof/salvage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -113,7 +114,8 @@ static bool disk_put(struct server *server, const struct meta_node *node, const 
         command.disk_put.disk.replaces = gone->id;
     }
     struct error e = ERROR_INIT;
-    if (known == NULL && entry->shard_count > 0 && restore_state_put(server, true, &e) != ERRC_OK) { /* it is newer than a backup */
+    if (known == NULL && entry->shard_count > 0 &&
+        restore_state_put(server, RESTORE_AWAITS_OPERATOR, &e) != ERRC_OK) { /* it is newer than a backup */
         LOG_WARN(log_event("topology_not_changed"), log_text("what", "a disk"), log_error_of(&e));
         return false;
     }
@@ -349,6 +351,9 @@ static void topology_run(struct task *task)
         cluster_level_follow(server, &op.cluster);
         if (map_follow(server, &op.cluster) || op.cluster.revision != cluster_map_revision(server->map)) {
             cluster_map_refresh(server->map, NULL, NULL);
+        }
+        if (atomic_load(&server->ready)) { /* before that, the salvage may not exist */
+            salvage_start_if_due(server->proof.salvage, &op.cluster);
         }
         (void)atomic_fetch_add(&cluster->topology.checks, 1);
     } else {

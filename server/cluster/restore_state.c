@@ -14,12 +14,28 @@ static enum errc repair_hold(struct server *server, bool holds, struct error *e)
     return upkeep_setting_put(server, upkeep, e);
 }
 
-/* In this order, a crash never leaves repair paused without the status saying why. */
-enum errc restore_state_put(struct server *server, bool needs_salvage, struct error *e)
+enum errc restore_state_get(struct server *server, enum restore_state *ret, struct error *e)
 {
+    json_t *stored = json_setting_get(server, SETTING_RESTORE, e);
+    *ret = RESTORE_FINISHED;
+    if (stored == NULL) {
+        return e->code;
+    }
+    if (json_is_true(json_object_get(stored, "needs_salvage"))) {
+        *ret = json_is_true(json_object_get(stored, "automatic")) ? RESTORE_AWAITS_DISKS : RESTORE_AWAITS_OPERATOR;
+    }
+    json_decref(stored);
+    return ERRC_OK;
+}
+
+/* In this order, a crash never leaves repair paused without the status saying why. */
+enum errc restore_state_put(struct server *server, enum restore_state state, struct error *e)
+{
+    const bool needs_salvage = state != RESTORE_FINISHED;
     if (!needs_salvage && repair_hold(server, false, e) != ERRC_OK) {
         return e->code;
     }
-    const enum errc rc = json_setting_put(server, SETTING_RESTORE, json_pack("{s:b}", "needs_salvage", needs_salvage), e);
+    json_t *value = json_pack("{s:b,s:b}", "needs_salvage", needs_salvage, "automatic", state == RESTORE_AWAITS_DISKS);
+    const enum errc rc = json_setting_put(server, SETTING_RESTORE, value, e);
     return rc == ERRC_OK && needs_salvage ? repair_hold(server, true, e) : rc;
 }

@@ -8,7 +8,14 @@
 
 struct server;
 
-/* Blocks. */
-MUST_CHECK enum errc restore_state_put(struct server *server, bool needs_salvage, struct error *e);
+enum restore_state {
+    RESTORE_FINISHED,
+    RESTORE_AWAITS_OPERATOR,
+    RESTORE_AWAITS_DISKS, /* after `cairn metadata recover`: the leader starts the salvage once all disks are online */
+};
+
+/* Both block. */
+MUST_CHECK enum errc restore_state_get(struct server *server, enum restore_state *ret, struct error *e);
+MUST_CHECK enum errc restore_state_put(struct server *server, enum restore_state state, struct error *e);
 
 #endif

@@ -3,11 +3,14 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
 #include "server/cluster/restore_state.h"
+#include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 
 #define TEXT_ARENA_BYTES (1u << 30) /* keys and footers of all extents */
+#define AUTOMATIC_RETRY_NS UINT64_C(20000000000)
 #define FINDINGS_MAX     1000       /* in an answer; the salvage bucket lists all that were set aside */
 
 bool salvage_stopped(const struct salvage_walk *walk)
@@ -82,15 +85,23 @@ static enum errc newcomers_check(struct salvage_walk *walk, struct error *e)
     return rc;
 }
 
+/* After a recovery from an up-to-date voter, only interrupted uploads are left. Any other case is for the operator to decide. */
+static bool should_discard(const struct salvage *salvage)
+{
+    const struct salvage_counts *counts = &salvage->counts;
+    return salvage->discard || (salvage->is_automatic && atomic_load(&counts->held) == 0 && atomic_load(&counts->unreadable) == 0 &&
+                                atomic_load(&counts->incomplete) == 0 && atomic_load(&counts->relocated) == 0);
+}
+
 static enum errc run_finish(struct salvage_walk *walk, struct error *e)
 {
-    if (newcomers_check(walk, e) != ERRC_OK || (walk->salvage->discard && salvage_discard(walk) != ERRC_OK) ||
-        restore_state_put(walk->server, false, e) != ERRC_OK) {
+    if (newcomers_check(walk, e) != ERRC_OK || (should_discard(walk->salvage) && salvage_discard(walk) != ERRC_OK) ||
+        restore_state_put(walk->server, RESTORE_FINISHED, e) != ERRC_OK) {
         return e->code;
     }
     const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
     struct error later = ERROR_INIT;
-    if (rc != ERRC_OK && restore_state_put(walk->server, true, &later) != ERRC_OK) {
+    if (rc != ERRC_OK && restore_state_put(walk->server, RESTORE_AWAITS_OPERATOR, &later) != ERRC_OK) {
         LOG_WARN(log_event("topology_not_changed"), log_text("what", "the request for a salvage"), log_error_of(&later));
     }
     return rc;
@@ -152,7 +163,7 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->discarded, 0);
 }
 
-bool salvage_start(struct salvage *salvage, bool partial, bool discard)
+static bool run_start(struct salvage *salvage, bool partial, bool discard, bool is_automatic)
 {
     (void)pthread_mutex_lock(&salvage->lock);
     bool begins = salvage->state != SALVAGE_RUNNING;
@@ -162,6 +173,7 @@ bool salvage_start(struct salvage *salvage, bool partial, bool discard)
         salvage->state = SALVAGE_RUNNING;
         salvage->partial = partial;
         salvage->discard = discard;
+        salvage->is_automatic = is_automatic;
         salvage->run++;
         salvage->started_ms = env_wall_ms(salvage->server->env);
         error_clear(&salvage->error);
@@ -170,6 +182,39 @@ bool salvage_start(struct salvage *salvage, bool partial, bool discard)
     }
     (void)pthread_mutex_unlock(&salvage->lock);
     return begins;
+}
+
+bool salvage_start(struct salvage *salvage, bool partial, bool discard)
+{
+    return run_start(salvage, partial, discard, false);
+}
+
+static bool all_disks_are_online(struct server *server, const struct meta_cluster_reply *map)
+{
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        const struct meta_disk *disk = &map->disks[i];
+        if (disk->state != META_DISK_REMOVED &&
+            (!strength_disk_up(server, disk->id) || cluster_heard_age(server, disk->node) >= CLUSTER_SILENT_NS)) {
+            return false;
+        }
+    }
+    return cluster_unknown_disk_count(server, map) == 0;
+}
+
+void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map)
+{
+    struct server *server = salvage->server;
+    struct error e = ERROR_INIT;
+    enum restore_state state = RESTORE_FINISHED;
+    const uint64_t now_ns = env_now_ns(server->env);
+    if (now_ns < salvage->automatic_after_ns || restore_state_get(server, &state, &e) != ERRC_OK) {
+        return;
+    }
+    if (state != RESTORE_AWAITS_DISKS) { /* only an offline command sets it */
+        salvage->automatic_after_ns = UINT64_MAX;
+    } else if (all_disks_are_online(server, map) && run_start(salvage, false, false, true)) {
+        salvage->automatic_after_ns = now_ns + AUTOMATIC_RETRY_NS;
+    }
 }
 
 static void count_add(json_t *json, const char *name, const _Atomic uint64_t *count)

@@ -22,6 +22,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+struct meta_cluster_reply;
 struct server;
 struct salvage;
 
@@ -31,6 +32,8 @@ void salvage_destroy(struct salvage *salvage);
 /* Begins a run; false: one is under way. partial: also with disks away, whose shards then count as missing: what is brought
  * back is repaired, and should they return their shards are of no use any more. */
 bool salvage_start(struct salvage *salvage, bool partial, bool discard);
+/* The leader calls it regularly, from one thread that may block. It starts the run that follows `cairn metadata recover`. */
+void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map);
 /* Names: docs/ADMIN-API.md, "metadata/salvage". Gives. */
 json_t *salvage_answer(struct salvage *salvage);
 

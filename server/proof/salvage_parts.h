@@ -42,9 +42,11 @@ struct salvage {
     struct task task;
     atomic_bool cancel;
     struct salvage_counts counts;
+    uint64_t automatic_after_ns;   /* only salvage_start_if_due() uses it; UINT64_MAX: none is needed */
     pthread_mutex_t lock;          /* of what follows */
     enum salvage_state state;
     bool partial, discard;
+    bool is_automatic;
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
     struct error error;

@@ -30,6 +30,9 @@ enum errc salvage_map_take(struct salvage_walk *walk, struct error *e)
         arena_done(&walk->arena);
         meta_cluster_reply_encode(&walk->map_bytes, &op.cluster);
         rc = meta_cluster_reply_decode(enc_slice(&walk->map_bytes), &walk->arena, &walk->map);
+        if (rc != ERRC_OK) {
+            rc = error_set(e, rc, "the cluster map cannot be decoded: %s", errc_text(rc));
+        }
     }
     meta_op_release(&op);
     arena_done(&arena);

@@ -3,12 +3,14 @@
  *
  * | # | step                                              | a crash behind it leaves                  | and then            |
  * | 1 | the log gets a change of members (voter_recover)  | a sole voter that still looks for others  | again: the same     |
- * | 2 | `identity` names this voter only                  | a sole voter; the map has the others      | again, or `remove`  |
- * | 3 | the other voters are removed in the map           | done                                      |                     |
+ * | 2 | `identity` names this voter only                  | a sole voter; the map has the others      | again               |
+ * | 3 | a salvage is scheduled, then HISTORY_RESUME       | repair is paused                          | again               |
+ * | 4 | the other voters are removed in the map           | done                                      |                     |
  */
 #include "common/base/mem.h"
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/restore_state.h"
 #include "server/wait.h"
 
 #include <stdio.h>
@@ -69,6 +71,27 @@ static enum errc others_remove(struct server *server, struct error *e)
     return rc;
 }
 
+/*
+ * Nobody can tell whether this voter was up to date. If it was not, it is like a backup: shards have moved since, and repair by its
+ * records would free them. It would also give out session and version ids a second time.
+ */
+static enum errc history_resume(struct server *server, struct error *e)
+{
+    enum restore_state state = RESTORE_FINISHED;
+    if (restore_state_get(server, &state, e) != ERRC_OK ||
+        restore_state_put(server, state == RESTORE_FINISHED ? RESTORE_AWAITS_DISKS : state, e) != ERRC_OK) {
+        return e->code;
+    }
+    const struct meta_command command = { .type = META_CMD_HISTORY_RESUME, .history_resume = { env_wall_ms(server->env) } };
+    uint8_t outcome = META_OK;
+    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    if (rc == ERRC_UNSUPPORTED) { /* in the middle of an upgrade, the salvage still follows moved shards */
+        error_clear(e);
+        return ERRC_OK;
+    }
+    return rc;
+}
+
 enum errc cluster_step_recover(struct server *server, struct error *e)
 {
     bool commit = server->options.accepts_data_loss;
@@ -85,6 +108,9 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
     }
     rc = rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_open(server, false, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = history_resume(server, e);
+    }
     return rc == ERRC_OK ? others_remove(server, e) : rc;
 }
 
@@ -93,6 +119,8 @@ void cluster_recover_print(const struct server *server)
     const struct process_identity *identity = &server->cluster->identity;
     (void)printf("Voter '%s' goes on alone. Delete the data of the voters that were lost; they must never run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
+                 "Repair is paused until a salvage has run, which starts when all disks are online.\n"
+                 "If disks are lost for good:  cairn metadata salvage --partial\n"
                  "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
                  identity->name, server->options.data, identity->address);
 }

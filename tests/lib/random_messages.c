@@ -681,6 +681,11 @@ static struct slice some_text(unsigned most)
     return slice_of(name.data, name.len > 0 ? name.len : 1);
 }
 
+static void history_resume_draw(struct meta_history_resume *to)
+{
+    to->wall_ms = number();
+}
+
 static void version_rewrap_draw(struct meta_version_rewrap *to)
 {
     to->bucket_id = number();

@@ -254,6 +254,33 @@ def moved_shards_survive_a_partial_salvage(world):
     model.check()
 
 
+def a_voter_that_was_behind_recovers_moved_and_newer_objects(world):
+    cluster = Cluster(world, voters=3)
+    model = Model(cluster, random.Random(1))
+    for number in range(100):
+        model.put(cluster.s3(), "plain", f"key{number}", [9000, 400000], {})
+    cluster.run("repair", "pause")
+    cluster.nodes += [cluster.join("storage-node", 1) for _ in range(2)]
+    cluster.await_disks()
+    for node in cluster.nodes[:2]:
+        cluster.run("node", "drain", node.name)
+    until("all voters are up to date", lambda: cluster.ask("status")["metadata_replicas_behind"] == 0)
+    leader = cluster.leader()
+    behind = next(voter for voter in cluster.voters if voter is not leader)
+    cluster.run("repair", "resume")
+    cluster.voters.remove(behind.kill())
+    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2 and
+          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    for number in range(10):
+        model.put(cluster.s3(), "plain", f"newer{number}", [400000], {})
+    cluster.lose_voters()
+    world.run("metadata", "recover", "--data", behind.data, "--i-accept-data-loss")
+    cluster.voters = [behind.start().ready()]
+    until("the salvage has run by itself", lambda: not cluster.ask("status")["needs_salvage"])
+    cluster.await_writes()
+    model.check()
+
+
 def a_later_salvage_records_the_shards_of_a_returned_disk(world):
     cluster = Cluster(world, nodes=4)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -650,7 +677,7 @@ def a_full_leader_hands_over(world):
 if __name__ == "__main__":
     run_cases("recovery", [
         moved_shards_survive_a_partial_salvage, a_later_salvage_records_the_shards_of_a_returned_disk,
-        a_disk_that_joins_during_a_salvage_is_not_forgotten,
+        a_disk_that_joins_during_a_salvage_is_not_forgotten, a_voter_that_was_behind_recovers_moved_and_newer_objects,
         a_second_salvage_does_not_undo_deletes, no_key_copy_is_written_to_a_swapped_disk,
         a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,

@@ -177,6 +177,7 @@ def recovery(cluster):
     cluster.shown["admin"] = kept["admin"]
     cluster.tool("start", kept["name"])
     until("it answers alone", lambda: cluster.s3().get("bucket", "a100").status == 200)
+    until("the gateway has a new session", lambda: cluster.s3().put("bucket", "probe", bytes(300000)).status == 200)
     equal([m["name"] for m in metadata_list(cluster, kept["admin"])["members"]], [kept["name"]], "members")
     check(cluster, "a")
     fill(cluster, "b")
@@ -192,7 +193,7 @@ def recovery(cluster):
         cluster.tool("restart", kept["name"])  # what it has of the change is durable
         until("two voters", lambda: cluster.s3().get("bucket", "b100").status == 200)
         check(cluster, "b")
-        until("all is whole", lambda: cluster.status()["degraded_stripes"] == 0)
+        until("all is whole", lambda: cluster.status()["degraded_stripes"] == 0 and not cluster.status()["needs_salvage"])
         equal(json.loads(cluster.cli("fsck", "--json"))["clean"], True, "fsck")
     finally:
         child.terminate()
