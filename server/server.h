@@ -70,10 +70,14 @@ struct server_admin {
     uint64_t asleep_ns;
 };
 
+struct meta_cluster_reply;
+
 struct server_proof {
     struct fsck *fsck;
     struct disk_logs *disk_logs;
     struct salvage *salvage;           /* of a cluster's voter */
+    /* The leader calls it with each map that it has checked, once the process is ready. */
+    void (*on_map)(struct salvage *salvage, const struct meta_cluster_reply *map);
 };
 
 /* Looks for directories that came back. */

@@ -17,7 +17,6 @@
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
 #include "server/cluster/voter_links.h"
-#include "server/proof/salvage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -353,7 +352,7 @@ static void topology_run(struct task *task)
             cluster_map_refresh(server->map, NULL, NULL);
         }
         if (atomic_load(&server->ready)) { /* before that, the salvage may not exist */
-            salvage_start_if_due(server->proof.salvage, &op.cluster);
+            server->proof.on_map(server->proof.salvage, &op.cluster);
         }
         (void)atomic_fetch_add(&cluster->topology.checks, 1);
     } else {

@@ -47,6 +47,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->proof.fsck = server->voter != NULL ? fsck_create(server) : NULL;
         server->proof.disk_logs = server->voter != NULL ? disk_logs_create(server) : NULL;
         server->proof.salvage = server->voter != NULL && server->cluster != NULL ? salvage_create(server) : NULL;
+        server->proof.on_map = salvage_start_if_due;
         server->admin.quotas = quota_watch_start(server);
         server->admin.names = name_watch_start(server);
         server->admin.site = site_watch_start(server);
