@@ -10,6 +10,7 @@
 struct run {
     const struct access_question *question;
     const struct access_need *need;
+    struct policy_budget *budget;
     bool own_allows;     /* an identity policy */
     bool bucket_allows;  /* the bucket's policy */
     unsigned acl;        /* enum acl_match, or-ed */
@@ -33,15 +34,15 @@ static bool is_enforced(const struct run *run)
 
 /* ---- policies ---- */
 
-bool access_wants(const struct principal *principal, const struct bucket_access *bucket, const char *key_prefix)
+bool access_wants(const struct principal *principal, const struct bucket_access *bucket, unsigned keys)
 {
-    bool wants = bucket != NULL && bucket->policy != NULL && policy_wants(bucket->policy, key_prefix);
+    bool wants = bucket != NULL && bucket->policy != NULL && policy_wants(bucket->policy, keys);
     for (size_t i = 0; i < principal->policy_count && !wants; i++) {
-        wants = policy_wants(principal->policies[i], key_prefix);
+        wants = policy_wants(principal->policies[i], keys);
     }
     for (size_t kind = 0; kind < PRINCIPAL_LIMITS; kind++) {
         for (size_t i = 0; i < principal->limits[kind].count && !wants; i++) {
-            wants = policy_wants(principal->limits[kind].policies[i], key_prefix);
+            wants = policy_wants(principal->limits[kind].policies[i], keys);
         }
     }
     return wants;
@@ -49,7 +50,7 @@ bool access_wants(const struct principal *principal, const struct bucket_access 
 
 static bool wants_tags(const struct run *run)
 {
-    return access_wants(run->question->principal, run->question->bucket, "s3:ExistingObjectTag/");
+    return access_wants(run->question->principal, run->question->bucket, POLICY_WANTS_EXISTING_TAGS);
 }
 
 /* The bucket's tags are answered here, for whoever asks: a request, or somebody who tries one out. */
@@ -76,6 +77,8 @@ static struct policy_request request_of(const struct run *run, const char *actio
         .value = is_tagged ? tagged_value : question->value,
         .data = is_tagged ? (void *)(uintptr_t)question : question->data,
         .assume = question->assume,
+        .budget = run->budget,
+        .lookup_steps = question->lookup_steps + (is_tagged ? question->bucket->tag_count : 0),
     };
 }
 
@@ -325,7 +328,8 @@ static struct access_ground ground_of(const struct run *run, bool allows)
 
 enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why)
 {
-    struct run run = { .question = question, .need = need };
+    struct policy_budget own_budget = { 0 };
+    struct run run = { .question = question, .need = need, .budget = question->budget != NULL ? question->budget : &own_budget };
     enum access_verdict verdict;
     if (need->on == ACCESS_ON_OBJECT && question->object == NULL && wants_tags(&run)) {
         return ACCESS_ASK_OBJECT;
@@ -345,6 +349,11 @@ enum access_verdict access_decide(const struct access_question *question, const 
         run.own_allows = run.own_allows && run.beyond == NULL; /* beyond a limit he has what the bucket gives him, and no more */
         verdict = bucket_decide(&run);
     }
+    if (policy_budget_is_spent(run.budget)) { /* no statement is to blame */
+        verdict = ACCESS_DENIED;
+        run.is_denied = false;
+        run.why = POLICY_BUDGET_REFUSAL;
+    }
     if (question->ground != NULL && (verdict == ACCESS_ALLOWED || verdict == ACCESS_DENIED)) {
         *question->ground = ground_of(&run, verdict == ACCESS_ALLOWED);
     }
@@ -360,8 +369,13 @@ bool access_allows(const struct policy_request *request, struct access_ground *r
     const char *why;
     (void)snprintf(action, sizeof(action), "%.*s", (int)request->action.len, (const char *)request->action.data);
     const struct access_need need = { .action = action, .on = ACCESS_ON_SERVICE };
-    const struct access_question question = { .principal = request->principal, .resource = request->resource, .value = request->value,
-                                              .data = request->data, .ground = ret_ground };
+    const struct access_question question = { .principal = request->principal,
+                                              .resource = request->resource,
+                                              .value = request->value,
+                                              .data = request->data,
+                                              .ground = ret_ground,
+                                              .budget = request->budget,
+                                              .lookup_steps = request->lookup_steps };
     const bool allows = access_decide(&question, &need, &why) == ACCESS_ALLOWED;
     if (ret_ground != NULL) {
         ret_ground->action = NULL; /* the caller's */
@@ -373,12 +387,14 @@ bool access_allows(const struct policy_request *request, struct access_ground *r
 bool access_trusts(const struct policy_request *request, const struct policy *trust, struct slice account)
 {
     const struct principal *principal = request->principal;
+    struct policy_budget budget = { 0 };
     struct policy_request named = *request;
     struct access_ground ground;
-    if (policy_evaluate(trust, request).effect != POLICY_ALLOW) {
+    named.budget = &budget;
+    if (policy_evaluate(trust, &named).effect != POLICY_ALLOW) {
         return false;
     }
-    if (request->provider.len > 0 || access_allows(request, &ground)) {
+    if (request->provider.len > 0 || access_allows(&named, &ground)) {
         return true;
     }
     bool is_limited = false;

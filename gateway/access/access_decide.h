@@ -75,6 +75,8 @@ struct access_question {
     void *data;
     struct access_ground *ground;   /* set with ALLOWED and DENIED; may be NULL */
     enum policy_assume assume;
+    struct policy_budget *budget; /* these two as in struct policy_request */
+    size_t lookup_steps;
 };
 
 enum access_verdict {
@@ -84,8 +86,8 @@ enum access_verdict {
     ACCESS_ASK_ACCOUNT,             /* depends on the account's block: likewise with `account_block` */
 };
 
-/* Does the bucket's policy (NULL: no bucket) or one of the principal's name a condition key that begins so? */
-bool access_wants(const struct principal *principal, const struct bucket_access *bucket, const char *key_prefix);
+/* Does the bucket's policy (NULL: no bucket) or one of the principal's name a condition key of these groups (enum policy_want)? */
+bool access_wants(const struct principal *principal, const struct bucket_access *bucket, unsigned keys);
 
 /* *ret_why: why it was denied, for the log (static). */
 enum access_verdict access_decide(const struct access_question *question, const struct access_need *need, const char **ret_why);

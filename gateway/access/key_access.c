@@ -50,7 +50,7 @@ static bool allows_as_of_root(const struct key_guard *guard, struct policy_reque
     return key_says(guard, request, POLICY_NAMES_ANYHOW) == POLICY_ALLOW;
 }
 
-const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard)
+static const char *refusal_find(const struct policy_request *request, const struct key_guard *guard)
 {
     const struct principal *principal = request->principal;
     if (principal->kind == PRINCIPAL_ANONYMOUS) {
@@ -77,6 +77,17 @@ const char *key_access_refusal(const struct policy_request *request, const struc
     }
     return own.allows ? "the key's policy does not allow it to him or to his account"
                       : "attach a policy that names this action to him, or name him in the key's policy";
+}
+
+const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard)
+{
+    struct policy_budget own_budget = { 0 };
+    struct policy_request budgeted = *request;
+    if (budgeted.budget == NULL) {
+        budgeted.budget = &own_budget;
+    }
+    const char *refusal = refusal_find(&budgeted, guard);
+    return policy_budget_is_spent(budgeted.budget) ? POLICY_BUDGET_REFUSAL : refusal;
 }
 
 static bool condition_key_acts(struct slice key)

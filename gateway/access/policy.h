@@ -11,6 +11,7 @@
 
 #include "common/base/error.h"
 #include "common/base/slice.h"
+#include "gateway/access/policy_budget.h"
 #include "gateway/access/principal.h"
 
 #include <stdbool.h>
@@ -94,6 +95,8 @@ struct policy_request {
     enum policy_naming naming;
     enum policy_assume assume;
     bool is_limit;                     /* the policy gives nothing: its "*" is every action */
+    struct policy_budget *budget;      /* shared by all policies of one authorization; NULL: the call has its own */
+    size_t lookup_steps;               /* what `value` costs beyond POLICY_LOOKUP_STEPS, if the caller can send very many keys */
 };
 
 enum policy_effect { POLICY_NONE, POLICY_ALLOW, POLICY_DENY };
@@ -104,15 +107,26 @@ struct policy_decision {
     struct slice sid; /* of that statement, borrowed from the policy; often empty */
 };
 
-/* The first Deny that matches, else the first Allow that matches, else POLICY_NONE. */
+/* The first Deny that matches, else the first Allow that matches, else POLICY_NONE. POLICY_DENY also if the budget is spent. */
 struct policy_decision policy_evaluate(const struct policy *policy, const struct policy_request *request);
 
 /* For people who ask what decided; empty until it is given (copied), which is before anybody else has the policy. */
 void policy_name_set(struct policy *policy, struct slice name);
 struct slice policy_name(const struct policy *policy);
 
-/* Does any condition or variable name a key that begins with `prefix` (in any case)? Then what such keys need is fetched first. */
-bool policy_wants(const struct policy *policy, const char *prefix);
+/* Groups of condition keys whose values must be fetched before a decision. */
+enum policy_want {
+    POLICY_WANTS_EXISTING_TAGS = 1 << 0,
+    POLICY_WANTS_OBJECT_TAGS = 1 << 1,
+    POLICY_WANTS_LOCK = 1 << 2,
+    POLICY_WANTS_LOCATION = 1 << 3,
+    POLICY_WANTS_BUCKET_TAGS = 1 << 4,
+    POLICY_WANTS_INVENTORY_FIELDS = 1 << 5,
+    POLICY_WANTS_ENCRYPTION = 1 << 6,
+};
+
+/* Does any condition or variable name a key of one of these groups (enum policy_want)? Takes constant time. */
+bool policy_wants(const struct policy *policy, unsigned wants);
 
 /* Public in the sense of "Blocking public access", The meaning of "public": some Allow is not tied to fixed values. */
 bool policy_is_public(const struct policy *policy);

@@ -78,7 +78,7 @@ bool policy_operator_parse(struct slice name, struct policy_operator *ret)
 /* Does a value of the request fit any of the policy's? */
 static bool value_fits(const struct policy_condition *condition, struct policy_view *view, struct slice actual)
 {
-    for (size_t i = 0; i < condition->value_count; i++) {
+    for (size_t i = 0; i < condition->value_count && view->steps < POLICY_STEPS_MAX; i++) {
         struct slice expected;
         if (policy_view_expand(view, &condition->values[i], &expected)
             && policy_value_fits(condition->operator.comparison, condition->operator.order, expected, actual, &view->steps)) {
@@ -91,6 +91,7 @@ static bool value_fits(const struct policy_condition *condition, struct policy_v
 /* Null asks whether the key is absent. */
 static bool null_holds(const struct policy_condition *condition, struct policy_view *view, bool absent)
 {
+    view->steps += condition->value_count;
     for (size_t i = 0; i < condition->value_count; i++) {
         struct slice expected;
         if (policy_view_expand(view, &condition->values[i], &expected)

@@ -54,7 +54,7 @@ struct policy {
     struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;
-    uint64_t key_marks; /* a bit for how each of its condition keys and variables begins: most requests need not look for any */
+    unsigned wants; /* enum policy_want */
 };
 
 void policy_keys_mark(struct policy *policy); /* once it has its statements */

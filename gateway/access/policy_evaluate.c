@@ -107,6 +107,7 @@ static bool pattern_fits(const struct policy_pattern *pattern, struct policy_vie
     struct slice expanded = pattern->text;
     if (expanded.len == pattern->head_bytes + 1 && expanded.data[pattern->head_bytes] == PATTERN_MANY) { /* most are a prefix */
         const struct slice head = slice_of(expanded.data, pattern->head_bytes);
+        view->steps += head.len / POLICY_STEP_BYTES;
         return slice_starts(text, head) || (any_case && policy_names_equal(head, slice_of(text.data, head.len)));
     }
     return (pattern->pieces == NULL || policy_view_expand(view, pattern, &expanded)) &&
@@ -155,9 +156,11 @@ static bool condition_holds(const struct policy_statement *statement, const stru
 static bool statement_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
 {
     const struct policy_request *request = view->request;
+    view->steps += 1 + statement->resources.count;
     if (!patterns_may_match(&statement->resources, request->resource)) {
         return false;
     }
+    view->steps += statement->actions.count + statement->principals.count + statement->resources.count + statement->condition_count;
     const char *service = statement->effect == POLICY_ALLOW ? service_to_name(policy, request) : NULL;
     if (!(service != NULL ? action_is_named(&statement->actions, view, service)
                           : patterns_match(&statement->actions, view, request->action, true))
@@ -183,7 +186,7 @@ struct policy_decision policy_evaluate(const struct policy *policy, const struct
         if (statement->effect != decision.effect && statement_matches(policy, statement, &view)) {
             decision = (struct policy_decision){ statement->effect, i + 1, statement->sid };
         }
-        if (view.failed || view.steps >= PATTERN_STEPS_MAX) { /* whether this statement matches isn't known, and it may forbid */
+        if (view.failed || view.steps >= POLICY_STEPS_MAX) { /* whether this statement matches isn't known, and it may forbid */
             decision = (struct policy_decision){ POLICY_DENY, i + 1, statement->sid };
         }
     }
@@ -191,68 +194,53 @@ struct policy_decision policy_evaluate(const struct policy *policy, const struct
     return decision;
 }
 
-static bool patterns_want(const struct policy_pattern *patterns, size_t count, const char *prefix)
+static unsigned key_wants(struct slice key)
 {
+    static const struct {
+        const char *prefix;
+        enum policy_want want;
+    } groups[] = {
+        { "s3:ExistingObjectTag/", POLICY_WANTS_EXISTING_TAGS },
+        { "s3:RequestObjectTag", POLICY_WANTS_OBJECT_TAGS },
+        { "s3:object-lock-", POLICY_WANTS_LOCK },
+        { "s3:LocationConstraint", POLICY_WANTS_LOCATION },
+        { "aws:RequestTag/", POLICY_WANTS_BUCKET_TAGS },
+        { "aws:TagKeys", POLICY_WANTS_BUCKET_TAGS },
+        { "s3:InventoryAccessibleOptionalFields", POLICY_WANTS_INVENTORY_FIELDS },
+        { "s3:x-amz-server-side-encryption", POLICY_WANTS_ENCRYPTION },
+    };
+    for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++) {
+        if (key_starts(key, groups[i].prefix)) {
+            return groups[i].want;
+        }
+    }
+    return 0;
+}
+
+static unsigned variables_want(const struct policy_pattern *patterns, size_t count)
+{
+    unsigned wants = 0;
     for (size_t i = 0; i < count; i++) {
         for (size_t j = 0; j < patterns[i].piece_count; j++) {
-            if (key_starts(patterns[i].pieces[j].key, prefix)) {
-                return true;
-            }
+            wants |= key_wants(patterns[i].pieces[j].key);
         }
     }
-    return false;
-}
-
-static bool statement_wants(const struct policy_statement *statement, const char *prefix)
-{
-    for (size_t i = 0; i < statement->condition_count; i++) {
-        const struct policy_condition *condition = &statement->conditions[i];
-        if (key_starts(condition->key, prefix) || patterns_want(condition->values, condition->value_count, prefix)) {
-            return true;
-        }
-    }
-    return patterns_want(statement->resources.items, statement->resources.count, prefix);
-}
-
-/* All bits where it is too short to tell. */
-static uint64_t key_mark(struct slice key)
-{
-    return key.len < PATTERN_WORD_BYTES ? UINT64_MAX
-                                        : UINT64_C(1) << (policy_word_before(key, PATTERN_WORD_BYTES) * UINT64_C(0x9e3779b97f4a7c15) >> 58);
-}
-
-static uint64_t variables_mark(const struct policy_pattern *patterns, size_t count)
-{
-    uint64_t marks = 0;
-    for (size_t i = 0; i < count; i++) {
-        for (size_t j = 0; j + 1 < patterns[i].piece_count; j++) { /* the last piece has no key */
-            marks |= key_mark(patterns[i].pieces[j].key);
-        }
-    }
-    return marks;
+    return wants;
 }
 
 void policy_keys_mark(struct policy *policy)
 {
     for (const struct policy_statement *at = policy->statements; at < policy->statements + policy->statement_count; at++) {
-        policy->key_marks |= variables_mark(at->resources.items, at->resources.count);
+        policy->wants |= variables_want(at->resources.items, at->resources.count);
         for (size_t i = 0; i < at->condition_count; i++) {
-            policy->key_marks |= key_mark(at->conditions[i].key) | variables_mark(at->conditions[i].values, at->conditions[i].value_count);
+            policy->wants |= key_wants(at->conditions[i].key) | variables_want(at->conditions[i].values, at->conditions[i].value_count);
         }
     }
 }
 
-bool policy_wants(const struct policy *policy, const char *prefix)
+bool policy_wants(const struct policy *policy, unsigned wants)
 {
-    if ((policy->key_marks & key_mark(slice_str(prefix))) == 0) {
-        return false;
-    }
-    for (size_t i = 0; i < policy->statement_count; i++) {
-        if (statement_wants(&policy->statements[i], prefix)) {
-            return true;
-        }
-    }
-    return false;
+    return (policy->wants & wants) != 0;
 }
 
 void policy_destroy(struct policy *policy)

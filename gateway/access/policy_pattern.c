@@ -194,11 +194,16 @@ enum errc policy_pattern_expand(const struct policy_pattern *pattern, policy_loo
     return ERRC_OK;
 }
 
+static bool is_continuation(uint8_t byte)
+{
+    return (byte & 0xC0) == 0x80;
+}
+
 /* Bytes of the character that begins at text[at]. */
 static size_t character_bytes(struct slice text, size_t at)
 {
     size_t end = at + 1;
-    while (end < text.len && (text.data[end] & 0xC0) == 0x80) {
+    while (end < text.len && is_continuation(text.data[end])) {
         end++;
     }
     return end - at;
@@ -213,59 +218,89 @@ static size_t step_bytes(uint8_t pattern, struct slice text, size_t at, bool any
     return pattern == text.data[at] || (any_case && lower(pattern) == lower(text.data[at])) ? 1 : 0;
 }
 
-/* And all of it ASCII: no wildcard. */
-static bool is_same_word(const uint8_t *pattern, const uint8_t *text)
+#define NO_MATCH SIZE_MAX
+
+/* A part is a piece of a pattern without stars. Returns where it ends if it begins at text[at]. */
+static size_t part_end(struct slice part, struct slice text, size_t at, bool any_case, size_t *steps)
 {
-    uint64_t a, b;
-    memcpy(&a, pattern, sizeof(a));
-    memcpy(&b, text, sizeof(b));
-    return a == b && (a & UINT64_C(0x8080808080808080)) == 0;
+    for (size_t i = 0; i < part.len; i++) {
+        const size_t step = at < text.len ? step_bytes(part.data[i], text, at, any_case) : 0;
+        *steps += 1 + step / 2; /* in a header that is not UTF-8, a "character" can be long */
+        if (step == 0) {
+            return NO_MATCH;
+        }
+        at += step;
+    }
+    return at;
 }
 
-/* The first place from `at` on where what follows a star may begin. */
-static size_t next_start(uint8_t pattern, struct slice text, size_t at, bool any_case)
+/* Returns the end of its first occurrence from text[at] on. A later one would only leave less text for the following parts. */
+static size_t part_find(struct slice part, struct slice text, size_t at, bool any_case, size_t *steps)
 {
-    const uint8_t *found = any_case || pattern >= PATTERN_ONE ? text.data + at : find_byte(slice_skip(text, at), pattern);
-    return found != NULL ? (size_t)(found - text.data) : text.len;
+    if (part.len == 0) {
+        return at;
+    }
+    if (part.len > text.len - at) {
+        return NO_MATCH;
+    }
+    if (!any_case && find_byte(part, PATTERN_ONE) == NULL) {
+        const uint8_t *found = memmem(text.data + at, text.len - at, part.data, part.len);
+        const size_t end = found != NULL ? (size_t)(found - text.data) + part.len : text.len;
+        *steps += POLICY_LOOKUP_STEPS + end - at;
+        return found != NULL ? end : NO_MATCH;
+    }
+    for (; at + part.len <= text.len && *steps < POLICY_STEPS_MAX; at++) {
+        const size_t end = part_end(part, text, at, any_case, steps);
+        if (end != NO_MATCH) {
+            return end;
+        }
+    }
+    return NO_MATCH;
 }
 
-/* Only the last star needs to be tried again: whatever an earlier one could take, it can take too. */
+/* The part after the last star has a fixed number of characters, so there is one place where it can begin. */
+static bool tail_matches(struct slice tail, struct slice text, size_t at, bool any_case, size_t *steps)
+{
+    size_t start = text.len;
+    for (size_t i = tail.len; i-- > 0;) {
+        if (start == at) {
+            return false;
+        }
+        start--;
+        while (tail.data[i] == PATTERN_ONE && start > at && is_continuation(text.data[start])) {
+            start--;
+        }
+    }
+    return part_end(tail, text, start, any_case, steps) == text.len;
+}
+
+/* Takes the part before the next star, and that star, from the pattern. False: there is no further star. */
+static bool part_take(struct slice *pattern, struct slice *ret_part)
+{
+    const uint8_t *star = find_byte(*pattern, PATTERN_MANY);
+    if (star == NULL) {
+        return false;
+    }
+    *ret_part = slice_of(pattern->data, (size_t)(star - pattern->data));
+    *pattern = slice_skip(*pattern, ret_part->len + 1);
+    return true;
+}
+
 bool policy_text_matches(struct slice pattern, struct slice text, bool any_case, size_t *steps)
 {
-    size_t p = 0;
-    while (p + PATTERN_WORD_BYTES <= pattern.len && p + PATTERN_WORD_BYTES <= text.len && is_same_word(pattern.data + p, text.data + p)) {
-        p += PATTERN_WORD_BYTES;
-        ++*steps;
+    struct slice part;
+    *steps += 1 + pattern.len + text.len / POLICY_STEP_BYTES;
+    if (*steps >= POLICY_STEPS_MAX) {
+        return false;
     }
-    size_t t = p;
-    size_t star = SIZE_MAX; /* pattern after the last star */
-    size_t star_text = 0;   /* what it has taken ends here */
-    while (t < text.len) {
-        if (*steps >= PATTERN_STEPS_MAX) {
-            return false;
-        }
-        ++*steps;
-        size_t step = p < pattern.len && pattern.data[p] != PATTERN_MANY ? step_bytes(pattern.data[p], text, t, any_case) : 0;
-        if (p < pattern.len && pattern.data[p] == PATTERN_MANY) {
-            star = ++p;
-            star_text = t;
-            if (star == pattern.len) {
-                return true;
-            }
-        } else if (step > 0) {
-            p++;
-            t += step;
-        } else if (star != SIZE_MAX) {
-            p = star;
-            t = star_text = next_start(pattern.data[star], text, star_text + 1, any_case);
-        } else {
-            return false;
-        }
+    if (!part_take(&pattern, &part)) {
+        return part_end(pattern, text, 0, any_case, steps) == text.len;
     }
-    while (p < pattern.len && pattern.data[p] == PATTERN_MANY) {
-        p++;
+    size_t at = part_end(part, text, 0, any_case, steps);
+    while (at != NO_MATCH && part_take(&pattern, &part)) {
+        at = part_find(part, text, at, any_case, steps);
     }
-    return p == pattern.len;
+    return at != NO_MATCH && tail_matches(pattern, text, at, any_case, steps);
 }
 
 #define ARN_COLONS 5 /* arn:partition:service:region:account:resource */

@@ -11,6 +11,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/slice.h"
+#include "gateway/access/policy_budget.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -79,10 +80,9 @@ MUST_CHECK enum errc policy_pattern_expand(const struct policy_pattern *pattern,
 /*
  * `pattern` is compiled text. `?` stands for one character of UTF-8, `*` for any number, also for slashes.
  *
- * *steps grows with the time it takes, which is the product of both lengths at worst. Once it has reached PATTERN_STEPS_MAX nothing
- * fits any more: the caller must take that for a failure. Real policies need some hundred steps.
+ * The time is linear in both lengths, with one exception: a part between two stars that has a `?` (or any_case) is tried at each position.
+ * *steps grows with the time. Once it has reached POLICY_STEPS_MAX nothing fits any more: the caller must treat that as a failure.
  */
-#define PATTERN_STEPS_MAX (4u << 20) /* some 10 ms */
 bool policy_text_matches(struct slice pattern, struct slice text, bool any_case, size_t *steps);
 /* ARNs are compared part by part: a wildcard doesn't cross the first five colons. */
 bool policy_arn_matches(struct slice pattern, struct slice arn, size_t *steps);

@@ -243,6 +243,9 @@ bool policy_value_fits(enum policy_comparison comparison, enum policy_order orde
 {
     double a = 0;
     double b = 0;
+    const bool is_text =
+        comparison == POLICY_COMPARE_STRING || comparison == POLICY_COMPARE_STRING_ANY_CASE || comparison == POLICY_COMPARE_STRING_LIKE;
+    *steps += is_text ? 2 : POLICY_PARSE_STEPS + expected.len + actual.len;
     switch (comparison) {
     case POLICY_COMPARE_STRING: return slice_equal(expected, actual);
     case POLICY_COMPARE_STRING_ANY_CASE: return policy_names_equal(expected, actual);

@@ -5,12 +5,15 @@
 
 void policy_view_init(struct policy_view *view, const struct policy_request *request)
 {
-    *view = (struct policy_view){ .request = request };
+    *view = (struct policy_view){ .request = request, .steps = request->budget != NULL ? request->budget->steps : 0 };
     arena_init(&view->arena, EXPANDED_BYTES_MAX);
 }
 
 void policy_view_done(struct policy_view *view)
 {
+    if (view->request->budget != NULL) {
+        view->request->budget->steps = view->failed ? POLICY_STEPS_MAX : view->steps;
+    }
     arena_done(&view->arena);
 }
 
@@ -56,9 +59,13 @@ static bool principal_value(const struct principal *principal, struct slice key,
     return true;
 }
 
-bool policy_view_values(const struct policy_view *view, struct slice key, struct slice *room, struct policy_values *ret)
+bool policy_view_values(struct policy_view *view, struct slice key, struct slice *room, struct policy_values *ret)
 {
     *ret = (struct policy_values){ NULL, 0 };
+    view->steps += POLICY_LOOKUP_STEPS + view->request->lookup_steps + view->request->principal->key_count;
+    if (view->steps >= POLICY_STEPS_MAX) {
+        return false;
+    }
     if (principal_value(view->request->principal, key, room)) {
         *ret = (struct policy_values){ room, room->len > 0 ? 1 : 0 };
         return ret->count > 0;
@@ -81,6 +88,7 @@ static bool single_value(void *data, struct slice key, struct slice *ret)
         return false;
     }
     *ret = values.items[0];
+    ((struct policy_view *)data)->steps += ret->len / POLICY_STEP_BYTES;
     return true;
 }
 
@@ -88,5 +96,6 @@ bool policy_view_expand(struct policy_view *view, const struct policy_pattern *p
 {
     enum errc rc = policy_pattern_expand(pattern, single_value, view, &view->arena, ret);
     view->failed = view->failed || rc == ERRC_LIMIT;
+    view->steps += rc == ERRC_OK ? ret->len / POLICY_STEP_BYTES : 0;
     return rc == ERRC_OK;
 }

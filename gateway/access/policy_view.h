@@ -14,14 +14,14 @@ struct policy_view {
     const struct policy_request *request;
     struct arena arena; /* expanded patterns; most policies need none */
     bool failed;        /* it was full: what was found since may be wrong */
-    size_t steps;       /* of matching; likewise from PATTERN_STEPS_MAX on */
+    size_t steps;       /* of the request's budget; likewise from POLICY_STEPS_MAX on */
 };
 
 void policy_view_init(struct policy_view *view, const struct policy_request *request);
 void policy_view_done(struct policy_view *view);
 
 /* At least one value, or false: the request doesn't have the key. `room` holds the one value of a principal's key. */
-bool policy_view_values(const struct policy_view *view, struct slice key, struct slice *room, struct policy_values *ret);
+bool policy_view_values(struct policy_view *view, struct slice key, struct slice *room, struct policy_values *ret);
 /* The pattern for this request; false: it fits nothing. */
 bool policy_view_expand(struct policy_view *view, const struct policy_pattern *pattern, struct slice *ret);
 

@@ -229,7 +229,7 @@ static bool upload_seal_awaits(struct request *r, struct access_check *check)
     const enum s3_operation operation = r->s3.operation;
     if ((operation != S3_OPERATION_UPLOAD_PART && operation != S3_OPERATION_UPLOAD_PART_COPY &&
          operation != S3_OPERATION_COMPLETE_MULTIPART_UPLOAD) ||
-        check != &r->access || check->has_upload_seal || !access_wants(r->auth.principal, check->documents, "s3:" SSE_HEADER)) {
+        check != &r->access || check->has_upload_seal || !access_wants(r->auth.principal, check->documents, POLICY_WANTS_ENCRYPTION)) {
         return false;
     }
     struct meta_query query = { .type = META_QRY_UPLOAD, .bucket_id = check->bucket.id, .key = check->key };
@@ -344,6 +344,8 @@ static enum access_verdict need_decide(struct request *r, struct access_check *c
         .value = access_value,
         .data = check,
         .ground = ret_ground,
+        .budget = &check->budget,
+        .lookup_steps = r->s3.header_count + r->s3.param_count,
     };
     check->deciding = need;
     enum access_verdict verdict = access_decide(&question, need, &check->why);
@@ -381,25 +383,22 @@ static void absence_guard(struct access_check *check, const struct access_need *
 /* Conditions about what stands in the body, by operation. */
 static const struct {
     enum s3_operation operation;
-    const char *key_prefix;
+    unsigned wants; /* enum policy_want */
 } of_documents[] = {
-    { S3_OPERATION_PUT_OBJECT_TAGGING, "s3:RequestObjectTag" },
-    { S3_OPERATION_PUT_OBJECT_RETENTION, "s3:object-lock-" },
-    { S3_OPERATION_PUT_OBJECT_LEGAL_HOLD, "s3:object-lock-" },
-    { S3_OPERATION_CREATE_BUCKET, "s3:LocationConstraint" },
-    { S3_OPERATION_CREATE_BUCKET, "aws:RequestTag/" },
-    { S3_OPERATION_CREATE_BUCKET, "aws:TagKeys" },
-    { S3_OPERATION_TAG_RESOURCE, "aws:RequestTag/" },
-    { S3_OPERATION_TAG_RESOURCE, "aws:TagKeys" },
-    { S3_OPERATION_PUT_BUCKET_INVENTORY, "s3:InventoryAccessibleOptionalFields" },
+    { S3_OPERATION_PUT_OBJECT_TAGGING, POLICY_WANTS_OBJECT_TAGS },
+    { S3_OPERATION_PUT_OBJECT_RETENTION, POLICY_WANTS_LOCK },
+    { S3_OPERATION_PUT_OBJECT_LEGAL_HOLD, POLICY_WANTS_LOCK },
+    { S3_OPERATION_CREATE_BUCKET, POLICY_WANTS_LOCATION | POLICY_WANTS_BUCKET_TAGS },
+    { S3_OPERATION_TAG_RESOURCE, POLICY_WANTS_BUCKET_TAGS },
+    { S3_OPERATION_PUT_BUCKET_INVENTORY, POLICY_WANTS_INVENTORY_FIELDS },
 };
 
 static bool awaits_document(const struct request *r, const struct access_check *check)
 {
     bool awaits = false;
     for (size_t i = 0; i < sizeof(of_documents) / sizeof(of_documents[0]) && r->sent == NULL && check == &r->access; i++) {
-        awaits = awaits || (of_documents[i].operation == r->s3.operation &&
-                            access_wants(r->auth.principal, check->documents, of_documents[i].key_prefix));
+        awaits = awaits ||
+                 (of_documents[i].operation == r->s3.operation && access_wants(r->auth.principal, check->documents, of_documents[i].wants));
     }
     return awaits;
 }
@@ -445,6 +444,7 @@ void access_check_run(struct request *r, struct access_check *check, request_ste
     check->request = r;
     check->next = next;
     check->at = 0;
+    check->budget = (struct policy_budget){ 0 };
     r->checking = check;
     if (documents_get(r, check)) {
         check_decide(r);
@@ -480,7 +480,9 @@ void access_refuse(struct request *r, const struct access_check *check)
     if (check->why != NULL) {
         request_cause(r, check->why);
     }
-    if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && check->need_count > 0 && check->needs[0].takes_account) {
+    if (policy_budget_is_spent(&check->budget)) {
+        message = "Access Denied: " POLICY_BUDGET_REFUSAL;
+    } else if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && check->need_count > 0 && check->needs[0].takes_account) {
         message = arena_format(&r->scratch, "%s is never open to anonymous users: sign the request", s3_operation_name(r->s3.operation));
     }
     request_fail_with(r, S3_ERROR_ACCESS_DENIED, message);

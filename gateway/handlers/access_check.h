@@ -50,6 +50,7 @@ struct access_check {
 
     /* its own */
     size_t at;                      /* of needs */
+    struct policy_budget budget;    /* of all needs together */
     const struct access_need *deciding; /* what conditions are asked about; NULL between decisions */
     struct request *request;
     void (*next)(struct request *r);

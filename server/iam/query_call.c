@@ -237,8 +237,12 @@ static bool context_value(void *data, struct slice key, struct policy_values *re
 struct policy_request query_request(struct query_call *call, const char *action, struct slice resource)
 {
     struct principal *nobody = principal_anonymous(); /* static: the reference need not come back */
-    return (struct policy_request){ .action = slice_str(action), .resource = resource, .value = context_value, .data = call,
-                                    .principal = call->principal != NULL ? call->principal : nobody };
+    return (struct policy_request){ .action = slice_str(action),
+                                    .resource = resource,
+                                    .value = context_value,
+                                    .data = call,
+                                    .principal = call->principal != NULL ? call->principal : nobody,
+                                    .lookup_steps = call->context.len / POLICY_STEP_BYTES };
 }
 
 bool query_deny(struct query_call *call, const char *action, struct slice resource, const char *why)

@@ -45,7 +45,7 @@ static void read_as(enum policy_kind kind, struct slice text, struct slice value
         return;
     }
     decide(policy, value);
-    bool asked = policy_is_public(policy) && policy_wants(policy, "aws:");
+    bool asked = policy_is_public(policy) && policy_wants(policy, POLICY_WANTS_BUCKET_TAGS);
     (void)asked; /* every answer is fine */
     policy_destroy(policy);
 }

@@ -254,9 +254,9 @@ static void keys_are_asked_for_only_when_needed(void **state)
     request.action = slice_str("s3:GetObject");
     request.resource = slice_str(OBJECT);
     assert_int_equal(policy_evaluate(policy, &request).effect, POLICY_NONE);
-    assert_true(policy_wants(policy, "s3:ExistingObjectTag/"));
-    assert_true(policy_wants(policy, "aws:RequestTag/"));
-    assert_false(policy_wants(policy, "s3:RequestObjectTag/"));
+    assert_true(policy_wants(policy, POLICY_WANTS_EXISTING_TAGS));
+    assert_true(policy_wants(policy, POLICY_WANTS_BUCKET_TAGS));
+    assert_false(policy_wants(policy, POLICY_WANTS_OBJECT_TAGS));
     policy_destroy(policy);
 }
 
@@ -290,7 +290,7 @@ static void too_long_to_evaluate_is_denied(void **state)
     while (len < 4000) {
         len += (size_t)snprintf(text + len, sizeof(text) - len, "a?");
     }
-    snprintf(text + len, sizeof(text) - len, "b'}}}}");
+    snprintf(text + len, sizeof(text) - len, "b*'}}}}");
     static char keys[16000] = "aws:UserAgent=";
     memset(keys + strlen(keys), 'a', sizeof(keys) - strlen(keys) - 1);
     struct policy *policy = parse_good(text, POLICY_IDENTITY);
