@@ -105,6 +105,9 @@ struct http_handler gateway_website_handler(struct gateway *gateway);
 /* While false every request is answered 503 ServiceUnavailable with `why` (static text). True at first. */
 void gateway_set_ready(struct gateway *gateway, bool ready, const char *why);
 
+/* Counts a request of another protocol against its caller's rates. NULL: it may go on; else why not, in the arena. Any thread. */
+const char *gateway_rate_refusal(struct gateway *gateway, const struct principal *principal, struct slice access_key, struct arena *arena);
+
 /* ---- counters, for /metrics ---- */
 
 #define GATEWAY_LATENCY_BUCKETS 16

@@ -13,11 +13,16 @@
 #define RETRY_AFTER_S_MAX 3600
 
 /* Sessions count for the key that asked for them: nobody gets around his rate with temporary keys. */
+static struct rate_caller rate_caller_of(const struct principal *principal, struct slice access_key)
+{
+    const struct session_token *session = principal->session;
+    return (struct rate_caller){ principal->account.number,
+                                 session != NULL && session->parent_key.len > 0 ? session->parent_key : access_key };
+}
+
 static struct rate_caller caller_of(const struct request *r)
 {
-    const struct session_token *session = r->auth.principal->session;
-    return (struct rate_caller){ r->auth.principal->account.number,
-                                 session != NULL && session->parent_key.len > 0 ? session->parent_key : r->auth.access_key };
+    return rate_caller_of(r->auth.principal, r->auth.access_key);
 }
 
 static uint64_t now_ns(const struct request *r)
@@ -25,15 +30,35 @@ static uint64_t now_ns(const struct request *r)
     return env_now_ns(r->gateway->config.env);
 }
 
-static enum s3_error refusal_set(struct request *r, enum rate_kind kind, const struct rate_verdict *verdict)
+static const char *refusal_text(struct arena *arena, enum rate_kind kind, const struct rate_verdict *verdict)
 {
     char size[AMOUNT_TEXT_BYTES];
     const char *whose = verdict->scope == RATE_OF_ACCOUNT ? "account" : "access key";
-    const char *message = kind == RATE_REQUESTS
-        ? arena_format(&r->scratch, "Please reduce your request rate: this %s may make %" PRIu64 " requests a second.", whose,
-                       verdict->per_second)
-        : arena_format(&r->scratch, "Please reduce your request rate: this %s may %s %s a second.", whose,
-                       kind == RATE_BYTES_IN ? "upload" : "download", amount_text_size(verdict->per_second, size));
+    if (kind == RATE_REQUESTS) {
+        return arena_format(arena, "Please reduce your request rate: this %s may make %" PRIu64 " requests a second.", whose,
+                            verdict->per_second);
+    }
+    return arena_format(arena, "Please reduce your request rate: this %s may %s %s a second.", whose,
+                        kind == RATE_BYTES_IN ? "upload" : "download", amount_text_size(verdict->per_second, size));
+}
+
+const char *gateway_rate_refusal(struct gateway *gateway, const struct principal *principal, struct slice access_key, struct arena *arena)
+{
+    if (!rate_meters_any(gateway->rates)) {
+        return NULL;
+    }
+    const struct rate_verdict verdict =
+        rate_meters_begin(gateway->rates, rate_caller_of(principal, access_key), RATE_REQUESTS, 1, env_now_ns(gateway->config.env));
+    if (!verdict.refused) {
+        return NULL;
+    }
+    const char *text = refusal_text(arena, RATE_REQUESTS, &verdict);
+    return text != NULL ? text : "Please reduce your request rate.";
+}
+
+static enum s3_error refusal_set(struct request *r, enum rate_kind kind, const struct rate_verdict *verdict)
+{
+    const char *message = refusal_text(&r->scratch, kind, verdict);
     uint64_t wait_s = (verdict->wait_ns + NS_PER_S - 1) / NS_PER_S;
     r->rate.retry_after_s = wait_s < RETRY_AFTER_S_MAX ? (uint32_t)wait_s : RETRY_AFTER_S_MAX;
     return s3_fail(&r->err, S3_ERROR_SLOW_DOWN, message);

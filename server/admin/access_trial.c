@@ -65,7 +65,7 @@ static unsigned bucket_find(struct access_trial *trial)
     if (op == NULL) {
         return 503;
     }
-    if (op->documents.outcome != META_OK) {
+    if (op->documents.outcome != META_OK || (trial->only_owner.len > 0 && !slice_equal(trial->only_owner, op->documents.bucket.owner))) {
         return identity_fail(trial->e, 404, "there is no bucket '%.*s'", (int)trial->bucket.len, (const char *)trial->bucket.data);
     }
     const struct bucket_documents documents = access_documents(&op->documents);

@@ -21,6 +21,7 @@ struct access_trial {
     struct error *e;
     struct arena arena;
     struct access_question question; /* the caller sets principal, value, data and ground */
+    struct slice only_owner;         /* if the caller sets this canonical id, the buckets of other accounts count as absent */
     struct access_need need;
     struct slice bucket, key;
     struct bucket_access *documents; /* NULL: of the service */

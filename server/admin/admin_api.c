@@ -9,6 +9,7 @@
 #include "gateway/auth/auth_request.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
+#include "server/admin/admin_audit.h"
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_gate.h"
@@ -25,8 +26,7 @@
 #include <string.h>
 
 #define ADMIN_ARENA_BYTES (128u << 10)
-#define MAP_ARENA_BYTES (4u << 20)
-#define LOGGED_BODY_BYTES 256u
+#define MAP_ARENA_BYTES   (4u << 20)
 #define READY_TEXT_BYTES 80
 #define METRICS "/metrics"
 
@@ -119,16 +119,6 @@ bool admin_authenticate(struct server *server, struct admin_call *call)
     }
     sha256_once(call->request.body.data, call->request.body.len, hash);
     return CRYPTO_memcmp(hash, signed_hash, sizeof(hash)) == 0;
-}
-
-void admin_request_read(struct server *server, struct http_request *http, admin_on_call *on_call)
-{
-    uint8_t hash[SHA256_BYTES];
-    if (http->content_length == 0 || head_authenticate(server, http, hash)) {
-        admin_call_read(http, on_call, server);
-    } else {
-        admin_call_bare(http, on_call, server);
-    }
 }
 
 /* ---- verbs ---- */
@@ -224,48 +214,6 @@ static void job_reply(struct task *task)
     admin_call_reply(job->call, job->answer.status, "application/json", slice_str(job->answer.text));
     free(job->answer.text);
     mem_free(job);
-}
-
-/* A body without the secrets that an imported key and a target bring. */
-static char *body_shown(struct slice body)
-{
-    static const char *const secrets[] = { "secret_key", "settings" };
-    json_t *json = json_loadb((const char *)body.data, body.len, 0, NULL);
-    for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
-        if (json_object_get(json, secrets[i]) != NULL) {
-            (void)json_object_set_new(json, secrets[i], json_string("(not shown)"));
-        }
-    }
-    char *text = json != NULL ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
-    json_decref(json);
-    return text != NULL ? text : strdup(""); /* what is no JSON was refused */
-}
-
-void admin_change_log(const struct server *server, const char *peer, struct slice principal_arn, const struct admin_request *request,
-                      unsigned status)
-{
-    struct error e = ERROR_INIT;
-    if (slice_equal_str(request->method, "GET") || slice_equal_str(request->path, "/admin/v1/changes/ack")) { /* a part of reading */
-        return;
-    }
-    char *body = body_shown(request->body);
-    const struct slice shown = slice_of(body, strnlen(body, LOGGED_BODY_BYTES));
-    const struct admin_record record = { peer, request->method, request->path, request->query, shown, status, principal_arn };
-    server_logs_admin(server->logs, &record);
-    const struct log_field fields[] = {
-        log_event("admin_change"),
-        log_text("peer", peer),
-        log_slice("path", request->path),
-        log_slice("body", shown),
-        log_u64("status", status),
-        log_slice("principal", principal_arn),
-    };
-    const size_t count = sizeof(fields) / sizeof(fields[0]);
-    log_write(NULL, LOG_LEVEL_INFO, fields, count);
-    if (server->options.audit_log != NULL && log_append(server->options.audit_log, fields, count, &e) != ERRC_OK) {
-        LOG_ERROR(log_event("audit_log_failed"), log_error_of(&e));
-    }
-    free(body);
 }
 
 static void job_run(struct task *task)
@@ -382,17 +330,26 @@ static void on_unsigned(void *data, struct admin_call *call)
     }
 }
 
+/* Everybody gets the same answer. The body of root's request is read first, so that closing the connection cannot lose that answer. */
+static void on_unknown_route(struct server *server, struct admin_call *call, struct admin_caller *caller)
+{
+    (void)caller;
+    on_unsigned(server, call);
+}
+
 static void on_request(void *data, struct http_request *http)
 {
     struct server *server = data;
     const struct slice path = admin_target_path(http->target);
     const struct admin_route *route = admin_route_find(http->method, path);
     if (route != NULL && admin_route_is_served(server, route)) {
-        admin_gate_enter(server, http, (struct admin_need){ .action = route->action }, verb_begin);
+        admin_gate_enter(server, http, (struct admin_need){ .action = route->action, .is_admin_port = true }, verb_begin);
     } else if (slice_equal_str(path, METRICS) && only_reads(http)) {
-        admin_gate_enter(server, http, (struct admin_need){ .action = MAY_METRICS_READ }, metrics);
+        admin_gate_enter(server, http, (struct admin_need){ .action = MAY_METRICS_READ, .is_admin_port = true }, metrics);
+    } else if (http->content_length != 0) {
+        admin_gate_enter(server, http, (struct admin_need){ .action = MAY_ROOT_ONLY, .is_admin_port = true }, on_unknown_route);
     } else {
-        admin_request_read(server, http, on_unsigned);
+        admin_call_bare(http, on_unsigned, server);
     }
 }
 

@@ -26,14 +26,9 @@ struct http_handler admin_api_handler(struct server *server);
 MUST_CHECK enum s3_error admin_request_view(const struct server *server, const struct http_request *http, struct arena *arena,
                                             struct s3_request *ret, struct s3_error_info *info);
 bool admin_host_is_bucket(const struct server *server, struct http_request *http);
-/* For doors that take the root keys alone (others: admin_gate.h). Is the request, body included, signed with them? On the request's loop.
- */
+/* For a voter that still waits for its quorum (others: admin_gate.h). Is the request, body included, signed with the root keys? */
 bool admin_authenticate(struct server *server, struct admin_call *call);
-/* Gives the call with its body, if the head is signed with the root keys: strangers fill no memory, and their calls come without it. */
-void admin_request_read(struct server *server, struct http_request *http, admin_on_call *on_call);
-/* Who has changed what, and whether it was done: before the answer, in the log and the file of --audit-log. On a thread that may wait. */
-void admin_change_log(const struct server *server, const char *peer, struct slice principal_arn, const struct admin_request *request,
-                      unsigned status);
+
 /* admin_status.c, on voters: would a new object of an ordinary bucket find a place? NULL: yes; else why not. Any thread */
 const char *server_writes_refused(struct server *server);
 /* server_observe.c: what /metrics says of this process. for_root: the caller has proved the root keys, and is told names */

@@ -11,6 +11,60 @@
 #define BODY_MS   30000 /* for all of a body */
 #define TOO_LARGE "the body has more than 1 MiB"
 
+/* ---- the budget of bodies that are arriving ---- */
+
+#define EXEMPT_BODY_BYTES 4096
+#define LOOP_BYTES_MIN    (2 * ADMIN_BODY_BYTES_MAX) /* a loop may hold this much, whatever the others hold */
+
+static atomic_size_t process_bytes;
+static _Thread_local size_t loop_bytes;
+static _Thread_local struct list loop_bodies; /* the oldest first. A loop can only answer its own requests */
+
+static void budget_leave(struct admin_call *call)
+{
+    (void)atomic_fetch_sub(&process_bytes, call->counted_bytes);
+    loop_bytes -= call->counted_bytes;
+    call->counted_bytes = 0;
+    list_remove(&call->arriving);
+}
+
+static void budget_count(struct admin_call *call)
+{
+    if (call->body.len <= EXEMPT_BODY_BYTES) {
+        return;
+    }
+    if (loop_bodies.next == NULL) {
+        list_init(&loop_bodies);
+    }
+    if (call->counted_bytes == 0) {
+        list_append(&loop_bodies, &call->arriving);
+    }
+    const size_t more_bytes = call->body.capacity - call->counted_bytes;
+    (void)atomic_fetch_add(&process_bytes, more_bytes);
+    loop_bytes += more_bytes;
+    call->counted_bytes += more_bytes;
+}
+
+static void budget_enforce(void)
+{
+    while (atomic_load(&process_bytes) > ADMIN_BODIES_BYTES_MAX && loop_bytes > LOOP_BYTES_MIN) {
+        struct admin_call *oldest = container_of(loop_bodies.next, struct admin_call, arriving);
+        budget_leave(oldest);
+        enc_free(&oldest->body);
+        oldest->is_over_budget = true;
+        oldest->on_call(oldest->data, oldest); /* its answer cancels the read that is under way */
+    }
+}
+
+/* ---- calls ---- */
+
+static void call_free(struct admin_call *call)
+{
+    budget_leave(call);
+    enc_free(&call->body);
+    mem_free(call);
+}
+
 void admin_call_reply(struct admin_call *call, unsigned status, const char *content_type, struct slice text)
 {
     const struct http_header type = { slice_str("Content-Type"), slice_str(content_type) };
@@ -22,8 +76,7 @@ void admin_call_reply(struct admin_call *call, unsigned status, const char *cont
     copy->len = text.len;
     http_respond_whole(call->http, &response, (struct http_part){ buffer_slice(copy), copy });
     buffer_unref(copy);
-    enc_free(&call->body);
-    mem_free(call);
+    call_free(call);
 }
 
 void admin_call_fail(struct admin_call *call, unsigned status, const char *text)
@@ -36,8 +89,7 @@ void admin_call_fail(struct admin_call *call, unsigned status, const char *text)
 struct http_request *admin_call_take(struct admin_call *call)
 {
     struct http_request *http = call->http;
-    enc_free(&call->body);
-    mem_free(call);
+    call_free(call);
     return http;
 }
 
@@ -51,10 +103,13 @@ static void on_piece(void *data, struct http_request *http, const struct http_pi
     } else {
         enc_raw(&call->body, piece->data.data, piece->data.len);
         if (piece->is_end) {
+            budget_leave(call);
             call->request.body = enc_slice(&call->body);
             call->on_call(call->data, call);
         } else {
+            budget_count(call);
             http_body_read(http, on_piece, call);
+            budget_enforce();
         }
     }
 }
@@ -66,6 +121,7 @@ static struct admin_call *call_make(struct http_request *http, admin_on_call *on
     size_t path_len = mark != NULL ? (size_t)(mark - target.data) : target.len;
     struct admin_call *call = mem_zalloc(sizeof(*call));
     *call = (struct admin_call){ .http = http, .on_call = on_call, .data = data };
+    list_init(&call->arriving);
     call->request = (struct admin_request){ .method = http->method,
                                             .path = slice_of(target.data, path_len),
                                             .query = mark != NULL ? slice_skip(target, path_len + 1) : SLICE_EMPTY };

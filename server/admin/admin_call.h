@@ -9,10 +9,18 @@
 #define SERVER_ADMIN_ADMIN_CALL_H
 
 #include "common/base/codec.h"
+#include "common/base/list.h"
 #include "common/http/http_request.h"
 #include "common/messages/cluster_messages.h"
 
 #define ADMIN_BODY_BYTES_MAX (1u << 20) /* then 413 */
+
+/*
+ * Bodies that are still arriving share a memory budget. Beyond it the oldest is dropped, so that clients that never finish cannot lock
+ * out those that do. Small bodies are exempt: the limit on connections bounds them.
+ */
+#define ADMIN_BODIES_BYTES_MAX (64u << 20)
+#define ADMIN_BODIES_REFUSAL   "Unfinished request bodies have reached the limit of 64 MiB, and this one was the oldest. Try again."
 
 struct admin_call;
 typedef void admin_on_call(void *data, struct admin_call *call);
@@ -20,13 +28,17 @@ typedef void admin_on_call(void *data, struct admin_call *call);
 struct admin_call {
     struct http_request *http;
     struct admin_request request; /* the same, as it may be forwarded: path and query as received, the body whole */
+    bool is_over_budget;          /* the body was dropped: refuse the call at once */
     /* admin_call.c's: */
     struct enc body;
+    struct list arriving; /* among the bodies that count for the budget */
+    size_t counted_bytes;
     admin_on_call *on_call;
     void *data;
 };
 
-/* on_call runs once the body is there: at once where there is none, and never if it is refused or the client leaves. */
+/* For request_gate.h. on_call runs once the body is there or over the budget: at once where there is none, and never if it is
+ * malformed or the client leaves. */
 void admin_call_read(struct http_request *http, admin_on_call *on_call, void *data);
 /* The same at once and without the body, for whom it is not worth the memory. */
 void admin_call_bare(struct http_request *http, admin_on_call *on_call, void *data);

@@ -1,8 +1,7 @@
 /*
- * admin_gate - who asks for an admin verb, and whether he may: at the admin port, and at MinIO's admin API.
+ * admin_gate - who may use an admin route: at the admin port, at MinIO's admin API, and with site messages.
  *
- *   head signed by root? -- no -> whose key is it? [the directory reads] -> may he? -> body read, its hash compared -> on_gate
- *
+ * It is the authorization step of these protocols in request_gate.h.
  * Root is known without the metadata. Others are of root's account, and a policy of theirs allows the verb's action on "*". Whoever is
  * refused has no thread, and his body is not read.
  * Thread: the request's loop. Memory: the caller lives in the request's arena, until the answer.
@@ -30,6 +29,7 @@ struct admin_need {
     enum operator_action action;
     bool or_own_keys;       /* a user who has cairn:OwnKeyWrite will do for his own */
     bool wants_secret;
+    bool is_admin_port;
 };
 
 typedef void admin_on_gate(struct server *server, struct admin_call *call, struct admin_caller *caller);

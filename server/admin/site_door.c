@@ -4,8 +4,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "server/admin/admin_api.h"
-#include "server/admin/admin_call.h"
+#include "server/admin/admin_gate.h"
 #include "server/admin/limit_verbs.h"
 #include "server/server.h"
 #include "server/site/site_message.h"
@@ -165,12 +164,13 @@ static void job_run(struct task *task)
     executor_post(job->call->http->executor, &job->task);
 }
 
-static void on_call(void *data, struct admin_call *call)
+static void on_call(struct server *server, struct admin_call *call, struct admin_caller *caller)
 {
-    struct server *server = data;
     char own[ID_HEX_BYTES];
     id_hex(server->credentials.cluster.bytes, own);
-    if (!admin_authenticate(server, call)) {
+    if (caller->status == 503) {
+        admin_call_fail(call, caller->status, caller->refusal);
+    } else if (caller->status != 200) {
         LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_slice("path", call->request.path));
         admin_call_fail(call, 403, "these are not its root keys, or the clocks differ: 'cairn remote add --replace' gives others");
     } else if (slice_equal_str(slice_skip(call->http->target, strlen(TARGET)), own)) { /* here: admin_jobs may be who is asking */
@@ -188,7 +188,7 @@ static void on_request(void *data, struct http_request *http)
     struct site_door *door = data;
     if (http->target.len > 1 && http->target.data[1] == TARGET[1] && slice_starts(http->target, slice_str(TARGET)) &&
         slice_equal_str(http->method, "POST")) {
-        admin_request_read(door->server, http, on_call);
+        admin_gate_enter(door->server, http, (struct admin_need){ .action = MAY_ROOT_ONLY }, on_call);
     } else {
         door->behind.on_request(door->behind.data, http);
     }

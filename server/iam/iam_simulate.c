@@ -13,6 +13,8 @@
 #define CONTEXT_VALUES_MAX 64
 #define CONTEXT_ARENA_BYTES (4u << 20)
 #define KEY_BYTES 24
+#define PAGE_STEPS_MAX      (8 * (size_t)POLICY_STEPS_MAX) /* then the page ends early */
+#define BUCKET_STEPS        10000                          /* for reading and parsing a bucket's documents */
 
 struct simulation {
     struct iam_call *call;
@@ -21,6 +23,7 @@ struct simulation {
     struct policy *inputs[INPUTS_MAX + 1];   /* and a boundary */
     size_t input_count;
     bool asks_buckets;
+    size_t steps; /* of all results so far */
 };
 
 /* ---- what is sent ---- */
@@ -106,10 +109,13 @@ static void result_write(struct enc *out, const struct policy_request *request, 
     s3_xml_raw(out, "</MatchedStatements></member>");
 }
 
-/* What is not about a bucket that is there is decided by his own policies. */
+/* What is not about a bucket of the caller's account is decided by the principal's own policies: another account's counts as absent. */
 static bool one_run(struct simulation *s, const char *action, const char *resource)
 {
-    const struct policy_request request = query_request(&s->context, action, slice_str(resource));
+    const struct principal *caller = s->call->query->principal;
+    struct policy_budget budget = { 0 };
+    struct policy_request request = query_request(&s->context, action, slice_str(resource));
+    request.budget = &budget;
     struct access_ground ground = { .by = ACCESS_UNDECIDED };
     struct access_trial trial;
     struct error e = ERROR_INIT;
@@ -120,11 +126,18 @@ static bool one_run(struct simulation *s, const char *action, const char *resour
     trial.question.value = request.value;
     trial.question.data = request.data;
     trial.question.ground = &ground;
+    trial.question.budget = &budget;
+    trial.question.lookup_steps = request.lookup_steps;
+    trial.only_owner = caller->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : caller->account.canonical_id;
     const bool is_of_bucket = s->asks_buckets && slice_starts(request.resource, slice_str(ACCESS_TRIAL_ARN_PREFIX)) &&
                               access_trial_subject(&trial, resource, action) == 200;
     const unsigned status = is_of_bucket ? access_trial_decide(&trial, &allowed, &why) : 404;
     result_write(s->call->out, &request, status == 404 ? access_allows(&request, &ground) : allowed, &ground);
     access_trial_end(&trial);
+    s->steps += budget.steps + (is_of_bucket ? BUCKET_STEPS : 0);
+    if (policy_budget_is_spent(&budget)) {
+        return query_fail(s->call->query, 400, "PolicyEvaluation", "%s would be denied: " POLICY_BUDGET_REFUSAL, action);
+    }
     return status != 503 || query_fail_unavailable(s->call->query, &e);
 }
 
@@ -155,8 +168,11 @@ static bool results_write(struct simulation *s)
         if (!is_action(action) || resource == NULL || strlen(resource) > IAM_ARN_CHARACTERS_MAX) {
             return query_fail(query, 400, "InvalidInput", "An action is named in full, as s3:GetObject, and a resource by its ARN");
         }
-        if (!one_run(s, action, resource)) {
+        if (!query_has_client(query) || !one_run(s, action, resource)) {
             return false;
+        }
+        if (s->steps > PAGE_STEPS_MAX) {
+            page.left = 0;
         }
     }
     s3_xml_close(s->call->out, "EvaluationResults");

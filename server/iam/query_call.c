@@ -32,6 +32,11 @@ bool query_fail_unavailable(struct query_call *call, const struct error *story)
     return query_fail(call, 503, "ServiceUnavailable", "Try again: %s", story->text);
 }
 
+bool query_has_client(struct query_call *call)
+{
+    return !atomic_load(&call->client_is_gone) || query_fail(call, 503, "ServiceUnavailable", "The client has closed its connection");
+}
+
 /* ---- parameters ---- */
 
 const char *query_text(const struct query_call *call, const char *name)

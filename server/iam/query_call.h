@@ -10,6 +10,8 @@
 #include "gateway/access/access_decide.h"
 #include "gateway/s3/s3_request.h"
 
+#include <stdatomic.h>
+
 #define QUERY_MESSAGE_BYTES 1024
 
 struct http_request;
@@ -57,6 +59,7 @@ struct query_call {
     struct enc context;               /* condition keys, as pairs of text_list.h */
     const struct query_values *values; /* those of them that policies have asked for */
     void (*end)(struct query_call *call);
+    atomic_bool client_is_gone; /* written by the request's loop */
 
     struct enc out;
     uint64_t wait_ms;                 /* before the answer leaves: a change is in force at every gateway by then */
@@ -70,6 +73,9 @@ struct query_call {
 __attribute__((format(printf, 4, 5))) bool query_fail(struct query_call *call, unsigned status, const char *code, const char *format, ...);
 /* 503: the metadata do not answer. Takes the place of any other. */
 bool query_fail_unavailable(struct query_call *call, const struct error *story);
+
+/* For work that changes nothing. False: the client has closed its connection. */
+bool query_has_client(struct query_call *call);
 
 /* ---- parameters ---- */
 

@@ -7,11 +7,13 @@
 #include "gateway/s3/s3_uri.h"
 #include "gateway/s3/s3_xml_write.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_audit.h"
+#include "server/admin/request_gate.h"
+#include "server/iam/fair_lane.h"
 #include "server/iam/iam_actions.h"
 #include "server/iam/kms_door.h"
 #include "server/iam/sts_actions.h"
 #include "server/server.h"
-#include "server/users/users_directory.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -21,32 +23,40 @@
 #define BODY_BYTES_MAX (128u << 10)
 #define ARENA_BYTES (64u << 20) /* never reached: a body, and what some records make */
 #define PARAMS_MAX 1024
-#define ROUNDS_MAX 8
+#define PLACE_BYTES             (16u << 10) /* a call takes one more place in its lane for this much memory */
+#define CLIENT_CHECK_MS         200
 #define DRAIN_STEP_MS 10
 #define REQUEST_ID_RANDOM_BYTES 8
 
-static const struct {
-    const char *name;
-    unsigned threads, calls_max;
-} lanes[QUERY_LANES] = { { "iam", 4, 256 }, { "sts", 4, 1024 }, { "providers", 32, 256 }, { "kms", 4, 1024 } };
+static const struct fair_lane_config lanes[QUERY_LANES] = {
+    [QUERY_LANE_IAM] = { "iam", .threads = 8, .account_threads = 4, .places = 1024, .account_places = 256 },
+    [QUERY_LANE_STS] = { "sts", .threads = 8, .account_threads = 4, .places = 4096, .account_places = 1024 },
+    [QUERY_LANE_PROVIDERS] = { "providers", .threads = 48, .account_threads = 32, .places = 1024, .account_places = 256 },
+    [QUERY_LANE_KMS] = { "kms", .threads = 8, .account_threads = 4, .places = 4096, .account_places = 1024 },
+};
 
 struct query_door {
     struct server *server;
     struct http_handler behind;
     atomic_uint active;         /* calls that have their body and no answer yet */
-    atomic_uint in_lane[QUERY_LANES];
     atomic_bool stops;          /* calls that wait for a thread are not begun */
-    pthread_mutex_t lock;
-    struct executor *lanes[QUERY_LANES]; /* under it */
+    struct fair_lane *lanes[QUERY_LANES];
 };
 
 struct door_call {
     struct query_call call;
     struct query_door *door;
     struct admin_call *received;
-    struct timer timer;         /* its task also takes the call from thread to thread */
-    enum errc refreshed;
-    unsigned rounds;
+    struct fair_call turn;
+    struct timer timer;        /* its task also takes the call back to its loop */
+    struct timer client_check; /* runs from the call's entry into its lane until it is back */
+};
+
+/* In the request's arena. */
+struct door_entry {
+    struct gate gate;
+    struct query_door *door;
+    struct door_call *at; /* NULL until the body is there */
 };
 
 static enum query_lane lane_of(const struct query_call *call)
@@ -129,6 +139,7 @@ static void on_waited(struct task *task)
 static void on_ran(struct task *task)
 {
     struct door_call *at = call_of(task);
+    timer_stop(at->call.http->executor, &at->client_check);
     at->timer = (struct timer){ .task.run = on_waited };
     timer_start(at->call.http->executor, &at->timer, at->call.wait_ms);
 }
@@ -136,6 +147,13 @@ static void on_ran(struct task *task)
 static bool name_ends(struct slice name, const char *end)
 {
     return name.len >= strlen(end) && slice_equal_str(slice_skip(name, name.len - strlen(end)), end);
+}
+
+/* Only what the action itself reads: it ignores x-amz-* parameters and unknown members of lists, so a caller could add any number. */
+static bool is_recorded(struct slice name)
+{
+    return !s3_name_starts(name, "x-amz-") && strchr((const char *)name.data, '.') == NULL &&
+           (name_ends(name, "Name") || name_ends(name, "Arn") || name_ends(name, "Id") || name_ends(name, "Status"));
 }
 
 /* Who, and of what: names, never a document, a password or a token. */
@@ -148,7 +166,7 @@ static void record_write(struct query_call *call)
     }
     for (size_t i = 0; i < call->param_count; i++) {
         const struct slice name = call->params[i].name;
-        if (name_ends(name, "Name") || name_ends(name, "Arn") || name_ends(name, "Id") || name_ends(name, "Status")) {
+        if (is_recorded(name)) {
             (void)json_object_set_new(json, (const char *)name.data, json_string((const char *)call->params[i].value.data));
         }
     }
@@ -174,20 +192,26 @@ static void action_end(struct query_call *call)
 }
 
 /* On a thread of its lane. What goes on without that thread does not count for the lane. */
-static void on_turn(struct task *task)
+static void on_turn(struct fair_call *turn)
 {
-    struct door_call *at = call_of(task);
+    struct door_call *at = container_of(turn, struct door_call, turn);
     struct query_call *call = &at->call;
-    atomic_uint *in_lane = &at->door->in_lane[lane_of(call)];
-    const bool stops = atomic_load(&at->door->stops), ends_itself = !stops && (call->action->flags & QUERY_ENDS_ITSELF) != 0;
+    const bool changes = (call->action->flags & QUERY_RECORDED) != 0; /* a revocation is made even if nobody waits for the answer */
+    const bool ends_itself = (call->action->flags & QUERY_ENDS_ITSELF) != 0;
     call->now_ms = env_wall_ms(call->server->env);
     call->end = action_end;
-    if (stops) {
+    if (atomic_load(&at->door->stops)) {
         (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process stops");
-    } else if (!call->action->run(call)) {
+        action_end(call);
+        return;
+    }
+    if (!changes && !query_has_client(call)) {
+        action_end(call);
+        return;
+    }
+    if (!call->action->run(call)) {
         (void)query_fail(call, 500, "ServiceFailure", "The action failed and did not say why");
     }
-    (void)atomic_fetch_sub(in_lane, 1);
     if (!ends_itself) {
         action_end(call);
     }
@@ -208,59 +232,61 @@ static void context_begin(struct query_call *call)
     }
 }
 
+static void on_client_check(struct task *task)
+{
+    struct door_call *at = container_of(container_of(task, struct timer, task), struct door_call, client_check);
+    if (http_client_has_ended(at->call.http)) {
+        atomic_store(&at->call.client_is_gone, true);
+    } else {
+        timer_start(at->call.http->executor, &at->client_check, CLIENT_CHECK_MS);
+    }
+}
+
+static void on_client_closed(struct http_request *http)
+{
+    struct door_call *at = http->user;
+    atomic_store(&at->call.client_is_gone, true);
+}
+
+/* A call without a signature counts for the account whose role it names, since it waits for that account's provider. */
+static struct slice lane_account(const struct query_call *call)
+{
+    if (call->principal != NULL) {
+        return call->principal->account.number;
+    }
+    const char *role = query_text(call, "RoleArn");
+    const struct slice prefix = slice_str("arn:aws:iam::");
+    if (role == NULL || strlen(role) < prefix.len + ACCOUNT_NUMBER_BYTES) {
+        return SLICE_EMPTY;
+    }
+    return slice_of(role + prefix.len, ACCOUNT_NUMBER_BYTES);
+}
+
 static void lane_enter(struct door_call *at)
 {
-    struct query_door *door = at->door;
-    struct env *env = door->server->env;
-    const enum query_lane lane = lane_of(&at->call);
-    if (atomic_fetch_add(&door->in_lane[lane], 1) >= lanes[lane].calls_max) {
-        (void)atomic_fetch_sub(&door->in_lane[lane], 1);
-        (void)query_fail(&at->call, 400, "Throttling", "Rate exceeded");
+    struct query_call *call = &at->call;
+    struct http_request *http = at->received->http;
+    const enum query_lane lane = lane_of(call);
+    context_begin(call);
+    at->turn = (struct fair_call){ .run = on_turn,
+                                   .places = 1 + (unsigned)((at->received->request.body.len + call->arena.used_bytes) / PLACE_BYTES) };
+    if (!fair_lane_submit(at->door->lanes[lane], lane_account(call), &at->turn)) {
+        (void)query_fail(call, 400, "Throttling", "Rate exceeded: %u small calls of one account may wait, and %u of all",
+                         lanes[lane].account_places, lanes[lane].places);
         answer(at);
         return;
     }
-    context_begin(&at->call);
-    (void)pthread_mutex_lock(&door->lock);
-    door->lanes[lane] =
-        door->lanes[lane] != NULL ? door->lanes[lane] : env->vt->executor_create(env, lanes[lane].name, lanes[lane].threads);
-    struct executor *executor = door->lanes[lane];
-    (void)pthread_mutex_unlock(&door->lock);
-    at->timer.task.run = on_turn;
-    executor_post(executor, &at->timer.task);
+    http->user = at;
+    http->on_closed = on_client_closed;
+    at->client_check.task.run = on_client_check;
+    timer_start(http->executor, &at->client_check, CLIENT_CHECK_MS);
 }
 
 /* ---- who asks ---- */
 
-static enum s3_error signature_check(struct door_call *at, struct s3_error_info *info)
-{
-    struct query_call *call = &at->call;
-    struct server *server = call->server;
-    struct s3_request view;
-    struct auth_result auth;
-    uint8_t hash[SHA256_BYTES];
-    char hex[2 * SHA256_BYTES + 1];
-    sha256_once(at->received->request.body.data, at->received->request.body.len, hash);
-    hex_encode(hash, sizeof(hash), hex);
-    const struct auth_config config = { .identities = users_directory_identities(server->identities), .region = server->s3.config.region,
-                                        .any_region = true, .allow_anonymous = true, .service = call->service->name,
-                                        .body_hex = slice_str(hex) };
-    enum s3_error code = admin_request_view(server, call->http, &call->arena, &view, info);
-    code = code == S3_ERROR_NONE ? auth_check(&config, &view, call->now_ms, &auth, info) : code;
-    if (code != S3_ERROR_NONE) {
-        return code;
-    }
-    if (auth.form != AUTH_FORM_NONE) {
-        call->principal = principal_ref(auth.principal);
-        call->access_key = auth.access_key;
-    }
-    auth_result_wipe(&auth);
-    return call->principal != NULL ? S3_ERROR_NONE : s3_fail(info, S3_ERROR_MISSING_AUTHENTICATION_TOKEN, NULL);
-}
-
 /* In the words of this protocol. */
-static void signature_refuse(struct query_call *call, enum s3_error code, const struct s3_error_info *info)
+static void signature_refuse(struct query_call *call, enum s3_error code, const char *said)
 {
-    const char *said = info->message;
     switch (code) {
     case S3_ERROR_MISSING_AUTHENTICATION_TOKEN:
         (void)query_fail(call, 403, "MissingAuthenticationToken", "Request is missing Authentication Token");
@@ -278,43 +304,9 @@ static void signature_refuse(struct query_call *call, enum s3_error code, const 
     case S3_ERROR_REQUEST_TIME_TOO_SKEWED:
         (void)query_fail(call, 400, "RequestExpired", "The request was signed over 15 minutes from now");
         break;
-    case S3_ERROR_SLOW_DOWN: (void)query_fail(call, 400, "Throttling", "Rate exceeded"); break;
     default:
         (void)query_fail(call, 400, "IncompleteSignature", "%s",
                          said != NULL ? said : "The request is not signed as AWS4-HMAC-SHA256 says");
-    }
-}
-
-static void authenticate(struct task *task);
-
-/* On the directory's executor. */
-static void on_refreshed(void *data, enum errc status)
-{
-    struct door_call *at = data;
-    at->refreshed = status;
-    at->timer.task.run = authenticate;
-    executor_post(at->call.http->executor, &at->timer.task);
-}
-
-static void authenticate(struct task *task)
-{
-    struct door_call *at = call_of(task);
-    struct users_directory *directory = at->call.server->identities;
-    struct s3_error_info info = S3_ERROR_INFO_INIT;
-    if (at->refreshed != ERRC_OK) {
-        (void)query_fail(&at->call, 503, "ServiceUnavailable", "Try again: the metadata do not say whose keys these are");
-        answer(at);
-        return;
-    }
-    const enum s3_error code = at->rounds > 0 || users_directory_is_current(directory) ? signature_check(at, &info) : S3_ERROR_SLOW_DOWN;
-    if (code == S3_ERROR_NONE) {
-        lane_enter(at);
-    } else if (code == S3_ERROR_SLOW_DOWN ? at->rounds < ROUNDS_MAX : code == S3_ERROR_INVALID_ACCESS_KEY_ID && at->rounds == 0) {
-        at->rounds++;
-        users_directory_refresh(directory, on_refreshed, at);
-    } else {
-        signature_refuse(&at->call, code, &info);
-        answer(at);
     }
 }
 
@@ -393,9 +385,19 @@ static bool is_of_kms(const struct http_request *http)
     return slice_starts(http_header_find(http, KMS_TARGET_HEADER), slice_str(KMS_TARGET_PREFIX));
 }
 
+static size_t pairs_count(struct slice form)
+{
+    size_t count = 1;
+    for (size_t i = 0; i < form.len; i++) {
+        count += form.data[i] == '&';
+    }
+    return count;
+}
+
 static bool form_read(struct query_call *call, const struct admin_request *request)
 {
-    call->params = arena_alloc(&call->arena, PARAMS_MAX * sizeof(*call->params));
+    const size_t count = pairs_count(request->query) + pairs_count(request->body);
+    call->params = arena_alloc(&call->arena, (count < PARAMS_MAX ? count : PARAMS_MAX) * sizeof(*call->params));
     return params_add(call, request->query) && params_add(call, request->body) && action_find(call);
 }
 
@@ -404,29 +406,51 @@ static struct door_call *call_begin(struct query_door *door, struct admin_call *
     struct door_call *at = mem_zalloc(sizeof(*at));
     *at = (struct door_call){ .door = door, .received = received,
                               .call = { .server = door->server, .http = received->http, .now_ms = env_wall_ms(door->server->env) } };
+    at->call.service = is_of_kms(received->http) ? &kms_service : NULL;
     arena_init(&at->call.arena, ARENA_BYTES);
     (void)atomic_fetch_add(&door->active, 1);
     return at;
 }
 
-static void on_body(void *data, struct admin_call *received)
+static enum gate_parse on_body(struct gate *gate)
 {
-    struct door_call *at = call_begin(data, received);
-    struct query_call *call = &at->call;
-    if (is_of_kms(call->http) ? !kms_call_begin(call, received->request.body) : !form_read(call, &received->request)) {
-        answer(at);
-    } else if ((call->action->flags & QUERY_UNSIGNED) != 0) {
-        lane_enter(at);
-    } else {
-        authenticate(&at->timer.task);
+    struct door_entry *entry = container_of(gate, struct door_entry, gate);
+    entry->at = call_begin(entry->door, gate->call);
+    struct query_call *call = &entry->at->call;
+    const struct admin_request *request = &gate->call->request;
+    if (is_of_kms(call->http) ? !kms_call_begin(call, request->body) : !form_read(call, request)) {
+        return GATE_PARSE_FAILED;
     }
+    gate->service = call->service->name;
+    return (call->action->flags & QUERY_UNSIGNED) != 0 ? GATE_PARSE_UNSIGNED : GATE_PARSE_SIGNED;
 }
 
-static void on_refused(void *data, struct admin_call *received)
+static void on_gate_end(struct gate *gate)
 {
-    struct door_call *at = call_begin(data, received);
-    at->call.service = is_of_kms(received->http) ? &kms_service : NULL;
-    (void)query_fail(&at->call, 413, "ValidationError", "The body says its length, which is %u KiB at most", BODY_BYTES_MAX >> 10);
+    const struct door_entry *entry = container_of(gate, struct door_entry, gate);
+    struct door_call *at = entry->at != NULL ? entry->at : call_begin(entry->door, gate->call);
+    struct query_call *call = &at->call;
+    switch (gate->verdict) {
+    case GATE_PASSED:
+        call->principal = gate->principal != NULL ? principal_ref(gate->principal) : NULL;
+        call->access_key = slice_str(gate->access_key);
+        lane_enter(at);
+        return;
+    case GATE_DENIED:
+        break; /* on_body() has set the error */
+    case GATE_UNAUTHENTICATED:
+        signature_refuse(call, gate->auth_error, gate->message);
+        break;
+    case GATE_THROTTLED:
+        (void)query_fail(call, 400, "Throttling", "%s", gate->message);
+        break;
+    case GATE_UNAVAILABLE:
+        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: the metadata do not say whose keys these are");
+        break;
+    case GATE_TOO_LARGE:
+        (void)query_fail(call, 413, "ValidationError", "The body says its length, which is %u KiB at most", BODY_BYTES_MAX >> 10);
+        break;
+    }
     answer(at);
 }
 
@@ -450,14 +474,16 @@ static bool is_ours(const struct query_door *door, struct http_request *http)
 
 static void on_request(void *data, struct http_request *http)
 {
+    static const struct gate_protocol protocol = { .parse = on_body, .body_bytes_max = BODY_BYTES_MAX, .on_end = on_gate_end };
     struct query_door *door = data;
     if (!is_ours(door, http)) {
         door->behind.on_request(door->behind.data, http);
-    } else if (http->content_length < 0 || http->content_length > BODY_BYTES_MAX) {
-        admin_call_bare(http, on_refused, door);
-    } else {
-        admin_call_read(http, on_body, door);
+        return;
     }
+    struct door_entry *entry = arena_alloc(&http->arena, sizeof(*entry));
+    ASSERT(entry != NULL);
+    *entry = (struct door_entry){ .gate = { .protocol = &protocol, .server = door->server, .http = http }, .door = door };
+    gate_enter(&entry->gate);
 }
 
 static void on_bad_request(void *data, enum http_bad_kind kind, const char *peer, struct arena *arena, struct http_bad_reply *bad)
@@ -473,7 +499,9 @@ struct query_door *query_door_create(struct server *server, struct http_handler 
     struct query_door *door = mem_zalloc(sizeof(*door));
     door->server = server;
     door->behind = behind;
-    (void)pthread_mutex_init(&door->lock, NULL);
+    for (size_t i = 0; i < QUERY_LANES; i++) {
+        door->lanes[i] = fair_lane_create(server->env, &lanes[i]);
+    }
     return door;
 }
 
@@ -500,10 +528,7 @@ void query_door_destroy(struct query_door *door)
         return;
     }
     for (size_t i = 0; i < QUERY_LANES; i++) {
-        if (door->lanes[i] != NULL) {
-            executor_destroy(door->lanes[i]);
-        }
+        fair_lane_destroy(door->lanes[i]);
     }
-    (void)pthread_mutex_destroy(&door->lock);
     mem_free(door);
 }

@@ -186,7 +186,9 @@ void minio_admin_request(struct server *server, struct http_request *http)
     const struct minio_verb *verb = minio_verb_find(http->method, slice_skip(path, strlen(ROOT)));
     struct admin_need need = { .action = is_trace(http->method, path) ? MAY_TRACE_READ : MAY_STATUS_READ };
     if (verb != NULL) {
-        need = (struct admin_need){ verb->action, minio_verb_is_of_keys(verb), verb->seals_body || verb->seals_answer };
+        need = (struct admin_need){ .action = verb->action,
+                                    .or_own_keys = minio_verb_is_of_keys(verb),
+                                    .wants_secret = verb->seals_body || verb->seals_answer };
     }
     admin_gate_enter(server, http, need, on_call);
 }

@@ -4,6 +4,7 @@
 #include "common/messages/cluster_messages.h"
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_audit.h"
 #include "server/admin/admin_forward.h"
 #include "server/minio/minio_idp.h"
 #include "server/server.h"
