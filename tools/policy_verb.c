@@ -28,6 +28,10 @@ static void format_done(const json_t *json)
         }
     }
     (void)printf(". Every gateway goes by it within a second.\n");
+    const json_t *warnings = json_object_get(json, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        (void)printf("Warning: %s.\n", json_string_value(json_array_get(warnings, i)));
+    }
 }
 
 static int put(const struct admin_options *options)

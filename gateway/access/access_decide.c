@@ -86,7 +86,9 @@ static enum policy_effect policy_says(const struct run *run, const struct policy
 {
     struct policy_request request = request_of(run, action);
     const bool is_no_user = request.principal->kind == PRINCIPAL_ROLE || request.principal->kind == PRINCIPAL_FEDERATED;
-    if (is_no_user && is_account(run, run->question->bucket_owner)) { /* whoever can sign in at a provider is of some account */
+    const bool is_delegated = request.principal->kind == PRINCIPAL_USER && !request.principal->owns_account && policy_is_strict(policy);
+    if ((is_no_user || is_delegated) &&
+        is_account(run, run->question->bucket_owner)) { /* whoever can sign in at a provider is of some account */
         request.naming = POLICY_NAMES_HIM;
     }
     const struct policy_decision said = policy_evaluate(policy, &request);

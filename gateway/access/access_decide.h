@@ -4,7 +4,9 @@
  * Any Deny refuses. Root may do everything else. Others need: in their own account an Allow of their policies, of the bucket's policy, or a
  * grant to everybody; in another account one of their own policies and one of the bucket's side (policy or ACL); without an account the
  * bucket's side alone. A grant to an account does not reach its users by itself: they have what their policies give them.
- * A bucket policy that names its own account allows it to that account's users, and not to sessions of roles, guests or outsiders.
+ * A bucket policy that names its own account allows it to that account's administrator. One that an earlier release stored
+ * (policy_edition.h) allows it to the account's other users too, and not to sessions of roles, guests or outsiders.
+ * A snapshot is read-only, and denies what its source denied (snapshot_mark.h).
  * A boundary, a key's policy and a session's policy give nothing, and each has to allow it as well; as on AWS, a bucket policy of his own
  * account that names the very user or session needs none of them.
  *

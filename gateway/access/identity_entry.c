@@ -23,16 +23,16 @@ static struct policy *text_parse(struct identity_entry *entry, struct policy_sco
     return policy;
 }
 
-static struct policy_scope of_identity(bool star_is_iam)
+static struct policy_scope of_identity(bool star_is_iam, bool is_strict)
 {
-    return (struct policy_scope){ .kind = POLICY_IDENTITY, .star_is_iam = star_is_iam };
+    return (struct policy_scope){ .kind = POLICY_IDENTITY, .star_is_iam = star_is_iam, .is_strict = is_strict };
 }
 
 static void policies_parse(struct identity_entry *entry)
 {
     struct identity *identity = entry->identity;
     if (identity->kind == IDENTITY_POLICY) {
-        entry->policy = text_parse(entry, of_identity(identity->star_is_iam), identity->name, identity->text);
+        entry->policy = text_parse(entry, of_identity(identity->star_is_iam, identity->is_strict), identity->name, identity->text);
         identity->damage = entry->policy != NULL ? ERRC_OK : ERRC_INVALID;
         entry->is_unreadable = entry->policy == NULL;
     } else if (identity->kind == IDENTITY_ROLE) {
@@ -40,12 +40,12 @@ static void policies_parse(struct identity_entry *entry)
     }
     for (uint32_t i = 0; i < identity->inline_count; i++) {
         const struct identity_document *document = &identity->inlines[i];
-        entry->inlines[i] = text_parse(entry, of_identity(document->star_is_iam), document->name, document->text);
+        entry->inlines[i] = text_parse(entry, of_identity(document->star_is_iam, document->is_strict), document->name, document->text);
         entry->is_unreadable = entry->is_unreadable || entry->inlines[i] == NULL;
     }
     for (uint32_t i = 0; i < identity->key_count; i++) {
         const struct slice text = identity->keys[i].policy;
-        entry->of_keys[i] = text.len > 0 ? text_parse(entry, of_identity(false), slice_str("(of the key)"), text) : NULL;
+        entry->of_keys[i] = text.len > 0 ? text_parse(entry, of_identity(false, false), slice_str("(of the key)"), text) : NULL;
     }
 }
 
@@ -88,7 +88,7 @@ struct identity_entry *identity_entry_session(struct slice access_key, struct sl
         return NULL;
     }
     if (entry->session->policy.len > 0) {
-        entry->policy = text_parse(entry, of_identity(false), slice_str("(of the session)"), entry->session->policy);
+        entry->policy = text_parse(entry, of_identity(false, false), slice_str("(of the session)"), entry->session->policy);
         entry->is_unreadable = entry->policy == NULL;
     }
     entry->bytes += sizeof(*entry->session) + entry->text.len;

@@ -2,11 +2,13 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/access/policy_edition.h"
 
 #include <stdio.h>
 
 #define RECORD_VERSION_FIRST 1 /* written wherever it says all: programs before level 9 read it */
 #define RECORD_VERSION 2
+#define RECORD_VERSION_SUSPENDED 3 /* the fields of version 2; an older program must not take the account for an active one */
 
 const char *identity_kind_text(enum identity_kind kind)
 {
@@ -98,7 +100,7 @@ bool identity_is_newer(const struct identity *in)
     const bool is_roots = in->account.len == 0 || slice_equal_str(in->account, ACCOUNT_ROOT);
     return in->kind > IDENTITY_POLICY || is_qualified(in->name) || (in->kind != IDENTITY_USER && !is_roots) ||
            in->path.len + in->description.len + in->tags.len > 0 || in->star_is_iam || in->version > 1 || in->versions_made > 1 ||
-           in->version_ms != 0 || holder_is_newer(in);
+           in->version_ms != 0 || in->suspends_account || holder_is_newer(in);
 }
 
 static bool has_text(enum identity_kind kind)
@@ -113,6 +115,14 @@ static bool is_holder(enum identity_kind kind)
 
 /* ---- to bytes ---- */
 
+static void text_encode(struct enc *enc, struct slice text, bool is_strict)
+{
+    const struct slice mark = slice_str(is_strict ? POLICY_STRICT_MARK : "");
+    enc_uint(enc, text.len + mark.len);
+    enc_raw(enc, text.data, text.len);
+    enc_raw(enc, mark.data, mark.len);
+}
+
 static void holder_encode(struct enc *enc, const struct identity *in)
 {
     enc_uint(enc, in->attached_count);
@@ -122,7 +132,7 @@ static void holder_encode(struct enc *enc, const struct identity *in)
     enc_uint(enc, in->inline_count);
     for (uint32_t i = 0; i < in->inline_count; i++) {
         enc_bytes(enc, in->inlines[i].name);
-        enc_bytes(enc, in->inlines[i].text);
+        text_encode(enc, in->inlines[i].text, in->inlines[i].is_strict);
     }
 }
 
@@ -166,7 +176,7 @@ static void addition_encode(struct enc *enc, const struct identity *in)
     for (uint32_t i = 0; i < in->other_count; i++) {
         enc_uint(enc, in->others[i].number);
         enc_uint(enc, in->others[i].created_ms);
-        enc_bytes(enc, in->others[i].text);
+        text_encode(enc, in->others[i].text, in->others[i].is_strict);
     }
     for (uint32_t i = 0; i < in->inline_count; i++) {
         enc_u8(enc, in->inlines[i].star_is_iam ? 1 : 0);
@@ -181,13 +191,14 @@ static void addition_encode(struct enc *enc, const struct identity *in)
 static void identity_encode(struct enc *enc, const struct identity *in)
 {
     const bool is_newer = identity_is_newer(in);
-    enc_u8(enc, is_newer ? RECORD_VERSION : RECORD_VERSION_FIRST);
+    const uint8_t version = is_newer ? RECORD_VERSION : RECORD_VERSION_FIRST;
+    enc_u8(enc, in->suspends_account ? RECORD_VERSION_SUSPENDED : version);
     enc_u8(enc, (uint8_t)in->kind);
     enc_bytes(enc, in->name);
     enc_bytes(enc, in->id);
     enc_u64(enc, in->created_ms);
     if (has_text(in->kind)) {
-        enc_bytes(enc, in->text);
+        text_encode(enc, in->text, in->is_strict);
     }
     if (is_holder(in->kind)) {
         holder_encode(enc, in);
@@ -270,6 +281,7 @@ static void holder_decode(struct dec *dec, struct identity *ret)
     for (uint32_t i = 0; i < ret->inline_count; i++) {
         ret->inlines[i].name = dec_bytes(dec);
         ret->inlines[i].text = dec_bytes(dec);
+        ret->inlines[i].is_strict = policy_mark_take(&ret->inlines[i].text);
     }
 }
 
@@ -320,6 +332,7 @@ static void addition_decode(struct dec *dec, struct identity *ret)
         ret->others[i].number = dec_uint32(dec);
         ret->others[i].created_ms = dec_uint(dec);
         ret->others[i].text = dec_bytes(dec);
+        ret->others[i].is_strict = policy_mark_take(&ret->others[i].text);
     }
     for (uint32_t i = 0; i < ret->inline_count; i++) {
         ret->inlines[i].star_is_iam = bool_decode(dec);
@@ -345,7 +358,7 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
 {
     struct dec dec = dec_of(text);
     uint8_t version = dec_u8(&dec);
-    if (version > RECORD_VERSION) {
+    if (version > RECORD_VERSION_SUSPENDED) {
         return ERRC_FORMAT;
     }
     uint8_t kind = dec_u8(&dec);
@@ -357,6 +370,7 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
     ret->created_ms = dec_u64(&dec);
     if (has_text(ret->kind)) {
         ret->text = dec_bytes(&dec);
+        ret->is_strict = ret->kind == IDENTITY_POLICY && policy_mark_take(&ret->text);
     }
     if (is_holder(ret->kind)) {
         holder_decode(&dec, ret);
@@ -367,7 +381,8 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
     if (version > RECORD_VERSION_FIRST) {
         addition_decode(&dec, ret);
     }
-    return dec_done(&dec) && names_fit(ret) ? ERRC_OK : ERRC_CORRUPT;
+    ret->suspends_account = version == RECORD_VERSION_SUSPENDED;
+    return dec_done(&dec) && names_fit(ret) && (!ret->suspends_account || ret->owns_account) ? ERRC_OK : ERRC_CORRUPT;
 }
 
 enum errc identity_record_open(struct slice record_name, struct slice record, const uint8_t key[SEALED_BOX_KEY_BYTES],

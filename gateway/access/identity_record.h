@@ -51,13 +51,14 @@ struct identity_key {
 
 struct identity_document {            /* a policy of its holder's own */
     struct slice name, text;
-    bool star_is_iam;                 /* as in struct policy_scope */
+    bool star_is_iam, is_strict; /* as in struct policy_scope */
 };
 
 struct identity_version {
     uint32_t number;
     uint64_t created_ms;
     struct slice text;
+    bool is_strict;
 };
 
 struct identity {
@@ -77,6 +78,7 @@ struct identity {
     /* policies */
     bool canned;                      /* one that every data set has: no record */
     bool star_is_iam;
+    bool is_strict;                   /* of `text` */
     uint32_t version;                 /* of `text`; 0 means 1 */
     uint64_t version_ms;              /* when that was made; 0: with the policy */
     uint32_t versions_made;           /* the highest number so far; 0 means 1 */
@@ -96,6 +98,7 @@ struct identity {
     /* users */
     bool owns_account;                /* else it is another user's, or root's, as are the next two */
     struct slice display_name, email;
+    bool suspends_account; /* of its owner: nobody in the account may sign in. From level 11 on */
     uint32_t group_count;
     struct slice groups[IDENTITY_GROUPS_MAX];
     uint32_t key_count;

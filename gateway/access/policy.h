@@ -43,6 +43,7 @@ struct policy_scope {
     /* An identity policy that was given through IAM, where "*" and NotAction allow iam: and kms: actions as well. In others they mean S3
      * and STS, as they did before there was any IAM. cairn: actions are allowed only by what names them. */
     bool star_is_iam;
+    bool is_strict; /* policy_edition.h. A stored bucket policy says it by itself */
 };
 
 /*
@@ -123,10 +124,13 @@ enum policy_want {
     POLICY_WANTS_BUCKET_TAGS = 1 << 4,
     POLICY_WANTS_INVENTORY_FIELDS = 1 << 5,
     POLICY_WANTS_ENCRYPTION = 1 << 6,
+    POLICY_WANTS_OTHER_HEADERS = 1 << 7,
 };
 
 /* Does any condition or variable name a key of one of these groups (enum policy_want)? Takes constant time. */
 bool policy_wants(const struct policy *policy, unsigned wants);
+
+bool policy_is_strict(const struct policy *policy); /* policy_edition.h */
 
 /* Public in the sense of "Blocking public access", The meaning of "public": some Allow is not tied to fixed values. */
 bool policy_is_public(const struct policy *policy);

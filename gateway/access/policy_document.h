@@ -51,6 +51,7 @@ struct policy {
     struct arena arena;
     enum policy_kind kind;
     bool star_is_iam;
+    bool is_strict;
     struct slice name;
     const struct policy_statement *statements;
     size_t statement_count;

@@ -102,8 +102,21 @@ static unsigned resource_kinds(struct slice bucket, struct slice text)
     return pattern_kinds(bucket, name);
 }
 
+/* arn:partition:service:region:account:resource. A wildcard may stand for missing parts. */
+static bool arn_is_complete(struct slice text)
+{
+    size_t colons = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        colons += text.data[i] == ':';
+    }
+    return colons >= 5 || (text.len > 0 && text.data[text.len - 1] == '*' && text.data[text.len - 2] == ':');
+}
+
 static bool resource_valid(const struct policy_scope *scope, struct slice text)
 {
+    if (scope->kind == POLICY_IDENTITY && scope->is_new && scope->star_is_iam && slice_starts(text, slice_str("arn:"))) {
+        return arn_is_complete(text); /* as AWS does. The operator's commands warn instead (policy_review.h) */
+    }
     return scope->kind == POLICY_BUCKET ? resource_kinds(scope->bucket, text) != POLICY_ON_NOTHING
                                         : slice_equal_str(text, "*") || slice_starts(text, slice_str("arn:"));
 }

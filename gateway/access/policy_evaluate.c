@@ -1,6 +1,7 @@
 /* policy_evaluate - which statement of a policy decides about a request. Source: S3-SURFACE 4.17. */
 #include "common/base/mem.h"
 #include "gateway/access/policy_document.h"
+#include "gateway/access/policy_names.h"
 
 #include <strings.h>
 
@@ -133,6 +134,33 @@ static bool patterns_may_match(const struct policy_patterns *patterns, struct sl
     return may;
 }
 
+/* A policy that comes from AWS must not allow more here: its author could not know these actions. */
+static bool own_action_is_named(const struct policy_patterns *actions, struct policy_view *view)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        const struct slice pattern = actions->items[i].text;
+        if (policy_text_matches(pattern, view->request->action, true, &view->steps) && !policy_action_is_partial(pattern)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool action_matches(const struct policy *policy, const struct policy_statement *statement, struct policy_view *view)
+{
+    const struct policy_request *request = view->request;
+    const bool allows = statement->effect == POLICY_ALLOW;
+    const char *service = allows ? service_to_name(policy, request) : NULL;
+    if (service != NULL) {
+        return action_is_named(&statement->actions, view, service);
+    }
+    if (!patterns_match(&statement->actions, view, request->action, true)) {
+        return false;
+    }
+    const bool must_be_named = allows && policy->is_strict && !statement->actions.negated && policy_action_is_own(request->action);
+    return !must_be_named || own_action_is_named(&statement->actions, view);
+}
+
 /* The tags of a role's sessions are not known before there is one. */
 static bool follows_from_principal(struct slice key, const struct principal *principal)
 {
@@ -161,11 +189,8 @@ static bool statement_matches(const struct policy *policy, const struct policy_s
         return false;
     }
     view->steps += statement->actions.count + statement->principals.count + statement->resources.count + statement->condition_count;
-    const char *service = statement->effect == POLICY_ALLOW ? service_to_name(policy, request) : NULL;
-    if (!(service != NULL ? action_is_named(&statement->actions, view, service)
-                          : patterns_match(&statement->actions, view, request->action, true))
-        || (policy->kind != POLICY_IDENTITY && !asker_match(statement, request))
-        || !patterns_match(&statement->resources, view, request->resource, false)) {
+    if (!action_matches(policy, statement, view) || (policy->kind != POLICY_IDENTITY && !asker_match(statement, request)) ||
+        !patterns_match(&statement->resources, view, request->resource, false)) {
         return false;
     }
     for (size_t i = 0; i < statement->condition_count; i++) {
@@ -208,6 +233,7 @@ static unsigned key_wants(struct slice key)
         { "aws:TagKeys", POLICY_WANTS_BUCKET_TAGS },
         { "s3:InventoryAccessibleOptionalFields", POLICY_WANTS_INVENTORY_FIELDS },
         { "s3:x-amz-server-side-encryption", POLICY_WANTS_ENCRYPTION },
+        { "s3:x-amz-", POLICY_WANTS_OTHER_HEADERS }, /* the first prefix that fits counts */
     };
     for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++) {
         if (key_starts(key, groups[i].prefix)) {

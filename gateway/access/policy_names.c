@@ -111,6 +111,31 @@ bool policy_action_kinds(struct slice pattern, unsigned *ret_kinds)
     return bucket || object || any_action_matches(pattern, other_actions, COUNT(other_actions));
 }
 
+const char *const policy_own_actions[POLICY_OWN_ACTION_COUNT] = { "s3:ListenBucketNotification", "s3:ReadBucketChanges",
+                                                                  "s3:GetIncompleteUpload" };
+
+bool policy_action_is_own(struct slice action)
+{
+    for (size_t i = 0; i < POLICY_OWN_ACTION_COUNT; i++) {
+        if (policy_names_equal(action, slice_str(policy_own_actions[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool policy_action_is_partial(struct slice pattern)
+{
+    const uint8_t *colon = pattern.len > 0 ? memchr(pattern.data, ':', pattern.len) : NULL;
+    const struct slice name = colon != NULL ? slice_skip(pattern, (size_t)(colon - pattern.data) + 1) : pattern;
+    size_t stars = 0, marks = 0;
+    for (size_t i = 0; i < name.len; i++) {
+        stars += name.data[i] == PATTERN_MANY;
+        marks += name.data[i] == PATTERN_ONE;
+    }
+    return stars + marks > 0 && stars < name.len;
+}
+
 static bool key_matches(const char *name, struct slice key)
 {
     size_t len = strlen(name);

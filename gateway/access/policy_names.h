@@ -24,4 +24,11 @@ bool policy_key_known(struct slice key);
 /* Can a request for one of the actions that the compiled pattern matches have this key? Doubtful ones can. */
 bool policy_key_applies(struct slice key, struct slice pattern);
 
+/* The actions that AWS lacks. */
+#define POLICY_OWN_ACTION_COUNT 3
+extern const char *const policy_own_actions[POLICY_OWN_ACTION_COUNT];
+bool policy_action_is_own(struct slice action);
+/* Of a compiled pattern: s3:List* is, and s3:*, * and s3:ListBucket are not. */
+bool policy_action_is_partial(struct slice pattern);
+
 #endif

@@ -1,5 +1,6 @@
 /* policy_parse - from text to a policy: the document and its statements. Source: AWS "Grammar of the IAM JSON policy language". */
 #include "common/base/mem.h"
+#include "gateway/access/policy_edition.h"
 #include "gateway/access/policy_parser.h"
 
 #include <stdio.h>
@@ -203,12 +204,14 @@ bool policy_flaw(struct slice text, char ret_where[POLICY_FLAW_BYTES])
 enum errc policy_parse(struct slice text, const struct policy_scope *scope, struct policy **ret, struct error *error)
 {
     struct policy_parser parser = { .scope = scope, .error = error };
+    const bool is_marked = scope->kind == POLICY_BUCKET && !scope->is_new && policy_mark_take(&text);
     if (text.len > POLICY_TEXT_BYTES_MAX) {
         return policy_too_large(&parser);
     }
     struct policy *policy = mem_zalloc(sizeof(*policy));
     policy->kind = scope->kind;
     policy->star_is_iam = scope->star_is_iam;
+    policy->is_strict = scope->is_strict || is_marked;
     arena_init(&policy->arena, POLICY_ARENA_BYTES);
     parser.policy = policy;
     json_t *document = load(text);
@@ -231,6 +234,11 @@ void policy_name_set(struct policy *policy, struct slice name)
 struct slice policy_name(const struct policy *policy)
 {
     return policy->name;
+}
+
+bool policy_is_strict(const struct policy *policy)
+{
+    return policy->is_strict;
 }
 
 size_t policy_bytes(const struct policy *policy)

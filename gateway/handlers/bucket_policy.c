@@ -5,13 +5,14 @@
  *   Get, Status:  (the bucket's record says that there is none: answered) -> ASKED -> answered
  *   Delete:       PROPOSED -> answered
  *
- * The policy is kept as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that shuts
- * its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.
+ * The policy is returned as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that
+ * shuts its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.
  */
 #include "gateway/handlers/operations.h"
 
 #include "common/base/assert.h"
 #include "gateway/access/policy.h"
+#include "gateway/access/policy_edition.h"
 #include "gateway/handlers/request_accounts.h"
 #include "gateway/s3/s3_xml_read.h"
 #include "gateway/s3/s3_xml_write.h"
@@ -39,6 +40,9 @@ static void change_decided(struct request *r)
 static void change_propose(struct request *r, struct slice text)
 {
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
+    if (text.len > 0) {
+        text = slice_str(arena_format(&r->scratch, "%.*s" POLICY_STRICT_MARK, (int)text.len, (const char *)text.data));
+    }
     command.document_put.bucket_id = r->bucket.id;
     command.document_put.document = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, text };
     command.document_put.remove = text.len == 0;
@@ -152,7 +156,9 @@ static void get_asked(struct request *r)
     } else if (r->s3.operation == S3_OPERATION_GET_BUCKET_POLICY_STATUS) {
         status_answer(r, reply->documents[0].value);
     } else {
-        enc_raw(&r->out, reply->documents[0].value.data, reply->documents[0].value.len);
+        struct slice text = reply->documents[0].value;
+        (void)policy_mark_take(&text);
+        enc_raw(&r->out, text.data, text.len);
         request_reply_json(r, 200);
     }
 }

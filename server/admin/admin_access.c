@@ -6,6 +6,7 @@
  */
 #include "common/base/duration.h"
 #include "common/base/mem.h"
+#include "gateway/access/policy_review.h"
 #include "server/admin/admin_identities.h"
 #include "server/admin/bucket_reach.h"
 #include "server/admin/bucket_walk.h"
@@ -237,6 +238,27 @@ static void policy_probe(struct report *report, const struct identity *of, const
     }
 }
 
+struct review {
+    struct report *report;
+    const char *kind;
+    struct slice name, own_name;
+};
+
+static void warning_add(void *data, const struct policy_warning *warning)
+{
+    const struct review *review = data;
+    finding_add(review->report, review->kind, review->name, review->own_name,
+                json_pack("{s:I,s:o,s:s,s:b}", "statement", (json_int_t)warning->statement, "sid", identity_text_json(warning->sid),
+                          "finding", warning->text, "conditional", false));
+}
+
+static void identity_review(struct report *report, const struct identity *of, const struct policy *policy, struct slice own_name)
+{
+    if (policy != NULL && !of->canned) {
+        policy_review(policy, SLICE_EMPTY, warning_add, &(struct review){ report, identity_kind_text(of->kind), of->name, own_name });
+    }
+}
+
 static void trust_probe(struct report *report, const struct identity *role, const struct policy *trust)
 {
     const struct principal stranger = bucket_reach_stranger();
@@ -253,6 +275,7 @@ static void broad_see(struct report *report, const struct identity *identity)
     if (identity->kind == IDENTITY_POLICY) {
         const size_t first = json_array_size(report->rows);
         policy_probe(report, identity, entry->policy, SLICE_EMPTY);
+        identity_review(report, identity, entry->policy, SLICE_EMPTY);
         const struct identity_term having = identity_term_having(IDENTITY_POLICY, identity->name);
         const size_t holders = json_array_size(report->rows) > first ? identity_set_walk(report->set, having, SLICE_EMPTY, NULL, NULL) : 0;
         for (size_t i = json_array_size(report->rows); i > first; i--) {
@@ -266,6 +289,7 @@ static void broad_see(struct report *report, const struct identity *identity)
     }
     for (uint32_t i = 0; i < identity->inline_count; i++) {
         policy_probe(report, identity, entry->inlines[i], identity->inlines[i].name);
+        identity_review(report, identity, entry->inlines[i], identity->inlines[i].name);
     }
 }
 
@@ -306,6 +330,10 @@ static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         public_add(report, bucket->name, json_array_get(rows, i));
+    }
+    if (rc == ERRC_OK && bucket_reach_policy(reach) != NULL) {
+        policy_review(bucket_reach_policy(reach), bucket->owner, warning_add,
+                      &(struct review){ report, "bucket", bucket->name, SLICE_EMPTY });
     }
     json_decref(rows);
     bucket_reach_close(reach);

@@ -2,6 +2,7 @@
  * Admin verbs of policies: those of their own record, which users and groups have attached, and those that belong to one user or group.
  */
 #include "gateway/access/policy.h"
+#include "gateway/access/policy_review.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_identities.h"
 #include "server/server.h"
@@ -167,7 +168,7 @@ static unsigned put_decide(struct users_change *change)
         return status;
     }
     if (names_holder(change->query)) {
-        return inline_put(change, (struct identity_document){ .name = slice_str(name), .text = text });
+        return inline_put(change, (struct identity_document){ .name = slice_str(name), .text = text, .is_strict = true });
     }
     if (found != NULL && found->canned) {
         return identity_fail(change->e, 409, "the policy '%s' is built in and stays as it is: choose another name", name);
@@ -180,6 +181,7 @@ static unsigned put_decide(struct users_change *change)
                                : identity_target_new(change, IDENTITY_POLICY, name, "ANPA");
     }
     change->target.text = text;
+    change->target.is_strict = true;
     return status;
 }
 
@@ -193,9 +195,30 @@ static json_t *policy_answer(const struct users_change *change, struct identity_
     return json;
 }
 
+static void warning_add(void *data, const struct policy_warning *warning)
+{
+    (void)json_array_append_new(data, json_sprintf("statement %zu: %s", warning->statement, warning->text));
+}
+
+static json_t *put_answer(const struct users_change *change, struct identity_set *set)
+{
+    const struct policy_scope scope = { .kind = POLICY_IDENTITY, .is_strict = true };
+    struct policy *policy = NULL;
+    json_t *json = policy_answer(change, set), *warnings = json_array();
+    if (policy_parse(slice_str(identity_body_text(change->query, "policy")), &scope, &policy, NULL) == ERRC_OK) {
+        policy_review(policy, SLICE_EMPTY, warning_add, warnings);
+        policy_destroy(policy);
+    }
+    if (json_array_size(warnings) > 0) {
+        (void)json_object_set(json, "warnings", warnings);
+    }
+    json_decref(warnings);
+    return json;
+}
+
 unsigned admin_policy_put(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return users_change_run(query, put_decide, policy_answer, ret_json, e);
+    return users_change_run(query, put_decide, put_answer, ret_json, e);
 }
 
 /* ---- delete ---- */

@@ -65,11 +65,11 @@ static void policy_ask(struct simulation *s, const struct policy *policy, struct
     (void)json_array_append_new(s->says, json);
 }
 
-static void text_ask(struct simulation *s, struct slice text, struct slice name, const struct identity *holder)
+static void text_ask(struct simulation *s, struct slice text, bool is_strict, struct slice name, const struct identity *holder)
 {
     struct policy *policy = NULL;
     struct error unread = ERROR_INIT;
-    if (policy_parse(text, &(struct policy_scope){ .kind = POLICY_IDENTITY }, &policy, &unread) == ERRC_OK) {
+    if (policy_parse(text, &(struct policy_scope){ .kind = POLICY_IDENTITY, .is_strict = is_strict }, &policy, &unread) == ERRC_OK) {
         policy_ask(s, policy, name, identity_kind_text(holder->kind), holder->name, false);
         policy_destroy(policy);
     }
@@ -79,10 +79,10 @@ static void holder_ask(struct simulation *s, const struct identity *holder)
 {
     for (uint32_t i = 0; holder != NULL && i < holder->attached_count; i++) {
         const struct identity *policy = identity_set_find(s->set, IDENTITY_POLICY, holder->attached[i]);
-        text_ask(s, policy != NULL ? policy->text : SLICE_EMPTY, holder->attached[i], holder);
+        text_ask(s, policy != NULL ? policy->text : SLICE_EMPTY, policy != NULL && policy->is_strict, holder->attached[i], holder);
     }
     for (uint32_t i = 0; holder != NULL && i < holder->inline_count; i++) {
-        text_ask(s, holder->inlines[i].text, holder->inlines[i].name, holder);
+        text_ask(s, holder->inlines[i].text, holder->inlines[i].is_strict, holder->inlines[i].name, holder);
     }
 }
 

@@ -52,6 +52,11 @@ struct principal bucket_reach_stranger(void)
                                .arn = slice_str("arn:aws:iam::" STRANGER ":user/-") };
 }
 
+const struct policy *bucket_reach_policy(const struct bucket_reach *reach)
+{
+    return reach->documents->policy;
+}
+
 /* ---- one question ---- */
 
 static bool is_allowed(const struct bucket_reach *reach, const struct principal *principal, const struct right *right, struct slice arn,

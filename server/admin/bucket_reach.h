@@ -22,6 +22,8 @@ MUST_CHECK enum errc bucket_reach_open(struct server *server, struct identity_se
                                        struct error *e);
 void bucket_reach_close(struct bucket_reach *reach); /* NULL is fine */
 
+const struct policy *bucket_reach_policy(const struct bucket_reach *reach); /* NULL: the bucket has none */
+
 /* Rows of docs/ADMIN-API.md, "access report". First of all: what it gives to everybody is not said again of each. */
 void bucket_reach_public(struct bucket_reach *reach, json_t *rows);
 void bucket_reach_root(struct bucket_reach *reach, json_t *rows);

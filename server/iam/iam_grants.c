@@ -117,7 +117,7 @@ bool iam_inline_put(struct iam_call *call)
     if (index == IDENTITY_INLINE_MAX) {
         return iam_full(call, iam_word(call, "InlinePoliciesPer", holder->kind, ""), IDENTITY_INLINE_MAX);
     }
-    holder->inlines[index] = (struct identity_document){ .name = slice_str(name), .text = text, .star_is_iam = true };
+    holder->inlines[index] = (struct identity_document){ .name = slice_str(name), .text = text, .star_is_iam = true, .is_strict = true };
     holder->inline_count += index == holder->inline_count ? 1 : 0;
     return true;
 }

@@ -119,6 +119,7 @@ bool iam_policy_create(struct iam_call *call)
         return false;
     }
     call->target->star_is_iam = true;
+    call->target->is_strict = true;
     iam_entity_write(call, "Policy", call->target, IAM_WHOLE);
     return true;
 }
@@ -188,7 +189,7 @@ bool iam_policy_list(struct iam_call *call)
 struct identity_version iam_version_in_force(const struct identity *policy)
 {
     return (struct identity_version){ policy->version > 0 ? policy->version : 1,
-                                      policy->version_ms > 0 ? policy->version_ms : policy->created_ms, policy->text };
+                                      policy->version_ms > 0 ? policy->version_ms : policy->created_ms, policy->text, policy->is_strict };
 }
 
 static struct identity_version version_at(const struct identity *policy, size_t index)
@@ -226,6 +227,7 @@ static void version_swap(struct identity *policy, uint32_t index)
     policy->version = chosen.number;
     policy->version_ms = chosen.created_ms;
     policy->text = chosen.text;
+    policy->is_strict = chosen.is_strict;
 }
 
 /* star_is_iam stays: it is of all versions, and an older one must not come to allow more than when it was written. */
@@ -233,7 +235,8 @@ bool iam_version_create(struct iam_call *call)
 {
     struct identity *policy = call->target;
     struct identity_version made = { .number = (policy->versions_made > 0 ? policy->versions_made : 1) + 1,
-                                     .created_ms = call->change->now_ms };
+                                     .created_ms = call->change->now_ms,
+                                     .is_strict = true };
     bool is_default;
     if (!iam_flag_read(call, "SetAsDefault", &is_default) || !iam_document_read(call, "PolicyDocument", POLICY_IDENTITY, &made.text)) {
         return false;

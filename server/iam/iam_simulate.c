@@ -38,8 +38,8 @@ static bool inputs_read(struct simulation *s, const char *list, size_t most)
     for (size_t i = 1; i <= count; i++) {
         const char *text = query_member(query, list, i, NULL);
         struct error e = ERROR_INIT;
-        if (policy_parse(slice_str(text != NULL ? text : ""), &(struct policy_scope){ .kind = POLICY_IDENTITY, .star_is_iam = true },
-                         &s->inputs[s->input_count], &e) != ERRC_OK) {
+        const struct policy_scope scope = { .kind = POLICY_IDENTITY, .star_is_iam = true, .is_strict = true };
+        if (policy_parse(slice_str(text != NULL ? text : ""), &scope, &s->inputs[s->input_count], &e) != ERRC_OK) {
             return query_fail(query, 400, "InvalidInput", "%s.member.%zu: %s", list, i, e.text);
         }
         policy_name_set(s->inputs[s->input_count++], slice_str(arena_format(&query->arena, "%s.%zu", list, i)));

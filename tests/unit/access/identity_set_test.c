@@ -78,7 +78,7 @@ static struct identity_set *set_make(void)
     bob.attached_count = 1;
     bob.attached[0] = slice_str("readonly");
     bob.inline_count = 1;
-    bob.inlines[0] = (struct identity_document){ slice_str("mine"), slice_str(ALLOW), false };
+    bob.inlines[0] = (struct identity_document){ .name = slice_str("mine"), .text = slice_str(ALLOW) };
     carl.key_count = 1;
     carl.keys[0] = (struct identity_key){ .access_key = slice_str("KEY-CARL"), .secret_key = slice_str("secret") };
     dan.disabled = true;

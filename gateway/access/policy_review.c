@@ -1,0 +1,160 @@
+#include "gateway/access/policy_review.h"
+
+#include "gateway/access/policy_document.h"
+#include "gateway/access/policy_names.h"
+#include "gateway/s3/s3_request.h"
+
+#define S3_ARN "arn:aws:s3:::"
+#define NEVER  "this Deny cannot match as written: "
+
+static struct slice pattern_start(const struct policy_pattern *pattern)
+{
+    return pattern->pieces != NULL ? pattern->pieces[0].text : pattern->text;
+}
+
+static bool has_byte(struct slice text, uint8_t byte)
+{
+    return text.len > 0 && memchr(text.data, byte, text.len) != NULL;
+}
+
+static bool has_wildcard(struct slice text)
+{
+    return has_byte(text, PATTERN_MANY) || has_byte(text, PATTERN_ONE);
+}
+
+/* ---- a Deny that does not deny ---- */
+
+/* Keys may contain blanks, but hardly end with one. Bucket names have none. */
+static bool has_stray_blank(const struct policy_pattern *resource)
+{
+    const struct slice end = resource->pieces != NULL ? resource->pieces[resource->piece_count - 1].text : resource->text;
+    struct slice bucket = pattern_start(resource);
+    const uint8_t *slash = bucket.len > 0 ? memchr(bucket.data, '/', bucket.len) : NULL;
+    if (slash != NULL) {
+        bucket.len = (size_t)(slash - bucket.data);
+    }
+    return has_byte(bucket, ' ') || (end.len > 0 && end.data[end.len - 1] == ' ');
+}
+
+/* Of S3, but with a region, an account, or the wrong number of colons. */
+static bool is_malformed_s3_arn(const struct policy_pattern *resource)
+{
+    const struct slice text = pattern_start(resource), head = slice_of(text.data, resource->head_bytes), prefix = slice_str(S3_ARN);
+    if (!s3_name_starts(head, "arn:aws:s3:") || slice_starts(prefix, head)) {
+        return false;
+    }
+    return !slice_starts(head, prefix) || head.data[prefix.len] == ':' || head.data[prefix.len] == '/';
+}
+
+static bool names_only_buckets(const struct policy_patterns *resources)
+{
+    for (const struct policy_pattern *at = resources->items; at < resources->items + resources->count; at++) {
+        if (at->pieces != NULL || !slice_starts(at->text, slice_str(S3_ARN)) || has_byte(at->text, '/') || has_wildcard(at->text)) {
+            return false;
+        }
+    }
+    return !resources->negated;
+}
+
+static bool has_object_action(const struct policy_patterns *actions)
+{
+    for (size_t i = 0; i < actions->count && !actions->negated; i++) {
+        unsigned kinds = POLICY_ON_NOTHING;
+        if (policy_action_kinds(actions->items[i].text, &kinds) && kinds == POLICY_ON_OBJECT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Keys of other services, and claims, are not listed anywhere. */
+static bool has_unknown_key(const struct policy_statement *statement)
+{
+    for (size_t i = 0; i < statement->condition_count; i++) {
+        const struct slice key = statement->conditions[i].key;
+        if ((s3_name_starts(key, "aws:") || s3_name_starts(key, "s3:")) && !policy_key_known(key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *deny_review(const struct policy_statement *statement)
+{
+    for (size_t i = 0; i < statement->actions.count; i++) {
+        if (has_byte(statement->actions.items[i].text, ' ')) {
+            return NEVER "an action has a stray blank";
+        }
+    }
+    for (size_t i = 0; i < statement->resources.count; i++) {
+        if (has_stray_blank(&statement->resources.items[i])) {
+            return NEVER "a resource has a stray blank";
+        }
+        if (is_malformed_s3_arn(&statement->resources.items[i])) {
+            return NEVER "a resource does not have the form " S3_ARN "BUCKET/KEY";
+        }
+    }
+    if (has_unknown_key(statement)) {
+        return NEVER "no request has one of its condition keys";
+    }
+    if (names_only_buckets(&statement->resources) && has_object_action(&statement->actions)) {
+        return NEVER "an action on objects needs a resource such as " S3_ARN "BUCKET/*";
+    }
+    return NULL;
+}
+
+/* ---- an Allow of an earlier release ---- */
+
+static bool names_account(const struct policy_principals *principals, struct slice owner)
+{
+    for (const struct policy_principal *named = principals->items; named < principals->items + principals->count; named++) {
+        char canonical_id[CANONICAL_ID_BYTES + 1] = "";
+        if (named->form == POLICY_PRINCIPAL_ACCOUNT) {
+            account_canonical_id(named->name, canonical_id);
+        }
+        if (slice_equal_str(owner, canonical_id) || (named->form == POLICY_PRINCIPAL_CANONICAL && slice_equal(named->name, owner))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool wildcard_has_own_action(const struct policy_patterns *actions)
+{
+    for (size_t i = 0; i < actions->count && !actions->negated; i++) {
+        for (size_t k = 0; k < POLICY_OWN_ACTION_COUNT && policy_action_is_partial(actions->items[i].text); k++) {
+            size_t steps = 0;
+            if (policy_text_matches(actions->items[i].text, slice_str(policy_own_actions[k]), true, &steps)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const char *older_allow_review(const struct policy_statement *statement, struct slice owner)
+{
+    if (owner.len > 0 && names_account(&statement->principals, owner)) {
+        return "names its own account, and so allows all of that account's users until the policy is put again";
+    }
+    if (wildcard_has_own_action(&statement->actions)) {
+        return "a partial wildcard also allows actions that AWS lacks, such as watching a bucket, until the policy is put again";
+    }
+    return NULL;
+}
+
+void policy_review(const struct policy *policy, struct slice owner, policy_on_warning *on_warning, void *data)
+{
+    for (size_t i = 0; i < policy->statement_count; i++) {
+        const struct policy_statement *statement = &policy->statements[i];
+        struct policy_warning warning = { .statement = i + 1, .sid = statement->sid };
+        if (statement->effect == POLICY_DENY) {
+            warning.text = deny_review(statement);
+        } else if (!policy->is_strict) {
+            warning.text = older_allow_review(statement, owner);
+        }
+        if (warning.text != NULL) {
+            on_warning(data, &warning);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+/*
+ * policy_review - finds statements that do not do what their author probably meant. Pure.
+ */
+#ifndef GATEWAY_ACCESS_POLICY_REVIEW_H
+#define GATEWAY_ACCESS_POLICY_REVIEW_H
+
+#include "gateway/access/policy.h"
+
+struct policy_warning {
+    size_t statement; /* 1 for the first */
+    struct slice sid;
+    const char *text; /* static */
+};
+
+typedef void policy_on_warning(void *data, const struct policy_warning *warning);
+
+/*
+ * Reports at most one warning for each statement: a Deny that can never match, or an Allow that keeps its older, wider meaning
+ * (policy_edition.h). owner: the canonical id of the bucket's account for a bucket policy; else empty.
+ */
+void policy_review(const struct policy *policy, struct slice owner, policy_on_warning *on_warning, void *data);
+
+#endif
