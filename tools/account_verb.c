@@ -15,8 +15,9 @@ static void format_accounts(const json_t *json)
     json_t *account;
     (void)printf("%-24s  %-12s  %-28s  %s\n", "ACCOUNT", "NUMBER", "DISPLAY NAME", "E-MAIL");
     json_array_foreach(json_object_get(json, "accounts"), index, account) {
-        (void)printf("%-24s  %-12s  %-28s  %s\n", format_text(account, "name"), format_text(account, "account"),
-                     format_text(account, "display_name"), format_text(account, "email"));
+        (void)printf("%-24s  %-12s  %-28s  %s%s\n", format_text(account, "name"), format_text(account, "account"),
+                     format_text(account, "display_name"), format_text(account, "email"),
+                     format_flag(account, "suspended") ? "  (suspended)" : "");
     }
 }
 
@@ -28,6 +29,7 @@ static void format_account(const json_t *json)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         (void)printf("%-14s  %s\n", texts[i][0], format_text(json, texts[i][1]));
     }
+    (void)printf("%-14s  %s\n", "state", format_flag(json, "suspended") ? "suspended" : "active");
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
         (void)printf("%-14s  %lld\n", counts[i], format_number(json, counts[i]));
     }
@@ -42,6 +44,15 @@ static void format_created(const json_t *json)
 static void format_deleted(const json_t *json)
 {
     (void)printf("Deleted: %s\n", format_text(json, "name"));
+}
+
+static void format_state(const json_t *json)
+{
+    if (format_flag(json, "suspended")) {
+        (void)printf("Suspended: %s. Its keys and sessions are refused, and only root can use its buckets.\n", format_text(json, "name"));
+    } else {
+        (void)printf("Active: %s\n", format_text(json, "name"));
+    }
 }
 
 static int create(const struct admin_options *options)
@@ -75,10 +86,12 @@ static int account_delete(const struct admin_options *options)
 
 static const char account_help[] =
     "Usage: cairn account create NAME [--display-name TEXT] [--email ADDRESS] [OPTION]...\n"
-    "   or: cairn account list | show ACCOUNT | delete ACCOUNT [--force] [OPTION]...\n"
+    "   or: cairn account list | show ACCOUNT | suspend ACCOUNT | resume ACCOUNT | delete ACCOUNT [--force] [OPTION]...\n"
     "Tenants: each has its own buckets, users, roles and policies, and sees no other's. ACCOUNT is a name or a number.\n"
     "create   make an account and its administrator, the user NAME with aws/AdministratorAccess, whose secret key is shown once.\n"
     "         What he makes through IAM is called NUMBER/NAME in 'cairn user', 'role', 'group' and 'policy'\n"
+    "suspend  refuse all of its keys and sessions, and close its buckets to everybody except root. Nothing is deleted\n"
+    "resume   undo that\n"
     "delete   once nobody else is in it; one that has buckets only with --force: then they are root's to look after\n";
 
 int admin_account_run(int argc, char **argv)
@@ -102,8 +115,12 @@ int admin_account_run(int argc, char **argv)
     if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
         return admin_show_print(&options, "/admin/v1/accounts/show", format_account);
     }
+    if ((strcmp(verb, "suspend") == 0 || strcmp(verb, "resume") == 0) && options.argument_count == 2) {
+        json_t *body = admin_body_text(json_pack("{s:b}", "suspended", strcmp(verb, "suspend") == 0), "name", options.arguments[1]);
+        return admin_post_print(&options, "/admin/v1/accounts/state", body, format_state);
+    }
     if (strcmp(verb, "delete") == 0 && options.argument_count == 2) {
         return account_delete(&options);
     }
-    return admin_usage_fail("usage: cairn account create NAME | list | show ACCOUNT | delete ACCOUNT");
+    return admin_usage_fail("usage: cairn account create NAME | list | show ACCOUNT | suspend ACCOUNT | resume ACCOUNT | delete ACCOUNT");
 }

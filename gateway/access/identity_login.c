@@ -76,6 +76,7 @@ bool identity_is_refused(struct identity_set *set, const struct identity *holder
 {
     struct built_principal *built = principal_begin(PRINCIPAL_USER);
     principal_grant(built, set, holder);
+    principal_account(built, set, holder->account.len > 0 ? holder->account : slice_str(ACCOUNT_ROOT));
     const bool is_refused = built->is_refused;
     principal_unref(&built->principal);
     return is_refused;

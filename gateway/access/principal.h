@@ -32,6 +32,7 @@ struct account {
     struct slice canonical_id; /* CANONICAL_ID_BYTES */
     struct slice display_name;
     struct slice email;        /* empty: none */
+    bool is_suspended;
 };
 
 enum principal_kind {

@@ -98,6 +98,8 @@ void principal_account(struct built_principal *built, struct identity_set *set, 
         pointer_add(&built->held, identity_entry_ref(identity_entry_of(owner))); /* his policies are his own affair */
         account->display_name = owner->display_name;
         account->email = owner->email;
+        account->is_suspended = owner->suspends_account;
+        built->is_refused = built->is_refused || owner->suspends_account;
     }
 }
 

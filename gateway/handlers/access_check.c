@@ -403,6 +403,31 @@ static bool awaits_document(const struct request *r, const struct access_check *
     return awaits;
 }
 
+bool access_is_foreign(const struct principal *principal, struct slice bucket_owner)
+{
+    return principal->kind != PRINCIPAL_ROOT && !slice_equal(principal->account.canonical_id, bucket_owner);
+}
+
+/* The buckets of a deleted or suspended account are closed, whatever they grant. Its own principals cannot sign in anyway. */
+static void owner_check(struct request *r)
+{
+    struct access_check *check = r->checking;
+    if (check->bucket.id == 0 || !access_is_foreign(r->auth.principal, check->bucket.owner) || request_config(r)->accounts.find == NULL) {
+        check_end(check, true);
+        return;
+    }
+    /* Asked as a principal, because an absence then counts only if it is fresh: the account may just have been made. */
+    const struct principal *owner = request_account(r, ACCOUNT_BY_PRINCIPAL, check->bucket.owner);
+    if (request_accounts_await(r, owner_check)) {
+        return;
+    }
+    const bool is_open = owner != NULL && !owner->account.is_suspended;
+    if (!is_open) {
+        check->why = "the bucket's account is suspended or deleted";
+    }
+    check_end(check, is_open);
+}
+
 static void check_decide(struct request *r)
 {
     struct access_check *check = r->checking;
@@ -435,7 +460,7 @@ static void check_decide(struct request *r)
             absence_guard(check, need);
         }
     }
-    check_end(check, true);
+    owner_check(r);
 }
 
 void access_check_run(struct request *r, struct access_check *check, request_step *next)
@@ -611,6 +636,27 @@ bool access_may_also(struct request *r, const char *action)
 {
     const struct access_need need = { .action = action, .on = ACCESS_ON_OBJECT };
     return need_decide(r, &r->access, &need, NULL) == ACCESS_ALLOWED;
+}
+
+bool access_would_allow(struct request *r, struct principal *principal, const struct bucket_access *documents,
+                        const struct public_access_block *account_block)
+{
+    struct access_check check = r->access;
+    struct principal *first_principal = r->auth.principal; /* the request's record points into its policies */
+    const uint64_t first_wall_ms = r->wall_ms;
+    check.documents = documents;
+    check.has_account_block = true;
+    check.account_block = *account_block;
+    check.budget = (struct policy_budget){ 0 };
+    r->auth.principal = principal;
+    r->wall_ms = env_wall_ms(request_config(r)->env);
+    bool allows = true;
+    for (size_t i = 0; i < check.need_count && allows; i++) {
+        allows = need_decide(r, &check, &check.needs[i], NULL) == ACCESS_ALLOWED;
+    }
+    r->auth.principal = first_principal;
+    r->wall_ms = first_wall_ms;
+    return allows;
 }
 
 void access_done(struct request *r)

@@ -109,6 +109,12 @@ void access_block_ask(struct request *r, void (*next)(struct request *r));
 /* The bucket is requester-pays, and the caller has agreed to that. */
 bool access_charges(const struct request *r);
 
+/* For access_renewal.h: would the operation on the bucket be allowed now, with these instead of what it was allowed with? */
+bool access_would_allow(struct request *r, struct principal *principal, const struct bucket_access *documents,
+                        const struct public_access_block *account_block);
+/* Neither root nor of the bucket's account. */
+bool access_is_foreign(const struct principal *principal, struct slice bucket_owner);
+
 void access_done(struct request *r); /* with the request */
 
 /* Setting that holds an account's public access block. */

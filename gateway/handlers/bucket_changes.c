@@ -10,6 +10,7 @@
 #include "gateway/events/change_feed.h"
 #include "gateway/events/change_json.h"
 #include "gateway/events/target_list.h"
+#include "gateway/handlers/access_renewal.h"
 #include "gateway/handlers/gateway_state.h"
 
 #define PAUSE_MS 100
@@ -20,6 +21,7 @@ struct state {
     struct meta_command command;
     uint64_t limit, until_ns;
     struct timer pause;
+    struct access_renewal renewal;
 };
 
 static void ask(struct request *r);
@@ -33,11 +35,35 @@ static bool refused(struct request *r, struct change_refusal refusal)
     return refusal.code != S3_ERROR_NONE;
 }
 
+static bool waits_on(const struct request *r)
+{
+    const struct state *state = r->state;
+    return env_now_ns(request_config(r)->env) < state->until_ns && !request_gone(r) && !atomic_load(&r->gateway->stops);
+}
+
+static void renewed(struct request *r, enum renewal_verdict verdict)
+{
+    struct state *state = r->state;
+    if (verdict == RENEWAL_UNKNOWN && waits_on(r)) {
+        timer_start(r->executor, &state->pause, PAUSE_MS);
+        return;
+    }
+    request_resume(r);
+    if (verdict == RENEWAL_KEPT) {
+        ask(r);
+    } else {
+        request_fail_with(r, verdict == RENEWAL_LOST ? S3_ERROR_ACCESS_DENIED : S3_ERROR_SERVICE_UNAVAILABLE, NULL);
+    }
+}
+
 static void paused(struct task *task)
 {
-    struct request *r = container_of(container_of(task, struct timer, task), struct state, pause)->request;
-    request_resume(r);
-    ask(r);
+    struct state *state = container_of(container_of(task, struct timer, task), struct state, pause);
+    if (access_renewal_is_due(&state->renewal)) {
+        access_renewal_start(&state->renewal);
+    } else {
+        renewed(state->request, RENEWAL_KEPT);
+    }
 }
 
 static void asked(struct request *r)
@@ -47,7 +73,7 @@ static void asked(struct request *r)
     if (request_call_failed(r, r->calls) || refused(r, change_feed_page_refusal(reply))) {
         return;
     }
-    if (reply->count == 0 && env_now_ns(request_config(r)->env) < state->until_ns && !request_gone(r) && !atomic_load(&r->gateway->stops)) {
+    if (reply->count == 0 && waits_on(r)) {
         request_call_release(r, r->calls);
         request_hold(r);
         timer_start(r->executor, &state->pause, PAUSE_MS);
@@ -114,6 +140,7 @@ void bucket_changes(struct request *r)
     struct slice name = s3_param_get(&r->s3, "reader")->value; /* the operation is chosen by it */
     *state = (struct state){ .request = r, .pause.task.run = paused, .command = { .type = META_CMD_READER_PUT, .reader_put = {
         .bucket_id = r->bucket.id, .kind = META_READER_FEED, .action = META_READER_REMOVE, .name = name } } };
+    access_renewal_init(&state->renewal, r, renewed);
     if (!target_name_valid(name)) {
         (void)s3_fail_argument(&r->err, "A reader's name is 1 to 64 letters, digits, '-', '_' and '.'", "reader", name); /* sent now */
         request_fail(r);

@@ -3,13 +3,15 @@
  *
  *   OPENING (a reader of this request's own) -> head -> ASKED -> WRITING -> (ACKED) -> (PAUSED) -> ASKED ...  -> REMOVED -> ended
  *
- * A stream that has missed something is cut. The reader of a gateway that died goes by the journal's keeper.
+ * A stream that has missed something, or whose caller has lost the right to it, is cut. The reader of a gateway that died goes by the
+ * journal's keeper.
  */
 #include "gateway/handlers/operations.h"
 
 #include "gateway/events/event_filter.h"
 #include "gateway/events/event_message.h"
 #include "gateway/events/event_names.h"
+#include "gateway/handlers/access_renewal.h"
 #include "gateway/handlers/gateway_state.h"
 
 #define PAUSE_MS 100
@@ -24,6 +26,7 @@ struct watch {
     struct meta_op op;      /* with its arena: not the request's, which would grow for days */
     struct arena arena;
     struct timer pause;
+    struct access_renewal renewal;
     uint64_t cursor, unacked;
     uint64_t written_ns, acked_ns;
     bool more, is_whole;
@@ -167,8 +170,29 @@ static void ask(struct watch *watch)
         end(watch, true);
         return;
     }
+    if (access_renewal_is_due(&watch->renewal)) {
+        access_renewal_start(&watch->renewal);
+        return;
+    }
     call_begin(watch, asked);
     meta_query(request_store(r)->meta, &watch->op, &query);
+}
+
+static void renewed(struct request *r, enum renewal_verdict verdict)
+{
+    struct watch *watch = r->state;
+    switch (verdict) {
+    case RENEWAL_KEPT:
+        ask(watch);
+        break;
+    case RENEWAL_UNKNOWN:
+        timer_start(r->executor, &watch->pause, PAUSE_MS);
+        break;
+    case RENEWAL_LOST:
+        request_cause(r, "the caller has lost the right to watch the bucket");
+        end(watch, false);
+        break;
+    }
 }
 
 static void opened(struct request *r)
@@ -210,6 +234,7 @@ void bucket_watch(struct request *r)
     watch->request = r;
     watch->pause.task.run = paused;
     arena_init(&watch->arena, ARENA_BYTES);
+    access_renewal_init(&watch->renewal, r, renewed);
     if (rule_read(r, &watch->rule) != S3_ERROR_NONE) {
         request_fail(r);
         return;

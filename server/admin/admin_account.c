@@ -1,6 +1,8 @@
-/* Admin verbs that show accounts. An account has no record: it is made and deleted with the user whose it is. */
+/* Admin verbs that show, suspend and resume accounts. An account has no record: it is made and deleted with the user whose it is. */
+#include "common/base/level.h"
 #include "server/admin/admin_identities.h"
 #include "server/admin/bucket_walk.h"
+#include "server/admin/limit_verbs.h"
 #include "server/server.h"
 
 const struct principal *identity_account_named(struct identity_set *set, const char *name)
@@ -19,9 +21,9 @@ const struct principal *identity_account_named(struct identity_set *set, const c
 
 static json_t *account_json(struct slice name, const struct account *account)
 {
-    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "name", identity_text_json(name), "account", identity_text_json(account->number),
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:b}", "name", identity_text_json(name), "account", identity_text_json(account->number),
                      "canonical_id", identity_text_json(account->canonical_id), "display_name", identity_text_json(account->display_name),
-                     "email", identity_text_json(account->email));
+                     "email", identity_text_json(account->email), "suspended", account->is_suspended);
 }
 
 static void account_add(const struct admin_query *query, struct identity_set *set, const struct identity *user, json_t *accounts)
@@ -31,7 +33,7 @@ static void account_add(const struct admin_query *query, struct identity_set *se
     (void)set;
     if (user->damage == ERRC_OK && user->owns_account) {
         account_canonical_id(user->account, canonical_id);
-        const struct account account = { user->account, slice_str(canonical_id), user->display_name, user->email };
+        const struct account account = { user->account, slice_str(canonical_id), user->display_name, user->email, user->suspends_account };
         (void)json_array_append_new(accounts, account_json(user->name, &account));
     }
 }
@@ -90,4 +92,39 @@ unsigned admin_accounts(const struct admin_query *query, json_t **ret_json, stru
 unsigned admin_account_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     return identity_show_run(query, account_show, ret_json, e);
+}
+
+/* ---- suspend, resume ---- */
+
+static unsigned state_decide(struct users_change *change)
+{
+    const json_t *suspended = json_object_get(change->query->body, "suspended");
+    const char *name = identity_body_text(change->query, "name");
+    if (!json_is_boolean(suspended)) {
+        return server_fail(change->e, 400, "'suspended' must be true or false");
+    }
+    const struct principal *owner = identity_account_named(change->set, name);
+    if (owner == NULL) {
+        return identity_fail(change->e, 404, "there is no account '%.64s': see 'cairn account list'", name);
+    }
+    if (owner->kind == PRINCIPAL_ROOT) {
+        return server_fail(change->e, 400, "root's account cannot be suspended");
+    }
+    change->target = *identity_set_get(change->set, identity_term_owner(owner->account.canonical_id));
+    change->same = change->target.suspends_account == json_is_true(suspended);
+    change->target.suspends_account = json_is_true(suspended);
+    return 200;
+}
+
+static json_t *state_answer(const struct users_change *change, struct identity_set *set)
+{
+    (void)set;
+    return json_pack("{s:o,s:o,s:b}", "name", identity_text_json(change->target.name), "account",
+                     identity_text_json(change->target.account), "suspended", change->target.suspends_account);
+}
+
+unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const unsigned status = limit_level_check(query->server, "suspended accounts", LEVEL_TENANTS, e);
+    return status == 200 ? users_change_run(query, state_decide, state_answer, ret_json, e) : status;
 }

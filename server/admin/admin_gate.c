@@ -9,6 +9,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/request_gate.h"
 #include "server/server.h"
+#include "server/users/users_directory.h"
 
 #include <inttypes.h>
 
@@ -155,6 +156,38 @@ void admin_gate_enter(struct server *server, struct http_request *http, struct a
         .caller = { .status = 200, .arn = "", .access_key = "", .user = "" },
     };
     gate_enter(&admin->gate);
+}
+
+static void on_refreshed(void *data, enum errc status)
+{
+    (void)data;
+    (void)status; /* the next check finds out */
+}
+
+unsigned admin_gate_recheck(struct server *server, struct http_request *http, const char *access_key, enum operator_action action)
+{
+    if (strcmp(access_key, server->credentials.access_key) == 0) {
+        return 200;
+    }
+    const struct auth_identities identities = users_directory_identities(server->identities);
+    const struct slice key = slice_str(access_key), token = http_header_find(http, "X-Amz-Security-Token");
+    struct auth_identity identity = { .refusal = S3_ERROR_SLOW_DOWN };
+    bool is_found = false;
+    if (users_directory_is_current(server->identities)) {
+        is_found = token.len > 0 ? identities.find_session(identities.data, key, token, &identity)
+                                 : identities.find(identities.data, key, &identity);
+    }
+    mem_wipe(identity.secret, sizeof(identity.secret));
+    if (!is_found && identity.refusal == S3_ERROR_SLOW_DOWN) {
+        users_directory_refresh(server->identities, on_refreshed, NULL);
+        return 503;
+    }
+    if (!is_found) {
+        return 403;
+    }
+    const bool may = allows(&(struct gate){ .server = server, .http = http }, identity.principal, action, NULL);
+    principal_unref(identity.principal);
+    return may ? 200 : 403;
 }
 
 void admin_refusal_log(const struct admin_call *call, const struct admin_caller *caller)

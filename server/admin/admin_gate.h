@@ -36,6 +36,8 @@ typedef void admin_on_gate(struct server *server, struct admin_call *call, struc
 
 /* Calls on_gate once, for those who are refused too; not if the body is refused or the client leaves. */
 void admin_gate_enter(struct server *server, struct http_request *http, struct admin_need need, admin_on_gate *on_gate);
+/* For a stream that has passed the gate: may its key still do this? 200; 403; 503: that is being read, so ask again soon. */
+unsigned admin_gate_recheck(struct server *server, struct http_request *http, const char *access_key, enum operator_action action);
 void admin_refusal_log(const struct admin_call *call, const struct admin_caller *caller);
 
 /* The path of a request's target. */

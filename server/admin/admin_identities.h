@@ -13,6 +13,7 @@ unsigned admin_role_trust(const struct admin_query *query, json_t **ret_json, st
 unsigned admin_role_delete(const struct admin_query *query, json_t **ret_json, struct error *e);
 /* admin_account.c */
 unsigned admin_accounts(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_account_show(const struct admin_query *query, json_t **ret_json, struct error *e);
 /* admin_session.c */
 unsigned admin_session_revoke(const struct admin_query *query, json_t **ret_json, struct error *e);

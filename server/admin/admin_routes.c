@@ -101,6 +101,7 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/roles/delete", admin_role_delete, BY_LEADER, MAY_IDENTITY_WRITE },
     { "GET", "/admin/v1/accounts", admin_accounts, BY_LEADER, MAY_IDENTITY_READ },
     { "GET", "/admin/v1/accounts/show", admin_account_show, BY_LEADER, MAY_IDENTITY_READ },
+    { "POST", "/admin/v1/accounts/state", admin_account_state, BY_LEADER, MAY_IDENTITY_WRITE },
     { "GET", "/admin/v1/sessions/revoked", admin_sessions_revoked, BY_LEADER, MAY_IDENTITY_READ },
     { "POST", "/admin/v1/sessions/revoke", admin_session_revoke, BY_LEADER, MAY_SESSION_REVOKE },
     { "GET", "/admin/v1/access/bucket", admin_access_bucket, BY_LEADER, MAY_IDENTITY_READ },

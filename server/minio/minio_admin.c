@@ -170,7 +170,7 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
     } else if (caller->only_own && atomic_load(&server->admin.verbs) > OWN_BACKLOG_MAX) {
         refuse(call, caller, 503, "too many admin calls wait: try again");
     } else if (is_trace(call->request.method, call->request.path)) {
-        minio_trace_begin(server, admin_call_take(call));
+        minio_trace_begin(server, admin_call_take(call), caller->access_key);
     } else {
         struct minio_job *job = mem_zalloc(sizeof(*job));
         *job = (struct minio_job){ .task.run = job_run, .server = server, .call = call, .caller = caller, .answer = ENC_INIT };

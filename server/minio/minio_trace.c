@@ -1,4 +1,5 @@
 #include "server/minio/minio_trace.h"
+#include "server/admin/admin_gate.h"
 
 #include "common/base/buffer.h"
 #include "common/base/list.h"
@@ -18,6 +19,7 @@
 struct minio_trace {
     struct server *server;
     struct http_request *http;
+    const char *access_key;
     struct timer timer;
     struct task task;  /* to the admin loop and back */
     struct enc text;
@@ -135,16 +137,25 @@ static void on_time(struct task *task)
         stream_end(stream);
         return;
     }
+    const unsigned status = admin_gate_recheck(stream->server, stream->http, stream->access_key, MAY_TRACE_READ);
+    if (status == 403) {
+        stream_end(stream);
+        return;
+    }
+    if (status != 200) {
+        timer_start(stream->http->executor, &stream->timer, PAUSE_MS);
+        return;
+    }
     stream->task.run = lines_make;
     executor_post(loop_executor(stream->server->admin.loop), &stream->task);
 }
 
-void minio_trace_begin(struct server *server, struct http_request *http)
+void minio_trace_begin(struct server *server, struct http_request *http, const char *access_key)
 {
     static const struct http_header type = { { (const uint8_t *)"Content-Type", 12 }, { (const uint8_t *)"application/json", 16 } };
     const struct http_response response = { .status = 200, .headers = &type, .header_count = 1, .content_length = HTTP_LENGTH_UNKNOWN };
     struct minio_trace *stream = mem_zalloc(sizeof(*stream));
-    *stream = (struct minio_trace){ .server = server, .http = http, .timer.task.run = on_time };
+    *stream = (struct minio_trace){ .server = server, .http = http, .access_key = access_key, .timer.task.run = on_time };
     stream->errors_only = memmem(http->target.data, http->target.len, ERRORS_ONLY, strlen(ERRORS_ONLY)) != NULL;
     http_respond(http, &response);
     timer_start(http->executor, &stream->timer, 0);

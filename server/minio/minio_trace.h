@@ -12,6 +12,6 @@ struct http_request;
 struct server;
 
 /* Takes the request over. */
-void minio_trace_begin(struct server *server, struct http_request *http);
+void minio_trace_begin(struct server *server, struct http_request *http, const char *access_key); /* the key lives as long as the request */
 
 #endif
