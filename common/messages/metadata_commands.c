@@ -581,6 +581,7 @@ static const struct later_field {
 } later_fields[] = {
     LATER_FIELD(OBJECT_ADOPT, 11, UINT(meta_object_put, lost_seq)),
     LATER_FIELD(VERSION_ADOPT, 11, UINT(meta_object_put, lost_seq)),
+    LATER_FIELD(VERSION_COPY, 11, BYTES(meta_version_copy, source_digest, META_VERSION_DIGEST_BYTES)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 
@@ -599,7 +600,7 @@ static bool later_field_is_set(const struct later_field *field, const struct met
 /* The highest level among the table rows that the command uses. */
 static unsigned level_of_rows(const struct meta_command *in)
 {
-    unsigned level = commands[in->type].level;
+    unsigned level = has_document(in, META_DOC_SNAPSHOT) ? LEVEL_TENANTS : commands[in->type].level;
     for (size_t i = 0; i < LATER_FIELD_COUNT; i++) {
         if (later_fields[i].type == in->type && later_fields[i].level > level && later_field_is_set(&later_fields[i], in)) {
             level = later_fields[i].level;

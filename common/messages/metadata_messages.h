@@ -66,7 +66,7 @@ enum meta_versioning { META_VERSIONING_UNSET, META_VERSIONING_ENABLED, META_VERS
 
 /* What a bucket is configured with, as one text for each: checked by the gateway, opaque to the metadata service. */
 enum meta_document_kind {
-    META_DOC_POLICY = 1,           /* JSON as it was sent */
+    META_DOC_POLICY = 1, /* JSON as it was sent, and a mark (gateway/access/policy_edition.h) */
     META_DOC_ACL,
     META_DOC_OWNERSHIP,
     META_DOC_PUBLIC_ACCESS,
@@ -77,18 +77,19 @@ enum meta_document_kind {
     META_DOC_ENCRYPTION,
     META_DOC_LIFECYCLE,
     META_DOC_ACCELERATE,
-    META_DOC_ANALYTICS,            /* this and the next three: many for a bucket, each with an id */
+    META_DOC_ANALYTICS, /* this and the next three: many for a bucket, each with an id */
     META_DOC_METRICS,
     META_DOC_INVENTORY,
     META_DOC_TIERING,
-    META_DOC_DEFAULT_CLASS,        /* from level 4 on. There is one where new objects are INTELLIGENT_TIERING unless they say otherwise */
-    META_DOC_OPAQUE_ETAGS,         /* from level 6 on. There is one, empty, where uploads get ETags that are no MD5 */
-    META_DOC_NOTIFICATION,         /* this and the next one: from level 7 on, and not by DOCUMENT_PUT (metadata_journal.h) */
-    META_DOC_JOURNAL,              /* there is one, empty, while changes are recorded */
-    META_DOC_LOGGING,              /* from level 7 on */
-    META_DOC_REPLICATION,          /* this and the next one: from level 8 on, and not by DOCUMENT_PUT (metadata_replication.h) */
+    META_DOC_DEFAULT_CLASS, /* from level 4 on. There is one where new objects are INTELLIGENT_TIERING unless they say otherwise */
+    META_DOC_OPAQUE_ETAGS,  /* from level 6 on. There is one, empty, where uploads get ETags that are no MD5 */
+    META_DOC_NOTIFICATION,  /* this and the next one: from level 7 on, and not by DOCUMENT_PUT (metadata_journal.h) */
+    META_DOC_JOURNAL,       /* there is one, empty, while changes are recorded */
+    META_DOC_LOGGING,       /* from level 7 on */
+    META_DOC_REPLICATION,   /* this and the next one: from level 8 on, and not by DOCUMENT_PUT (metadata_replication.h) */
     META_DOC_REPLICATION_PLAN,
-    META_DOC_ABAC,                 /* from level 9 on. There is one where conditions see the bucket's tags */
+    META_DOC_ABAC,     /* from level 9 on. There is one where conditions see the bucket's tags */
+    META_DOC_SNAPSHOT, /* from level 11 on. There is one while the bucket is read-only; removing the policy removes it too */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -436,7 +437,12 @@ struct meta_version_copy {
     uint64_t nonce, mtime_ms;
     struct slice bytes;            /* all of a small source; empty: it is referred to */
     struct slice token;            /* empty, or META_TOKEN_BYTES: a hash of a client's token, then one of what he asked for */
+    struct slice source_digest; /* empty, or meta_version_digest() of the source as it was authorized; else NO_VERSION. From level 11 on */
 };
+/* A SHA-256 of what policies see of a version, and what can change without a new version: its tags, ACL and encryption. */
+#define META_VERSION_DIGEST_BYTES 32
+void meta_version_digest(const struct meta_attributes *attributes, const struct meta_body *body,
+                         uint8_t ret_digest[META_VERSION_DIGEST_BYTES]);
 
 /* The bytes of one reference of a version, from `offset` of the object on, stand in a new extent from now on; or its row names another
  * class; or both. NO_VERSION; PRECONDITION: other tags; STALE: no such reference, or as meta_object_put says of new extents. */

@@ -219,6 +219,23 @@ size_t access_actions_part(bool is_versioned, bool is_under_way, struct access_n
     return is_under_way ? 2 : 1;
 }
 
+size_t access_actions_carry(bool has_grants, bool has_tags, struct access_need needs[ACCESS_NEEDS_MAX], size_t count)
+{
+    struct access_need last = needs[count - 1];
+    const bool keeps_last = last.object_acl != 0; /* needs_of_match() must stay at the end */
+    struct needs more = { .items = needs, .count = count - keeps_last };
+    if (has_grants) {
+        need_add(&more, (struct access_need){ .action = "s3:PutObjectAcl", .on = ACCESS_ON_OBJECT, .bucket_acl = S3_PERMISSION_WRITE });
+    }
+    if (has_tags) {
+        need_add(&more, (struct access_need){ .action = "s3:PutObjectTagging", .on = ACCESS_ON_OBJECT });
+    }
+    if (keeps_last) {
+        need_add(&more, last);
+    }
+    return more.count;
+}
+
 struct access_need access_action_rename(void)
 {
     return (struct access_need){ .action = "s3:DeleteObject", .on = ACCESS_ON_OBJECT, .denied_with = "s3:DeleteObjectVersion",

@@ -29,4 +29,7 @@ struct access_need access_action_rename(void);
 /* The same of a website, where who may read the page that is missing may know: AWS does not ask for s3:ListBucket there. */
 struct access_need access_action_page(void);
 
+/* Adds to the `count` needs of a write those for the ACL and the tags that it takes along from its source. Returns the new count. */
+size_t access_actions_carry(bool has_grants, bool has_tags, struct access_need needs[ACCESS_NEEDS_MAX], size_t count);
+
 #endif

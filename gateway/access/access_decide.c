@@ -37,6 +37,9 @@ static bool is_enforced(const struct run *run)
 bool access_wants(const struct principal *principal, const struct bucket_access *bucket, unsigned keys)
 {
     bool wants = bucket != NULL && bucket->policy != NULL && policy_wants(bucket->policy, keys);
+    for (size_t i = 0; bucket != NULL && bucket->snapshot != NULL && i < bucket->snapshot->source_count && !wants; i++) {
+        wants = bucket->snapshot->sources[i].policy != NULL && policy_wants(bucket->snapshot->sources[i].policy, keys);
+    }
     for (size_t i = 0; i < principal->policy_count && !wants; i++) {
         wants = policy_wants(principal->policies[i], keys);
     }
@@ -175,6 +178,46 @@ static bool policies_ask(struct run *run)
     run->bucket_allows = effect == POLICY_ALLOW;
     run->why = effect == POLICY_DENY ? "denied by the bucket's policy" : NULL;
     return effect != POLICY_DENY;
+}
+
+/* ---- snapshots ---- */
+
+/* Asks the same of the source, by its name and its policy, and heeds only a Deny. */
+static bool source_denies(const struct run *run, const struct snapshot_source *source)
+{
+    const struct slice prefix = slice_str("arn:aws:s3:::"), name = slice_skip(run->question->resource, prefix.len);
+    const uint8_t *slash = name.len > 0 ? memchr(name.data, '/', name.len) : NULL;
+    struct enc arn = ENC_INIT;
+    enc_raw(&arn, prefix.data, prefix.len);
+    enc_raw(&arn, source->name.data, source->name.len);
+    if (slash != NULL) {
+        enc_raw(&arn, slash, (size_t)(name.data + name.len - slash));
+    }
+    const struct bucket_access bucket = { .policy = source->policy };
+    struct access_question question = *run->question;
+    question.resource = enc_slice(&arn);
+    question.bucket = &bucket;
+    const bool denies = !policies_ask(&(struct run){ .question = &question, .need = run->need, .budget = run->budget });
+    enc_free(&arn);
+    return denies;
+}
+
+/* NULL: the bucket is no snapshot, or has nothing against it. */
+static const char *snapshot_refusal(const struct run *run)
+{
+    const struct bucket_access *bucket = run->question->bucket;
+    if (bucket == NULL || !bucket->is_read_only) {
+        return NULL;
+    }
+    if (!snapshot_permits(run->need->action)) {
+        return "the bucket is a read-only snapshot";
+    }
+    for (size_t i = 0; bucket->snapshot != NULL && i < bucket->snapshot->source_count; i++) {
+        if (source_denies(run, &bucket->snapshot->sources[i])) {
+            return "it is denied for the snapshot's source";
+        }
+    }
+    return NULL;
 }
 
 /* ---- grants ---- */
@@ -337,8 +380,12 @@ enum access_verdict access_decide(const struct access_question *question, const 
         return ACCESS_ASK_OBJECT;
     }
     run.is_denied = !policies_ask(&run);
+    const char *by_snapshot = run.is_denied ? NULL : snapshot_refusal(&run);
     if (run.is_denied) {
         verdict = ACCESS_DENIED;
+    } else if (by_snapshot != NULL) {
+        verdict = ACCESS_DENIED;
+        run.why = by_snapshot;
     } else if (question->principal->kind == PRINCIPAL_ROOT) {
         verdict = ACCESS_ALLOWED;
     } else if (run.beyond != NULL && !bucket_names_him(&run)) {

@@ -14,6 +14,16 @@ static const struct {
 };
 #define GROUP_COUNT (sizeof(groups) / sizeof(groups[0]))
 
+const char *acl_group_uri(enum acl_grantee grantee)
+{
+    for (size_t i = 0; i < GROUP_COUNT; i++) {
+        if (groups[i].grantee == grantee) {
+            return groups[i].uri;
+        }
+    }
+    return "";
+}
+
 /* ---- the bytes ---- */
 
 void acl_append(struct enc *out, const struct acl_grant *grant)

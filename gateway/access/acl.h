@@ -24,6 +24,8 @@ struct acl_grant {
     struct slice canonical_id; /* ACL_ACCOUNT */
 };
 
+const char *acl_group_uri(enum acl_grantee grantee); /* empty: it is no group */
+
 void acl_append(struct enc *out, const struct acl_grant *grant);
 /* *at starts at 0; false at the end, or where the bytes are none of ours. */
 bool acl_next(struct slice acl, size_t *at, struct acl_grant *ret);

@@ -151,6 +151,11 @@ struct bucket_access *bucket_access_create(struct slice bucket, const struct buc
     if (documents->policy.len > 0) {
         policy_take(access, bucket, documents->policy);
     }
+    access->is_read_only = documents->snapshot.len > 0 || snapshot_policy_is(bucket, documents->policy);
+    if (documents->snapshot.len > 0) {
+        access->snapshot = snapshot_mark_create(documents->snapshot);
+        access->is_unreadable = access->is_unreadable || access->snapshot == NULL;
+    }
     if (documents->acl.len > 0) {
         memcpy(access + 1, documents->acl.data, documents->acl.len);
         access->acl = slice_of(access + 1, documents->acl.len);
@@ -177,6 +182,7 @@ void bucket_access_unref(struct bucket_access *access)
 {
     if (access != NULL && --access->references == 0) {
         policy_destroy(access->policy);
+        snapshot_mark_destroy(access->snapshot);
         arena_done(&access->arena);
         mem_free(access->tags);
         mem_free(access);

@@ -11,6 +11,7 @@
 #define GATEWAY_ACCESS_BUCKET_ACCESS_H
 
 #include "gateway/access/policy.h"
+#include "gateway/access/snapshot_mark.h"
 #include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_lifecycle_rules.h"
 
@@ -34,6 +35,7 @@ struct public_access_block public_access_block_join(const struct public_access_b
 
 struct bucket_documents { /* as they are stored; empty: not there */
     struct slice policy, acl, ownership, public_access, request_payment, lifecycle, encryption;
+    struct slice snapshot;
     struct slice tagging; /* only where ABAC is enabled */
 };
 
@@ -42,6 +44,8 @@ struct bucket_access {
     struct policy *policy;       /* NULL: none */
     bool policy_is_public;
     bool is_unreadable;          /* a policy that this program cannot read: only root passes */
+    bool is_read_only;
+    struct snapshot_mark *snapshot; /* NULL: it is none, or one of an earlier release */
     struct slice acl;
     enum bucket_ownership ownership;
     struct public_access_block block;

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
 #include "gateway/handlers/access_cache.h"
+#include "gateway/handlers/access_moved.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/replica_request.h"
@@ -67,6 +68,9 @@ struct bucket_documents access_documents(const struct meta_documents_reply *repl
         case META_DOC_REQUEST_PAYMENT: documents.request_payment = document->value; break;
         case META_DOC_LIFECYCLE: documents.lifecycle = document->value; break;
         case META_DOC_ENCRYPTION: documents.encryption = document->value; break;
+        case META_DOC_SNAPSHOT:
+            documents.snapshot = document->value;
+            break;
         case META_DOC_TAGGING: documents.tagging = has_abac ? document->value : SLICE_EMPTY; break;
         default: break;
         }
@@ -391,12 +395,14 @@ static const struct {
     { S3_OPERATION_CREATE_BUCKET, POLICY_WANTS_LOCATION | POLICY_WANTS_BUCKET_TAGS },
     { S3_OPERATION_TAG_RESOURCE, POLICY_WANTS_BUCKET_TAGS },
     { S3_OPERATION_PUT_BUCKET_INVENTORY, POLICY_WANTS_INVENTORY_FIELDS },
+    { S3_OPERATION_RENAME_OBJECT, POLICY_WANTS_OBJECT_TAGS | POLICY_WANTS_ENCRYPTION | POLICY_WANTS_OTHER_HEADERS }, /* access_move() */
 };
 
 static bool awaits_document(const struct request *r, const struct access_check *check)
 {
     bool awaits = false;
-    for (size_t i = 0; i < sizeof(of_documents) / sizeof(of_documents[0]) && r->sent == NULL && check == &r->access; i++) {
+    for (size_t i = 0; i < sizeof(of_documents) / sizeof(of_documents[0]) && r->sent == NULL && check == &r->access && check->moved == NULL;
+         i++) {
         awaits = awaits ||
                  (of_documents[i].operation == r->s3.operation && access_wants(r->auth.principal, check->documents, of_documents[i].wants));
     }
@@ -537,6 +543,9 @@ static bool wants_public_acl(const struct request *r)
 {
     const struct bucket_access *documents = r->access.documents;
     bool has_acls = documents == NULL || documents->ownership != OWNERSHIP_BUCKET_OWNER_ENFORCED;
+    if (r->s3.operation == S3_OPERATION_RENAME_OBJECT) {
+        return has_acls && r->access.moved != NULL && acl_is_public(r->access.moved->attributes.acl);
+    }
     return r->access.need_count > 1 && has_acls && acl_headers_public(&r->s3);
 }
 
@@ -559,7 +568,11 @@ static size_t operation_needs(const struct request *r, struct access_need ret_ne
     if (r->s3.operation == S3_OPERATION_GET_PART) {
         return access_actions_part(check->bucket.versioning != META_VERSIONING_UNSET, check->row.seq == 0, ret_needs);
     }
-    return access_actions(&r->s3, ret_needs);
+    size_t count = access_actions(&r->s3, ret_needs);
+    if (check->moved != NULL) {
+        count = access_actions_carry(access_moved_has_grants(r, check->moved), check->moved->attributes.tags.len > 0, ret_needs, count);
+    }
+    return count;
 }
 
 static void operation_metered(struct request *r)
@@ -603,6 +616,23 @@ void access_document(struct request *r, const struct access_document *document, 
     }
     r->access.has_object = false;
     r->sent = document;
+    operation_check(r, next);
+}
+
+void access_move(struct request *r, const struct meta_object_reply *moved, request_step *next)
+{
+    struct access_check *check = &r->access;
+    struct key_wrap wrap;
+    if (!key_wrap_find(moved->body.user_metadata, &wrap)) {
+        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The encryption of the source cannot be read.");
+        return;
+    }
+    check->moved = moved;
+    check->has_object = false;
+    check->has_upload_seal = true;
+    check->upload_mode = wrap.mode;
+    check->upload_key_arn = wrap.arn;
+    access_tags_set(r, moved->attributes.tags);
     operation_check(r, next);
 }
 

@@ -40,6 +40,7 @@ struct access_check {
     bool has_upload_seal;           /* of a part or a complete, where a condition asks for encryption: what its upload has */
     enum sse_mode upload_mode;
     struct slice upload_key_arn;
+    const struct meta_object_reply *moved; /* of a rename, once its source is known; the three above are that object's then */
 
     bool is_one_of_many;            /* set by the caller: where metadata fail, the request goes on, with the reason in `failed` */
     enum s3_error failed;
@@ -90,6 +91,11 @@ void access_again(struct request *r, void (*next)(struct request *r));
  * pass without a decision, which comes now; where it depended on the object, it is decided anew, as by access_again().
  */
 void access_document(struct request *r, const struct access_document *document, void (*next)(struct request *r));
+/*
+ * Authorizes the destination of a rename for the object that moves there, as a PUT of such an object would be. If a condition depends on
+ * that object, access_operation() has let the request pass without a decision. Borrows `moved`.
+ */
+void access_move(struct request *r, const struct meta_object_reply *moved, void (*next)(struct request *r));
 /* All of that for a handler that has asked for bucket and object at once; sets r->bucket. A missing bucket is answered in here, and so is
  * another owner than x-amz-expected-bucket-owner. */
 void access_object_read(struct request *r, const struct meta_object_reply *reply, void (*next)(struct request *r));
@@ -120,13 +126,15 @@ void access_done(struct request *r); /* with the request */
 /* Setting that holds an account's public access block. */
 struct slice access_block_setting(struct arena *arena, struct slice canonical_id);
 /* The documents of a bucket that a decision needs, or an answer, and the answer to that question. */
-#define ACCESS_DOCUMENTS                                                                                              \
-    (META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_ACL) | META_DOC_BIT(META_DOC_OWNERSHIP) |                  \
-     META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_REQUEST_PAYMENT) | META_DOC_BIT(META_DOC_LIFECYCLE) | \
-     META_DOC_BIT(META_DOC_TAGGING) | META_DOC_BIT(META_DOC_ABAC) | META_DOC_BIT(META_DOC_ENCRYPTION))
+#define ACCESS_DOCUMENTS                                                                                                                   \
+    (META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_ACL) | META_DOC_BIT(META_DOC_OWNERSHIP) |                                       \
+     META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_REQUEST_PAYMENT) | META_DOC_BIT(META_DOC_LIFECYCLE) |                    \
+     META_DOC_BIT(META_DOC_TAGGING) | META_DOC_BIT(META_DOC_ABAC) | META_DOC_BIT(META_DOC_ENCRYPTION) | META_DOC_BIT(META_DOC_SNAPSHOT))
 struct bucket_documents access_documents(const struct meta_documents_reply *reply);
 
 /* access_values.c: condition keys of S3-SURFACE 4.17 but those of the principal; data: struct access_check. */
 bool access_value(void *data, struct slice key, struct policy_values *ret);
+/* From now on s3:RequestObjectTag... stands for these tags (meta_pairs): those that a copy or a rename takes along. */
+void access_tags_set(struct request *r, struct slice tags);
 
 #endif

@@ -1,6 +1,7 @@
 /* Condition keys: what the request, the connection and the object say (S3-SURFACE 4.17). */
 #include "gateway/handlers/access_check.h"
 
+#include "gateway/handlers/access_moved.h"
 #include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/request_accounts.h"
 #include "gateway/s3/s3_tags.h"
@@ -144,12 +145,12 @@ static bool stored_tag(const struct access_check *check, struct slice name, stru
     return false;
 }
 
-/* Of PutObjectTagging's document. */
-static void document_tags(struct request *r)
+void access_tags_set(struct request *r, struct slice tags)
 {
+    r->sent_tag_count = 0;
     struct meta_pair pair;
     r->sent_tags = request_zalloc(r, S3_OBJECT_TAGS_MAX * sizeof(*r->sent_tags));
-    for (size_t at = 0; r->sent_tag_count < S3_OBJECT_TAGS_MAX && meta_pairs_next(r->sent->attributes->tags, &at, &pair);) {
+    for (size_t at = 0; r->sent_tag_count < S3_OBJECT_TAGS_MAX && meta_pairs_next(tags, &at, &pair);) {
         r->sent_tags[r->sent_tag_count++] = (struct s3_param){ .name = pair.name, .value = pair.value };
     }
 }
@@ -171,7 +172,7 @@ static void header_tags(struct request *r)
 static size_t sent_tags(struct request *r, const struct s3_param **ret_tags)
 {
     if (r->sent_tags == NULL && r->sent != NULL && r->sent->attributes != NULL) {
-        document_tags(r);
+        access_tags_set(r, r->sent->attributes->tags); /* of PutObjectTagging's document */
     } else if (r->sent_tags == NULL) {
         header_tags(r);
     }
@@ -230,6 +231,9 @@ static bool lock_value(struct request *r, struct slice name, struct policy_value
 {
     struct s3_lock lock;
     bool has_document = r->sent != NULL && r->sent->attributes != NULL;
+    if (r->s3.operation == S3_OPERATION_RENAME_OBJECT) {
+        return false; /* it sets no lock, whatever its headers say */
+    }
     if (has_document) {
         lock = object_lock_of(r->sent->attributes);
     } else if (s3_lock_headers_read(&r->s3, r->wall_ms, &lock, NULL) != S3_ERROR_NONE) {
@@ -300,7 +304,7 @@ static const struct {
 static bool is_creation(enum s3_operation operation)
 {
     return operation == S3_OPERATION_PUT_OBJECT || operation == S3_OPERATION_POST_OBJECT || operation == S3_OPERATION_COPY_OBJECT ||
-           operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD;
+           operation == S3_OPERATION_COMPLETE_MULTIPART_UPLOAD || operation == S3_OPERATION_RENAME_OBJECT;
 }
 
 /* What AWS means by it: nothing is overwritten. With an ETag the condition is our own (S3-SURFACE P1), and a policy that demands
@@ -359,6 +363,10 @@ static bool s3_value(struct access_check *check, struct slice key, struct policy
     }
     if (s3_name_equal(key, "RequestObjectTagKeys")) {
         return sent_tag_names(r, ret);
+    }
+    if (check->moved != NULL && s3_name_starts(key, "x-amz-") && !s3_name_starts(key, SSE_HEADER)) {
+        char *name = arena_strndup(&r->values, key.data, key.len);
+        return name != NULL && access_moved_header(r, check->moved, name, &value) && one(r, value, ret);
     }
     if (s3_name_equal(key, "x-amz-copy-source")) {
         return copy_source_value(r, ret);

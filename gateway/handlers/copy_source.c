@@ -238,13 +238,6 @@ static void source_decided(struct request *r)
         access_refuse(r, &source->access);
         return;
     }
-    if (source->copies_tags && source->access.attributes.tags.len > 0) {
-        source->copies_tags = false; /* asked once */
-        source->access = (struct access_check){ .bucket = r->bucket, .bucket_name = r->s3.bucket, .key = r->s3.key };
-        source->access.needs[source->access.need_count++] = (struct access_need){ .action = "s3:PutObjectTagging", .on = ACCESS_ON_OBJECT };
-        access_check_run(r, &source->access, source_decided);
-        return;
-    }
     if (request_transform_forbids(r, source->from.bucket, source->from.key) || !source_fits(r, source)) {
         return;
     }
@@ -255,8 +248,20 @@ static void source_decided(struct request *r)
 
 static void source_checked(struct request *r)
 {
-    request_source_add(r, &((struct copy_source *)r->state)->access);
-    source_decided(r);
+    struct copy_source *source = r->state;
+    struct access_check *access = &source->access;
+    const struct slice tags = access->attributes.tags;
+    request_source_add(r, access);
+    if (!access->allowed || !source->copies_tags || tags.len == 0) {
+        source_decided(r);
+        return;
+    }
+    /* The destination was authorized before these tags were known. */
+    *access = (struct access_check){ .bucket = r->bucket, .bucket_name = r->s3.bucket, .key = r->s3.key };
+    access->needs[0] = access_action_need("s3:PutObject", ACCESS_ON_OBJECT);
+    access->need_count = access_actions_carry(false, true, access->needs, 1);
+    access_tags_set(r, tags);
+    access_check_run(r, access, source_decided);
 }
 
 static void source_asked(struct request *r)

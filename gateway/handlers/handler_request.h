@@ -57,6 +57,7 @@ struct request_call {
     bool pending;
     bool is_foreseen;              /* and not handed out yet: foresight.h */
     uint64_t asked_ns;             /* 0: not the request's first of its kind */
+    struct slice stored_tags;      /* of the object or upload in its answer, before they were decrypted */
 };
 
 struct request {

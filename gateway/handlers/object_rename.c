@@ -1,7 +1,7 @@
 /*
  * RenameObject: one command moves the record; no byte moves, but those of a small object that shares its extent.
  *
- *   ASKED (source) -> allowed? -> (conditions of the destination: ASKED) -> (packed: READING) -> COMMITTING -> answered
+ *   ASKED (source) -> both keys allowed? -> (conditions of the destination: ASKED) -> (packed: READING) -> COMMITTING -> answered
  *     ^                                                                                              |
  *     +---------------------- either key changed in between (at most 4 times) ----------------------+
  *
@@ -23,6 +23,7 @@ struct rename {
     struct s3_rename wanted;
     struct s3_conditions of_source, of_target;
     uint8_t token[META_TOKEN_BYTES];
+    uint8_t source_digest[SHA256_BYTES];
     struct meta_command command;
     struct meta_object_reply source;
     struct access_check access;
@@ -35,6 +36,7 @@ struct rename {
 };
 
 static void source_ask(struct request *r);
+static void propose(struct request *r);
 
 /* ---- the commit ---- */
 
@@ -55,6 +57,11 @@ static void refuse(struct request *r)
 static void committed(struct request *r)
 {
     struct rename *state = r->state;
+    if (request_call_unheard(r->calls) && state->command.version_copy.source_digest.len > 0) { /* during an upgrade to level 11 */
+        state->command.version_copy.source_digest = SLICE_EMPTY;
+        propose(r);
+        return;
+    }
     if (request_call_failed(r, r->calls)) {
         return;
     }
@@ -198,7 +205,7 @@ static void source_decided(struct request *r)
         state->condition = arena_format(&r->scratch, SOURCE_PREFIX "%s", failed);
         probe_or_refuse(r, S3_ERROR_PRECONDITION_FAILED);
     } else {
-        target_judge(r);
+        access_move(r, &state->source, target_judge);
     }
 }
 
@@ -228,6 +235,9 @@ static void source_asked(struct request *r)
         return;
     }
     command_make(r);
+    const struct meta_attributes stored = { .tags = r->calls->stored_tags, .acl = state->source.attributes.acl };
+    meta_version_digest(&stored, &state->source.body, state->source_digest);
+    state->command.version_copy.source_digest = slice_of(state->source_digest, sizeof(state->source_digest));
     *access = (struct access_check){ .bucket_name = r->s3.bucket, .key = state->wanted.source };
     access_check_found(access, &state->source);
     access->need_count = access_actions_source(false, false, access->needs);
@@ -238,7 +248,11 @@ static void source_asked(struct request *r)
 static void source_ask(struct request *r)
 {
     struct rename *state = r->state;
-    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = r->bucket.id, .key = state->wanted.source, .want_data = true,
+    const struct meta_query query = { .type = META_QRY_OBJECT,
+                                      .bucket_id = r->bucket.id,
+                                      .key = state->wanted.source,
+                                      .want_data = true,
+                                      .want_body = true,
                                       .range_length = INLINE_BYTES_MAX };
     enc_reset(&state->bytes);
     (void)request_query(r, &query, source_asked); /* found again as r->calls */

@@ -88,6 +88,16 @@ static enum errc source_get(struct apply *a, const struct copy *c, enum key_tabl
     return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: a part of it is missing") : rc;
 }
 
+static bool source_is_as_authorized(const struct copy *c, const struct meta_attributes *attributes)
+{
+    uint8_t digest[META_VERSION_DIGEST_BYTES];
+    if (c->cmd->source_digest.len == 0) {
+        return true;
+    }
+    meta_version_digest(attributes, &(struct meta_body){ .user_metadata = c->body.user_metadata }, digest);
+    return slice_equal(c->cmd->source_digest, slice_of(digest, sizeof(digest)));
+}
+
 /* Its lock stays with the source. */
 static enum errc source_read(struct apply *a, struct copy *c)
 {
@@ -108,6 +118,9 @@ static enum errc source_read(struct apply *a, struct copy *c)
         if (rc == ERRC_OK && record_attributes_decode(record, &attributes) != ERRC_OK) {
             return record_error(a->e, ERRC_CORRUPT, "a version's attributes");
         }
+    }
+    if (rc == ERRC_OK && !source_is_as_authorized(c, &attributes)) {
+        apply_outcome(a, META_NO_VERSION);
     }
     bool stays = c->cmd->source_bucket == c->cmd->bucket_id; /* another bucket has its own idea of who may read */
     c->attributes = (struct meta_attributes){ .tags = attributes.tags, .acl = stays ? attributes.acl : SLICE_EMPTY };

@@ -76,6 +76,10 @@ static enum errc changed(struct apply *a, const struct meta_document *document, 
     uint8_t kind = document->kind;
     struct meta_bucket bucket = a->bucket->bucket;
     bucket.documents = has ? bucket.documents | META_DOC_BIT(kind) : bucket.documents & ~META_DOC_BIT(kind);
+    if (kind == META_DOC_POLICY && !has && (bucket.documents & META_DOC_BIT(META_DOC_SNAPSHOT)) != 0) { /* the documented way to end one */
+        apply_document_delete(a, bucket.id, &(struct meta_document){ .kind = META_DOC_SNAPSHOT });
+        bucket.documents &= ~META_DOC_BIT(META_DOC_SNAPSHOT);
+    }
     bucket.revision++;
     bool acts = !apply_is_mirrors(a); /* rules and inventories of the first site sleep here: what they do there is mirrored */
     apply_bucket_put(a, &bucket);

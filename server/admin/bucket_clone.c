@@ -1,17 +1,37 @@
 #include "server/admin/bucket_clone.h"
 
+#include "common/base/level.h"
+#include "gateway/access/snapshot_mark.h"
 #include "server/server.h"
+#include "server/users/users_change.h"
 
 #define ARENA_BYTES (1u << 20)
+#define COPIED_DOCUMENTS                                                                                                                   \
+    (META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_OPAQUE_ETAGS) |                       \
+     META_DOC_BIT(META_DOC_ENCRYPTION))
 
-/* Lifecycle rules ask no policy when they delete: so none may be put. */
-static void policy_write(struct enc *policy, struct slice name)
+static struct slice document_of(const struct meta_documents_reply *reply, enum meta_document_kind kind)
 {
-    enc_format(policy,
-               "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Snapshot\",\"Effect\":\"Deny\",\"Principal\":\"*\","
-               "\"Action\":[\"s3:PutObject*\",\"s3:DeleteObject*\",\"s3:PutLifecycleConfiguration\"],"
-               "\"Resource\":[\"arn:aws:s3:::%.*s\",\"arn:aws:s3:::%.*s/*\"]}]}",
-               (int)name.len, (const char *)name.data, (int)name.len, (const char *)name.data);
+    for (uint32_t i = 0; i < reply->count; i++) {
+        if (reply->documents[i].kind == kind) {
+            return reply->documents[i].value;
+        }
+    }
+    return SLICE_EMPTY;
+}
+
+/* Below level 11 it stays empty, and the policy alone makes the snapshot read-only. */
+static unsigned mark_make(struct server *server, const struct meta_documents_reply *source, struct enc *mark, struct error *e)
+{
+    unsigned level = 0;
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    if (level < LEVEL_TENANTS ||
+        snapshot_mark_write(source->bucket.name, document_of(source, META_DOC_POLICY), document_of(source, META_DOC_SNAPSHOT), mark)) {
+        return 200;
+    }
+    return identity_fail(e, 409, "a chain of snapshots of snapshots is limited to %d: use 'cairn bucket clone'", SNAPSHOT_SOURCES_MAX);
 }
 
 static unsigned create(struct server *server, const struct meta_documents_reply *source, struct slice name, bool read_only,
@@ -19,17 +39,27 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
 {
     struct meta_document documents[META_DOC_COUNT];
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE, .bucket_create.documents = documents };
-    struct enc policy = ENC_INIT;
+    struct enc policy = ENC_INIT, mark = ENC_INIT;
     struct meta_op op;
+    const unsigned status = read_only ? mark_make(server, source, &mark, e) : 200;
+    if (status != 200) {
+        enc_free(&mark);
+        return status;
+    }
     command.bucket_create.bucket = (struct meta_bucket){
         .name = name, .owner = source->bucket.owner, .region = source->bucket.region, .created_ms = env_wall_ms(server->env),
         .class_k = source->bucket.class_k, .class_m = source->bucket.class_m,
     };
     for (uint32_t i = 0; i < source->count; i++) {
-        documents[command.bucket_create.document_count++] = source->documents[i];
+        if ((META_DOC_BIT(source->documents[i].kind) & COPIED_DOCUMENTS) != 0) {
+            documents[command.bucket_create.document_count++] = source->documents[i];
+        }
+    }
+    if (mark.len > 0) {
+        documents[command.bucket_create.document_count++] = (struct meta_document){ META_DOC_SNAPSHOT, SLICE_EMPTY, enc_slice(&mark) };
     }
     if (read_only) {
-        policy_write(&policy, name);
+        snapshot_policy_write(name, &policy);
         documents[command.bucket_create.document_count++] = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, enc_slice(&policy) };
     }
     enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
@@ -37,6 +67,7 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
     *ret_id = made ? op.result.value : 0;
     meta_op_release(&op);
     enc_free(&policy);
+    enc_free(&mark);
     return rc != ERRC_OK ? 503 : made ? 200
            : server_fail(e, 409, "there is a bucket of that name already: 'cairn batch copy' copies into one");
 }
@@ -57,9 +88,9 @@ static unsigned user_pass(struct server *server, struct arena *arena, uint64_t s
 
 unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct slice name, bool read_only, uint64_t *ret_id, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = source_id,
-                                      .from = META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) |
-                                              META_DOC_BIT(META_DOC_OPAQUE_ETAGS) | META_DOC_BIT(META_DOC_ENCRYPTION) };
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
+                                      .bucket_id = source_id,
+                                      .from = COPIED_DOCUMENTS | META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_SNAPSHOT) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);

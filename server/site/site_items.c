@@ -15,7 +15,9 @@
 #define KMS_RECORDS "kms-" /* docs/formats/keys.md */
 #define BLOCK_SETTING_BYTES (sizeof(META_SETTING_BLOCKS) + CANONICAL_ID_BYTES)
 /* The others name targets and remotes of their own site, or have a site write objects of its own. */
-#define KINDS_MIRRORED ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC))
+#define KINDS_MIRRORED                                                                                                                     \
+    ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC) |                             \
+     META_DOC_BIT(META_DOC_SNAPSHOT))
 
 /* ---- lists ---- */
 

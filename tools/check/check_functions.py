@@ -21,6 +21,9 @@ HEAP_FREE = ("common/base/mem.c", "tests/", "remote/", "tools/", "server/", "mai
 SECRET = ("memcmp", "strcmp", "strncmp")
 SECRET_FOLDERS = ("gateway/auth/", "server/files/credentials.c")
 SECRET_WORDS = re.compile(r"secret|signature|signing|password|hmac", re.I)
+# A protocol that read a body by itself would miss the memory budget, the rates, or both.
+GATED = {"admin_call_read": ("server/admin/admin_call.", "server/admin/request_gate.c", "tests/"),
+         "http_body_read": ("common/http/", "gateway/handlers/", "server/admin/admin_call.c", "tests/", "tools/bench/")}
 CALL = re.compile(r"(?<![\w.>])([a-z_]\w*)[ \t]*\(")
 
 
@@ -47,6 +50,8 @@ def main():
                     continue
                 if name in BANNED:
                     findings.append((path, number, f"{name}() is banned; use {BANNED[name]}"))
+                elif name in GATED and not path.startswith(GATED[name]):
+                    findings.append((path, number, f"{name}(): a protocol gets its bodies from server/admin/request_gate.h"))
                 elif seam_applies(path, name):
                     findings.append((path, number, f"{name}() goes round the seam (common/base/env.h)"))
                 elif heap_applies(path, name):

@@ -102,6 +102,27 @@ static void tags_go_along_an_acl_within_the_bucket_and_no_lock(void **state)
     fixture_close(&f);
 }
 
+static void a_source_that_changed_since_it_was_authorized_is_not_moved(void **state)
+{
+    (void)state;
+    struct fixture f;
+    uint8_t digest[META_VERSION_DIGEST_BYTES];
+    fixture_open(&f);
+    fixture_level(&f, 11);
+    uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
+    struct meta_version_copy what = copy_of(b, "k", fixture_put(&f, b, "k", "bytes"), b, "l");
+    what.moves = true;
+    what.source_digest = slice_of(digest, sizeof(digest));
+    struct meta_object_reply seen = read_at(&f, b, "k", 0);
+    meta_version_digest(&seen.attributes, &seen.body, digest);
+    assert_int_equal(fixture_set(&f, b, "k", NULL, META_SET_ACL, (struct meta_attributes){ .acl = slice_str("public") }).outcome, META_OK);
+    assert_int_equal(copy(&f, what).outcome, META_NO_VERSION);
+    seen = read_at(&f, b, "k", 0);
+    meta_version_digest(&seen.attributes, &seen.body, digest);
+    assert_int_equal(copy(&f, what).outcome, META_OK);
+    fixture_close(&f);
+}
+
 static void a_rename_keeps_the_time_only_without_versions(void **state)
 {
     (void)state;
@@ -242,6 +263,7 @@ int main(void)
         cmocka_unit_test(what_has_too_many_references_is_refused),
         cmocka_unit_test(tags_go_along_an_acl_within_the_bucket_and_no_lock),
         cmocka_unit_test(a_rename_keeps_the_time_only_without_versions),
+        cmocka_unit_test(a_source_that_changed_since_it_was_authorized_is_not_moved),
         cmocka_unit_test(a_token_is_good_for_one_request),
         cmocka_unit_test(what_was_written_since_is_not_covered),
         cmocka_unit_test(the_null_version_stands_in_with_its_own_bytes),

@@ -1,0 +1,95 @@
+#include "gateway/access/snapshot_mark.h"
+
+#include "common/base/mem.h"
+#include "gateway/access/text_list.h"
+
+#define POLICY_START "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Snapshot\","
+
+bool snapshot_mark_write(struct slice source, struct slice source_policy, struct slice source_mark, struct enc *out)
+{
+    enc_bytes(out, source);
+    enc_bytes(out, source_policy);
+    enc_raw(out, source_mark.data, source_mark.len);
+    return text_list_count(source_mark) / 2 < SNAPSHOT_SOURCES_MAX;
+}
+
+struct snapshot_mark *snapshot_mark_create(struct slice document)
+{
+    struct snapshot_mark *mark = mem_zalloc(sizeof(*mark) + document.len);
+    struct dec dec = dec_of(document);
+    uint8_t *name_room = mark->names;
+    bool is_read = true;
+    while (is_read && dec_left(&dec) > 0 && mark->source_count < SNAPSHOT_SOURCES_MAX) {
+        const struct slice name = dec_bytes(&dec), policy = dec_bytes(&dec);
+        if (dec.failed || name.len == 0) {
+            is_read = false;
+            break;
+        }
+        struct snapshot_source *source = &mark->sources[mark->source_count++];
+        source->name = slice_of(memcpy(name_room, name.data, name.len), name.len);
+        name_room += name.len;
+        const struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = name };
+        is_read = policy.len == 0 || policy_parse(policy, &scope, &source->policy, NULL) == ERRC_OK;
+    }
+    if (!is_read || !dec_done(&dec)) {
+        snapshot_mark_destroy(mark);
+        return NULL;
+    }
+    return mark;
+}
+
+void snapshot_mark_destroy(struct snapshot_mark *mark)
+{
+    for (size_t i = 0; mark != NULL && i < mark->source_count; i++) {
+        policy_destroy(mark->sources[i].policy);
+    }
+    mem_free(mark);
+}
+
+/* Lifecycle rules ask no policy when they delete: so none may be put. */
+void snapshot_policy_write(struct slice bucket, struct enc *out)
+{
+    enc_format(out,
+               POLICY_START "\"Effect\":\"Deny\",\"Principal\":\"*\","
+                            "\"Action\":[\"s3:PutObject*\",\"s3:DeleteObject*\",\"s3:PutLifecycleConfiguration\"],"
+                            "\"Resource\":[\"arn:aws:s3:::%.*s\",\"arn:aws:s3:::%.*s/*\"]}]}",
+               (int)bucket.len, (const char *)bucket.data, (int)bucket.len, (const char *)bucket.data);
+}
+
+bool snapshot_policy_is(struct slice bucket, struct slice policy)
+{
+    if (!slice_starts(policy, slice_str(POLICY_START))) {
+        return false;
+    }
+    struct enc expected = ENC_INIT;
+    snapshot_policy_write(bucket, &expected);
+    const bool is = slice_equal(policy, enc_slice(&expected));
+    enc_free(&expected);
+    return is;
+}
+
+bool snapshot_permits(const char *action)
+{
+    static const char *const harmless[] = {
+        "s3:ReadBucketChanges",
+        "s3:PutBucketPolicy",
+        "s3:DeleteBucketPolicy",
+        "s3:DeleteBucket", /* only if it is empty */
+        "s3:PutBucketPublicAccessBlock",
+        "s3:PutBucketTagging",
+        "s3:TagResource",
+        "s3:UntagResource",
+        "s3:PutBucketCORS",
+        "s3:PutBucketWebsite",
+        "s3:DeleteBucketWebsite",
+        "s3:PutBucketLogging",
+        "s3:PutMetricsConfiguration",
+        "s3:PutInventoryConfiguration",
+    };
+    for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++) {
+        if (strcmp(action, harmless[i]) == 0) {
+            return true;
+        }
+    }
+    return slice_starts(slice_str(action), slice_str("s3:Get")) || slice_starts(slice_str(action), slice_str("s3:List"));
+}

@@ -1,0 +1,39 @@
+/*
+ * snapshot_mark - what makes a bucket a snapshot: it is read-only, and it denies what its source denied.
+ *
+ * The mark is the bucket's document META_DOC_SNAPSHOT. It lists the source, and the sources of that if it was a snapshot too, each as
+ * `bytes` name and `bytes` its policy at that time (empty: none). Pure.
+ */
+#ifndef GATEWAY_ACCESS_SNAPSHOT_MARK_H
+#define GATEWAY_ACCESS_SNAPSHOT_MARK_H
+
+#include "common/base/codec.h"
+#include "gateway/access/policy.h"
+
+#define SNAPSHOT_SOURCES_MAX 8
+
+struct snapshot_source {
+    struct slice name;
+    struct policy *policy; /* NULL: it had none */
+};
+
+struct snapshot_mark {
+    struct snapshot_source sources[SNAPSHOT_SOURCES_MAX];
+    size_t source_count;
+    uint8_t names[];
+};
+
+/* Appends the mark for a snapshot of a bucket with this policy and this mark (each may be empty). False: too many sources. */
+bool snapshot_mark_write(struct slice source, struct slice source_policy, struct slice source_mark, struct enc *out);
+/* NULL: it cannot be read. */
+struct snapshot_mark *snapshot_mark_create(struct slice document);
+void snapshot_mark_destroy(struct snapshot_mark *mark); /* NULL is fine */
+
+/* Appends the policy that a snapshot begins with. It is all that an earlier release gave one, so it makes a bucket read-only too. */
+void snapshot_policy_write(struct slice bucket, struct enc *out);
+bool snapshot_policy_is(struct slice bucket, struct slice policy);
+
+/* True for reads, and for the configurations that neither change objects nor say who owns them. A new action is refused. */
+bool snapshot_permits(const char *action);
+
+#endif
