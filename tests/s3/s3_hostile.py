@@ -162,7 +162,7 @@ def tags_asked_often(world):
 @case("DeleteObjects", "a policy that is slow to decide holds up nobody else", "Choice")
 def slow_policy(world):
     bucket = world.bucket()
-    patterns = [f"arn:aws:s3:::{bucket}/*{i:02}{'a' * 400}b" for i in range(40)] + [f"arn:aws:s3:::{bucket}/*{'a' * 400}b"]
+    patterns = [f"arn:aws:s3:::{bucket}/*{'a?' * 250}b{i}*" for i in range(6)]  # each is tried at every position of a key
     statement = {"Effect": "Deny", "Principal": "*", "Action": "s3:*", "Resource": patterns}
     world.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
     body = "<Delete><Quiet>true</Quiet>" + "".join(f"<Object><Key>{'a' * 1000}{i}</Key></Object>" for i in range(1000)) + "</Delete>"

@@ -15,7 +15,8 @@ KEPT = "arn:aws:s3:::bucket/kept/*"
 
 
 def rename(caller, source, target, headers=None):
-    return link(caller).request("PUT", f"/bucket/{target}", "renameObject=", headers={"x-amz-rename-source": source, **(headers or {})}).status
+    return link(caller).request("PUT", f"/bucket/{target}", "renameObject=",
+                                headers={"x-amz-rename-source": source, **(headers or {})}).status
 
 
 def rename_conditions_see_the_object(world):
@@ -23,7 +24,8 @@ def rename_conditions_see_the_object(world):
     acme.s3.create_bucket(Bucket="bucket")
     rows = [  # the key; what the policy demands; the header that claims it; an object that lacks it; one that has it
         ("s3:x-amz-acl", "authenticated-read", {"x-amz-acl": "authenticated-read"}, {"ACL": "public-read"}, {"ACL": "authenticated-read"}),
-        ("s3:RequestObjectTag/class", "secret", {"x-amz-tagging": "class=secret"}, {"Tagging": "class=public"}, {"Tagging": "class=secret"}),
+        ("s3:RequestObjectTag/class", "secret", {"x-amz-tagging": "class=secret"}, {"Tagging": "class=public"},
+         {"Tagging": "class=secret"}),
         ("s3:x-amz-storage-class", "STANDARD_IA", {"x-amz-storage-class": "STANDARD_IA"}, {}, {"StorageClass": "STANDARD_IA"}),
         ("s3:x-amz-server-side-encryption", "AES256", {}, {}, {"ServerSideEncryption": "AES256", "Tagging": "sealed=yes"}),
         ("s3:x-amz-website-redirect-location", "/a", {"x-amz-website-redirect-location": "/a"}, {}, {"WebsiteRedirectLocation": "/a"}),
@@ -63,7 +65,8 @@ def a_rename_needs_the_rights_for_what_it_carries(world):
     writer = member(acme, "writer", allow("s3:*", "arn:aws:s3:::bucket/own/*"), allow("s3:PutObject", KEPT))
     for key, attributes in (("public", {"ACL": "public-read"}), ("tagged", {"Tagging": "approved=yes"}), ("plain", {})):
         writer.s3.put_object(Bucket="bucket", Key=f"own/{key}", Body=b"data", **attributes)
-    equal([rename(writer, f"own/{key}", f"kept/{key}") for key in ("public", "tagged", "plain")], [403, 403, 200], "with s3:PutObject alone")
+    equal([rename(writer, f"own/{key}", f"kept/{key}") for key in ("public", "tagged", "plain")], [403, 403, 200],
+          "with s3:PutObject alone")
     equal([rename(writer, f"own/{key}", f"own/{key}2") for key in ("public", "tagged")], [200, 200], "with all rights")
     acme.s3.put_public_access_block(Bucket="bucket", PublicAccessBlockConfiguration={"BlockPublicAcls": True})
     equal([rename(acme, f"own/{key}2", f"kept/{key}") for key in ("public", "tagged")], [403, 200], "with BlockPublicAcls")
@@ -100,11 +103,13 @@ def a_snapshot_is_read_only(world):
     allowed = {action for action, of_object in actions
                if json.loads(up.cli("policy", "simulate", "acme", action, "frozen/k" if of_object else "frozen", "--json",
                                     json_wanted=False)[1])["allowed"]}
-    equal(allowed, {f"s3:{name}" for name in ("DeleteBucket", "DeleteBucketPolicy", "DeleteBucketWebsite", "PutBucketCORS", "PutBucketLogging",
-                                              "PutBucketPolicy", "PutBucketPublicAccessBlock", "PutBucketTagging", "PutBucketWebsite",
-                                              "PutInventoryConfiguration", "PutMetricsConfiguration")}, "the changes that remain")
+    equal(allowed,
+          {f"s3:{name}" for name in ("DeleteBucket", "DeleteBucketPolicy", "DeleteBucketWebsite", "PutBucketCORS", "PutBucketLogging",
+                                     "PutBucketPolicy", "PutBucketPublicAccessBlock", "PutBucketTagging", "PutBucketWebsite",
+                                     "PutInventoryConfiguration", "PutMetricsConfiguration")}, "the changes that remain")
     for caller in (acme, root_of(up)):
-        equal([outcome(caller.s3.delete_object, Bucket="frozen", Key="k"), outcome(caller.s3.put_bucket_acl, Bucket="frozen", ACL="public-read"),
+        equal([outcome(caller.s3.delete_object, Bucket="frozen", Key="k"),
+               outcome(caller.s3.put_bucket_acl, Bucket="frozen", ACL="public-read"),
                read(caller, "frozen", "k")], ["AccessDenied", "AccessDenied", "ok"], "requests, under another policy")
     acme.s3.delete_bucket_policy(Bucket="frozen")
     acme.s3.delete_object(Bucket="frozen", Key="k")
@@ -124,7 +129,8 @@ def a_snapshot_denies_what_its_source_denies(world):
     verb(up, "bucket", "snapshot", "first", "second", "--wait")
     for bucket in ("first", "second"):
         for caller in (by_bucket, by_own):
-            equal([read(caller, bucket, "hr/pay"), read(caller, bucket, "open")], ["AccessDenied", "ok"], f"{caller.keys['arn']} in {bucket}")
+            equal([read(caller, bucket, "hr/pay"), read(caller, bucket, "open")], ["AccessDenied", "ok"],
+                  f"{caller.keys['arn']} in {bucket}")
         equal(read(acme, bucket, "hr/pay"), "ok", "the administrator")
 
 

@@ -41,7 +41,7 @@ def rates_apply_to_every_protocol(world):
 
 def unfinished_bodies_share_a_budget(world):
     up, acme, _ = two_tenants(world, "--threads", "1")
-    head = (f"POST / HTTP/1.1\r\nHost: h\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {BODY_BYTES}\r\n\r\n").encode()
+    head = f"POST / HTTP/1.1\r\nHost: h\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {BODY_BYTES}\r\n\r\n".encode()
     connections, answers = [], select.poll()
     for _ in range(BODIES_IN_BUDGET + 100):
         connections.append(socket.create_connection(("127.0.0.1", up.port), timeout=120))
@@ -69,8 +69,8 @@ def the_caller_cannot_blank_the_audit(world):
     padding = {f"{start}{number}Name": "x" * 300 for number in range(20) for start in ("x-amz-", "UserName.")}
     query(link(acme), "iam", Action="AttachUserPolicy", **padding, UserName="target", PolicyArn=arn)
     body = {**{f"pad{number}": "x" * 50 for number in range(100)}, "name": "beta", "enabled": False}
-    equal(S3("127.0.0.1", up.admin_port, up.access, up.secret).request("POST", "/admin/v1/users/state", body=json.dumps(body).encode()).status,
-          200, "a padded admin call")
+    admin = S3("127.0.0.1", up.admin_port, up.access, up.secret)
+    equal(admin.request("POST", "/admin/v1/users/state", body=json.dumps(body).encode()).status, 200, "a padded admin call")
     with open(audit, encoding="utf-8") as file:
         attach, state = file.read().splitlines()[-2:]
     for words in ("AttachUserPolicy", "target", name, "user/acme"):
@@ -95,7 +95,8 @@ def all_policies_of_a_request_share_one_budget(world):
 
 def a_simulation_has_a_budget(world):
     _, acme, _ = two_tenants(world)
-    asked = {"ActionNames": ["s3:GetObject"], "ResourceArns": [f"arn:aws:s3:::b/{number}{LONG_KEY}" for number in range(40)], "MaxItems": 1000}
+    asked = {"ActionNames": ["s3:GetObject"], "ResourceArns": [f"arn:aws:s3:::b/{number}{LONG_KEY}" for number in range(40)],
+             "MaxItems": 1000}
     pages = list(acme.iam.get_paginator("simulate_custom_policy").paginate(
         PolicyInputList=[policy(allow("s3:*"), *[deny("s3:*", COSTLY)] * 4)], **asked))
     true(len(pages) > 1, "a costly page ends early")
@@ -121,4 +122,5 @@ def a_simulation_does_not_consult_foreign_buckets(world):
 
 if __name__ == "__main__":
     run_cases("gate", [rates_apply_to_every_protocol, unfinished_bodies_share_a_budget, the_caller_cannot_blank_the_audit,
-                       all_policies_of_a_request_share_one_budget, a_simulation_has_a_budget, a_simulation_does_not_consult_foreign_buckets])
+                       all_policies_of_a_request_share_one_budget, a_simulation_has_a_budget,
+                       a_simulation_does_not_consult_foreign_buckets])

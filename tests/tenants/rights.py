@@ -7,8 +7,8 @@ import os
 import re
 from unittest import mock
 
-from tenant_world import (ROOT, Broken, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy, read,
-                          root_of, run_cases, true, two_tenants, unsigned, until, user, verb, warnings_of)
+from tenant_world import (ROOT, Broken, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy,
+                          read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb, warnings_of)
 
 # isort: split
 from past_program import program_of
@@ -30,7 +30,8 @@ def a_suspended_account_is_stopped(world):
     true(verb(up, "account", "suspend", "acme")["suspended"], "the answer")
     equal(reads(), ["InvalidAccessKeyId"] * 3 + ["AccessDenied", "ok", 403], "while it is suspended")
     equal(outcome(worker.iam.create_user, UserName="more"), "InvalidClientTokenId", "IAM")
-    equal({row["name"]: row["suspended"] for row in verb(up, "account", "list")["accounts"]}, {"root": False, "acme": True, "beta": False}, "list")
+    equal({row["name"]: row["suspended"] for row in verb(up, "account", "list")["accounts"]}, {"root": False, "acme": True, "beta": False},
+          "list")
     has(verb(up, "account", "suspend", "root", code=1), "cannot be suspended")
     has(verb(up, "account", "suspend", "nobody", code=1), "no account")
     verb(up, "account", "resume", verb(up, "account", "show", "acme")["account"])
@@ -43,7 +44,8 @@ def the_buckets_of_a_deleted_account_are_closed(world):
     beta.s3.create_bucket(Bucket="loot")
     verb(up, "account", "delete", "acme", "--force")
     equal([unsigned(up.port, "GET", "/shop/k").status, unsigned(up.port, "PUT", "/shop/new", body=b"x").status], [403, 403], "a stranger")
-    equal([read(beta, "shop", "k"), outcome(beta.s3.copy_object, Bucket="loot", Key="k", CopySource="shop/k")], ["AccessDenied"] * 2, "a tenant")
+    equal([read(beta, "shop", "k"), outcome(beta.s3.copy_object, Bucket="loot", Key="k", CopySource="shop/k")], ["AccessDenied"] * 2,
+          "a tenant")
     equal(read(root_of(up), "shop", "k"), "ok", "root")
 
 
@@ -135,7 +137,8 @@ def partial_wildcards_allow_only_actions_of_aws(world):
     for number, (action, status) in enumerate((("s3:List*", 403), ("s3:*Notification", 403), ("s3:*", 200), ("*", 200),
                                                (["s3:List*", "s3:ListenBucketNotification"], 200))):
         open_bucket(acme, f"open{number}", action)
-        equal([watch_status(member(acme, f"user{number}", allow(action)), "own"), watch_status(beta, f"open{number}")], [status] * 2, str(action))
+        equal([watch_status(member(acme, f"user{number}", allow(action)), "own"), watch_status(beta, f"open{number}")], [status] * 2,
+              str(action))
     equal(watch_status(member(acme, "denied", allow("s3:*"), deny("s3:List*")), "own"), 403, "a Deny")
     text = policy(allow("s3:List*"))
     verb(up, "policy", "put", "listing", file_of(world, text))
@@ -200,8 +203,8 @@ def the_manuals_boundary_keeps_data_private(world):
     acme.s3.create_bucket(Bucket="bucket")
     acme.s3.put_object(Bucket="bucket", Key="k", Body=b"data")
     verb(up, "policy", "bound", "private", "--user", "acme")
-    equal([outcome(acme.s3.put_object_acl, Bucket="bucket", Key="k", ACL="public-read", **version) for version in ({}, {"VersionId": "null"})],
-          ["AccessDenied"] * 2, "ACLs")
+    equal([outcome(acme.s3.put_object_acl, Bucket="bucket", Key="k", ACL="public-read", **version)
+           for version in ({}, {"VersionId": "null"})], ["AccessDenied"] * 2, "ACLs")
     equal(read(acme, "bucket", "k"), "ok", "a read")
 
 

@@ -3,7 +3,6 @@ import json
 import os
 import sys
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "iam"))
 
 import botocore.exceptions
@@ -15,9 +14,9 @@ from server_world import run_cases as run_named_cases
 from s3http import Broken
 from waiting import until
 
-__all__ = ["ROOT", "S3", "Broken", "Caller", "account_of", "allow", "arns", "deny", "equal", "file_of", "has", "link", "member", "open_bucket",
-           "outcome", "policy", "read", "refusal", "root_of", "run_cases", "true", "two_tenants", "unsigned", "until", "user", "verb",
-           "warnings_of"]
+__all__ = ["ROOT", "S3", "Broken", "Caller", "account_of", "allow", "arns", "deny", "equal", "file_of", "has", "link", "member",
+           "open_bucket", "outcome", "policy", "read", "refusal", "root_of", "run_cases", "true", "two_tenants", "unsigned", "until",
+           "user", "verb", "warnings_of"]
 
 
 def run_cases(suite, cases):
@@ -45,7 +44,8 @@ def link(caller):
 def unsigned(port, method, target, headers=None, body=b""):
     raw = S3("127.0.0.1", port, "", "")
     try:
-        return raw.raw(raw.head(method, target, {"host": f"127.0.0.1:{port}", "content-length": len(body), **(headers or {})}) + body, method)
+        return raw.raw(raw.head(method, target, {"host": f"127.0.0.1:{port}", "content-length": len(body), **(headers or {})}) + body,
+                       method)
     finally:
         raw.close()
 
