@@ -170,7 +170,8 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
         present |= UINT32_C(1) << found->shards[i].index;
     }
     if (recorded == found->count || group == NULL) {
-        const bool is_readable = found->count >= before.code.k || (!is_repair_paused && salvage_extent_verify(walk, &before));
+        /* The lists may lack shards of an extent that a client wrote while they were read. */
+        const bool is_readable = found->count >= before.code.k || salvage_extent_verify(walk, &before);
         return is_readable ? ERRC_OK : incomplete_note(walk, &before, present);
     }
     if (recorded == (uint32_t)before.code.k + before.code.m) {

@@ -101,8 +101,41 @@ static bool is_forgotten(const struct salvage_walk *walk, uint64_t session)
 
 /* ---- lists ---- */
 
+/*
+ * A forgotten session may have written most of the store, so its recorded shards must not count towards SALVAGE_SHARDS_MAX. This drops
+ * those from `first` on, except for one of each session, by which salvage_discard() finds it.
+ */
+static enum errc recorded_drop(struct salvage_walk *walk, size_t first)
+{
+    const size_t count = walk->shard_count - first;
+    struct enc ids = ENC_INIT;
+    struct arena arena;
+    struct meta_op op;
+    for (size_t i = 0; i < count; i++) {
+        enc_raw(&ids, walk->shards[first + i].extent.bytes, ID_BYTES);
+    }
+    const struct meta_query query = { .type = META_QRY_EXTENTS_EXIST, .ids = enc_slice(&ids) };
+    arena_init(&arena, SALVAGE_ARENA_BYTES);
+    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    uint64_t last_session = first > 0 ? load_be64(walk->shards[first - 1].extent.bytes) : 0;
+    walk->shard_count = first;
+    for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
+        const struct salvage_shard shard = walk->shards[first + i];
+        const bool is_recorded = i / 8 < op.exist.bitmap.len && (op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0;
+        if (!is_recorded || load_be64(shard.extent.bytes) != last_session) {
+            walk->shards[walk->shard_count++] = shard;
+        }
+        last_session = load_be64(shard.extent.bytes);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    enc_free(&ids);
+    return rc;
+}
+
 static enum errc names_take(struct salvage_walk *walk, unsigned disk, const uint8_t *names, uint32_t count)
 {
+    const size_t first = walk->shard_count;
     for (uint32_t i = 0; i < count; i++) {
         const uint8_t *name = names + (size_t)i * NAME_BYTES;
         if (!is_forgotten(walk, load_be64(name)) || name[ID_BYTES] >= CODE_SHARDS_MAX) {
@@ -119,7 +152,7 @@ static enum errc names_take(struct salvage_walk *walk, unsigned disk, const uint
         *shard = (struct salvage_shard){ .disk = (uint16_t)disk, .index = name[ID_BYTES] };
         memcpy(shard->extent.bytes, name, ID_BYTES);
     }
-    return ERRC_OK;
+    return walk->shard_count > first ? recorded_drop(walk, first) : ERRC_OK;
 }
 
 /* The shards of a page's last extent may go on behind it, so they are left to the next page. */
