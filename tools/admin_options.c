@@ -152,6 +152,7 @@ static const struct option_row {
 } rows[] = {
     { "--dry-run", " node disk repair rebalance ", true, offsetof(struct admin_options, dry_run) },
     { "--partial", " metadata ", true, offsetof(struct admin_options, partial) },
+    { "--existing-only", " metadata ", true, offsetof(struct admin_options, existing_only) },
     { "--discard", " metadata ", true, offsetof(struct admin_options, discard) },
     { "--for", " disk ", false, offsetof(struct admin_options, for_disk) },
     { "--wait", " status ca ", false, offsetof(struct admin_options, wait) },

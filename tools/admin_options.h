@@ -40,6 +40,7 @@ struct admin_options {
     const char *bucket, *status;        /* --bucket, --status, `trace` only */
     const char *output;                 /* --output, `support bundle` only */
     bool partial, discard;              /* --partial, --discard, `metadata salvage` only */
+    bool existing_only;                 /* --existing-only, likewise */
     const char *place, *endpoint;       /* --to or --from, --endpoint, `metadata backup` and `backups` only */
     const char *days;                   /* --days, `lifecycle` only */
     const char *keep;                   /* --keep, `metadata backup` only */

@@ -37,7 +37,7 @@ int admin_metadata_run(int argc, char **argv)
                      "   or: cairn metadata remove NAME|ID [OPTION]...\n"
                      "   or: cairn metadata backup --to s3://BUCKET/PREFIX --endpoint URL [--keep TIME] [OPTION]...\n"
                      "   or: cairn metadata backups --from s3://BUCKET/PREFIX --endpoint URL [--json]\n"
-                     "   or: cairn metadata salvage [--partial] [--discard] [OPTION]...\n"
+                     "   or: cairn metadata salvage [--partial] [--discard] [--existing-only] [OPTION]...\n"
                      "List who takes part in the metadata service; make a stand-by a voter once it has the whole log; take\n"
                      "a voter or stand-by out. Have 3 or 5 voters: of 3 one may be lost, of 5 two. The process itself is run\n"
                      "by 'cairn metadata --data DIR', see 'cairn metadata --help'.\n"
@@ -47,7 +47,8 @@ int admin_metadata_run(int argc, char **argv)
                      "rebuild --help'.\n"
                      "salvage brings objects back that were written after the backup of a rebuild, from what their shards say;\n"
                      "with --partial although disks are away, which are then taken for lost; with --discard the space of what is\n"
-                     "left afterwards is freed.\n%s", admin_common_help);
+                     "left afterwards is freed. With --existing-only it finds the moved data of existing objects, and adds none.\n%s",
+                     admin_common_help);
         return 0;
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";

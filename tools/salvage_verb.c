@@ -96,6 +96,36 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
     return rc == ERRC_OK && failed != NULL ? error_set(e, ERRC_IO, "%s", failed) : rc;
 }
 
+/* A run that the leader began by itself does not have the operator's options, so this waits for its end. */
+static enum errc run_begin(const struct admin_options *options, json_t **ret_json, struct error *e)
+{
+    const struct timespec pause = { .tv_sec = 1 };
+    char body[96];
+    (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s,\"existing_only\":%s}", options->partial ? "true" : "false",
+                   options->discard ? "true" : "false", options->existing_only ? "true" : "false");
+    for (;;) {
+        const enum errc rc = admin_request(options, "POST", "/admin/v1/metadata/salvage", body, ret_json, e);
+        if (rc != ERRC_OK || !json_is_true(json_object_get(*ret_json, "automatic"))) {
+            return rc;
+        }
+        json_decref(*ret_json);
+        *ret_json = NULL;
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+/* An older voter would ignore --existing-only, and adopt objects. */
+static enum errc existing_only_check(const struct admin_options *options, struct error *e)
+{
+    json_t *json = NULL;
+    enum errc rc = admin_request(options, "GET", "/admin/v1/metadata/salvage", NULL, &json, e);
+    if (rc == ERRC_OK && json_object_get(json, "existing_only") == NULL) {
+        rc = error_set(e, ERRC_UNSUPPORTED, "the leading voter does not know --existing-only: upgrade it");
+    }
+    json_decref(json);
+    return rc;
+}
+
 int salvage_run(const struct admin_options *options)
 {
     struct error e = ERROR_INIT;
@@ -104,10 +134,10 @@ int salvage_run(const struct admin_options *options)
     if (status != 0) {
         return status;
     }
-    char body[64];
-    (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s}", options->partial ? "true" : "false",
-                   options->discard ? "true" : "false");
-    enum errc rc = admin_request(options, "POST", "/admin/v1/metadata/salvage", body, &json, &e);
+    if (options->existing_only && existing_only_check(options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    enum errc rc = run_begin(options, &json, &e);
     rc = rc == ERRC_OK ? run_await(options, &json, &e) : rc;
     if (rc != ERRC_OK) {
         json_decref(json);

@@ -144,7 +144,7 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
         return 503;
     }
     if (upkeep.awaits_salvage) {
-        return server_fail(e, 409, "repair is paused after a restore: run 'cairn metadata salvage' first");
+        return server_fail(e, 409, "repair is paused until a salvage has run: see 'cairn status'");
     }
     if (upkeep.repair_paused) {
         return server_fail(e, 409, "repair is paused: 'cairn repair resume' first");

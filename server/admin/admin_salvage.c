@@ -27,7 +27,10 @@ unsigned admin_salvage_begin(const struct admin_query *query, json_t **ret_json,
     if (key_copies_pass(kms_of(server)->copies, is_partial, e) != ERRC_OK) { /* the keys first: salvage tries them on every object */
         return 503;
     }
-    bool started = salvage_start(server->proof.salvage, is_partial, json_is_true(json_object_get(query->body, "discard")));
+    const struct salvage_options options = { .partial = is_partial,
+                                             .discard = json_is_true(json_object_get(query->body, "discard")),
+                                             .existing_only = json_is_true(json_object_get(query->body, "existing_only")) };
+    bool started = salvage_start(server->proof.salvage, options);
     *ret_json = answer_json(server);
     (void)json_object_set_new(*ret_json, "started", json_boolean(started));
     return 200;

@@ -80,6 +80,11 @@ static void offline_disk_advise(const struct advice *advice, json_t *list, const
     mem_free(command);
 }
 
+static const char *salvage_command(const json_t *status)
+{
+    return flag_of(status, "salvage_is_automatic") ? "cairn metadata salvage --existing-only" : "cairn metadata salvage";
+}
+
 static void redundancy_advise(const struct advice *advice)
 {
     const json_t *status = advice->status;
@@ -88,8 +93,8 @@ static void redundancy_advise(const struct advice *advice)
     const long long behind = number_of(status, "metadata_replicas_behind");
     const long long degraded = number_of(status, "degraded_stripes") - behind;
     if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
-        advise(advice->problems, "salvage_first", "cairn metadata salvage",
-               "%lld stripes lack shards, which may have moved since the backup. Bring offline disks back first, "
+        advise(advice->problems, "salvage_first", salvage_command(status),
+               "%lld stripes lack shards, which may have moved. Bring offline disks back first, "
                "or add --partial if they are gone for good.",
                degraded);
         return;
@@ -194,7 +199,15 @@ static void recovery_advise(const struct advice *advice)
     for (size_t i = 0; i < json_array_size(unknown); i++) {
         unknown_process_advise(advice, json_array_get(unknown, i));
     }
-    if (flag_of(status, "needs_salvage")) {
+    if (flag_of(status, "shards_kept")) {
+        advise(advice->notices, "shards_kept", "cairn metadata salvage --existing-only",
+               "Shards that no object refers to are kept since the recovery. The next command counts them. Add --discard to free them "
+               "if no object is missing; otherwise see docs/RECOVERY.md.");
+    }
+    if (flag_of(status, "salvage_is_automatic")) {
+        advise(advice->notices, "needs_salvage", salvage_command(status),
+               "Repair is paused until a salvage has run. It starts by itself once every disk is online or given up.");
+    } else if (flag_of(status, "needs_salvage")) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",
                "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");
     }

@@ -113,6 +113,8 @@ void status_facts_add(struct server *server, const struct meta_cluster_reply *ma
     json_number_set(status, "disks_refused", refused_disk_count(map, heard));
     json_number_set(status, "voters_full", full_voter_count(server));
     (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
+    (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));
+    (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
     (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
     (void)json_object_set_new(status, "ca", cluster_authority_json(server));
 }

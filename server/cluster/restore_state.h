@@ -11,7 +11,8 @@ struct server;
 enum restore_state {
     RESTORE_FINISHED,
     RESTORE_AWAITS_OPERATOR,
-    RESTORE_AWAITS_DISKS, /* after `cairn metadata recover`: the leader starts the salvage once all disks are online */
+    RESTORE_AWAITS_DISKS, /* after `cairn metadata recover`: the leader starts the salvage by itself */
+    RESTORE_KEEPS_SHARDS, /* repair runs again; the operator has yet to decide about the shards that no record knows */
 };
 
 /* Both block. */

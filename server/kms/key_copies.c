@@ -176,6 +176,25 @@ static enum errc records_read(struct server *server, uint64_t revision, struct k
     return rc;
 }
 
+enum errc key_copies_restore_begin(struct server *server, struct error *e)
+{
+    json_t *earlier = json_setting_get(server, SETTING_RESTORED_KEYS, e);
+    if (earlier == NULL) {
+        return e->code;
+    }
+    const bool is_pending = key_restore_is_pending(earlier);
+    json_decref(earlier);
+    if (is_pending) {
+        return ERRC_OK;
+    }
+    uint64_t revision = 0;
+    if (revision_read(server, &revision, e) != ERRC_OK) {
+        return e->code;
+    }
+    json_t *state = json_pack("{s:b,s:b,s:I,s:{}}", "pending", true, "keeps_deletions", true, "revision", (json_int_t)revision, "keys");
+    return json_setting_put(server, SETTING_RESTORED_KEYS, state, e);
+}
+
 /* ---- a pass ---- */
 
 struct pass {

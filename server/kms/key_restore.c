@@ -13,6 +13,7 @@
 struct restored_record {
     const struct kms_record *copy; /* NULL: none is newer than the backup */
     bool was_destroyed;
+    bool keeps_deletion;
     const char *outcome;
 };
 
@@ -59,7 +60,7 @@ static bool record_decide(struct kms_change *change)
         change->same = true;
         return true;
     }
-    if (is_key && (restored->was_destroyed || kms_key_is(change->json, KEY_STATE_PENDING))) {
+    if (is_key && (restored->was_destroyed || (!restored->keeps_deletion && kms_key_is(change->json, KEY_STATE_PENDING)))) {
         (void)json_object_set_new(change->json, "state", json_string(KEY_STATE_DISABLED));
         (void)json_object_del(change->json, "deletion_from");
         (void)json_object_del(change->json, "deletion_days");
@@ -77,6 +78,7 @@ static enum errc record_restore(struct kms *kms, json_t *state, const char *name
     bool is_newer = copy != NULL && copy->revision > kms_number(state, "revision");
     struct kms_record *opened = is_newer && copy->record.len > 0 ? kms_store_open(kms->store, copy->name, copy->record) : NULL;
     struct restored_record restored = { .copy = opened, .was_destroyed = is_newer && copy->record.len == 0 };
+    restored.keeps_deletion = json_is_true(json_object_get(state, "keeps_deletions"));
     struct kms_fault fault;
     struct kms_change change = { .name = name, .decide = record_decide, .data = &restored, .fault = &fault, .is_restore = true };
     bool is_done = kms_change_make(kms->store, &change);

@@ -4,6 +4,7 @@
  * Until every disk has been asked the restore is *pending*, and all other changes of KMS records are refused: a rotation would reuse a
  * version that the backup does not know. It destroys no key. One that is pending deletion, or was destroyed after the backup, becomes
  * disabled. Each record is written by itself and the copies stay as they are, so an interrupted run is simply repeated.
+ * It also follows `cairn metadata recover`, where scheduled deletions stay scheduled.
  * The state is SETTING_RESTORED_KEYS. Thread: any that may block.
  */
 #ifndef SERVER_KMS_KEY_RESTORE_H

@@ -77,6 +77,7 @@ struct fsck_walk {
     uint64_t *closed_sessions;     /* ascending */
     size_t closed_count, closed_capacity;
     uint64_t session_max;          /* a higher one was opened since */
+    bool keeps_forgotten;          /* after a recovery, forgotten sessions count as open until the operator decides */
     struct fsck_doubt *doubts;
     unsigned doubt_count;
     uint64_t *up;                  /* of each group of the map: which of its disks serve, as bits */

@@ -6,6 +6,7 @@
 
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
+#include "server/cluster/restore_state.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
 
@@ -218,7 +219,7 @@ static enum errc unknown_names(struct fsck_walk *walk, unsigned disk, const uint
         const uint8_t *name = names + (size_t)i * NAME_BYTES;
         if ((op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0) {
             atomic_fetch_add(&walk->fsck->gc_shards, 1); /* or it was written since the page was read */
-        } else if (may_be_open(walk, name)) {
+        } else if (may_be_open(walk, name) || (walk->keeps_forgotten && is_forgotten(walk, name))) {
             atomic_fetch_add(&walk->fsck->open_session_shards, 1);
         } else {
             rc = doubt(walk, is_forgotten(walk, name) ? DOUBT_FORGOTTEN : DOUBT_ORPHAN, disk, name, name[ID_BYTES]);
@@ -399,7 +400,12 @@ enum errc fsck_shards(struct fsck *fsck, struct error *e)
     (void)pthread_mutex_lock(&fsck->lock);
     atomic_store(&fsck->total, (uint64_t)json_integer_value(json_object_get(fsck->checked, "extents")));
     (void)pthread_mutex_unlock(&fsck->lock);
-    enum errc rc = sessions_take(walk);
+    enum restore_state restore = RESTORE_FINISHED;
+    enum errc rc = restore_state_get(walk->server, &restore, e);
+    walk->keeps_forgotten = restore == RESTORE_AWAITS_DISKS || restore == RESTORE_KEEPS_SHARDS;
+    if (rc == ERRC_OK) {
+        rc = sessions_take(walk);
+    }
     rc = rc == ERRC_OK ? fsck_map_get(walk, &walk->map) : rc;
     if (rc == ERRC_OK) {
         walk->doubts = mem_zalloc(FSCK_DOUBTS_MAX * sizeof(*walk->doubts));

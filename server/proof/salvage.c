@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/cluster_watch.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
@@ -85,18 +86,31 @@ static enum errc newcomers_check(struct salvage_walk *walk, struct error *e)
     return rc;
 }
 
-/* After a recovery from an up-to-date voter, only interrupted uploads are left. Any other case is for the operator to decide. */
-static bool should_discard(const struct salvage *salvage)
+/* Only the operator may let repair work on extents whose other shards may be on the disks that are away. */
+static enum errc automatic_check(const struct salvage *salvage, struct error *e)
 {
-    const struct salvage_counts *counts = &salvage->counts;
-    return salvage->discard || (salvage->is_automatic && atomic_load(&counts->held) == 0 && atomic_load(&counts->unreadable) == 0 &&
-                                atomic_load(&counts->incomplete) == 0 && atomic_load(&counts->relocated) == 0);
+    const uint64_t away = atomic_load(&salvage->counts.disks_away);
+    if (!salvage->is_automatic || away == 0 ||
+        (away <= atomic_load(&salvage->disks_lost) && atomic_load(&salvage->counts.incomplete) == 0)) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_UNAVAILABLE, "disks that are away may hold shards that are needed: see 'cairn status'");
+}
+
+static enum errc state_advance(const struct salvage *salvage, struct error *e)
+{
+    enum restore_state state = RESTORE_FINISHED;
+    if (restore_state_get(salvage->server, &state, e) != ERRC_OK) {
+        return e->code;
+    }
+    const bool keeps_shards = state != RESTORE_FINISHED && salvage->existing_only && !salvage->discard;
+    return restore_state_put(salvage->server, keeps_shards ? RESTORE_KEEPS_SHARDS : RESTORE_FINISHED, e);
 }
 
 static enum errc run_finish(struct salvage_walk *walk, struct error *e)
 {
-    if (newcomers_check(walk, e) != ERRC_OK || (should_discard(walk->salvage) && salvage_discard(walk) != ERRC_OK) ||
-        restore_state_put(walk->server, RESTORE_FINISHED, e) != ERRC_OK) {
+    if (newcomers_check(walk, e) != ERRC_OK || automatic_check(walk->salvage, e) != ERRC_OK ||
+        (walk->salvage->discard && salvage_discard(walk) != ERRC_OK) || state_advance(walk->salvage, e) != ERRC_OK) {
         return e->code;
     }
     const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
@@ -163,7 +177,7 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->discarded, 0);
 }
 
-static bool run_start(struct salvage *salvage, bool partial, bool discard, bool is_automatic)
+static bool run_start(struct salvage *salvage, struct salvage_options options, bool is_automatic)
 {
     (void)pthread_mutex_lock(&salvage->lock);
     bool begins = salvage->state != SALVAGE_RUNNING;
@@ -171,8 +185,9 @@ static bool run_start(struct salvage *salvage, bool partial, bool discard, bool 
         counts_clear(&salvage->counts);
         (void)json_array_clear(salvage->findings);
         salvage->state = SALVAGE_RUNNING;
-        salvage->partial = partial;
-        salvage->discard = discard;
+        salvage->partial = options.partial;
+        salvage->discard = options.discard;
+        salvage->existing_only = options.existing_only;
         salvage->is_automatic = is_automatic;
         salvage->run++;
         salvage->started_ms = env_wall_ms(salvage->server->env);
@@ -184,21 +199,42 @@ static bool run_start(struct salvage *salvage, bool partial, bool discard, bool 
     return begins;
 }
 
-bool salvage_start(struct salvage *salvage, bool partial, bool discard)
+bool salvage_start(struct salvage *salvage, struct salvage_options options)
 {
-    return run_start(salvage, partial, discard, false);
+    return run_start(salvage, options, false);
 }
 
-static bool all_disks_are_online(struct server *server, const struct meta_cluster_reply *map)
+/* A draining disk never becomes OUT, however long it is away. */
+static bool is_lost(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk)
 {
+    return disk->state == META_DISK_OUT ||
+           (disk->state == META_DISK_DRAINING && cluster_watch_see(server, map, disk).away_s >= server->options.repair_wait_s);
+}
+
+/* Whether each disk is either online or lost. */
+static bool disks_are_settled(struct server *server, const struct meta_cluster_reply *map, unsigned *ret_lost)
+{
+    *ret_lost = 0;
     for (uint32_t i = 0; i < map->disk_count; i++) {
         const struct meta_disk *disk = &map->disks[i];
-        if (disk->state != META_DISK_REMOVED &&
-            (!strength_disk_up(server, disk->id) || cluster_heard_age(server, disk->node) >= CLUSTER_SILENT_NS)) {
+        if (disk->state == META_DISK_REMOVED ||
+            (strength_disk_up(server, disk->id) && cluster_heard_age(server, disk->node) < CLUSTER_SILENT_NS)) {
+            continue;
+        }
+        if (!is_lost(server, map, disk)) {
             return false;
         }
+        (*ret_lost)++;
     }
     return cluster_unknown_disk_count(server, map) == 0;
+}
+
+static bool is_running(struct salvage *salvage)
+{
+    (void)pthread_mutex_lock(&salvage->lock);
+    const bool runs = salvage->state == SALVAGE_RUNNING;
+    (void)pthread_mutex_unlock(&salvage->lock);
+    return runs;
 }
 
 void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map)
@@ -207,14 +243,23 @@ void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_rep
     struct error e = ERROR_INIT;
     enum restore_state state = RESTORE_FINISHED;
     const uint64_t now_ns = env_now_ns(server->env);
+    if (is_running(salvage)) { /* the pause after a run lets the operator start one */
+        salvage->automatic_after_ns = now_ns + AUTOMATIC_RETRY_NS;
+    }
     if (now_ns < salvage->automatic_after_ns || restore_state_get(server, &state, &e) != ERRC_OK) {
         return;
     }
     if (state != RESTORE_AWAITS_DISKS) { /* only an offline command sets it */
         salvage->automatic_after_ns = UINT64_MAX;
-    } else if (all_disks_are_online(server, map) && run_start(salvage, false, false, true)) {
-        salvage->automatic_after_ns = now_ns + AUTOMATIC_RETRY_NS;
+        return;
     }
+    unsigned lost = 0;
+    if (!disks_are_settled(server, map, &lost)) {
+        return;
+    }
+    atomic_store(&salvage->disks_lost, lost);
+    salvage->automatic_after_ns = now_ns + AUTOMATIC_RETRY_NS;
+    (void)run_start(salvage, (struct salvage_options){ .partial = lost > 0, .existing_only = true }, true);
 }
 
 static void count_add(json_t *json, const char *name, const _Atomic uint64_t *count)
@@ -232,6 +277,8 @@ json_t *salvage_answer(struct salvage *salvage)
                              (json_int_t)salvage->started_ms, "ended_ms",
                              (json_int_t)(salvage->state == SALVAGE_RUNNING ? 0 : salvage->ended_ms), "discard",
                              salvage->discard ? 1 : 0);
+    (void)json_object_set_new(json, "existing_only", json_boolean(salvage->existing_only));
+    (void)json_object_set_new(json, "automatic", json_boolean(salvage->is_automatic));
     (void)json_object_set_new(json, "error", failed ? json_string(salvage->error.text) : json_null());
     (void)json_object_set_new(json, "findings", json_deep_copy(salvage->findings));
     (void)pthread_mutex_unlock(&salvage->lock);

@@ -26,13 +26,18 @@ struct meta_cluster_reply;
 struct server;
 struct salvage;
 
+struct salvage_options {
+    bool partial; /* also with disks away, whose shards then count as missing */
+    bool discard;
+    bool existing_only; /* adopts no object: shards cannot tell an acknowledged PUT from one that failed */
+};
+
 struct salvage *salvage_create(struct server *server);
 /* Stops a run and waits for it. NULL is fine. Before the services that it asks end. */
 void salvage_destroy(struct salvage *salvage);
-/* Begins a run; false: one is under way. partial: also with disks away, whose shards then count as missing: what is brought
- * back is repaired, and should they return their shards are of no use any more. */
-bool salvage_start(struct salvage *salvage, bool partial, bool discard);
-/* The leader calls it regularly, from one thread that may block. It starts the run that follows `cairn metadata recover`. */
+/* Begins a run; false: one is under way. */
+bool salvage_start(struct salvage *salvage, struct salvage_options options);
+/* The leader calls it regularly, on admin_jobs. It starts the run that follows `cairn metadata recover`. */
 void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map);
 /* Names: docs/ADMIN-API.md, "metadata/salvage". Gives. */
 json_t *salvage_answer(struct salvage *salvage);

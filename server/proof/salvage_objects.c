@@ -101,6 +101,9 @@ static void object_lone(struct salvage_walk *walk, const struct salvage_object *
 
 void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *object)
 {
+    if (walk->salvage->existing_only && !walk->extents[object->first].moved) {
+        return;
+    }
     if (walk->object_count == walk->object_capacity) {
         walk->object_capacity = walk->object_capacity > 0 ? 2 * walk->object_capacity : 1024;
         walk->objects = mem_realloc(walk->objects, walk->object_capacity * sizeof(*walk->objects));
@@ -211,7 +214,7 @@ enum errc salvage_objects(struct salvage_walk *walk)
         }
         rc = object->seq > 0 ? salvage_pack_adopt(walk, object) : object_adopt(walk, object);
     }
-    return rc == ERRC_OK ? salvage_packs_end(walk) : rc;
+    return rc == ERRC_OK && !walk->salvage->existing_only ? salvage_packs_end(walk) : rc;
 }
 
 /* ---- the rest ---- */

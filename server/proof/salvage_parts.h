@@ -45,8 +45,9 @@ struct salvage {
     uint64_t automatic_after_ns;   /* only salvage_start_if_due() uses it; UINT64_MAX: none is needed */
     pthread_mutex_t lock;          /* of what follows */
     enum salvage_state state;
-    bool partial, discard;
+    bool partial, discard, existing_only;
     bool is_automatic;
+    _Atomic unsigned disks_lost;   /* how many an automatic run may do without */
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
     struct error error;

@@ -11,6 +11,7 @@
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/restore_state.h"
+#include "server/kms/key_copies.h"
 #include "server/wait.h"
 
 #include <stdio.h>
@@ -73,13 +74,13 @@ static enum errc others_remove(struct server *server, struct error *e)
 
 /*
  * Nobody can tell whether this voter was up to date. If it was not, it is like a backup: shards have moved since, and repair by its
- * records would free them. It would also give out session and version ids a second time.
+ * records would free them. It would also give out session and version ids a second time, and erase the copies of newer KMS keys.
  */
 static enum errc history_resume(struct server *server, struct error *e)
 {
     enum restore_state state = RESTORE_FINISHED;
-    if (restore_state_get(server, &state, e) != ERRC_OK ||
-        restore_state_put(server, state == RESTORE_FINISHED ? RESTORE_AWAITS_DISKS : state, e) != ERRC_OK) {
+    if (key_copies_restore_begin(server, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
+        restore_state_put(server, state == RESTORE_AWAITS_OPERATOR ? state : RESTORE_AWAITS_DISKS, e) != ERRC_OK) {
         return e->code;
     }
     const struct meta_command command = { .type = META_CMD_HISTORY_RESUME, .history_resume = { env_wall_ms(server->env) } };
@@ -119,8 +120,8 @@ void cluster_recover_print(const struct server *server)
     const struct process_identity *identity = &server->cluster->identity;
     (void)printf("Voter '%s' goes on alone. Delete the data of the voters that were lost; they must never run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
-                 "Repair is paused until a salvage has run, which starts when all disks are online.\n"
-                 "If disks are lost for good:  cairn metadata salvage --partial\n"
+                 "Repair is paused until a salvage has run, which starts once every disk is online or given up.\n"
+                 "If this voter was behind, docs/RECOVERY.md says how to bring back newer objects.\n"
                  "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
                  identity->name, server->options.data, identity->address);
 }

@@ -271,14 +271,131 @@ def a_voter_that_was_behind_recovers_moved_and_newer_objects(world):
     cluster.voters.remove(behind.kill())
     until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 2 and
           cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
-    for number in range(10):
-        model.put(cluster.s3(), "plain", f"newer{number}", [400000], {})
+    newer = {f"newer{number}": random.randbytes(400000) for number in range(10)}
+    for key, body in newer.items():
+        ok(cluster.s3().put("probe", key, body))
+    recover(cluster, behind)
+    await_automatic_salvage(cluster)
+    model.check()
+    cluster.salvage()
+    model.check()
+    for key, body in newer.items():
+        true(ok(cluster.s3().get("probe", key)).body == body, f"the contents of {key}")
+
+
+def recover(cluster, survivor, *options):
+    cluster.voters = [voter for voter in cluster.voters if voter.kill() is not survivor]
     cluster.lose_voters()
-    world.run("metadata", "recover", "--data", behind.data, "--i-accept-data-loss")
-    cluster.voters = [behind.start().ready()]
+    cluster.world.run("metadata", "recover", "--data", survivor.data, "--i-accept-data-loss")
+    cluster.voters = [survivor.start(*options).ready()]
+
+
+def await_automatic_salvage(cluster):
     until("the salvage has run by itself", lambda: not cluster.ask("status")["needs_salvage"])
     cluster.await_writes()
+
+
+def a_recovery_does_not_commit_a_failed_put(world):
+    cluster = Cluster(world)
+    body = random.randbytes(400000)
+    ok(cluster.s3().put("probe", "key", body))
+    s3 = cluster.s3()
+    headers = s3.sign("PUT", "/probe/key", "", {"content-length": "400000"}, "UNSIGNED-PAYLOAD", None)
+    with socket.create_connection(tuple(cluster.endpoint().split(":"))) as upload:
+        upload.sendall(s3.head("PUT", "/probe/key", {**headers, "expect": "100-continue"}))
+        true(b" 100 " in upload.recv(4096), "the gateway asks for the body")
+        cluster.voters[0].kill()
+        upload.sendall(bytes(400000))
+        true(b" 503 " in upload.recv(4096), "the PUT fails in the outage")
+    recover(cluster, cluster.voters[0])
+    await_automatic_salvage(cluster)
+    true(ok(cluster.s3().get("probe", "key")).body == body, "the acknowledged contents are still there")
+    cluster.run("status", "--wait", "2m")
+    cluster.insist("fsck")
+    true("shards_kept" in cluster.advice("notices"), "the status says that shards are kept")
+    true(cluster.ask("metadata", "salvage", "--existing-only", "--discard")["extents"] > 0, "the failed PUT's shards were kept")
+    true("shards_kept" not in cluster.advice("notices"), "the notice has ended")
+    true(ok(cluster.s3().get("probe", "key")).body == body, "the discard has not changed the object")
+
+
+def a_recovery_keeps_shards_that_need_a_newer_node(world):
+    cluster = Cluster(world, voters=3)
+    leader = cluster.leader()
+    behind = next(voter for voter in cluster.voters if voter is not leader)
+    cluster.run("repair", "pause")
+    until("all voters are up to date", lambda: cluster.ask("status")["metadata_replicas_behind"] == 0)
+    cluster.voters.remove(behind.kill())
+    newer = [cluster.join("storage-node", 1) for _ in range(2)]
+    cluster.nodes += newer
+    cluster.await_disks()
+    bodies = {}
+
+    def write_more():
+        key, body = f"key{len(bodies)}", random.randbytes(400000)
+        ok(cluster.s3().put("probe", key, body))
+        bodies[key] = body
+        return all(disk["shards"] >= 20 for disk in cluster.ask("disk", "list")["disks"])
+    until("the newer nodes have shards", write_more)
+    for node in newer:
+        (node.kill().data / "identity").unlink()
+    recover(cluster, behind)
+    await_automatic_salvage(cluster)
+    for node in newer:
+        node.start(*cluster.join_option(), "--token", cluster.ask("token", "create", "--role", node.role)["token"])
+    cluster.salvage()
+    cluster.gateways[0].kill().start(*cluster.join_option()).ready()
+    for key, body in bodies.items():
+        true(ok(cluster.s3().get("probe", key)).body == body, f"the contents of {key}")
+
+
+def a_recovery_keeps_newer_kms_keys(world):
+    cluster = Cluster(world, voters=3)
+    cluster.run("kms", "key", "create", "doomed")
+    cluster.run("kms", "key", "schedule-delete", "doomed", "--days", "7")
+    leader = cluster.leader()
+    behind = next(voter for voter in cluster.voters if voter is not leader)
+    cluster.voters.remove(behind.kill())
+    cluster.run("kms", "key", "create", "alias/newer")
+    states = sorted(key["state"] for key in cluster.ask("kms", "key", "list")["keys"])
+    body = random.randbytes(400000)
+    ok(cluster.s3().put("probe", "key", body, {SSE: "aws:kms", f"{SSE}-aws-kms-key-id": "alias/newer"}))
+    recover(cluster, behind)
+    await_automatic_salvage(cluster)
+    cluster.salvage()
+    equal(sorted(key["state"] for key in cluster.ask("kms", "key", "list")["keys"]), states, "the states of the keys")
+    cluster.gateways[0].kill().start(*cluster.join_option()).ready()
+    true(ok(cluster.s3().get("probe", "key")).body == body, "the contents")
+
+
+def a_recovery_repairs_a_node_that_was_lost_too(world):
+    cluster = Cluster(world, nodes=4)
+    model = with_objects(cluster)
+    cluster.nodes.pop().kill()
+    recover(cluster, cluster.voters[0], "--repair-wait", "5s")
+    await_automatic_salvage(cluster)
+    until("the lost shards are rebuilt", lambda: cluster.ask("status")["degraded_stripes"] == 0)
+    lost = next(disk for disk in cluster.ask("disk", "list")["disks"] if disk["state"] != "online")
+    cluster.insist("node", "remove", lost["node"])
+    cluster.run("status", "--wait", "2m")
+    cluster.insist("fsck")
     model.check()
+
+
+def the_mirror_continues_after_a_recovery_at_either_site(world):
+    first, standby = Cluster(world), Cluster(world, "standby")
+    ok(standby.s3().delete("probe", "probe"))
+    ok(standby.s3().request("DELETE", "/probe"))
+    first.add_remote("far", standby)
+    first.run("site", "add", "far")
+    for number, site in enumerate([first, standby]):
+        first.await_standby()
+        recover(site, site.voters[0])
+        site.run("status", "--wait", "2m")
+        first.await_writes()
+        body = random.randbytes(400000)
+        ok(first.s3().put("probe", f"key{number}", body))
+        first.await_standby()
+        true(ok(standby.s3().get("probe", f"key{number}")).body == body, "the standby has the new object")
 
 
 def a_later_salvage_records_the_shards_of_a_returned_disk(world):
@@ -678,6 +795,8 @@ if __name__ == "__main__":
     run_cases("recovery", [
         moved_shards_survive_a_partial_salvage, a_later_salvage_records_the_shards_of_a_returned_disk,
         a_disk_that_joins_during_a_salvage_is_not_forgotten, a_voter_that_was_behind_recovers_moved_and_newer_objects,
+        a_recovery_does_not_commit_a_failed_put, a_recovery_keeps_shards_that_need_a_newer_node, a_recovery_keeps_newer_kms_keys,
+        a_recovery_repairs_a_node_that_was_lost_too, the_mirror_continues_after_a_recovery_at_either_site,
         a_second_salvage_does_not_undo_deletes, no_key_copy_is_written_to_a_swapped_disk,
         a_restore_tells_the_codes_of_a_recoded_extent_apart, processes_that_return_after_the_salvage_say_what_to_do,
         a_restore_follows_shards_to_newer_nodes, a_file_from_the_middle_of_a_rotation_restores,
