@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define NAME_BYTES (ID_BYTES + 1)
+#define PAGE_ROWS  1000
 #define FOUND_MAX  (4 * CODE_SHARDS_MAX) /* a shard may have copies that were not freed yet */
 
 struct cursor {
@@ -241,17 +242,71 @@ static enum errc found_follow(struct salvage_walk *walk, struct found *found, bo
     return error_set(walk->e, ERRC_CONFLICT, "the record of a moved extent keeps changing: run the salvage again");
 }
 
+/* The records in the order of their ids, which is that of the disks' lists. */
+struct records {
+    struct extent_id page[PAGE_ROWS];
+    uint32_t count, at;
+    struct extent_id last;
+    bool has_ended;
+};
+
+static enum errc records_read(struct salvage_walk *walk, struct records *records)
+{
+    const struct meta_query query = { .type = META_QRY_EXTENT_ROWS, .extent = records->last, .limit = PAGE_ROWS };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, SALVAGE_ARENA_BYTES);
+    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    records->at = records->count = 0;
+    for (; rc == ERRC_OK && records->count < op.repair.count && records->count < PAGE_ROWS; records->count++) {
+        records->page[records->count] = records->last = op.repair.extents[records->count].id;
+    }
+    records->has_ended = records->count < PAGE_ROWS; /* not at an empty page, which clients that write could put off for ever */
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+/* Follows the records before `next` (NULL: all that are left). No list names them, so all of their shards may be on absent disks. */
+static enum errc unlisted_follow(struct salvage_walk *walk, struct records *records, const struct extent_id *next, bool is_repair_paused)
+{
+    enum errc rc = ERRC_OK;
+    while (rc == ERRC_OK && (records->at < records->count || !records->has_ended)) {
+        if (records->at == records->count) {
+            rc = records_read(walk, records);
+            continue;
+        }
+        const struct extent_id id = records->page[records->at];
+        const int order = next != NULL ? memcmp(id.bytes, next->bytes, ID_BYTES) : -1;
+        if (order > 0) {
+            break;
+        }
+        records->at++;
+        if (order < 0) {
+            rc = found_follow(walk, &(struct found){ .count = 0, .shards[0].extent = id }, is_repair_paused);
+        }
+    }
+    return rc;
+}
+
 enum errc salvage_relocate(struct salvage_walk *walk)
 {
     struct upkeep_setting upkeep = { .repair_paused = false };
     struct found found = { .count = 0 };
+    struct records records = { .has_ended = !walk->salvage->partial };
     struct cursor *cursors = mem_zalloc((walk->disk_count + 1) * sizeof(*cursors));
     for (unsigned disk = 0; disk < walk->disk_count; disk++) {
         cursors[disk].list.disk = disk;
     }
     enum errc rc = upkeep_setting_get(walk->server, &upkeep, walk->e);
     while (rc == ERRC_OK && found_next(walk, cursors, &found)) {
-        rc = found_follow(walk, &found, upkeep.awaits_salvage);
+        rc = unlisted_follow(walk, &records, &found.shards[0].extent, upkeep.awaits_salvage);
+        if (rc == ERRC_OK) {
+            rc = found_follow(walk, &found, upkeep.awaits_salvage);
+        }
+    }
+    if (rc == ERRC_OK) {
+        rc = unlisted_follow(walk, &records, NULL, upkeep.awaits_salvage);
     }
     for (unsigned disk = 0; disk < walk->disk_count; disk++) {
         enc_free(&cursors[disk].list.names);

@@ -3,6 +3,7 @@
 
     tests/recovery/clusters.py [CASE...]
 """
+import json
 import random
 import shutil
 import signal
@@ -11,6 +12,7 @@ import ssl
 import struct
 import subprocess
 import sys
+import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -254,6 +256,33 @@ def moved_shards_survive_a_partial_salvage(world):
     model.check()
 
 
+def a_partial_salvage_notices_extents_without_any_shard(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    model = Model(cluster, random.Random(1))
+    for number in range(30):
+        model.put(cluster.s3(), "plain", f"key{number}", [400000], {})
+    cluster.run("repair", "pause")
+    targets = [cluster.join("storage-node", 1) for _ in range(3)]
+    cluster.nodes += targets
+    cluster.await_disks()
+    for node in cluster.nodes[:3]:
+        cluster.run("node", "drain", node.name)
+    back_up(cluster, model)
+    cluster.run("repair", "resume")
+    until("the drained disks are empty", lambda: sum(disk["shards"] == 0 for disk in cluster.ask("disk", "list")["disks"]) == 3 and
+          cluster.ask("rebalance", "plan")["extents_to_move"] == 0)
+    restore_without(cluster, targets)
+    true(cluster.ask("metadata", "salvage", "--partial")["extents_incomplete"] >= 30, "the salvage counts them")
+    cluster.run("repair", "resume")
+    bring_back(cluster, targets)
+    checks = read_metric(cluster.voters[0].admin, "cairn_repair_checks_total")
+    until("the leader has worked by the old records",
+          lambda: read_metric(cluster.voters[0].admin, "cairn_repair_checks_total") >= checks + 8)
+    cluster.salvage()
+    model.check()
+
+
 def a_voter_that_was_behind_recovers_moved_and_newer_objects(world):
     cluster = Cluster(world, voters=3)
     model = Model(cluster, random.Random(1))
@@ -398,6 +427,16 @@ def the_mirror_continues_after_a_recovery_at_either_site(world):
         true(ok(standby.s3().get("probe", f"key{number}")).body == body, "the standby has the new object")
 
 
+def last_node_of_a_group(cluster):
+    bundle = cluster.recovery_file.with_name("bundle.tar.gz")
+    cluster.run("support", "bundle", "--output", bundle)
+    with tarfile.open(bundle) as files:
+        topology = json.load(files.extractfile(next(name for name in files.getnames() if name.endswith("topology.json"))))
+    last = topology["groups"][0]["disks"][-1]  # among equally good groups, a salvage takes the first
+    path = next(disk["path"] for disk in topology["disks"] if disk["id"] == last)
+    return next(node for node in cluster.nodes if path in map(str, node.disks))
+
+
 def a_later_salvage_records_the_shards_of_a_returned_disk(world):
     cluster = Cluster(world, nodes=4)
     cluster.run("recovery", "export", cluster.recovery_file)
@@ -405,7 +444,7 @@ def a_later_salvage_records_the_shards_of_a_returned_disk(world):
     back_up(cluster, model)
     for number in range(120):
         model.put(cluster.s3(), "plain", f"key{number}", [9000], {})
-    absent = cluster.nodes[3:]
+    absent = [last_node_of_a_group(cluster)]  # a salvage assigns missing shards to the first free disk, which must be a wrong one
     restore_without(cluster, absent)
     cluster.run("repair", "pause")  # stands for a long queue
     cluster.run("metadata", "salvage", "--partial")
@@ -793,6 +832,7 @@ def a_full_leader_hands_over(world):
 
 if __name__ == "__main__":
     run_cases("recovery", [
+        a_partial_salvage_notices_extents_without_any_shard,
         moved_shards_survive_a_partial_salvage, a_later_salvage_records_the_shards_of_a_returned_disk,
         a_disk_that_joins_during_a_salvage_is_not_forgotten, a_voter_that_was_behind_recovers_moved_and_newer_objects,
         a_recovery_does_not_commit_a_failed_put, a_recovery_keeps_shards_that_need_a_newer_node, a_recovery_keeps_newer_kms_keys,
