@@ -12,7 +12,7 @@
 #define LEVEL_FIRST 1u /* of metadata that have no record of one */
 #define LEVEL_READS 6u   /* followers answer queries */
 #define LEVEL_RECORDS 6u /* programs from here on have TLS records of their own, and frames of version 2 */
-#define LEVEL_TENANTS  11u /* suspended accounts, read-only snapshots, renames that check what was authorized */
+#define LEVEL_TENANTS  11u /* suspension and limits of accounts, owners of shared resources, authors, read-only snapshots */
 #define LEVEL_RECOVERY 11u /* greetings, rotation of the certificate authority, copies of KMS keys, version ids that survive a restore */
 
 unsigned level_ours(void);

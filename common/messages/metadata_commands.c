@@ -110,6 +110,8 @@ static FIELDS(document_put,
 static FIELDS(quota_put,
     PART(meta_quota_put, quota, meta_quota),
     BOOL(meta_quota_put, remove));
+static FIELDS(limits_put, BYTES_IN(meta_limits_put, account, 1, META_ACCOUNT_ID_BYTES), PART(meta_limits_put, limits, meta_limits),
+              BOOL(meta_limits_put, remove));
 static FIELDS(bucket_user,
     UINT(meta_bucket_user, bucket_id),
     BYTES(meta_bucket_user, user, META_QUOTA_NAME_BYTES_MAX));
@@ -582,6 +584,9 @@ static const struct later_field {
     LATER_FIELD(OBJECT_ADOPT, 11, UINT(meta_object_put, lost_seq)),
     LATER_FIELD(VERSION_ADOPT, 11, UINT(meta_object_put, lost_seq)),
     LATER_FIELD(VERSION_COPY, 11, BYTES(meta_version_copy, source_digest, META_VERSION_DIGEST_BYTES)),
+    LATER_FIELD(READER_PUT, 11, BYTES(meta_reader_put, account, META_ACCOUNT_ID_BYTES)),
+    LATER_FIELD(READER_PUT, 11, BOOL(meta_reader_put, is_operator)),
+    LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, author, META_DOCUMENT_BYTES_MAX)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 

@@ -16,6 +16,8 @@
 
 #define META_JOURNAL_LEVEL 7
 #define META_READERS_MAX 256 /* of one bucket */
+#define META_GUEST_READERS_MAX     128 /* of those, for all other accounts together */
+#define META_READERS_OF_GUEST_MAX  32  /* and for each of them */
 #define META_READER_NAME_BYTES_MAX 64
 #define META_FILTER_BYTES_MAX (256u << 10)
 #define META_SUBSCRIPTIONS_MAX 100
@@ -105,6 +107,8 @@ struct meta_reader {
     uint64_t until, until_number;
     uint64_t dropped;              /* changes that it went on without */
     uint64_t seen_ms;              /* of its last command */
+    bool has_account, is_operators; /* of a feed or a watch that was made at level 11 or later */
+    struct slice account;           /* canonical id of who made it */
 };
 
 static inline uint64_t meta_reader_end(const struct meta_journal *journal, const struct meta_reader *reader)
@@ -143,6 +147,8 @@ struct meta_reader_put {
     uint64_t cursor;
     uint64_t dropped;              /* ACK: how many of those that it passes it has not had */
     bool greeted;                  /* ACK: the test message is sent */
+    struct slice account; /* of who asks; FOREIGN where the reader is another's. Empty: not checked. From level 11 on, like the next */
+    bool is_operator;     /* may use any reader, and has no limit */
 };
 
 /* NOTIFICATION_PUT: the document, and a reader for each target that it names. A reader whose filter changes is closed, and followed by a

@@ -16,6 +16,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/base/extent.h"
+#include "common/messages/metadata_accounts.h"
 #include "common/messages/metadata_envelope.h"
 #include "common/messages/metadata_identities.h"
 #include "common/messages/metadata_jobs.h"
@@ -36,29 +37,30 @@
 enum meta_outcome {
     META_OK = 0,
     META_NO_BUCKET,
-    META_NO_KEY,            /* or its current version is a delete marker (then delete_marker fields are set) */
+    META_NO_KEY, /* or its current version is a delete marker (then delete_marker fields are set) */
     META_NO_VERSION,
     META_NO_UPLOAD,
-    META_NO_PART,           /* complete: a listed part is missing or differs; `detail` is its number */
-    META_BUCKET_EXISTS,     /* `bucket` holds the one that is there */
+    META_NO_PART,       /* complete: a listed part is missing or differs; `detail` is its number */
+    META_BUCKET_EXISTS, /* `bucket` holds the one that is there */
     META_BUCKET_NOT_EMPTY,
-    META_PRECONDITION,      /* a condition does not hold */
-    META_STALE,             /* a session, extent, epoch or record that the command names has changed: start over */
+    META_PRECONDITION, /* a condition does not hold */
+    META_STALE,        /* a session, extent, epoch or record that the command names has changed: start over */
     META_EXISTS,
-    META_INVALID,           /* the command contradicts itself */
-    META_TOKEN_UNKNOWN,     /* TOKEN_USE: no such token, or another secret */
+    META_INVALID,       /* the command contradicts itself */
+    META_TOKEN_UNKNOWN, /* TOKEN_USE: no such token, or another secret */
     META_TOKEN_EXPIRED,
-    META_TOKEN_USED,        /* by another key */
-    META_TOKEN_ROLE,        /* it is for another role */
-    META_NODE_TAKEN,        /* another key has this node id */
-    META_NODE_REMOVED,      /* it was removed from the cluster and does not come back under this id */
-    META_LOCKED,            /* object lock: a retention or a legal hold stands against it */
-    META_BUCKET_STATE,      /* the bucket's versioning or lock does not allow it */
-    META_FENCED,            /* JOB_STEP: a row has another generation. This and the next ones from level 5 on */
-    META_QUOTA,             /* the write would pass one; `detail` says which */
-    META_TOO_LARGE,         /* VERSION_COPY: more than META_COPY_REFS_MAX references */
-    META_STAND_BY,          /* this site is one, and the change is not its mirror's. This and the next one from level 8 on */
-    META_NO_STAND_BY,       /* the change is a mirror's, and this site is no stand-by */
+    META_TOKEN_USED,   /* by another key */
+    META_TOKEN_ROLE,   /* it is for another role */
+    META_NODE_TAKEN,   /* another key has this node id */
+    META_NODE_REMOVED, /* it was removed from the cluster and does not come back under this id */
+    META_LOCKED,       /* object lock: a retention or a legal hold stands against it */
+    META_BUCKET_STATE, /* the bucket's versioning or lock does not allow it */
+    META_FENCED,       /* JOB_STEP: a row has another generation. This and the next ones from level 5 on */
+    META_QUOTA,        /* the write would pass one; `detail` says which */
+    META_TOO_LARGE,    /* VERSION_COPY: more than META_COPY_REFS_MAX references */
+    META_STAND_BY,     /* this site is one, and the change is not its mirror's. This and the next one from level 8 on */
+    META_NO_STAND_BY,  /* the change is a mirror's, and this site is no stand-by */
+    META_FOREIGN,      /* the reader or destination belongs to another account. From level 11 on */
     META_OUTCOME_COUNT,
 };
 
@@ -88,8 +90,9 @@ enum meta_document_kind {
     META_DOC_LOGGING,       /* from level 7 on */
     META_DOC_REPLICATION,   /* this and the next one: from level 8 on, and not by DOCUMENT_PUT (metadata_replication.h) */
     META_DOC_REPLICATION_PLAN,
-    META_DOC_ABAC,     /* from level 9 on. There is one where conditions see the bucket's tags */
-    META_DOC_SNAPSHOT, /* from level 11 on. There is one while the bucket is read-only; removing the policy removes it too */
+    META_DOC_ABAC,               /* from level 9 on. There is one where conditions see the bucket's tags */
+    META_DOC_SNAPSHOT,           /* from level 11 on. There is one while the bucket is read-only; removing the policy removes it too */
+    META_DOC_REPLICATION_AUTHOR, /* from level 11 on, and by REPLICATION_PUT only: gateway/access/author.h */
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -339,7 +342,8 @@ struct meta_body {
     X(REPLICATION_ACK,   47,    8,     meta_replication_ack,   replication_ack)   \
     X(IDENTITY_SET,      48,    9,     meta_identity_set,      identity_set)      \
     X(VERSION_REWRAP,    49,    10,    meta_version_rewrap,    version_rewrap)    \
-    X(HISTORY_RESUME,    50,    11,    meta_history_resume,    history_resume)
+    X(HISTORY_RESUME,    50,    11,    meta_history_resume,    history_resume)    \
+    X(LIMITS_PUT,        51,    11,    meta_limits_put,        limits_put)
 /* clang-format on */
 
 enum meta_command_type {

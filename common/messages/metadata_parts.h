@@ -9,8 +9,10 @@
 
 #define X(part) extern const struct fields part##_fields;
 META_PARTS(X)
-X(extent) X(extent_ref) X(meta_bucket_lock) X(meta_document) X(meta_body) X(meta_job) X(meta_quota) X(meta_usage_point)
-X(meta_destination)
+X(extent)
+X(extent_ref)
+X(meta_bucket_lock) X(meta_document) X(meta_body) X(meta_job) X(meta_quota) X(meta_usage_point) X(meta_destination)
 #undef X
+    extern const struct fields meta_limits_fields;
 
 #endif

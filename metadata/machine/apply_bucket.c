@@ -2,6 +2,7 @@
  * Buckets: create, delete, versioning, and the applying thread's cache of them.
  */
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "metadata/machine/machine_state.h"
 
 static struct bucket_slot *slot_of(struct machine *m, uint64_t id)
@@ -189,6 +190,11 @@ enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *
     key_table_u64(&key, TABLE_BUCKET_COUNTS, bucket.id);
     record_counts_encode(value, &counts);
     apply_put(a, &key, value);
+    if (machine_level(a->m) >= LEVEL_TENANTS) {
+        apply_owned_bucket_put(a, &bucket);
+        a->bucket_owner = bucket.owner;
+        a->limit_changes[META_LIMIT_BUCKETS]++;
+    }
     a->m->counters.status.buckets++;
     a->result.value = bucket.id;
     a->result.bucket = bucket;
@@ -226,6 +232,11 @@ enum errc apply_bucket_delete(struct apply *a, const struct meta_bucket_delete *
     }
     if (rc == ERRC_OK && (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_JOURNAL)) != 0) {
         rc = apply_readers_bucket_end(a, id);
+    }
+    if (rc == ERRC_OK && machine_level(a->m) >= LEVEL_TENANTS) {
+        key_owned_bucket(&key, a->bucket->bucket.owner, cmd->name);
+        apply_delete(a, &key);
+        rc = apply_limits_bucket_end(a);
     }
     if (uploads > 0) { /* they do not block the delete; their parts go step by step */
         struct gc_record item = { .kind = GC_BUCKET, .bucket = id };

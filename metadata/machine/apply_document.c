@@ -16,9 +16,9 @@ static void document_key(struct key *key, uint64_t bucket, const struct meta_doc
 
 bool apply_document_valid(const struct meta_document *document)
 {
-    const uint32_t with_readers =
-        META_DOC_BIT(META_DOC_NOTIFICATION) | META_DOC_BIT(META_DOC_JOURNAL) | META_DOC_BIT(META_DOC_REPLICATION) |
-                                  META_DOC_BIT(META_DOC_REPLICATION_PLAN); /* apply_reader.c */
+    const uint32_t with_readers = META_DOC_BIT(META_DOC_NOTIFICATION) | META_DOC_BIT(META_DOC_JOURNAL) |
+                                  META_DOC_BIT(META_DOC_REPLICATION) | META_DOC_BIT(META_DOC_REPLICATION_PLAN) |
+                                  META_DOC_BIT(META_DOC_REPLICATION_AUTHOR); /* apply_reader.c */
     return document->kind > 0 && document->kind < META_DOC_COUNT && (META_DOC_BIT(document->kind) & with_readers) == 0 &&
            meta_document_named(document->kind) == (document->name.len > 0);
 }
@@ -141,6 +141,9 @@ enum errc apply_document_put(struct apply *a, const struct meta_document_put *cm
     }
     bool known = rc == ERRC_OK;
     a->result.detail = known ? 1 : 0;
+    if (meta_document_named(cmd->document.kind) && known == cmd->remove) {
+        a->limit_changes[META_LIMIT_CONFIGURATIONS] += cmd->remove ? -1 : 1;
+    }
     if (cmd->remove) {
         return known ? document_remove(a, &cmd->document, &key) : ERRC_OK;
     }

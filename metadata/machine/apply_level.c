@@ -57,6 +57,7 @@ enum errc apply_level(struct apply *a, struct slice value)
         apply_outcome(a, level == 0 ? META_INVALID : META_STALE);
         return ERRC_OK;
     }
+    const bool gains_owners = atomic_load(&a->m->level) < LEVEL_TENANTS && level >= LEVEL_TENANTS;
     atomic_store(&a->m->level, level);
-    return ERRC_OK;
+    return gains_owners ? apply_owners_upgrade(a) : ERRC_OK;
 }

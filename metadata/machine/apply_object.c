@@ -260,6 +260,9 @@ enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *
         return delete_version(a, &stack, &cmd->version);
     }
     if (a->bucket->bucket.versioning != META_VERSIONING_UNSET) {
+        /* A replica that is older than the current version goes below it. */
+        a->marks_absent_key =
+            !stack.exists || stack.current.row.delete_marker || (a->replica != NULL && a->replica->mtime_ms <= stack.current.row.mtime_ms);
         return apply_marker_push(a, &stack, cmd->nonce, cmd->mtime_ms);
     }
     if (a->replica != NULL) {

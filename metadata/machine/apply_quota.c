@@ -6,6 +6,8 @@
  */
 #include "metadata/machine/machine_state.h"
 
+#include "common/base/level.h"
+
 enum errc machine_quotas_load(struct machine *m, struct error *e)
 {
     struct kv *kv = m->kv;
@@ -60,6 +62,15 @@ static bool passes(enum quota_guard guard, uint64_t before, uint64_t after, uint
     return after > most && (guard == QUOTA_GUARD_WRITE ? after >= before : guard == QUOTA_GUARD_GROWTH && after > before);
 }
 
+/* Such a version adds no byte and perhaps no object, so it would fit a full quota again and again. */
+static bool adds_empty_version(const struct apply *a)
+{
+    if (machine_level(a->m) < LEVEL_TENANTS || apply_is_mirrors(a) || a->bucket->counts.versions <= a->counts_before.versions) {
+        return false;
+    }
+    return a->marks_absent_key || (a->guard != QUOTA_GUARD_NONE && a->limit_changes[META_LIMIT_EMPTY_VERSIONS] > 0);
+}
+
 /* `change` is added modulo 2^64: what goes is its complement. */
 static enum errc quota_charge(struct apply *a, enum meta_quota_scope scope, struct slice name, struct meta_amount change)
 {
@@ -73,7 +84,12 @@ static enum errc quota_charge(struct apply *a, enum meta_quota_scope scope, stru
     const struct meta_amount before = quota.used;
     quota.used = (struct meta_amount){ before.bytes + change.bytes, before.objects + change.objects };
     bool too_large = passes(a->guard, before.bytes, quota.used.bytes, quota.most.bytes);
-    if (too_large || passes(a->guard, before.objects, quota.used.objects, quota.most.objects)) {
+    bool too_many = passes(a->guard, before.objects, quota.used.objects, quota.most.objects);
+    if (scope == META_QUOTA_ACCOUNT && adds_empty_version(a)) {
+        too_large = too_large || before.bytes >= quota.most.bytes;
+        too_many = too_many || before.objects >= quota.most.objects;
+    }
+    if (too_large || too_many) {
         apply_outcome(a, META_QUOTA);
         a->result.detail = scope | (too_large ? 0 : META_QUOTA_OF_OBJECTS);
     } else if (change.bytes != 0 || change.objects != 0) {
@@ -101,7 +117,7 @@ enum errc apply_quotas_charge(struct apply *a)
         return ERRC_OK;
     }
     struct meta_amount change = amount_less(bucket_counts_amount(&a->bucket->counts), bucket_counts_amount(&a->counts_before));
-    if (change.bytes == 0 && change.objects == 0 && a->guard != QUOTA_GUARD_WRITE) {
+    if (change.bytes == 0 && change.objects == 0 && a->guard != QUOTA_GUARD_WRITE && !adds_empty_version(a)) {
         return ERRC_OK;
     }
     enum errc rc = quota_charge(a, META_QUOTA_BUCKET, a->bucket->bucket.name, change);

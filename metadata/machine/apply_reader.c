@@ -83,6 +83,7 @@ static struct meta_reader *reader_add(struct apply *a, struct readers *readers, 
         apply_outcome(a, META_TOO_LARGE);
         return NULL;
     }
+    a->limit_changes[META_LIMIT_READERS] += kind < META_READER_TARGET;
     struct meta_reader *reader = &readers->all[journal->readers++];
     *reader = (struct meta_reader){ .kind = kind, .name = name, .id = ++journal->readers_made, .cursor = journal->last,
                                     .passed = journal->written };
@@ -99,6 +100,7 @@ static void reader_remove(struct apply *a, struct readers *readers, struct meta_
         journal_reader_key(&key, TABLE_READER_FILTER, readers->journal.bucket_id, reader);
         apply_delete(a, &key);
     }
+    a->limit_changes[META_LIMIT_READERS] -= reader->kind < META_READER_TARGET;
     memmove(reader, reader + 1, (size_t)(&readers->all[--readers->journal.readers] - reader) * sizeof(*reader));
 }
 
@@ -205,6 +207,9 @@ static enum errc bucket_revise(struct apply *a, struct readers *readers)
 static enum errc settle(struct apply *a, struct readers *readers, const struct meta_journal_trim *limits)
 {
     enum errc rc = changes_trim(a, readers, limits);
+    if (rc == ERRC_OK && a->bucket == NULL && a->limit_changes[META_LIMIT_READERS] != 0) { /* its owner is credited */
+        rc = apply_bucket_load(a, readers->journal.bucket_id);
+    }
     if (rc == ERRC_OK && (readers->revises || readers->journal.records != has_open(readers))) {
         rc = bucket_revise(a, readers);
     }
@@ -271,10 +276,57 @@ static enum errc reader_seek(struct apply *a, const struct meta_journal *journal
     return rc == ERRC_OK ? reader_move(a, journal, reader, by_time || cmd->cursor == 0 ? cursor : cmd->cursor - 1) : rc;
 }
 
+/* Other accounts leave room for the bucket's own readers, events and replication, and for each other. */
+static bool guest_has_room(const struct readers *readers, struct slice owner, struct slice guest)
+{
+    unsigned of_guests = 0, of_guest = 0;
+    for (const struct meta_reader *reader = readers->all; reader < readers->all + readers->journal.readers; reader++) {
+        if (reader->has_account && !reader->is_operators && !slice_equal(reader->account, owner)) {
+            of_guests++;
+            of_guest += slice_equal(reader->account, guest);
+        }
+    }
+    return of_guests < META_GUEST_READERS_MAX && of_guest < META_READERS_OF_GUEST_MAX;
+}
+
+/* As reader_add(), for the account that asks. */
+static struct meta_reader *reader_add_owned(struct apply *a, struct readers *readers, const struct meta_reader_put *cmd)
+{
+    const struct slice owner = a->bucket->bucket.owner;
+    a->is_unlimited = cmd->is_operator;
+    a->is_guests_reader = cmd->account.len > 0 && !cmd->is_operator && !slice_equal(cmd->account, owner);
+    if (a->is_guests_reader && !guest_has_room(readers, owner, cmd->account)) {
+        apply_outcome(a, META_TOO_LARGE);
+        return NULL;
+    }
+    struct meta_reader *reader = reader_add(a, readers, cmd->kind, cmd->name);
+    if (reader != NULL) {
+        reader->has_account = cmd->account.len > 0;
+        reader->account = cmd->account;
+        reader->is_operators = cmd->is_operator;
+    }
+    return reader;
+}
+
+/* Sets FOREIGN. The bucket's owner may remove the readers that guests have left behind. */
+static enum errc reader_owner_check(struct apply *a, const struct readers *readers, const struct meta_reader_put *cmd)
+{
+    const struct meta_reader *reader = reader_find(readers, cmd->kind, cmd->name, false);
+    if (reader == NULL || !reader->has_account || cmd->account.len == 0 || cmd->is_operator || slice_equal(cmd->account, reader->account)) {
+        return ERRC_OK;
+    }
+    const enum errc rc = apply_bucket_load(a, cmd->bucket_id);
+    if (rc == ERRC_OK && apply_ok(a) &&
+        (cmd->action != META_READER_REMOVE || reader->is_operators || !slice_equal(cmd->account, a->bucket->bucket.owner))) {
+        apply_outcome(a, META_FOREIGN);
+    }
+    return rc;
+}
+
 static enum errc reader_open(struct apply *a, struct readers *readers, const struct meta_reader_put *cmd, uint64_t *ret_cursor)
 {
     struct meta_reader *reader = reader_find(readers, cmd->kind, cmd->name, false);
-    reader = reader != NULL ? reader : reader_add(a, readers, cmd->kind, cmd->name);
+    reader = reader != NULL ? reader : reader_add_owned(a, readers, cmd);
     enum errc rc = reader != NULL && cmd->action != META_READER_OPEN ? reader_seek(a, &readers->journal, reader, cmd) : ERRC_OK;
     if (rc == ERRC_OK && reader != NULL) {
         reader_write(a, readers, reader);
@@ -339,7 +391,10 @@ enum errc apply_reader_put(struct apply *a, const struct meta_reader_put *cmd)
     if ((rc != ERRC_OK && rc != ERRC_NOT_FOUND) || !apply_ok(a)) {
         return rc;
     }
-    rc = ERRC_OK;
+    rc = reader_owner_check(a, &readers, cmd);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
     if (cmd->action == META_READER_REMOVE) {
         readers_remove(a, &readers, cmd);
     } else {

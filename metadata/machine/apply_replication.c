@@ -6,19 +6,19 @@
  */
 #include "metadata/machine/machine_state.h"
 
+#include "common/base/level.h"
+
 static bool has_plan(const struct apply *a)
 {
     return (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0;
 }
 
-/* Borrows scratch. */
-static enum errc plan_get(struct apply *a, struct meta_plan *ret)
+enum errc apply_plan_get(struct apply *a, const struct meta_bucket *bucket, struct enc *value, struct meta_plan *ret)
 {
     struct key key;
     struct slice bytes = SLICE_EMPTY;
-    if (has_plan(a)) {
-        struct enc *value = machine_scratch(a->m);
-        key_plan(&key, a->bucket->bucket.id);
+    if ((bucket->documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0) {
+        key_plan(&key, bucket->id);
         enum errc rc = apply_get(a, &key, value);
         if (rc != ERRC_OK && rc != ERRC_NOT_FOUND) {
             return rc;
@@ -28,6 +28,12 @@ static enum errc plan_get(struct apply *a, struct meta_plan *ret)
         }
     }
     return meta_plan_decode(bytes, ret) ? ERRC_OK : record_error(a->e, ERRC_CORRUPT, "a plan of replication");
+}
+
+/* Borrows scratch. */
+static enum errc plan_get(struct apply *a, struct meta_plan *ret)
+{
+    return apply_plan_get(a, &a->bucket->bucket, machine_scratch(a->m), ret);
 }
 
 /* ---- bits ---- */
@@ -253,6 +259,15 @@ enum errc apply_replication_put(struct apply *a, const struct meta_replication_p
     }
     uint32_t documents = document_write(a, META_DOC_REPLICATION_PLAN, any ? enc_slice(bytes) : SLICE_EMPTY);
     documents |= cmd->what == META_REPLICATION_RULES ? document_write(a, META_DOC_REPLICATION, cmd->document) : 0;
+    if (cmd->what == META_REPLICATION_RULES && machine_level(a->m) >= LEVEL_TENANTS) {
+        documents |= document_write(a, META_DOC_REPLICATION_AUTHOR, cmd->author);
+        for (uint32_t i = 0; i < cmd->count; i++) {
+            rc = apply_destination_claim(a, &cmd->destinations[i]);
+            if (rc != ERRC_OK || !apply_ok(a)) {
+                return rc;
+            }
+        }
+    }
     return apply_readers_follow(a, &before, &plan, documents);
 }
 

@@ -43,6 +43,9 @@ static void count_version(struct apply *a, const struct meta_row *row, bool add)
 {
     struct bucket_counts *counts = &a->bucket->counts;
     struct meta_status *status = &a->m->counters.status;
+    if (row->size == 0) {
+        a->limit_changes[row->delete_marker ? META_LIMIT_MARKERS : META_LIMIT_EMPTY_VERSIONS] += add ? 1 : -1;
+    }
     if (add) {
         counts->versions++;
         counts->bytes += row->size;

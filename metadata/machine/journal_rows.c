@@ -119,7 +119,10 @@ enum errc journal_readers_take(struct kv *kv, struct kv_iterator *it, const stru
             return rc;
         }
         ret_readers[i].name = arena_copy(arena, ret_readers[i].name);
-        if (ret_readers[i].name.data == NULL) {
+        if (ret_readers[i].has_account) {
+            ret_readers[i].account = arena_copy(arena, ret_readers[i].account);
+        }
+        if (ret_readers[i].name.data == NULL || (ret_readers[i].has_account && ret_readers[i].account.data == NULL)) {
             return error_set(e, ERRC_LIMIT, "the readers of a journal: too many");
         }
     }

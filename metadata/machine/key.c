@@ -131,6 +131,14 @@ void key_plan(struct key *key, uint64_t bucket)
     key_u8(key, META_DOC_REPLICATION_PLAN);
 }
 
+void key_owned_bucket(struct key *key, struct slice owner, struct slice name)
+{
+    key_begin(key, TABLE_OWNED_BUCKET);
+    key_escaped(key, owner);
+    key_end_mark(key);
+    key_raw(key, name.data, name.len);
+}
+
 void key_quota(struct key *key, uint8_t scope, struct slice name)
 {
     key_begin(key, TABLE_QUOTA);

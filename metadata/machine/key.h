@@ -51,6 +51,7 @@
  *   2e LAG              u64 bucket                       versions that wait for each destination
  *   2f IDENTITY_TERM    term, name of an identity        nothing: that record has this term
  *   30 IDENTITY_TERMS_OF name of an identity             its terms
+ *   31 OWNED_BUCKET     esc(owner), name                 the bucket's id. A row with neither says that the table is complete
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -106,6 +107,7 @@ enum key_table {
     TABLE_LAG,
     TABLE_IDENTITY_TERM,
     TABLE_IDENTITY_TERMS_OF,
+    TABLE_OWNED_BUCKET,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)
@@ -144,6 +146,7 @@ void key_upload(struct key *key, uint64_t bucket, struct slice object_key, const
 void key_of_upload(struct key *key, enum key_table table, uint64_t bucket, const uint8_t upload_id[16]);
 void key_alias(struct key *key, uint64_t bucket, struct slice object_key, uint64_t alias, uint64_t nonce);
 void key_plan(struct key *key, uint64_t bucket); /* META_DOC_REPLICATION_PLAN */
+void key_owned_bucket(struct key *key, struct slice owner, struct slice name);
 void key_quota(struct key *key, uint8_t scope, struct slice name);
 void key_usage(struct key *key, struct slice series, uint32_t hour);
 void key_usage_after(struct key *key, struct slice series); /* behind all its points */

@@ -332,6 +332,9 @@ static enum errc apply_command(struct machine *m, uint64_t index, uint32_t sub, 
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {
         rc = machine_run(&a, &cmd);
         rc = rc == ERRC_OK && apply_ok(&a) ? apply_quotas_charge(&a) : rc;
+        if (rc == ERRC_OK && apply_ok(&a)) {
+            rc = apply_limits_charge(&a);
+        }
     }
     a.result.index = index;
     if (rc == ERRC_OK && done.len == 0 && apply_ok(&a)) {

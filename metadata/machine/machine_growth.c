@@ -140,6 +140,7 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_VERSION_EXPIRE:
     case META_CMD_VERSION_MOVE:
     case META_CMD_QUOTA_PUT:
+    case META_CMD_LIMITS_PUT:
     case META_CMD_READER_PUT:
     case META_CMD_JOURNAL_TRIM:
     case META_CMD_REPLICATION_ACK:

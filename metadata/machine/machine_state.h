@@ -129,6 +129,13 @@ struct apply {
     unsigned change_count;              /* of m->changes */
     bool has_lag;
     struct meta_lag lag[META_SLOTS];    /* what it adds to the bucket's, modulo 2^64 */
+
+    /* for apply_limits_charge() */
+    int64_t limit_changes[META_LIMIT_COUNT];
+    struct slice bucket_owner; /* where `bucket` is NULL because it is being created or deleted */
+    bool marks_absent_key;     /* its delete marker hides no object */
+    bool is_unlimited;
+    bool is_guests_reader; /* it may use only half of the owner's limit */
 };
 
 struct stack;
@@ -218,6 +225,8 @@ MUST_CHECK enum errc apply_readers_follow(struct apply *a, const struct meta_pla
 MUST_CHECK enum errc apply_reader_progress(struct apply *a, const struct meta_replication_ack *cmd, bool walks);
 
 /* ---- apply_replication.c ---- */
+/* The plan borrows `value`. */
+MUST_CHECK enum errc apply_plan_get(struct apply *a, const struct meta_bucket *bucket, struct enc *value, struct meta_plan *ret);
 MUST_CHECK enum errc apply_replication_put(struct apply *a, const struct meta_replication_put *cmd);
 MUST_CHECK enum errc apply_replication_ack(struct apply *a, const struct meta_replication_ack *cmd);
 /* These set the bits of a row that is about to be written: of a new version, of one with other attributes. */
@@ -254,6 +263,16 @@ MUST_CHECK enum errc apply_quotas_charge(struct apply *a);
 MUST_CHECK enum errc apply_quotas_bucket_end(struct apply *a); /* a->bucket is being deleted */
 MUST_CHECK enum errc apply_quota_put(struct apply *a, const struct meta_quota_put *cmd);
 MUST_CHECK enum errc apply_bucket_user(struct apply *a, const struct meta_bucket_user *cmd);
+
+/* ---- apply_limits.c ---- */
+MUST_CHECK enum errc apply_limits_charge(struct apply *a); /* sets the outcome QUOTA */
+MUST_CHECK enum errc apply_limits_bucket_end(struct apply *a);
+MUST_CHECK enum errc apply_limits_put(struct apply *a, const struct meta_limits_put *cmd);
+
+/* ---- apply_owners.c ---- */
+void apply_owned_bucket_put(struct apply *a, const struct meta_bucket *bucket);
+MUST_CHECK enum errc apply_destination_claim(struct apply *a, const struct meta_destination *destination); /* sets FOREIGN */
+MUST_CHECK enum errc apply_owners_upgrade(struct apply *a);
 
 /* ---- apply_usage.c, apply_copy.c, apply_move.c ---- */
 MUST_CHECK enum errc apply_usage_put(struct apply *a, const struct meta_usage_put *cmd);

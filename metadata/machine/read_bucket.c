@@ -66,6 +66,31 @@ static enum errc bucket_take(struct reader *r, struct slice value, struct slice 
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc; /* deleted since the walk began: counts of 0 */
 }
 
+static enum errc indexed_bucket_take(struct reader *r, struct slice name, struct meta_buckets_reply *reply)
+{
+    struct key key;
+    key_table_raw(&key, TABLE_BUCKET, name.data, name.len);
+    const enum errc rc = read_get(r, &key, &r->data);
+    if (rc == ERRC_NOT_FOUND) { /* deleted since the walk began */
+        return ERRC_OK;
+    }
+    return rc == ERRC_OK ? bucket_take(r, enc_slice(&r->data), r->query->name, reply) : rc;
+}
+
+/* What the keys to walk begin with. The index of owners makes an account's list cost only its own buckets. */
+static enum errc walk_base(struct reader *r, struct key *ret_base, bool *ret_is_index)
+{
+    key_owned_bucket(ret_base, SLICE_EMPTY, SLICE_EMPTY);
+    const enum errc rc = r->query->name.len > 0 ? read_get(r, ret_base, &r->data) : ERRC_NOT_FOUND;
+    *ret_is_index = rc == ERRC_OK;
+    if (*ret_is_index) {
+        key_owned_bucket(ret_base, r->query->name, SLICE_EMPTY);
+    } else {
+        key_begin(ret_base, TABLE_BUCKET);
+    }
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+}
+
 enum errc read_buckets_query(struct reader *r)
 {
     struct key first, end, at;
@@ -76,15 +101,22 @@ enum errc read_buckets_query(struct reader *r)
     if (reply.buckets == NULL) {
         return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
     }
-    key_table_raw(&first, TABLE_BUCKET, r->query->prefix.data, r->query->prefix.len);
+    bool is_index;
+    enum errc rc = walk_base(r, &first, &is_index);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const size_t base_bytes = key_slice(&first).len;
+    at = first;
+    key_raw(&first, r->query->prefix.data, r->query->prefix.len);
     end = first;
     key_successor(&end);
-    key_table_raw(&at, TABLE_BUCKET, r->query->marker.data, r->query->marker.len);
+    key_raw(&at, r->query->marker.data, r->query->marker.len);
     if (r->query->marker.len > 0 && !r->query->marker_inclusive) {
         key_u8(&at, 0);
     }
     bool within = slice_compare(key_slice(&at), key_slice(&first)) > 0;
-    enum errc rc = read_walk(r, within ? &at : &first, &end, &it);
+    rc = read_walk(r, within ? &at : &first, &end, &it);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -93,8 +125,9 @@ enum errc read_buckets_query(struct reader *r)
             reply.truncated = true;
             break;
         }
-        bool is_last = r->query->name.len > 0 && walked == BUCKETS_WALK_MAX;
-        rc = bucket_take(r, r->kv->vt->iterator_value(it), is_last ? SLICE_EMPTY : r->query->name, &reply);
+        bool is_last = !is_index && r->query->name.len > 0 && walked == BUCKETS_WALK_MAX;
+        rc = is_index ? indexed_bucket_take(r, slice_skip(r->kv->vt->iterator_key(it), base_bytes), &reply)
+                      : bucket_take(r, r->kv->vt->iterator_value(it), is_last ? SLICE_EMPTY : r->query->name, &reply);
         reply.truncated = reply.truncated || is_last;
         r->kv->vt->iterator_next(it);
     }

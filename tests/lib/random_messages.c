@@ -681,6 +681,16 @@ static struct slice some_text(unsigned most)
     return slice_of(name.data, name.len > 0 ? name.len : 1);
 }
 
+static void limits_put_draw(struct meta_limits_put *to)
+{
+    to->account = some_text(META_ACCOUNT_ID_BYTES);
+    to->remove = number() % 2 == 0;
+    for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
+        to->limits.most[limit] = number();
+        to->limits.used[limit] = number();
+    }
+}
+
 static void history_resume_draw(struct meta_history_resume *to)
 {
     to->wall_ms = number();

@@ -5,6 +5,7 @@
  * Seeded; a failure prints the seed.
  */
 #include "common/base/bytes.h"
+#include "common/base/level.h"
 #include "metadata/machine/key.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/lib/machine_fixture.h"
@@ -23,6 +24,8 @@
 #define SEEDS 6
 #define REFS 40 /* more than one object reply holds: the body stays for those who read it */
 #define NOW UINT64_C(50000000)
+#define OWNER      "owner"
+#define LIMIT      3
 
 struct known_version {
     uint64_t bucket;
@@ -48,6 +51,7 @@ struct storm {
     uint64_t number;           /* of requests */
     uint64_t now_ms;           /* of the leader */
     bool distorts;             /* each command comes with wrong bytes, too */
+    bool has_limits;
     unsigned outcomes[META_OUTCOME_COUNT];
 };
 
@@ -130,6 +134,7 @@ static void op_bucket(struct storm *s)
     struct meta_command cmd = { .type = META_CMD_BUCKET_CREATE };
     cmd.bucket_create = (struct meta_bucket_create){ .bucket = { .name = slice_str(names[at]), .class_k = 4, .class_m = 2 },
                                                      .document_count = below(s, 2), .documents = &document };
+    cmd.bucket_create.bucket.owner = slice_str(s->has_limits ? OWNER : "");
     cmd.bucket_create.bucket.lock.enabled = at == 2; /* "three" always has one */
     struct meta_result made = apply(s, &cmd);
     s->buckets[at] = made.value;
@@ -338,7 +343,7 @@ static void nothing_left_check(struct storm *s)
     vt->iterator_destroy(it);
 }
 
-static void all_delete(struct storm *s)
+static void buckets_delete(struct storm *s)
 {
     s->now_ms = UINT64_MAX;
     for (unsigned i = 0; i < BUCKETS; i++) {
@@ -348,6 +353,11 @@ static void all_delete(struct storm *s)
         }
         (void)apply(s, &cmd); /* its uploads go with it */
     }
+}
+
+static void all_delete(struct storm *s)
+{
+    buckets_delete(s);
     while (gc_some(s)) {
     }
     nothing_left_check(s);
@@ -404,11 +414,75 @@ static void wrong_bytes_do_not_stop_the_machine(void **state)
     }
 }
 
+static struct meta_limits limits_get(struct storm *s)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LIMITS OWNER) };
+    struct meta_setting_reply reply;
+    struct meta_limits limits;
+    assert_int_equal(meta_setting_reply_decode(fixture_query(&s->f, &query), &s->f.arena, &reply), ERRC_OK);
+    assert_true(meta_limits_decode(reply.value, &limits));
+    return limits;
+}
+
+static void limits_check(struct storm *s)
+{
+    uint64_t markers = 0, empty = 0;
+    for (unsigned i = 0; i < BUCKETS; i++) {
+        const struct meta_query query = { .type = META_QRY_LIST_VERSIONS, .bucket = slice_str(names[i]), .limit = LIST_ROWS_MAX };
+        struct meta_list_reply list;
+        assert_int_equal(meta_list_reply_decode(fixture_query(&s->f, &query), &s->f.arena, &list), ERRC_OK);
+        for (uint32_t k = 0; k < list.count; k++) {
+            markers += list.entries[k].row.delete_marker;
+            empty += !list.entries[k].row.delete_marker && list.entries[k].row.size == 0;
+        }
+    }
+    const struct meta_limits limits = limits_get(s);
+    const struct meta_status status = fixture_status(&s->f);
+    assert_int_equal(limits.used[META_LIMIT_BUCKETS], status.buckets);
+    assert_int_equal(limits.used[META_LIMIT_UPLOADS], status.uploads);
+    assert_int_equal(limits.used[META_LIMIT_MARKERS], markers);
+    assert_int_equal(limits.used[META_LIMIT_EMPTY_VERSIONS], empty);
+    assert_true(empty <= LIMIT && status.uploads <= LIMIT);
+}
+
+static void an_accounts_limits_count_exactly(void **state)
+{
+    static void (*const operations[])(struct storm * s) = {
+        op_put,        op_put,      op_delete,        op_delete, op_upload,        op_part,
+        op_upload_end, op_document, op_bucket_change, op_gc,     op_bucket_delete, op_bucket,
+    };
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct meta_command put = { .type = META_CMD_LIMITS_PUT, .limits_put.account = slice_str(OWNER) };
+        print_message("seed %llu\n", (unsigned long long)seed);
+        for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
+            put.limits_put.limits.most[limit] = limit == META_LIMIT_MARKERS ? seed * LIMIT : LIMIT;
+        }
+        one = (struct storm){ .random = seed, .now_ms = NOW, .has_limits = true };
+        fixture_open(&one.f);
+        fixture_level(&one.f, LEVEL_TENANTS);
+        (void)apply(&one, &put);
+        for (unsigned i = 0; i < OPERATIONS; i++) {
+            operations[below(&one, sizeof(operations) / sizeof(operations[0]))](&one);
+            if (i % 20 == 0) {
+                limits_check(&one);
+            }
+        }
+        assert_true(one.outcomes[META_QUOTA] > 0);
+        buckets_delete(&one);
+        for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
+            assert_int_equal(limits_get(&one).used[limit], 0);
+        }
+        fixture_close(&one.f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(whatever_comes_the_state_is_whole),
         cmocka_unit_test(wrong_bytes_do_not_stop_the_machine),
+        cmocka_unit_test(an_accounts_limits_count_exactly),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
