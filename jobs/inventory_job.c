@@ -8,6 +8,7 @@
 #include "common/base/hex.h"
 #include "gateway/access/bucket_access.h"
 #include "gateway/access/delivery.h"
+#include "gateway/access/name_pin.h"
 #include "jobs/inventory_file.h"
 #include "jobs/inventory_manifest.h"
 #include "jobs/inventory_row.h"
@@ -81,6 +82,9 @@ static void target_answered(struct job_act *act)
         .wall_ms = env_wall_ms(act->run->shop->caller.env),
     };
     const char *why = reply->outcome == META_OK ? delivery_refusal(&delivery) : "the destination bucket does not exist";
+    if (why == NULL && !name_pin_admits(name_pins_find(inventory->scheduled.order.pins, head->target.bucket), reply->bucket.owner)) {
+        why = "the destination bucket belongs to another account than when the configuration was put";
+    }
     if (why != NULL) {
         act_fail(act, why);
         return;

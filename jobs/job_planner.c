@@ -80,6 +80,11 @@ static void plan_begin(struct job_planner *planner)
     plans[planner->plan_at]->look(&planner->round);
 }
 
+unsigned job_round_level(struct job_round *round)
+{
+    return level_of(container_of(round, struct job_planner, round));
+}
+
 bool job_round_goes_on(struct job_round *round)
 {
     struct job_planner *planner = container_of(round, struct job_planner, round);

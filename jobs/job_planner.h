@@ -50,6 +50,7 @@ struct job_plan {
 
 /* False: the plan is to end now; if only because enough jobs live, the next round is soon. */
 bool job_round_goes_on(struct job_round *round);
+unsigned job_round_level(struct job_round *round); /* the cluster's; 0: this process has stopped leading */
 /* Fills in the caller, and what a scheduled job has of the round; then job_submit_begin(). */
 void job_round_submit(struct job_round *round, struct job_submit *submit);
 void job_round_next(struct job_round *round);

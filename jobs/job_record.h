@@ -99,7 +99,9 @@ struct job_head {
     uint64_t rate;          /* rows a second at most; 0: as the foreground allows */
     uint64_t secret;        /* random: the same step done again makes a version with the same nonce */
     uint64_t created_ms, ended_ms;
-    struct slice why;       /* it failed */
+    struct slice why;         /* it failed, or was paused for lack of rights */
+    bool has_author;          /* from level 11 on, unless root started it */
+    struct slice author;      /* gateway/access/author.h */
     struct job_counts counts; /* once it has ended; until then its ranges have them */
     struct slice samples;   /* likewise: the first lines of its report that tell of failures, or of a dry run */
 };

@@ -71,9 +71,12 @@ void job_order_encode(struct enc *enc, const struct job_order *in)
     enc_u8(enc, in->is_parquet);
     enc_uint(enc, in->columns);
     enc_bytes(enc, in->account);
-    if (in->mode != SSE_NONE) {
+    if (in->mode != SSE_NONE || in->pins.len > 0) {
         enc_u8(enc, in->mode);
         enc_bytes(enc, in->key_id);
+    }
+    if (in->pins.len > 0) {
+        enc_bytes(enc, in->pins);
     }
 }
 
@@ -87,5 +90,6 @@ bool job_order_decode(struct slice bytes, struct job_order *ret)
     const bool has_mode = dec_left(&dec) > 0;
     ret->mode = has_mode ? dec_u8(&dec) : SSE_NONE;
     ret->key_id = has_mode ? dec_bytes(&dec) : SLICE_EMPTY;
-    return dec_done(&dec) && ret->row_id != 0 && (!has_mode || ret->mode == SSE_S3 || ret->mode == SSE_KMS);
+    ret->pins = dec_left(&dec) > 0 ? dec_bytes(&dec) : SLICE_EMPTY;
+    return dec_done(&dec) && ret->row_id != 0 && (ret->mode == SSE_NONE || ret->mode == SSE_S3 || ret->mode == SSE_KMS);
 }

@@ -54,6 +54,7 @@ struct job_order { /* the `text` of such a job's head, whose `number` is the row
     struct slice account;
     uint8_t mode;         /* enum sse_mode. Not NONE: from level 10 on */
     struct slice key_id;
+    struct slice pins; /* of its destination (gateway/access/name_pin.h). From level 11 on */
 };
 void job_order_encode(struct enc *enc, const struct job_order *in);
 bool job_order_decode(struct slice bytes, struct job_order *ret);

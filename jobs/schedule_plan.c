@@ -5,6 +5,8 @@
  */
 #include "jobs/schedule_plan.h"
 
+#include "common/base/level.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/s3/s3_inventory.h"
 #include "jobs/job_schedule.h"
 
@@ -76,8 +78,13 @@ static void inventory_begin(struct job_round *round, const struct meta_documents
     const struct job_head head = { .kind = JOB_INVENTORY, .versions = (inventory.columns & INVENTORY_BIT(INVENTORY_VERSION)) != 0,
                                    .source = { reply->bucket.id, reply->bucket.name, inventory.prefix },
                                    .target = { 0, inventory.bucket, inventory.folder } };
-    job_begin(round, head, (struct job_order){ 0, inventory.is_parquet, inventory.columns, inventory.account, (uint8_t)inventory.mode,
-                                               inventory.key_id },
+    struct slice document = reply->documents[0].value;
+    const unsigned level = job_round_level(round);
+    const bool has_older_workers = level != 0 && level < LEVEL_TENANTS;
+    const struct slice pins = has_older_workers ? SLICE_EMPTY : name_pins_take(&document);
+    job_begin(round, head,
+              (struct job_order){ 0, inventory.is_parquet, inventory.columns, inventory.account, (uint8_t)inventory.mode, inventory.key_id,
+                                  pins },
               inventory.is_weekly ? SCHEDULE_WEEKLY : SCHEDULE_DAILY);
 }
 

@@ -3,6 +3,8 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/events/account_use.h"
+#include "gateway/events/event_filter.h"
 #include "journal/carrier.h"
 
 #include <stdlib.h>
@@ -23,6 +25,7 @@ struct refusal {
 struct courier {
     struct journal_shop *shop;
     char *name;
+    struct enc accounts;
     struct backlog *backlog;
     struct duty_record *record;
     void (*told)(void *data);
@@ -33,6 +36,7 @@ struct courier {
     struct job_call call;
     struct timer pause;
     bool is_busy, pauses;
+    bool is_shut_out;             /* the bucket of the page under way may not use the target */
     uint32_t pause_ms;            /* the last one; 0: the target was there for the last load */
     uint64_t bucket, edition;     /* whose turn it is, and by which list */
     bool is_through;              /* the acknowledgement under way leaves nothing there */
@@ -50,6 +54,7 @@ static void gone(void *data)
     void *done_data = courier->data;
     job_call_end(&courier->call);
     mem_free(courier->name);
+    enc_free(&courier->accounts);
     mem_free(courier->refusals);
     mem_free(courier);
     done(done_data);
@@ -132,7 +137,7 @@ static void refusal_note(struct courier *courier, const struct meta_changes_repl
     }
     refusal->pause_ms = pause_next(refusal->pause_ms);
     refusal->again_ns = env_now_ns(courier->shop->caller.env) + refusal->pause_ms * NS_PER_MS;
-    if (++refusal->count == carrier_tries(courier->carrier)) {
+    if (!courier->is_shut_out && ++refusal->count == carrier_tries(courier->carrier)) {
         LOG_WARN(log_event("event_passed_over"), log_text("target", courier->name), log_slice("bucket", page->journal.bucket),
                  log_slice("key", change->key), log_error_of(&courier->load.error));
         courier->record->passed_over++;
@@ -205,7 +210,7 @@ static void sent(struct carrier_load *load)
     ack->greeted = load->greets && load->error.code == ERRC_OK;
     if (!load->greets && (load->passed > 0 || page->count == 0)) {
         ack->cursor = load->passed == page->count ? page->through : page->changes[load->passed - 1].sequence;
-        ack->dropped = meta_reader_lost(&page->journal, &page->reader);
+        ack->dropped = meta_reader_lost(&page->journal, &page->reader) + (courier->is_shut_out ? load->passed : 0);
     }
     courier->is_through = !page->reader.closed && ack->cursor == page->journal.last && load->error.code == ERRC_OK;
     if (ack->greeted || ack->cursor > page->reader.cursor) {
@@ -213,6 +218,27 @@ static void sent(struct carrier_load *load)
     } else {
         step_over(courier, courier->pause_ms);
     }
+}
+
+static bool is_shut_out(struct courier *courier, const struct meta_changes_reply *page)
+{
+    const struct target target = { .name = slice_str(courier->name), .accounts = enc_slice(&courier->accounts) };
+    struct event_filter filter;
+    return event_filter_decode(page->filter, &courier->call.arena, &filter) == ERRC_OK && /* otherwise the carrier reports it */
+           !account_may_use_target(&target, courier->shop->audit_target, filter.owner);
+}
+
+/* Its events wait, so that a mistake in --accounts loses none. They are dropped once the bucket's rule has been changed or deleted. */
+static void shut_out(struct courier *courier, const struct meta_changes_reply *page)
+{
+    struct carrier_load *load = &courier->load;
+    if (page->reader.closed || page->count == 0) {
+        load->passed = page->count;
+    } else {
+        (void)error_set(&load->error, ERRC_INVALID, "the account of the bucket %.*s may not use this target", (int)page->journal.bucket.len,
+                        (const char *)page->journal.bucket.data);
+    }
+    sent(load);
 }
 
 static void asked(struct meta_op *op)
@@ -226,7 +252,12 @@ static void asked(struct meta_op *op)
         step_over(courier, 0);
     } else {
         courier->load = (struct carrier_load){ .page = page, .greets = page->reader.greets, .done = sent };
-        carrier_send(courier->carrier, &courier->load);
+        courier->is_shut_out = is_shut_out(courier, page);
+        if (courier->is_shut_out) {
+            shut_out(courier, page);
+        } else {
+            carrier_send(courier->carrier, &courier->load);
+        }
     }
 }
 
@@ -303,6 +334,7 @@ static void *start(struct journal_shop *shop, const struct target *target, const
     *courier = (struct courier){ .shop = shop, .name = mem_strndup((const char *)target->name.data, target->name.len),
                                  .backlog = post->backlog, .record = post->record, .told = post->told, .data = post->data,
                                  .carrier = carrier_create(shop, target), .pause.task.run = paused };
+    enc_raw(&courier->accounts, target->accounts.data, target->accounts.len);
     next(courier);
     return courier;
 }

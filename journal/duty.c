@@ -207,10 +207,12 @@ struct duty *duty_start(struct journal_shop *shop, const struct target *target)
     enc_bytes(&duty->texts, target->name);
     enc_bytes(&duty->texts, target->kind);
     enc_bytes(&duty->texts, target->box);
+    enc_bytes(&duty->texts, target->accounts);
     struct dec dec = dec_of(enc_slice(&duty->texts));
     duty->target.name = dec_bytes(&dec);
     duty->target.kind = dec_bytes(&dec);
     duty->target.box = dec_bytes(&dec);
+    duty->target.accounts = dec_bytes(&dec);
     duty_tests(duty, target->tests);
     return duty;
 }

@@ -37,12 +37,13 @@ struct journal_shop {
     bool alone;                          /* no other process delivers */
     struct slice region;
     const char *forbidden;               /* targets/target_address.h */
+    const char *audit_target;            /* of this process; NULL: none */
     const struct target_kind *(*kind_find)(struct slice name);
     struct data_store *store;            /* from here on: for replication */
     uint64_t origin;                     /* gateway_config.origin */
     mirror_check *mirror_check;
     author_find *author_find;
-    void *mirror_data;                   /* of both */
+    void *mirror_data; /* of both: the server */
     struct journal_metrics metrics;
 };
 

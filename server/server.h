@@ -44,6 +44,7 @@ struct server_s3 {
     struct transform_caller *functions;
     struct edge_cache *edge_cache;     /* start/edge_start.c, like the next; NULL: none */
     struct edge_answers *edge_answers;
+    struct edge_watch *edge_watch;
     struct loop *loops[SERVER_LOOPS_MAX];
     unsigned loop_count;
     struct executor *hashing;          /* serial: md5_feed_help() */
@@ -65,6 +66,7 @@ struct server_admin {
     struct quota_watch *quotas;        /* of a voter */
     struct name_watch *names;          /* likewise */
     struct site_watch *site;           /* likewise */
+    struct rights_watch *rights;
     atomic_uint verbs;                 /* begun and not yet ended there */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;

@@ -152,7 +152,8 @@ static const char access_help[] =
     "  --bucket BUCKET    who can read, list, write or delete in it or set its policy, with the statement or grant that allows it\n"
     "  --unused-for DAYS  access keys and roles that were not used for so long (1d or more)\n"
     "  --broad            policies that reach any bucket, hand out rights or are as good as root; roles that trust every account;\n"
-    "                     buckets that are open to everybody\n";
+    "                     buckets that are open to everybody; targets, remotes and transforms that are open to every account;\n"
+    "                     policies and replication rules that an earlier release stored, and Denies that cannot match\n";
 
 int admin_access_run(int argc, char **argv)
 {

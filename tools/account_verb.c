@@ -1,10 +1,12 @@
 /* `cairn account` */
 #include "common/base/mem.h"
+#include "common/messages/metadata_accounts.h"
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
 #include "tools/identity_format.h"
 #include "tools/identity_verbs.h"
+#include "tools/limit_options.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -84,43 +86,85 @@ static int account_delete(const struct admin_options *options)
     return status;
 }
 
+static const struct limit_option limit_rows[] = {
+#define X(name, member, option, words, initial) { option, member, false, 0 },
+    META_LIMITS(X)
+#undef X
+        { NULL, NULL, false, 0 },
+};
+
+static void count_print(const json_t *row, const char *member, const char *absent)
+{
+    if (json_is_integer(json_object_get(row, member))) {
+        (void)printf("  %12lld", format_number(row, member));
+    } else {
+        (void)printf("  %12s", absent);
+    }
+}
+
+static void format_limits(const json_t *json)
+{
+    (void)printf("%-16s  %12s  %12s\n", "WHAT", "USED", "LIMIT");
+    for (const struct limit_option *limit = limit_rows; limit->name != NULL; limit++) {
+        const json_t *row = json_object_get(json_object_get(json, "limits"), limit->member);
+        (void)printf("%-16s", limit->name + strlen("--"));
+        count_print(row, "used", "-");
+        count_print(row, "limit", "none");
+        (void)putchar('\n');
+    }
+}
+
+static int limits_run(const struct admin_options *options, json_t *limits)
+{
+    static const char path[] = "/admin/v1/accounts/limits";
+    if (json_object_size(limits) == 0) {
+        return admin_show_print(options, path, format_limits);
+    }
+    return admin_post_print(options, path, admin_body_text(json_copy(limits), "name", options->arguments[1]), format_limits);
+}
+
 static const char account_help[] =
     "Usage: cairn account create NAME [--display-name TEXT] [--email ADDRESS] [OPTION]...\n"
     "   or: cairn account list | show ACCOUNT | suspend ACCOUNT | resume ACCOUNT | delete ACCOUNT [--force] [OPTION]...\n"
+    "   or: cairn account limits ACCOUNT [--buckets N] [--delete-markers N] [--empty-versions N] [--uploads N] [--readers N]\n"
+    "                            [--configurations N] [--destinations N] [OPTION]...\n"
     "Tenants: each has its own buckets, users, roles and policies, and sees no other's. ACCOUNT is a name or a number.\n"
     "create   make an account and its administrator, the user NAME with aws/AdministratorAccess, whose secret key is shown once.\n"
     "         What he makes through IAM is called NUMBER/NAME in 'cairn user', 'role', 'group' and 'policy'\n"
+    "limits   show or change how many of these it may have (docs/QUOTAS.md). N is a number, such as 500 or 20k, or 'none'\n"
     "suspend  refuse all of its keys and sessions, and close its buckets to everybody except root. Nothing is deleted\n"
     "resume   undo that\n"
     "delete   once nobody else is in it; one that has buckets only with --force: then they are root's to look after\n";
 
+static int command_run(const struct admin_options *options, json_t *limits)
+{
+    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
+    if (strcmp(verb, "limits") == 0 && options->argument_count == 2) {
+        return limits_run(options, limits);
+    }
+    if (json_object_size(limits) > 0) {
+        return admin_usage_fail("limits go with 'cairn account limits ACCOUNT'");
+    }
+    if (strcmp(verb, "list") == 0 && options->argument_count == 1) {
+        return admin_joined_print(options, "/admin/v1/accounts", format_accounts);
+    }
+    if (strcmp(verb, "create") == 0 && options->argument_count == 2) {
+        return create(options);
+    }
+    if (strcmp(verb, "show") == 0 && options->argument_count == 2) {
+        return admin_show_print(options, "/admin/v1/accounts/show", format_account);
+    }
+    if ((strcmp(verb, "suspend") == 0 || strcmp(verb, "resume") == 0) && options->argument_count == 2) {
+        json_t *body = admin_body_text(json_pack("{s:b}", "suspended", strcmp(verb, "suspend") == 0), "name", options->arguments[1]);
+        return admin_post_print(options, "/admin/v1/accounts/state", body, format_state);
+    }
+    if (strcmp(verb, "delete") == 0 && options->argument_count == 2) {
+        return account_delete(options);
+    }
+    return admin_usage_fail("usage: cairn account create NAME; list; show | limits | suspend | resume | delete ACCOUNT");
+}
+
 int admin_account_run(int argc, char **argv)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", account_help, admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_joined_print(&options, "/admin/v1/accounts", format_accounts);
-    }
-    if (strcmp(verb, "create") == 0 && options.argument_count == 2) {
-        return create(&options);
-    }
-    if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
-        return admin_show_print(&options, "/admin/v1/accounts/show", format_account);
-    }
-    if ((strcmp(verb, "suspend") == 0 || strcmp(verb, "resume") == 0) && options.argument_count == 2) {
-        json_t *body = admin_body_text(json_pack("{s:b}", "suspended", strcmp(verb, "suspend") == 0), "name", options.arguments[1]);
-        return admin_post_print(&options, "/admin/v1/accounts/state", body, format_state);
-    }
-    if (strcmp(verb, "delete") == 0 && options.argument_count == 2) {
-        return account_delete(&options);
-    }
-    return admin_usage_fail("usage: cairn account create NAME | list | show ACCOUNT | suspend ACCOUNT | resume ACCOUNT | delete ACCOUNT");
+    return limit_verb_run(argc, argv, limit_rows, account_help, command_run);
 }

@@ -165,7 +165,7 @@ static const struct option_row {
     { "--policy", " user key role ", false, offsetof(struct admin_options, policy) },
     { "--access-key", " user key ", false, offsetof(struct admin_options, new_access_key) },
     { "--secret-key-file", " user key ", false, offsetof(struct admin_options, secret_key_file) },
-    { "--force", " user account site ", true, offsetof(struct admin_options, force) },
+    { "--force", " user account site target remote ", true, offsetof(struct admin_options, force) },
     { "--user", " policy session ", false, offsetof(struct admin_options, user) },
     { "--group", " policy ", false, offsetof(struct admin_options, group) },
     { "--bucket", " trace access ", false, offsetof(struct admin_options, bucket) },

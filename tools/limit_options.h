@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#define LIMIT_OPTIONS_MAX 4
+#define LIMIT_OPTIONS_MAX 8
 
 struct limit_option {
     const char *name;   /* with its dashes; NULL: the end of the list */

@@ -1,4 +1,6 @@
 /* `cairn remote` and `cairn replication`: where versions are copied to, and how far that is. */
+#include "common/base/mem.h"
+#include "tools/accounts_option.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/journal_verb.h"
@@ -7,18 +9,20 @@
 #include <string.h>
 
 static const char remote_help[] =
-    "Usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE [SETTING=VALUE]... [--replace] [OPTION]...\n"
+    "Usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE [SETTING=VALUE]... [--accounts A,B] [--replace] [OPTION]...\n"
     "   or: cairn remote list [OPTION]...\n"
     "   or: cairn remote test|remove NAME [OPTION]...\n"
+    "   or: cairn remote share NAME BUCKET [--accounts A,B] [OPTION]...\n"
     "Other S3 services that buckets replicate to: a Cairn, a MinIO, AWS. A rule names one in its destination (docs/REPLICATION.md).\n"
     "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other keys or settings\n"
     "test    has a gateway try its address and keys\n"
-    "remove  once no bucket replicates to it\n\n"
+    "share   show or set the accounts that may replicate into its BUCKET. Otherwise that is the first account whose rule names it\n"
+    "remove  once no bucket replicates to it. With --force, such buckets keep their rules, and wait for a remote of that name\n\n"
     "  region=NAME          that requests are signed for (us-east-1)\n"
     "  ca-file=FILE         of its certificate; read where the gateways run\n"
     "  bandwidth=RATES      bytes a second: 50MiB, or by hours of UTC 8-18=10MiB,100MiB (no limit)\n"
     "  parallel=N           keys at a time (8)\n"
-    "  timeout=SECONDS      without a byte (30)\n";
+    "  timeout=SECONDS      without a byte (30)\n\n" ACCOUNTS_OPTION_HELP;
 
 static const char replication_help[] =
     "Usage: cairn replication status [BUCKET] [OPTION]...\n"
@@ -37,7 +41,7 @@ static void format_added(const json_t *json)
                  format_text(json, "name"));
 }
 
-static int add_run(const struct admin_options *options, bool replaces)
+static int add_run(const struct admin_options *options, bool replaces, const char *accounts)
 {
     struct error e = ERROR_INIT;
     json_t *settings;
@@ -45,7 +49,7 @@ static int add_run(const struct admin_options *options, bool replaces)
         return admin_fail(&e);
     }
     json_t *body = admin_body_text(json_pack("{s:b,s:o}", "replace", replaces, "settings", settings), "name", options->arguments[1]);
-    return admin_post_print(options, "/admin/v1/remotes", body, format_added);
+    return admin_post_print(options, "/admin/v1/remotes", accounts_option_add(body, accounts), format_added);
 }
 
 static void format_remotes(const json_t *json)
@@ -58,6 +62,7 @@ static void format_remotes(const json_t *json)
             (void)printf(" %s", json_string_value(bucket));
         }
         (void)printf("%s\n", at == 0 ? " none" : "");
+        accounts_option_print("  Accounts   ", row);
         if (json_is_string(json_object_get(row, "failing_since")) && at > 0) {
             (void)printf("  Fails      since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
         }
@@ -79,12 +84,36 @@ static void format_removed(const json_t *json)
     (void)printf("The remote %s is removed.\n", format_text(json, "name"));
 }
 
-static int remote_run(const struct admin_options *options, bool replaces)
+static void format_shared(const json_t *json)
+{
+    (void)printf("Accounts that may replicate into %s/%s", format_text(json, "name"), format_text(json, "bucket"));
+    accounts_option_print(": ", json);
+}
+
+static int share_run(const struct admin_options *options, const char *accounts)
+{
+    if (accounts != NULL) {
+        json_t *body = admin_body_text(admin_body_text(json_object(), "name", options->arguments[1]), "bucket", options->arguments[2]);
+        return admin_post_print(options, "/admin/v1/remotes/share", accounts_option_add(body, accounts), format_shared);
+    }
+    char *name = admin_escape(options->arguments[1]), *bucket = admin_escape(options->arguments[2]);
+    char *target = mem_format("/admin/v1/remotes/share?bucket=%s&name=%s", bucket, name);
+    const int status = admin_request_print(options, "GET", target, NULL, format_shared);
+    mem_free(target);
+    mem_free(bucket);
+    mem_free(name);
+    return status;
+}
+
+static int remote_run(const struct admin_options *options, bool replaces, const char *accounts)
 {
     const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    unsigned count = replaces && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
+    unsigned count = (replaces || accounts != NULL) && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
     if (strcmp(verb, "add") == 0 && count >= 3) {
-        return add_run(options, replaces);
+        return add_run(options, replaces, accounts);
+    }
+    if (strcmp(verb, "share") == 0 && options->argument_count == 3 && !replaces) {
+        return share_run(options, accounts);
     }
     if (strcmp(verb, "list") == 0 && count == 1) {
         return admin_request_print(options, "GET", "/admin/v1/remotes", NULL, format_remotes);
@@ -93,16 +122,19 @@ static int remote_run(const struct admin_options *options, bool replaces)
         return target_test_run(options, "remotes", format_tested);
     }
     if (strcmp(verb, "remove") == 0 && count == 2) {
-        return admin_post_print(options, "/admin/v1/remotes/remove", admin_body_text(json_object(), "name", options->arguments[1]),
+        return admin_post_print(options, "/admin/v1/remotes/remove",
+                                admin_body_text(json_pack("{s:b}", "force", options->force), "name", options->arguments[1]),
                                 format_removed);
     }
-    return admin_usage_fail("usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE; list; test | remove NAME");
+    return admin_usage_fail(
+        "usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE; list; test | remove NAME; share NAME BUCKET");
 }
 
 int admin_remote_run(int argc, char **argv)
 {
     bool replaces = false;
-    const struct admin_own_option own[] = { { "--replace", NULL, &replaces }, { NULL, NULL, NULL } };
+    const char *accounts = NULL;
+    const struct admin_own_option own[] = { { "--accounts", &accounts, NULL }, { "--replace", NULL, &replaces }, { NULL, NULL, NULL } };
     struct admin_options options;
     struct error e = ERROR_INIT;
     if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
@@ -112,7 +144,7 @@ int admin_remote_run(int argc, char **argv)
         (void)printf("%s%s", remote_help, admin_common_help);
         return 0;
     }
-    return remote_run(&options, replaces);
+    return remote_run(&options, replaces, accounts);
 }
 
 /* ---- replication ---- */

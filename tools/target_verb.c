@@ -1,5 +1,6 @@
 /* `cairn target`: where events go. */
 #include "common/base/mem.h"
+#include "tools/accounts_option.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/journal_verb.h"
@@ -15,7 +16,7 @@
 #define TEST_POLLS 450
 
 static const char help[] =
-    "Usage: cairn target add NAME KIND URL [SETTING=VALUE]... [--replace] [OPTION]...\n"
+    "Usage: cairn target add NAME KIND URL [SETTING=VALUE]... [--accounts A,B] [--replace] [OPTION]...\n"
     "   or: cairn target list [OPTION]...\n"
     "   or: cairn target test|remove NAME [OPTION]...\n"
     "   or: cairn target skip NAME BUCKET [OPTION]...\n"
@@ -23,7 +24,8 @@ static const char help[] =
     "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other settings\n"
     "test    has a gateway send it a test message\n"
     "skip    goes on without the event of that bucket which it keeps refusing\n"
-    "remove  once no bucket names it; with the events that still wait for it\n\n"
+    "remove  once no bucket names it; with the events that still wait for it. With --force, buckets that name it keep their\n"
+    "        rules, and their events wait for a target of that name\n\n"
     "  KIND        URL                               SETTINGS\n"
     "  webhook     http[s]://HOST/PATH               secret authorization ca-file parallel\n"
     "  lambda      http[s]://HOST                    function invocation=RequestResponse|Event access-key secret-key region\n"
@@ -37,7 +39,7 @@ static const char help[] =
     "  mqtt        mqtt[s]://HOST:PORT/TOPIC         user password ca-file\n"
     "  purge       http[s]://HOST:PORT               also=URL,... authorization ca-file parallel (caches: docs/EDGE.md)\n"
     "  each                                          format=aws|minio|cloudevents timeout=SECONDS\n"
-    "Files whose setting ends in -file are read where the gateways run.\n";
+    "Files whose setting ends in -file are read where the gateways run.\n\n" ACCOUNTS_OPTION_HELP;
 
 /* ---- add ---- */
 
@@ -99,7 +101,7 @@ enum errc target_settings_read(const struct admin_options *options, unsigned url
     return ERRC_OK;
 }
 
-static int add_run(const struct admin_options *options, bool replaces)
+static int add_run(const struct admin_options *options, bool replaces, const char *accounts)
 {
     struct error e = ERROR_INIT;
     json_t *settings;
@@ -109,7 +111,7 @@ static int add_run(const struct admin_options *options, bool replaces)
     json_t *body = admin_body_text(name_body(options), "kind", options->arguments[2]);
     (void)json_object_set_new(body, "replace", json_boolean(replaces));
     (void)json_object_set_new(body, "settings", settings);
-    return admin_post_print(options, "/admin/v1/targets", body, format_added);
+    return admin_post_print(options, "/admin/v1/targets", accounts_option_add(body, accounts), format_added);
 }
 
 /* ---- list ---- */
@@ -130,6 +132,7 @@ static void format_target(const json_t *row)
         (void)printf("; %lld dropped, %lld failed in the function", format_number(row, "dropped"), format_number(row, "passed_over"));
     }
     (void)putchar('\n');
+    accounts_option_print("  Accounts   ", row);
     if (json_is_string(json_object_get(row, "failing_since"))) {
         (void)printf("  Fails      since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
     }
@@ -216,12 +219,12 @@ static void format_removed(const json_t *json)
     (void)printf("The target %s is removed.\n", format_text(json, "name"));
 }
 
-static int verb_run(const struct admin_options *options, bool replaces)
+static int verb_run(const struct admin_options *options, bool replaces, const char *accounts)
 {
     const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    unsigned count = replaces && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
+    unsigned count = (replaces || accounts != NULL) && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
     if (strcmp(verb, "add") == 0 && count >= 4) {
-        return add_run(options, replaces);
+        return add_run(options, replaces, accounts);
     }
     if (strcmp(verb, "list") == 0 && count == 1) {
         return admin_request_print(options, "GET", "/admin/v1/targets", NULL, format_targets);
@@ -234,7 +237,8 @@ static int verb_run(const struct admin_options *options, bool replaces)
                                 format_skipped);
     }
     if (strcmp(verb, "remove") == 0 && count == 2) {
-        return admin_post_print(options, "/admin/v1/targets/remove", name_body(options), format_removed);
+        json_t *body = admin_body_text(json_pack("{s:b}", "force", options->force), "name", options->arguments[1]);
+        return admin_post_print(options, "/admin/v1/targets/remove", body, format_removed);
     }
     return admin_usage_fail("usage: cairn target add NAME KIND URL [SETTING=VALUE]...; list; test | remove NAME; skip NAME BUCKET");
 }
@@ -242,7 +246,8 @@ static int verb_run(const struct admin_options *options, bool replaces)
 int admin_target_run(int argc, char **argv)
 {
     bool replaces = false;
-    const struct admin_own_option own[] = { { "--replace", NULL, &replaces }, { NULL, NULL, NULL } };
+    const char *accounts = NULL;
+    const struct admin_own_option own[] = { { "--accounts", &accounts, NULL }, { "--replace", NULL, &replaces }, { NULL, NULL, NULL } };
     struct admin_options options;
     struct error e = ERROR_INIT;
     if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
@@ -252,5 +257,5 @@ int admin_target_run(int argc, char **argv)
         (void)printf("%s%s", help, admin_common_help);
         return 0;
     }
-    return verb_run(&options, replaces);
+    return verb_run(&options, replaces, accounts);
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/duration.h"
 #include "common/base/mem.h"
+#include "tools/accounts_option.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/journal_verb.h"
@@ -10,7 +11,7 @@
 #include <string.h>
 
 static const char help[] =
-    "Usage: cairn transform add NAME URL [SETTING=VALUE]... [LIMIT]... [--replace] [OPTION]...\n"
+    "Usage: cairn transform add NAME URL [SETTING=VALUE]... [LIMIT]... [--accounts A,B] [--replace] [OPTION]...\n"
     "   or: cairn transform bind|unbind NAME BUCKET[/PREFIX] [OPTION]...\n"
     "   or: cairn transform list [OPTION]...\n"
     "   or: cairn transform remove NAME [OPTION]...\n"
@@ -25,10 +26,11 @@ static const char help[] =
     "  --timeout TIME        for a call, without its waits for the client and the disks (60s; up to 15m)\n"
     "  --max-object SIZE     larger objects are refused (5GiB)\n"
     "  --max-answer SIZE     longer answers are refused, or cut (5GiB)\n"
-    "  --parallel COUNT      calls at a time from each gateway; further ones get SlowDown (32; up to 256)\n";
+    "  --parallel COUNT      calls at a time from each gateway; further ones get SlowDown (32; up to 256)\n"
+    "\n" ACCOUNTS_OPTION_HELP;
 
 struct transform_words {
-    const char *timeout, *max_object, *max_answer, *parallel;
+    const char *timeout, *max_object, *max_answer, *parallel, *accounts;
     bool replaces;
 };
 
@@ -41,11 +43,12 @@ static void format_transform(const json_t *row)
                  format_text(row, "url"), format_number(row, "timeout_seconds"), format_number(row, "parallel"),
                  format_bytes(format_number(row, "max_object_bytes"), object),
                  format_bytes(format_number(row, "max_answer_bytes"), answer));
+    accounts_option_print("  Accounts ", row);
     json_array_foreach(json_object_get(row, "paths"), index, path) {
         const json_t *prefix = json_object_get(path, "prefix");
         (void)printf("  Path     %s/", format_text(path, "bucket"));
         format_key(json_string_value(prefix), json_string_length(prefix));
-        (void)putchar('\n');
+        accounts_option_print("  of account: ", path);
     }
     if (index == 0) {
         (void)printf("  Paths    none: clients ask for it with ?transform=%s\n", format_text(row, "name"));
@@ -110,7 +113,7 @@ static int add_run(const struct admin_options *options, const struct transform_w
         return admin_fail(&e);
     }
     (void)json_object_set_new(body, "settings", settings);
-    return admin_post_print(options, "/admin/v1/transforms", body, format_transform);
+    return admin_post_print(options, "/admin/v1/transforms", accounts_option_add(body, words->accounts), format_transform);
 }
 
 static int path_run(const struct admin_options *options, const char *target, bool replaces)
@@ -127,7 +130,8 @@ static int path_run(const struct admin_options *options, const char *target, boo
 static int verb_run(const struct admin_options *options, const struct transform_words *words)
 {
     const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    bool has_limits = words->timeout != NULL || words->max_object != NULL || words->max_answer != NULL || words->parallel != NULL;
+    bool has_limits = words->timeout != NULL || words->max_object != NULL || words->max_answer != NULL || words->parallel != NULL ||
+                      words->accounts != NULL;
     if (strcmp(verb, "add") == 0 && options->argument_count >= 3) {
         return add_run(options, words);
     }
@@ -150,9 +154,13 @@ static int verb_run(const struct admin_options *options, const struct transform_
 int admin_transform_run(int argc, char **argv)
 {
     struct transform_words words = { .replaces = false };
-    const struct admin_own_option own[] = { { "--timeout", &words.timeout, NULL }, { "--max-object", &words.max_object, NULL },
-                                            { "--max-answer", &words.max_answer, NULL }, { "--parallel", &words.parallel, NULL },
-                                            { "--replace", NULL, &words.replaces }, { NULL, NULL, NULL } };
+    const struct admin_own_option own[] = { { "--timeout", &words.timeout, NULL },
+                                            { "--max-object", &words.max_object, NULL },
+                                            { "--max-answer", &words.max_answer, NULL },
+                                            { "--parallel", &words.parallel, NULL },
+                                            { "--accounts", &words.accounts, NULL },
+                                            { "--replace", NULL, &words.replaces },
+                                            { NULL, NULL, NULL } };
     struct admin_options options;
     struct error e = ERROR_INIT;
     if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {

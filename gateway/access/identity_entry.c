@@ -36,7 +36,8 @@ static void policies_parse(struct identity_entry *entry)
         identity->damage = entry->policy != NULL ? ERRC_OK : ERRC_INVALID;
         entry->is_unreadable = entry->policy == NULL;
     } else if (identity->kind == IDENTITY_ROLE) {
-        entry->policy = text_parse(entry, (struct policy_scope){ .kind = POLICY_TRUST }, slice_str("(trust)"), identity->text);
+        entry->policy =
+            text_parse(entry, (struct policy_scope){ .kind = POLICY_TRUST, .pins = identity->pins }, slice_str("(trust)"), identity->text);
     }
     for (uint32_t i = 0; i < identity->inline_count; i++) {
         const struct identity_document *document = &identity->inlines[i];

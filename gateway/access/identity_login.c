@@ -328,3 +328,8 @@ struct principal *identity_account(struct identity_set *set, enum account_questi
     }
     return by_principal(set, text);
 }
+
+const struct principal *identity_holder_of(void *set, struct slice arn)
+{
+    return by_principal(set, arn);
+}

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/access/policy_edition.h"
 
 #include <stdio.h>
@@ -197,7 +198,11 @@ static void identity_encode(struct enc *enc, const struct identity *in)
     enc_bytes(enc, in->name);
     enc_bytes(enc, in->id);
     enc_u64(enc, in->created_ms);
-    if (has_text(in->kind)) {
+    if (in->kind == IDENTITY_ROLE) {
+        enc_uint(enc, in->text.len + in->pins.len);
+        enc_raw(enc, in->text.data, in->text.len);
+        enc_raw(enc, in->pins.data, in->pins.len);
+    } else if (has_text(in->kind)) {
         text_encode(enc, in->text, in->is_strict);
     }
     if (is_holder(in->kind)) {
@@ -215,7 +220,7 @@ static void identity_encode(struct enc *enc, const struct identity *in)
 static size_t identity_size(const struct identity *in)
 {
     size_t bytes = sizeof(*in) + in->text.len + in->name.len + in->id.len + in->display_name.len + in->email.len + in->path.len +
-                   in->description.len + in->tags.len + in->boundary.len + in->subject.len;
+                   in->description.len + in->tags.len + in->boundary.len + in->subject.len + in->pins.len;
     for (uint32_t i = 0; i < in->other_count; i++) {
         bytes += in->others[i].text.len;
     }
@@ -371,6 +376,7 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
     if (has_text(ret->kind)) {
         ret->text = dec_bytes(&dec);
         ret->is_strict = ret->kind == IDENTITY_POLICY && policy_mark_take(&ret->text);
+        ret->pins = ret->kind == IDENTITY_ROLE ? name_pins_take(&ret->text) : SLICE_EMPTY;
     }
     if (is_holder(ret->kind)) {
         holder_decode(&dec, ret);

@@ -79,6 +79,7 @@ struct identity {
     bool canned;                      /* one that every data set has: no record */
     bool star_is_iam;
     bool is_strict;                   /* of `text` */
+    struct slice pins;                /* of a role's `text`: name_pin.h */
     uint32_t version;                 /* of `text`; 0 means 1 */
     uint64_t version_ms;              /* when that was made; 0: with the policy */
     uint32_t versions_made;           /* the highest number so far; 0 means 1 */

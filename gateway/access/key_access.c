@@ -102,10 +102,10 @@ static bool condition_key_acts(struct slice key)
     return acts;
 }
 
-enum errc key_policy_parse(struct slice text, bool is_new, struct policy **ret, struct error *e)
+enum errc key_policy_parse(struct slice text, struct slice pins, bool is_new, struct policy **ret, struct error *e)
 {
     struct policy *policy = NULL;
-    enum errc rc = policy_parse(text, &(struct policy_scope){ .kind = POLICY_KEY, .star_is_iam = true }, &policy, e);
+    enum errc rc = policy_parse(text, &(struct policy_scope){ .kind = POLICY_KEY, .star_is_iam = true, .pins = pins }, &policy, e);
     for (size_t i = 0; rc == ERRC_OK && is_new && i < policy->statement_count; i++) {
         for (size_t k = 0; rc == ERRC_OK && k < policy->statements[i].condition_count; k++) {
             const struct slice key = policy->statements[i].conditions[k].key;

@@ -22,6 +22,6 @@ struct key_guard {
 const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard);
 
 /* As policy_parse(). is_new: a condition key of kms: that no request here has is refused, for a Deny would not act. */
-MUST_CHECK enum errc key_policy_parse(struct slice text, bool is_new, struct policy **ret, struct error *e);
+MUST_CHECK enum errc key_policy_parse(struct slice text, struct slice pins, bool is_new, struct policy **ret, struct error *e);
 
 #endif

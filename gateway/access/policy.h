@@ -9,6 +9,7 @@
 #ifndef GATEWAY_ACCESS_POLICY_H
 #define GATEWAY_ACCESS_POLICY_H
 
+#include "common/base/codec.h"
 #include "common/base/error.h"
 #include "common/base/slice.h"
 #include "gateway/access/policy_budget.h"
@@ -43,6 +44,7 @@ struct policy_scope {
     /* An identity policy that was given through IAM, where "*" and NotAction allow iam: and kms: actions as well. In others they mean S3
      * and STS, as they did before there was any IAM. cairn: actions are allowed only by what names them. */
     bool star_is_iam;
+    struct slice pins; /* name_pin.h. Those of a stored bucket policy are taken from its text */
     bool is_strict; /* policy_edition.h. A stored bucket policy says it by itself */
 };
 
@@ -141,5 +143,10 @@ size_t policy_bytes(const struct policy *policy); /* of memory; NULL: 0 */
 #define POLICY_CANNED_COUNT 12
 const char *policy_canned(struct slice name); /* NULL: no such name */
 const char *policy_canned_name(size_t index);
+
+/* Returns who has this ARN now, without a reference; NULL: nobody. */
+typedef const struct principal *policy_principal_find(void *data, struct slice arn);
+/* Appends a pin for each user and role that the policy names and that exists. */
+void policy_pins_write(const struct policy *policy, policy_principal_find *find, void *data, struct enc *pins);
 
 #endif

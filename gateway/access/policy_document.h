@@ -7,6 +7,7 @@
 #define GATEWAY_ACCESS_POLICY_DOCUMENT_H
 
 #include "common/base/arena.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/access/policy.h"
 #include "gateway/access/policy_condition.h"
 
@@ -23,7 +24,14 @@ enum policy_principal_form {
 struct policy_principal {
     enum policy_principal_form form;
     struct slice name;
+    struct name_pin pin; /* of a user or role */
 };
+
+/* What a pin holds: the id of a user, or of the role of a session. */
+struct slice policy_pinned_id(const struct principal *principal);
+bool policy_principal_takes_pin(const struct policy_principal *named);
+/* Who has the name now; NULL: nobody, or it takes no pin. */
+const struct principal *policy_principal_holder(const struct policy_principal *named, policy_principal_find *find, void *data);
 
 struct policy_principals {
     const struct policy_principal *items;

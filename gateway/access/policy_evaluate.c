@@ -36,12 +36,16 @@ static bool names_enough(const struct policy_principal *named, const struct prin
     return true;
 }
 
-static bool principals_match(const struct policy_principals *principals, const struct principal *principal, enum policy_naming naming)
+/* A later holder of a name gains nothing from it, and is still denied by it. */
+static bool principals_match(const struct policy_statement *statement, const struct principal *principal, enum policy_naming naming)
 {
+    const struct policy_principals *principals = &statement->principals;
+    const bool favours = statement->effect == POLICY_ALLOW || principals->negated;
     for (size_t i = 0; i < principals->count; i++) {
         const struct policy_principal *named = &principals->items[i];
-        if (principals->negated ? principal_spared(named, principal)
-                                : principal_is(named, principal) && names_enough(named, principal, naming)) {
+        const bool is_named = principals->negated ? principal_spared(named, principal)
+                                                  : principal_is(named, principal) && names_enough(named, principal, naming);
+        if (is_named && (!favours || name_pin_admits(named->pin, policy_pinned_id(principal)))) {
             return !principals->negated;
         }
     }
@@ -70,7 +74,7 @@ static bool asker_match(const struct policy_statement *statement, const struct p
         return outsider_match(statement, POLICY_PRINCIPAL_FEDERATED, request->provider);
     }
     const enum policy_naming naming = statement->effect == POLICY_ALLOW ? request->naming : POLICY_NAMES_ANYHOW;
-    return principals_match(&statement->principals, request->principal, naming);
+    return principals_match(statement, request->principal, naming);
 }
 
 static bool key_starts(struct slice key, const char *prefix)

@@ -205,6 +205,7 @@ enum errc policy_parse(struct slice text, const struct policy_scope *scope, stru
 {
     struct policy_parser parser = { .scope = scope, .error = error };
     const bool is_marked = scope->kind == POLICY_BUCKET && !scope->is_new && policy_mark_take(&text);
+    parser.pins = is_marked ? name_pins_take(&text) : scope->pins;
     if (text.len > POLICY_TEXT_BYTES_MAX) {
         return policy_too_large(&parser);
     }

@@ -17,6 +17,7 @@ struct policy_parser {
     const struct policy_scope *scope;
     bool variables; /* version 2012-10-17 */
     struct error *error;
+    struct slice pins;
 };
 
 /* A value that may stand for a list of one. */

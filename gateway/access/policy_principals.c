@@ -27,11 +27,12 @@ static bool arn_parse(struct slice arn, struct slice rest, struct policy_princip
     struct slice number = slice_of(rest.data, rest.len < ACCOUNT_NUMBER_BYTES ? rest.len : ACCOUNT_NUMBER_BYTES);
     struct slice name = slice_skip(rest, ACCOUNT_NUMBER_BYTES);
     if (slice_starts(rest, slice_str(":user/"))) {
-        *ret = (struct policy_principal){ POLICY_PRINCIPAL_USER_NAME, slice_skip(rest, strlen(":user/")) };
+        *ret = (struct policy_principal){ .form = POLICY_PRINCIPAL_USER_NAME, .name = slice_skip(rest, strlen(":user/")) };
         return ret->name.len > 0;
     }
     bool is_account = slice_equal_str(name, ":root");
-    *ret = (struct policy_principal){ is_account ? POLICY_PRINCIPAL_ACCOUNT : POLICY_PRINCIPAL_ARN, is_account ? number : arn };
+    *ret = (struct policy_principal){ .form = is_account ? POLICY_PRINCIPAL_ACCOUNT : POLICY_PRINCIPAL_ARN,
+                                      .name = is_account ? number : arn };
     bool is_named = false;
     const char *const kinds[] = { ":user/", ":role/", ":assumed-role/", ":federated-user/" };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
@@ -44,7 +45,7 @@ static bool arn_parse(struct slice arn, struct slice rest, struct policy_princip
 static bool aws_parse(struct slice text, struct policy_principal *ret)
 {
     const char *const services[] = { "arn:aws:iam::", "arn:aws:sts::" };
-    *ret = (struct policy_principal){ POLICY_PRINCIPAL_ACCOUNT, text };
+    *ret = (struct policy_principal){ .form = POLICY_PRINCIPAL_ACCOUNT, .name = text };
     if (slice_equal_str(text, "*")) {
         ret->form = POLICY_PRINCIPAL_ANYONE;
         return true;
@@ -61,7 +62,7 @@ static bool aws_parse(struct slice text, struct policy_principal *ret)
 static bool service_parse(struct slice text, struct policy_principal *ret)
 {
     const char *domain = ".amazonaws.com";
-    *ret = (struct policy_principal){ POLICY_PRINCIPAL_SERVICE, text };
+    *ret = (struct policy_principal){ .form = POLICY_PRINCIPAL_SERVICE, .name = text };
     return text.len > strlen(domain) && slice_equal_str(slice_skip(text, text.len - strlen(domain)), domain);
 }
 
@@ -71,13 +72,13 @@ static bool principal_parse(const char *type, struct slice text, struct policy_p
         return aws_parse(text, ret);
     }
     if (strcmp(type, "CanonicalUser") == 0) {
-        *ret = (struct policy_principal){ POLICY_PRINCIPAL_CANONICAL, text };
+        *ret = (struct policy_principal){ .form = POLICY_PRINCIPAL_CANONICAL, .name = text };
         return text.len == CANONICAL_ID_BYTES && all_in(text, "0123456789abcdef");
     }
     if (strcmp(type, "Service") == 0) {
         return service_parse(text, ret);
     }
-    *ret = (struct policy_principal){ POLICY_PRINCIPAL_FEDERATED, text };
+    *ret = (struct policy_principal){ .form = POLICY_PRINCIPAL_FEDERATED, .name = text };
     return strcmp(type, "Federated") == 0 && text.len > 0;
 }
 
@@ -108,6 +109,7 @@ static enum errc principal_add(struct policy_parser *parser, const char *type, c
     if (!principal_parse(type, text, ret) || !exists(parser->scope, ret, text)) {
         return refuse(parser);
     }
+    ret->pin = name_pins_find(parser->pins, ret->name);
     ret->name = arena_copy(&parser->policy->arena, ret->name);
     return ret->name.data == NULL ? policy_too_large(parser) : ERRC_OK;
 }
@@ -133,4 +135,49 @@ enum errc policy_parse_principals(struct policy_parser *parser, const json_t *va
         }
     }
     return ERRC_OK;
+}
+
+/* ---- pins ---- */
+
+struct slice policy_pinned_id(const struct principal *principal)
+{
+    const struct slice id = principal->user_id;
+    const uint8_t *colon = id.len > 0 ? memchr(id.data, ':', id.len) : NULL;
+    return colon != NULL ? slice_of(id.data, (size_t)(colon - id.data)) : id;
+}
+
+/* A guest has no record, and an account's number is never given twice. */
+bool policy_principal_takes_pin(const struct policy_principal *named)
+{
+    static const char guest[] = ":federated-user/";
+    return named->form == POLICY_PRINCIPAL_USER_NAME ||
+           (named->form == POLICY_PRINCIPAL_ARN && memmem(named->name.data, named->name.len, guest, sizeof(guest) - 1) == NULL);
+}
+
+const struct principal *policy_principal_holder(const struct policy_principal *named, policy_principal_find *find, void *data)
+{
+    struct enc arn = ENC_INIT;
+    if (!policy_principal_takes_pin(named)) {
+        return NULL;
+    }
+    if (named->form == POLICY_PRINCIPAL_USER_NAME) {
+        enc_format(&arn, "arn:aws:iam:::user/");
+    }
+    enc_raw(&arn, named->name.data, named->name.len);
+    const struct principal *holder = find(data, enc_slice(&arn));
+    enc_free(&arn);
+    return holder;
+}
+
+void policy_pins_write(const struct policy *policy, policy_principal_find *find, void *data, struct enc *pins)
+{
+    for (size_t i = 0; i < policy->statement_count; i++) {
+        const struct policy_principals *principals = &policy->statements[i].principals;
+        for (size_t k = 0; k < principals->count; k++) {
+            const struct principal *holder = policy_principal_holder(&principals->items[k], find, data);
+            if (holder != NULL) {
+                name_pins_add(pins, principals->items[k].name, policy_pinned_id(holder));
+            }
+        }
+    }
 }

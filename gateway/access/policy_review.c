@@ -158,3 +158,30 @@ void policy_review(const struct policy *policy, struct slice owner, policy_on_wa
         }
     }
 }
+
+static const char *names_review(const struct policy_principals *principals, policy_principal_find *find, void *data)
+{
+    for (size_t i = 0; i < principals->count; i++) {
+        const struct policy_principal *named = &principals->items[i];
+        if (!named->pin.is_set && policy_principal_takes_pin(named)) {
+            return "names a user or role by name only, and so whoever takes that name later, until the policy is put again";
+        }
+        const struct principal *holder = policy_principal_holder(named, find, data);
+        if (holder != NULL && !name_pin_admits(named->pin, policy_pinned_id(holder))) {
+            return "names a deleted user or role; the new one of that name is not meant until the policy is put again";
+        }
+    }
+    return NULL;
+}
+
+void policy_review_names(const struct policy *policy, policy_principal_find *find, policy_on_warning *on_warning, void *data)
+{
+    for (size_t i = 0; i < policy->statement_count; i++) {
+        const struct policy_statement *statement = &policy->statements[i];
+        const bool favours = statement->effect == POLICY_ALLOW || statement->principals.negated;
+        const char *text = favours ? names_review(&statement->principals, find, data) : NULL;
+        if (text != NULL) {
+            on_warning(data, &(struct policy_warning){ .statement = i + 1, .sid = statement->sid, .text = text });
+        }
+    }
+}

@@ -19,5 +19,7 @@ typedef void policy_on_warning(void *data, const struct policy_warning *warning)
  * (policy_edition.h). owner: the canonical id of the bucket's account for a bucket policy; else empty.
  */
 void policy_review(const struct policy *policy, struct slice owner, policy_on_warning *on_warning, void *data);
+/* Warns of statements that favour a user or role whose name has passed, or can pass, to somebody else (name_pin.h). */
+void policy_review_names(const struct policy *policy, policy_principal_find *find, policy_on_warning *on_warning, void *data);
 
 #endif

@@ -42,6 +42,14 @@ bool change_feed_since(struct slice text, struct meta_reader_put *put)
     return s3_time_parse_iso(text, &put->cursor);
 }
 
+bool change_feed_asker_forget(struct meta_reader_put *put)
+{
+    const bool had_asker = put->account.len > 0;
+    put->account = SLICE_EMPTY;
+    put->is_operator = false;
+    return had_asker;
+}
+
 static json_t *said(struct slice text)
 {
     return text.len > 0 ? change_json_text(text) : NULL;
@@ -98,8 +106,10 @@ struct change_refusal change_feed_refusal(const struct meta_result *result)
     case META_OK: return refusal_of(S3_ERROR_NONE, "");
     case META_NO_BUCKET: return refusal_of(S3_ERROR_NO_SUCH_BUCKET, "The bucket is gone.");
     case META_NO_KEY: return refusal_of(S3_ERROR_NO_SUCH_READER, "The bucket has no reader of this name.");
-    case META_TOO_LARGE: return refusal_of(S3_ERROR_TOO_MANY_CONFIGURATIONS,
-                                           "The bucket has 256 readers: remove some ('cairn journal' lists them).");
+    case META_TOO_LARGE:
+        return refusal_of(S3_ERROR_TOO_MANY_CONFIGURATIONS, CHANGE_FEED_NO_ROOM ": remove some ('cairn journal' lists them).");
+    case META_FOREIGN:
+        return refusal_of(S3_ERROR_ACCESS_DENIED, "A reader of this name belongs to another account.");
     case META_PRECONDITION: return refusal_of(S3_ERROR_INVALID_ARGUMENT, "The journal has not come to this sequence yet.");
     case META_STALE:
         return result->seq != 0 ? gone("Changes of that age are not kept", result->seq, result->mtime_ms)

@@ -14,9 +14,13 @@
 bool change_feed_number(struct slice text, uint64_t *ret_number);
 /* A sequence, a date or time of ISO 8601, or "oldest": sets action and cursor. */
 bool change_feed_since(struct slice text, struct meta_reader_put *put);
+/* Below level 11 readers have no owners, and a command that names one is refused. False: this one names none. */
+bool change_feed_asker_forget(struct meta_reader_put *put);
 
 /* {"cursor", "more", "changes"}. Gives. */
 json_t *change_feed_page(const struct meta_changes_reply *reply, const struct block_cipher *cipher);
+
+#define CHANGE_FEED_NO_ROOM "A bucket has at most 256 readers, of which other accounts may have 128, and 32 each"
 
 struct change_refusal {
     enum s3_error code; /* NONE: it is none */

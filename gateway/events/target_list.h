@@ -17,6 +17,7 @@ struct target {
     struct slice place; /* its URL as it may be shown */
     struct slice box;   /* URL and settings, sealed (journal/targets/target_config.h) */
     uint64_t tests;     /* that an operator has asked for */
+    struct slice accounts; /* that may use it (account_use.h) */
 };
 
 struct target_list {

@@ -93,7 +93,15 @@ static void ask(struct request *r)
 
 static void decided(struct request *r)
 {
-    const struct state *state = r->state;
+    struct state *state = r->state;
+    if (request_call_unheard(r->calls) && change_feed_asker_forget(&state->command.reader_put)) {
+        (void)request_propose(r, &state->command, decided); /* found again as r->calls */
+        return;
+    }
+    if (r->calls->op.status == ERRC_OK && r->calls->op.result.outcome == META_QUOTA) {
+        request_fail_outcome(r, META_QUOTA);
+        return;
+    }
     if (request_call_failed(r, r->calls) || refused(r, change_feed_refusal(&r->calls->op.result))) {
         return;
     }
@@ -140,6 +148,8 @@ void bucket_changes(struct request *r)
     struct slice name = s3_param_get(&r->s3, "reader")->value; /* the operation is chosen by it */
     *state = (struct state){ .request = r, .pause.task.run = paused, .command = { .type = META_CMD_READER_PUT, .reader_put = {
         .bucket_id = r->bucket.id, .kind = META_READER_FEED, .action = META_READER_REMOVE, .name = name } } };
+    state->command.reader_put.account = principal_owner_id(r->auth.principal);
+    state->command.reader_put.is_operator = r->auth.principal->kind == PRINCIPAL_ROOT;
     access_renewal_init(&state->renewal, r, renewed);
     if (!target_name_valid(name)) {
         (void)s3_fail_argument(&r->err, "A reader's name is 1 to 64 letters, digits, '-', '_' and '.'", "reader", name); /* sent now */

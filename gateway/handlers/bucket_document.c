@@ -12,6 +12,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/access/acl.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/events/notification.h"
 #include "gateway/events/replication_rules.h"
 #include "gateway/handlers/inventory_check.h"
@@ -381,6 +382,7 @@ static void get_asked(struct request *r)
         return;
     }
     struct slice document = call->op.documents.documents[0].value;
+    (void)name_pins_take(&document);
     struct slice header = header_take(row, &document);
     if (header.len > 0) {
         (void)request_header(r, MINIMUM_SIZE, header); /* one of two texts of ours */
@@ -443,6 +445,7 @@ void bucket_document_delete(struct request *r)
 /* Without its XML declaration: an element of another document. */
 static void list_entry(struct enc *out, struct slice document)
 {
+    (void)name_pins_take(&document);
     const uint8_t *end = memchr(document.data, '\n', document.len);
     ASSERT(end != NULL); /* s3_xml_root() */
     struct slice element = slice_skip(document, (size_t)(end - document.data) + 1);

@@ -7,6 +7,7 @@
  */
 #include "gateway/handlers/operations.h"
 
+#include "gateway/events/account_use.h"
 #include "gateway/events/notification.h"
 
 static void put_decided(struct request *r)
@@ -45,6 +46,7 @@ static void targets_asked(struct request *r)
     if (rc != ERRC_OK) {
         request_fail_errc(r, rc, NULL);
     } else {
+        account_targets_keep(&targets, request_config(r)->audit_target, r->bucket.owner);
         put_propose(r, &targets);
     }
 }

@@ -11,6 +11,7 @@
 #include "gateway/handlers/operations.h"
 
 #include "common/base/assert.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/access/policy.h"
 #include "gateway/access/policy_edition.h"
 #include "gateway/handlers/request_accounts.h"
@@ -40,9 +41,6 @@ static void change_decided(struct request *r)
 static void change_propose(struct request *r, struct slice text)
 {
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
-    if (text.len > 0) {
-        text = slice_str(arena_format(&r->scratch, "%.*s" POLICY_STRICT_MARK, (int)text.len, (const char *)text.data));
-    }
     command.document_put.bucket_id = r->bucket.id;
     command.document_put.document = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, text };
     command.document_put.remove = text.len == 0;
@@ -55,7 +53,7 @@ static void block_known(struct request *r)
         request_cause(r, "BlockPublicPolicy");
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, NULL);
     } else {
-        change_propose(r, r->body.document);
+        change_propose(r, slice_str(r->state));
     }
 }
 
@@ -65,6 +63,24 @@ static bool principal_exists(void *data, struct slice name)
     struct request *r = data;
     return request_account(r, ACCOUNT_BY_PRINCIPAL, name) != NULL || request_accounts_missing(r) ||
            request_config(r)->accounts.find == NULL;
+}
+
+static const struct principal *holder_find(void *data, struct slice arn)
+{
+    return request_account(data, ACCOUNT_BY_PRINCIPAL, arn);
+}
+
+/* Parsing has looked up everybody whom the policy names. */
+static char *stored_text_make(struct request *r, const struct policy *policy)
+{
+    struct enc pins = ENC_INIT;
+    policy_pins_write(policy, holder_find, r, &pins);
+    enc_format(&pins, POLICY_STRICT_MARK);
+    char *text = request_zalloc(r, r->body.document.len + pins.len + 1);
+    memcpy(text, r->body.document.data, r->body.document.len);
+    memcpy(text + r->body.document.len, pins.data, pins.len);
+    enc_free(&pins);
+    return text;
 }
 
 static void put_read(struct request *r)
@@ -90,12 +106,13 @@ static void put_read(struct request *r)
         request_fail(r);
         return;
     }
+    r->state = stored_text_make(r, policy);
     bool is_public = policy_is_public(policy);
     policy_destroy(policy);
     if (is_public) {
         access_block_ask(r, block_known);
     } else {
-        change_propose(r, r->body.document);
+        change_propose(r, slice_str(r->state));
     }
 }
 
@@ -157,7 +174,9 @@ static void get_asked(struct request *r)
         status_answer(r, reply->documents[0].value);
     } else {
         struct slice text = reply->documents[0].value;
-        (void)policy_mark_take(&text);
+        if (policy_mark_take(&text)) {
+            (void)name_pins_take(&text);
+        }
         enc_raw(&r->out, text.data, text.len);
         request_reply_json(r, 200);
     }

@@ -7,19 +7,41 @@
  */
 #include "gateway/handlers/operations.h"
 
+#include "gateway/access/author.h"
+#include "gateway/events/account_use.h"
 #include "gateway/events/replication_rules.h"
 #include "gateway/handlers/request_seal.h"
 
 static void decided(struct request *r)
 {
     const struct meta_op *op = &r->calls->op;
-    if (op->status == ERRC_OK && op->result.outcome == META_BUCKET_STATE) {
+    struct meta_command *put = r->s3.operation == S3_OPERATION_PUT_BUCKET_REPLICATION ? r->state : NULL;
+    if (request_call_unheard(r->calls) && put != NULL && put->replication_put.author.len > 0) { /* below level 11 rules have no author */
+        put->replication_put.author = SLICE_EMPTY;
+        (void)request_propose(r, put, decided); /* found again as r->calls */
+    } else if (op->status == ERRC_OK && op->result.outcome == META_FOREIGN) {
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "A destination bucket belongs to another account. The operator can share it.");
+    } else if (op->status == ERRC_OK && op->result.outcome == META_BUCKET_STATE) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST, "Versioning must be 'Enabled' on the bucket to apply a replication configuration.");
     } else if (op->status == ERRC_OK && op->result.outcome == META_TOO_LARGE) {
         request_fail_with(r, S3_ERROR_TOO_MANY_CONFIGURATIONS, "The bucket's journal has too many readers.");
     } else if (request_change_taken(r)) {
         request_reply_empty(r, r->s3.operation == S3_OPERATION_PUT_BUCKET_REPLICATION ? 200 : 204);
     }
+}
+
+/* From here on r->state is the command. */
+static void put_propose(struct request *r, const struct meta_command *command)
+{
+    struct author_request request = { r->auth.principal, r->auth.access_key, SLICE_EMPTY, http_peer_address(r->http), r->s3.is_tls };
+    struct enc author = ENC_INIT;
+    (void)s3_value_get(&r->s3, "x-amz-security-token", &request.token); /* only sessions have one */
+    author_write(&request, &author);
+    struct meta_command *kept = r->state = request_zalloc(r, sizeof(*kept) + author.len);
+    *kept = *command;
+    kept->replication_put.author = slice_of(memcpy(kept + 1, author.data, author.len), author.len);
+    enc_free(&author);
+    (void)request_propose(r, kept, decided); /* found again as r->calls */
 }
 
 static void remotes_asked(struct request *r)
@@ -34,10 +56,13 @@ static void remotes_asked(struct request *r)
     enum errc rc = target_list_decode(r->calls->op.setting.value, &r->scratch, &remotes);
     if (rc != ERRC_OK) {
         request_fail_errc(r, rc, NULL);
-    } else if (replication_destinations(&r->scratch, r->state, &remotes, author, &command.replication_put, &r->err) != S3_ERROR_NONE) {
+        return;
+    }
+    account_targets_keep(&remotes, NULL, r->bucket.owner);
+    if (replication_destinations(&r->scratch, r->state, &remotes, author, &command.replication_put, &r->err) != S3_ERROR_NONE) {
         request_fail(r);
     } else {
-        (void)request_propose(r, &command, decided); /* found again as r->calls */
+        put_propose(r, &command);
     }
 }
 

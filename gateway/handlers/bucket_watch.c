@@ -8,6 +8,7 @@
  */
 #include "gateway/handlers/operations.h"
 
+#include "gateway/events/change_feed.h"
 #include "gateway/events/event_filter.h"
 #include "gateway/events/event_message.h"
 #include "gateway/events/event_names.h"
@@ -22,6 +23,7 @@
 
 struct watch {
     struct request *request;
+    struct meta_command opening;
     struct event_rule rule;
     struct meta_op op;      /* with its arena: not the request's, which would grow for days */
     struct arena arena;
@@ -198,8 +200,12 @@ static void renewed(struct request *r, enum renewal_verdict verdict)
 static void opened(struct request *r)
 {
     struct watch *watch = r->state;
+    if (request_call_unheard(r->calls) && change_feed_asker_forget(&watch->opening.reader_put)) {
+        (void)request_propose(r, &watch->opening, opened); /* found again as r->calls */
+        return;
+    }
     if (r->calls->op.status == ERRC_OK && r->calls->op.result.outcome == META_TOO_LARGE) {
-        request_fail_with(r, S3_ERROR_SLOW_DOWN, "The bucket has 256 readers already.");
+        request_fail_with(r, S3_ERROR_SLOW_DOWN, CHANGE_FEED_NO_ROOM ".");
         return;
     }
     if (!request_change_taken(r)) {
@@ -239,6 +245,8 @@ void bucket_watch(struct request *r)
         request_fail(r);
         return;
     }
-    const struct meta_command command = reader_command(watch, META_READER_OPEN);
-    (void)request_propose(r, &command, opened); /* found again as r->calls */
+    watch->opening = reader_command(watch, META_READER_OPEN);
+    watch->opening.reader_put.account = principal_owner_id(r->auth.principal);
+    watch->opening.reader_put.is_operator = r->auth.principal->kind == PRINCIPAL_ROOT;
+    (void)request_propose(r, &watch->opening, opened); /* found again as r->calls */
 }

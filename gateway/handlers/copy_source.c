@@ -238,7 +238,7 @@ static void source_decided(struct request *r)
         access_refuse(r, &source->access);
         return;
     }
-    if (request_transform_forbids(r, source->from.bucket, source->from.key) || !source_fits(r, source)) {
+    if (request_transform_forbids(r, source->from.bucket, source->reply.bucket.owner, source->from.key) || !source_fits(r, source)) {
         return;
     }
     r->has_written_size = true;

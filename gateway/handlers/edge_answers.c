@@ -37,6 +37,8 @@ struct bucket_place {
     size_t name_len;
     uint64_t id, revision, changed_ns;
     unsigned seconds;
+    uint64_t kept_until_ns; /* of its last answer */
+    struct public_access_block account_block;
 };
 
 struct second {
@@ -126,7 +128,9 @@ void edge_answers_allow(struct edge_answers *answers, const struct meta_bucket *
     uint8_t *name = (uint8_t *)mem_strndup((const char *)bucket->name.data, bucket->name.len);
     spin_lock_take(&answers->lock);
     uint8_t *before = place->name;
-    *place = (struct bucket_place){ name, bucket->name.len, bucket->id, bucket->revision, place->changed_ns, seconds };
+    *place = (struct bucket_place){
+        name, bucket->name.len, bucket->id, bucket->revision, place->changed_ns, seconds, .kept_until_ns = place->kept_until_ns
+    };
     spin_lock_give(&answers->lock);
     mem_free(before);
 }
@@ -138,6 +142,34 @@ bool edge_answers_wants(struct edge_answers *answers, struct slice bucket)
     bool wants = is_named(place, bucket) && place->seconds > 0;
     spin_lock_give(&answers->lock);
     return wants;
+}
+
+bool edge_answers_bucket_next(struct edge_answers *answers, size_t *at, char ret_name[BUCKET_NAME_BYTES_MAX + 1])
+{
+    const uint64_t now_ns = env_now_ns(answers->env);
+    bool is_found = false;
+    while (!is_found && *at < BUCKET_PLACES) {
+        const struct bucket_place *place = &answers->buckets[(*at)++];
+        spin_lock_take(&answers->lock);
+        is_found = place->seconds > 0 && now_ns < place->kept_until_ns;
+        if (is_found) {
+            ASSERT(place->name_len <= BUCKET_NAME_BYTES_MAX);
+            memcpy(ret_name, place->name, place->name_len + 1);
+        }
+        spin_lock_give(&answers->lock);
+    }
+    return is_found;
+}
+
+void edge_answers_block_set(struct edge_answers *answers, const struct meta_bucket *bucket, struct public_access_block block)
+{
+    struct bucket_place *place = bucket_place(answers, bucket->name);
+    spin_lock_take(&answers->lock);
+    if (is_revision(place, bucket) && memcmp(&place->account_block, &block, sizeof(block)) != 0) {
+        place->account_block = block;
+        place->changed_ns = env_now_ns(answers->env);
+    }
+    spin_lock_give(&answers->lock);
 }
 
 void edge_answers_changed(struct edge_answers *answers, struct slice bucket, struct slice key)
@@ -189,7 +221,7 @@ void edge_answers_keep(struct edge_answers *answers, const struct meta_bucket *b
                        const struct session_read *pin)
 {
     struct kept *kept = kept_new(bucket, key, answer, pin), *spare = kept;
-    const struct bucket_place *of = bucket_place(answers, bucket->name);
+    struct bucket_place *of = bucket_place(answers, bucket->name);
     spin_lock_take(&answers->lock);
     const struct kept *before = answers->places[kept->place].kept;
     kept->until_ns = answer->asked_ns + of->seconds * SECOND_NS;
@@ -200,6 +232,9 @@ void edge_answers_keep(struct edge_answers *answers, const struct meta_bucket *b
         spare = place_clear(answers, kept->place);
         answers->places[kept->place].kept = kept;
         answers->bytes += kept_bytes(kept);
+        if (kept->until_ns > of->kept_until_ns) {
+            of->kept_until_ns = kept->until_ns;
+        }
         second_add(answers, &answers->seconds[until_s % SECONDS], kept);
     }
     spin_lock_give(&answers->lock);

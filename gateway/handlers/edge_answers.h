@@ -32,6 +32,10 @@ bool edge_answers_knows(struct edge_answers *answers, const struct meta_bucket *
 /* seconds: 0 to S3_STALE_SECONDS_MAX. */
 void edge_answers_allow(struct edge_answers *answers, const struct meta_bucket *bucket, unsigned seconds);
 bool edge_answers_wants(struct edge_answers *answers, struct slice bucket);
+/* The next bucket of which answers may be kept. *at starts at 0. */
+bool edge_answers_bucket_next(struct edge_answers *answers, size_t *at, char ret_name[BUCKET_NAME_BYTES_MAX + 1]);
+/* The public access block that the bucket's owner has now. If that is news, the bucket's answers end. */
+void edge_answers_block_set(struct edge_answers *answers, const struct meta_bucket *bucket, struct public_access_block block);
 
 /* Copies it. pin: the caller's, at the answer's index or before; it has held since before the question. */
 void edge_answers_keep(struct edge_answers *answers, const struct meta_bucket *bucket, struct slice key, const struct edge_answer *answer,

@@ -75,6 +75,7 @@ struct gateway_config {
     uint8_t version_key[GATEWAY_VERSION_KEY_BYTES]; /* cluster secrets: the same in every gateway, for ever */
     uint8_t token_key[GATEWAY_TOKEN_KEY_BYTES];
     uint64_t origin;                      /* plus a bucket's id: meta_replica.here */
+    const char *audit_target;             /* NULL: none */
     uint64_t lifecycle_day_ms;            /* of lifecycle rules, where a test has made it short; 0: 24 hours */
     size_t loop_count;                    /* of the front: bounds http_request.loop_index */
     /* Called once for each request at its end, on its loop. May be NULL. */

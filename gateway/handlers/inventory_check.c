@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "gateway/access/delivery.h"
+#include "gateway/access/name_pin.h"
 #include "gateway/handlers/request_seal.h"
 #include "gateway/keys/key_task.h"
 #include "gateway/s3/s3_inventory.h"
@@ -55,6 +56,10 @@ static void file_next(struct request *r)
 {
     struct state *state = r->state;
     if (state->file_at == FILE_KINDS) {
+        struct enc pins = ENC_INIT;
+        name_pins_add(&pins, state->inventory.bucket, state->target->bucket.owner);
+        enc_raw(&r->out, pins.data, pins.len); /* after the document that is to be stored */
+        enc_free(&pins);
         state->next(r);
         return;
     }

@@ -197,7 +197,7 @@ static void source_decided(struct request *r)
     request_source_add(r, &state->access);
     if (!state->access.allowed) {
         access_refuse(r, &state->access);
-    } else if (request_transform_forbids(r, r->s3.bucket, state->wanted.source)) {
+    } else if (request_transform_forbids(r, r->s3.bucket, r->bucket.owner, state->wanted.source)) {
         return;
     } else if (!is_object(&state->source)) {
         probe_or_refuse(r, S3_ERROR_NO_SUCH_KEY);

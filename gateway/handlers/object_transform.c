@@ -249,9 +249,16 @@ static struct transform_call *call_begin(struct request *r, const struct transfo
     struct enc context = ENC_INIT;
     context_write(r, reply, &context);
     const struct transform_order order = {
-        .transform = run->transform, .id = r->id, .context = enc_slice(&context), .object_bytes = reply->row.size,
-        .content_type = stored_header(&reply->body, "Content-Type"), .content_encoding = stored_header(&reply->body, "Content-Encoding"),
-        .executor = r->executor, .on_news = run_pump, .data = r,
+        .transform = run->transform,
+        .id = r->id,
+        .context = enc_slice(&context),
+        .object_bytes = reply->row.size,
+        .content_type = stored_header(&reply->body, "Content-Type"),
+        .content_encoding = stored_header(&reply->body, "Content-Encoding"),
+        .executor = r->executor,
+        .on_news = run_pump,
+        .data = r,
+        .account = r->auth.principal->kind == PRINCIPAL_ANONYMOUS ? reply->bucket.owner : r->auth.principal->account.canonical_id,
     };
     struct transform_call *call = run->caller->begin(run->caller, &order);
     enc_free(&context);
@@ -354,7 +361,7 @@ bool object_transform(struct request *r, const struct transform_source *source)
         request_fail(r);
         return true;
     }
-    const struct transform *transform = request_transform_find(r, r->s3.bucket, r->s3.key, name);
+    const struct transform *transform = request_transform_find(r, r->s3.bucket, source->reply->bucket.owner, r->s3.key, name);
     if (transform == NULL && !is_named) {
         return false;
     }

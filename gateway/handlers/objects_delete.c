@@ -13,6 +13,7 @@
 #include "gateway/handlers/operations.h"
 
 #include "common/base/assert.h"
+#include "gateway/handlers/quota_check.h"
 #include "gateway/handlers/request_end.h"
 
 #define DELETE_WINDOW 64
@@ -86,7 +87,7 @@ static void entry_decided(struct request *r, const struct delete_slot *slot, con
     bool absent = outcome == META_NO_VERSION || (outcome == META_NO_KEY && wanted->etag.len == 0);
     if (outcome != META_OK && !absent) {
         ret->error = outcome_to_s3(outcome);
-        ret->message = outcome_message(outcome);
+        ret->message = outcome == META_QUOTA ? quota_check_limit_message(r, result) : outcome_message(outcome);
         request_cause_outcome(r, outcome);
         return;
     }

@@ -90,7 +90,7 @@ static void part_send(struct request *r)
 static void part_allowed(struct request *r)
 {
     struct part_state *state = r->state;
-    if (request_transform_forbids(r, r->s3.bucket, r->s3.key)) {
+    if (request_transform_forbids(r, r->s3.bucket, r->bucket.owner, r->s3.key)) {
         return;
     }
     if (object_transform_is_named(r)) {

@@ -93,9 +93,30 @@ static void refusal_asked(struct request *r)
     refuse(r, scope, of_objects, found);
 }
 
+const char *quota_check_limit_message(struct request *r, const struct meta_result *result)
+{
+    const uint32_t limit = result->detail & ~META_QUOTA_OF_LIMIT;
+    if ((result->detail & META_QUOTA_OF_LIMIT) == 0 || limit >= META_LIMIT_COUNT) {
+        return NULL;
+    }
+    if (limit != META_LIMIT_BUCKETS && access_is_foreign(r->auth.principal, r->bucket.owner)) {
+        return arena_format(&r->scratch, "The bucket's account has reached its limit of %s.", meta_limit_rows[limit].words);
+    }
+    return arena_format(&r->scratch, "The account has reached its limit of %" PRIu64 " %s. The operator can raise it.", result->value,
+                        meta_limit_rows[limit].words);
+}
+
 void quota_check_refuse(struct request *r)
 {
-    quotas_ask(r, refusal_asked);
+    const struct meta_result *result = &r->calls->op.result;
+    const char *message = quota_check_limit_message(r, result);
+    if (message == NULL) {
+        quotas_ask(r, refusal_asked);
+        return;
+    }
+    r->gateway->quota_refused[META_QUOTA_ACCOUNT]++;
+    const bool is_of_buckets = result->detail == (META_QUOTA_OF_LIMIT | META_LIMIT_BUCKETS);
+    request_fail_with(r, is_of_buckets ? S3_ERROR_TOO_MANY_BUCKETS : S3_ERROR_QUOTA_EXCEEDED, message);
 }
 
 /* ---- before the body ---- */

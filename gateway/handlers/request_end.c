@@ -41,6 +41,8 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_NO_STAND_BY: return S3_ERROR_SERVICE_UNAVAILABLE; /* what is owed stays owed there */
     case META_BUCKET_STATE: return S3_ERROR_INVALID_BUCKET_STATE;
     case META_QUOTA: return S3_ERROR_QUOTA_EXCEEDED;
+    case META_FOREIGN:
+        return S3_ERROR_ACCESS_DENIED;
     case META_TOO_LARGE: return S3_ERROR_ENTITY_TOO_LARGE;
     case META_FENCED: /* of jobs */
     case META_OUTCOME_COUNT: break;

@@ -1,6 +1,7 @@
 #include "gateway/handlers/transform_view.h"
 
 #include "common/base/mem.h"
+#include "gateway/events/account_use.h"
 #include "gateway/handlers/gateway_state.h"
 #include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/metric_text.h"
@@ -101,19 +102,23 @@ void request_transforms_ask(struct request *r, request_step *next)
     (void)request_query(r, &query, transforms_asked); /* found again as r->calls */
 }
 
-const struct transform *request_transform_find(struct request *r, struct slice bucket, struct slice key, struct slice name)
+const struct transform *request_transform_find(struct request *r, struct slice bucket, struct slice owner, struct slice key,
+                                               struct slice name)
 {
     struct transform_snapshot *snapshot = snapshot_ref(&r->gateway->transforms);
     if (snapshot == NULL) {
         return NULL;
     }
-    const struct transform_path *path = transform_list_path(&snapshot->list, bucket, key);
+    const struct transform_path *path = transform_list_path(&snapshot->list, bucket, owner, key);
     const struct transform *found = transform_list_find(&snapshot->list, path != NULL ? path->name : name);
+    if (path == NULL && found != NULL && !account_may_use(found->accounts, owner)) {
+        found = NULL;
+    }
     struct transform *copy = found != NULL ? request_zalloc(r, sizeof(*copy) + found->name.len + found->box.len) : NULL;
     if (copy != NULL) {
         uint8_t *bytes = (uint8_t *)(copy + 1);
         *copy = *found;
-        copy->place = SLICE_EMPTY;
+        copy->place = copy->accounts = SLICE_EMPTY;
         copy->name.data = memcpy(bytes, found->name.data, found->name.len);
         copy->box.data = memcpy(bytes + found->name.len, found->box.data, found->box.len);
     }
@@ -121,9 +126,9 @@ const struct transform *request_transform_find(struct request *r, struct slice b
     return copy;
 }
 
-bool request_transform_forbids(struct request *r, struct slice bucket, struct slice key)
+bool request_transform_forbids(struct request *r, struct slice bucket, struct slice owner, struct slice key)
 {
-    if (!atomic_load(&r->gateway->transforms.has_paths) || request_transform_find(r, bucket, key, SLICE_EMPTY) == NULL) {
+    if (!atomic_load(&r->gateway->transforms.has_paths) || request_transform_find(r, bucket, owner, key, SLICE_EMPTY) == NULL) {
         return false;
     }
     request_fail_with(r, S3_ERROR_ACCESS_DENIED, "The object lies below a path that is bound to a transform: only GetObject reads it.");

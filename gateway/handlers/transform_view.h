@@ -38,8 +38,9 @@ MUST_CHECK enum errc gateway_transforms_set(struct gateway *gateway, struct slic
 /* For a request that began after the lease: `next` runs when the list has been asked for, or the request is refused. */
 void request_transforms_ask(struct request *r, void (*next)(struct request *r));
 /* A copy in the scratch arena of the one that the key is bound to, else of the one of this name. NULL: there is neither. */
-const struct transform *request_transform_find(struct request *r, struct slice bucket, struct slice key, struct slice name);
+const struct transform *request_transform_find(struct request *r, struct slice bucket, struct slice owner, struct slice key,
+                                               struct slice name);
 /* True, and the request is answered, when the key is bound: its stored bytes go nowhere but to the function. */
-bool request_transform_forbids(struct request *r, struct slice bucket, struct slice key);
+bool request_transform_forbids(struct request *r, struct slice bucket, struct slice owner, struct slice key);
 
 #endif

@@ -23,6 +23,7 @@ struct transform_order {
     struct slice context;          /* what the function is told, as a query string */
     struct slice content_type, content_encoding; /* of the object; empty: none */
     uint64_t object_bytes;
+    struct slice account; /* whose share of the calls it takes */
     struct executor *executor;
     void (*on_news)(void *data);   /* there may be room, or something to take; never inside a function of the call, nor after close */
     void *data;

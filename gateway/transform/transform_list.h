@@ -22,11 +22,13 @@ struct transform {
     uint32_t timeout_s;
     uint32_t parallel;         /* calls at a time, of each gateway */
     uint64_t object_bytes_max, answer_bytes_max;
+    struct slice accounts; /* whose objects a request may pass through it by name (gateway/events/account_use.h) */
 };
 
 struct transform_path {
     struct slice bucket, prefix;
     struct slice name;         /* of a transform of the list */
+    struct slice owner;        /* of the bucket when it was bound; empty: not known, so any bucket of that name is meant */
 };
 
 struct transform_list {
@@ -41,8 +43,8 @@ MUST_CHECK enum errc transform_list_decode(struct slice bytes, struct arena *are
 
 /* These give NULL where there is none. */
 struct transform *transform_list_find(const struct transform_list *list, struct slice name);
-/* The longest one that the key lies below. */
-struct transform_path *transform_list_path(const struct transform_list *list, struct slice bucket, struct slice key);
+/* The longest one that the key lies below. With an empty `owner`, the paths of all owners count. */
+struct transform_path *transform_list_path(const struct transform_list *list, struct slice bucket, struct slice owner, struct slice key);
 
 /* NAME of arn:minio:s3-object-lambda:REGION:NAME:webhook, whatever the region; empty: it is no such text. */
 struct slice transform_name_of_arn(struct slice arn);

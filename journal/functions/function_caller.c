@@ -1,5 +1,6 @@
 #include "journal/functions/function_caller.h"
 
+#include "common/base/crc32c.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "journal/functions/function_pipe.h"
@@ -9,6 +10,8 @@
 
 /* A thread outlasts its call by a moment, or by as long as a name takes to resolve. A function has this many threads beyond its calls. */
 #define THREADS_SPARE 16
+/* While other accounts hold all of a function's calls, an account still gets this fraction of them, on the spare threads. */
+#define SHARES 8
 
 struct function_caller {
     struct transform_caller door;
@@ -30,6 +33,7 @@ struct transform_call {
     struct function_caller *caller;
     struct function_worker *worker; /* under the caller's lock, like the next; NULL: the thread is through */
     bool is_open;
+    uint32_t account; /* a checksum of it */
     struct task task;
     struct function_order order;
     struct function_pipe *pipe;
@@ -61,16 +65,17 @@ static void call_run(struct task *task)
 }
 
 /* Functions share no limit, so that none can use up another's. Under the lock, like the next. */
-static bool has_place(const struct function_caller *caller, const struct transform *transform)
+static bool has_place(const struct function_caller *caller, const struct transform *transform, uint32_t account)
 {
-    unsigned open = 0, all = 0;
+    unsigned own = 0, open = 0, all = 0;
     list_for_each(node, &caller->calls) {
         const struct transform_call *call = container_of(node, struct transform_call, node);
         bool is_same = slice_equal(call->order.transform.name, transform->name);
         all += is_same;
         open += is_same && call->is_open;
+        own += is_same && call->is_open && call->account == account;
     }
-    return open < transform->parallel && all < transform->parallel + THREADS_SPARE;
+    return (open < transform->parallel || own * SHARES < transform->parallel) && all < transform->parallel + THREADS_SPARE;
 }
 
 static struct function_worker *worker_idle(struct function_caller *caller)
@@ -91,11 +96,13 @@ static struct transform_call *call_begin(struct transform_caller *door, const st
 {
     struct function_caller *caller = container_of(door, struct function_caller, door);
     struct transform_call *call = NULL;
+    const uint32_t account = crc32c(order->account.data, order->account.len);
     (void)pthread_mutex_lock(&caller->lock);
-    if (has_place(caller, order->transform)) {
+    if (has_place(caller, order->transform, account)) {
         call = mem_alloc(sizeof(*call));
         *call = (struct transform_call){ .caller = caller, .worker = worker_idle(caller), .is_open = true, .task.run = call_run,
                                          .pipe = function_pipe_create(order->executor, order->on_news, order->data) };
+        call->account = account;
         function_order_init(&call->order, order);
         list_append(&caller->calls, &call->node);
         call->worker->is_busy = true;

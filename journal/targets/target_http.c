@@ -77,6 +77,27 @@ static void post_fill(struct post *post, const struct target_message *message)
     (void)curl_easy_setopt(post->http.curl, CURLOPT_POSTFIELDS, message->body.data);
 }
 
+/* Would a cache that resolves dot segments take this key for a path outside the bucket? Some take a backslash for a slash. */
+static bool leaves_bucket(struct slice key)
+{
+    size_t depth = 0;
+    for (size_t start = 0, end = 0; end <= key.len; end++) {
+        if (end < key.len && key.data[end] != '/' && key.data[end] != '\\') {
+            continue;
+        }
+        const struct slice segment = slice_of(key.data + start, end - start);
+        if (slice_equal_str(segment, "..")) {
+            if (depth-- == 0) {
+                return true;
+            }
+        } else if (segment.len > 0 && !slice_equal_str(segment, ".") && end < key.len && key.data[end] == '/') {
+            depth++;
+        }
+        start = end + 1;
+    }
+    return false;
+}
+
 /* PURGE /BUCKET/KEY. A greeting has no key, and a test no bucket either. */
 static void purge_fill(struct post *post, const struct target_message *message)
 {
@@ -84,7 +105,9 @@ static void purge_fill(struct post *post, const struct target_message *message)
     struct enc url = ENC_INIT;
     enc_format(&url, "%.*s/%s%s", (int)(cache.len - (cache.data[cache.len - 1] == '/')), (const char *)cache.data, message->bucket,
                message->bucket[0] != '\0' ? "/" : "");
-    s3_uri_encode(&url, message->key, true);
+    if (!leaves_bucket(message->key)) {
+        s3_uri_encode(&url, message->key, true);
+    }
     enc_u8(&url, 0);
     (void)curl_easy_setopt(post->http.curl, CURLOPT_URL, (const char *)url.data);
     (void)curl_easy_setopt(post->http.curl, CURLOPT_PATH_AS_IS, 1L); /* "a/../b" is a key like any other */

@@ -8,6 +8,8 @@
 #include "common/base/mem.h"
 #include "gateway/access/policy_review.h"
 #include "server/admin/admin_identities.h"
+#include "server/admin/admin_journal.h"
+#include "server/admin/admin_transform.h"
 #include "server/admin/bucket_reach.h"
 #include "server/admin/bucket_walk.h"
 #include "server/server.h"
@@ -252,6 +254,11 @@ static void warning_add(void *data, const struct policy_warning *warning)
                           "finding", warning->text, "conditional", false));
 }
 
+static const struct principal *holder_find(void *data, struct slice arn)
+{
+    return identity_holder_of(((const struct review *)data)->report->set, arn);
+}
+
 static void identity_review(struct report *report, const struct identity *of, const struct policy *policy, struct slice own_name)
 {
     if (policy != NULL && !of->canned) {
@@ -286,6 +293,8 @@ static void broad_see(struct report *report, const struct identity *identity)
     }
     if (identity->kind == IDENTITY_ROLE && entry->policy != NULL) {
         trust_probe(report, identity, entry->policy);
+        policy_review_names(entry->policy, holder_find, warning_add,
+                            &(struct review){ report, "role", identity->name, slice_str("(trust)") });
     }
     for (uint32_t i = 0; i < identity->inline_count; i++) {
         policy_probe(report, identity, entry->inlines[i], identity->inlines[i].name);
@@ -306,6 +315,37 @@ static void public_add(struct report *report, struct slice bucket, json_t *row)
                 json_pack("{s:O,s:O,s:o,s:O}", "statement", json_object_get(row, "statement"), "sid", json_object_get(row, "sid"), "finding",
                           identity_text_json(enc_slice(&text)), "conditional", json_object_get(row, "conditional")));
     enc_free(&text);
+}
+
+static void remark_add(struct report *report, const char *kind, struct slice name, const char *text)
+{
+    warning_add(&(struct review){ report, kind, name, SLICE_EMPTY }, &(struct policy_warning){ .text = text });
+}
+
+/* Targets, remotes and transforms that have no --accounts. */
+static enum errc shared_see(struct report *report)
+{
+    static const struct {
+        const char *kind, *member;
+        unsigned (*list)(const struct admin_query *query, json_t **ret_json, struct error *e);
+    } lists[] = { { "target", "targets", admin_targets },
+                  { "remote", "remotes", admin_remotes },
+                  { "transform", "transforms", admin_transforms } };
+    unsigned status = 200;
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]) && status == 200; i++) {
+        json_t *json = NULL, *row;
+        size_t index;
+        status = lists[i].list(report->query, &json, report->e);
+        json_array_foreach(json_object_get(json, lists[i].member), index, row)
+        {
+            if (json_is_null(json_object_get(row, "accounts"))) {
+                remark_add(report, lists[i].kind, slice_str(json_string_value(json_object_get(row, "name"))),
+                           "is open to every account: add it again with --replace and --accounts");
+            }
+        }
+        json_decref(json);
+    }
+    return status == 200 ? ERRC_OK : ERRC_UNAVAILABLE;
 }
 
 static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct slice user, struct error *e)
@@ -332,8 +372,14 @@ static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct
         public_add(report, bucket->name, json_array_get(rows, i));
     }
     if (rc == ERRC_OK && bucket_reach_policy(reach) != NULL) {
-        policy_review(bucket_reach_policy(reach), bucket->owner, warning_add,
-                      &(struct review){ report, "bucket", bucket->name, SLICE_EMPTY });
+        struct review review = { report, "bucket", bucket->name, SLICE_EMPTY };
+        policy_review(bucket_reach_policy(reach), bucket->owner, warning_add, &review);
+        policy_review_names(bucket_reach_policy(reach), holder_find, warning_add, &review);
+    }
+    if ((bucket->documents & META_DOC_BIT(META_DOC_REPLICATION)) != 0 &&
+        (bucket->documents & META_DOC_BIT(META_DOC_REPLICATION_AUTHOR)) == 0) {
+        remark_add(report, "bucket", bucket->name,
+                   "its replication rules have no author, so they copy objects whoever may read them, until they are put again");
     }
     json_decref(rows);
     bucket_reach_close(reach);
@@ -349,6 +395,9 @@ static json_t *broad_show(const struct admin_query *query, struct identity_set *
     records_walk(&report, KIND(IDENTITY_USER) | KIND(IDENTITY_GROUP) | KIND(IDENTITY_POLICY) | KIND(IDENTITY_ROLE) | KIND(IDENTITY_MAPPING));
     if (!report.has_more) {
         report.status = bucket_walk_run(query->server, &(struct bucket_walk){ false, bucket_see, &report }, e);
+    }
+    if (!report.has_more && report.status == ERRC_OK) {
+        report.status = shared_see(&report);
     }
     return report_end(&report, "broad", ret_status);
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/digest.h"
+#include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -13,6 +14,7 @@
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_gate.h"
+#include "server/admin/admin_job.h"
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
@@ -216,12 +218,31 @@ static void job_reply(struct task *task)
     mem_free(job);
 }
 
+/* The leader learns who asks from the member "author", which replaces whatever the caller wrote. NULL: the body stays as it is. */
+static char *body_with_author(const struct admin_job *job)
+{
+    const struct slice body = job->call->request.body;
+    if (job->caller->author == NULL || job->server->voter == NULL || voter_level(job->server->voter) < LEVEL_TENANTS) {
+        return NULL;
+    }
+    json_t *json = json_loadb((const char *)body.data, body.len, 0, NULL);
+    char *text = json_object_set_new(json, "author", json_string(job->caller->author)) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_decref(json);
+    return text;
+}
+
 static void job_run(struct task *task)
 {
     struct admin_job *job = container_of(task, struct admin_job, task);
     const struct admin_request *request = &job->call->request;
-    job->answer = admin_forward_wanted(job->server, job->route) ? admin_forward(job->server, request)
-                                                                : admin_verb_run(job->server, job->route, request->query, request->body);
+    struct admin_request passed = *request;
+    char *body = job->route->verb != admin_job_keys ? body_with_author(job) : NULL; /* those bodies may be at the limit of size */
+    if (body != NULL) {
+        passed.body = slice_str(body);
+    }
+    job->answer = admin_forward_wanted(job->server, job->route) ? admin_forward(job->server, &passed)
+                                                                : admin_verb_run(job->server, job->route, passed.query, passed.body);
+    free(body);
     admin_change_log(job->server, job->call->http->peer, slice_str(job->caller->arn), request, job->answer.status);
     (void)atomic_fetch_sub(&job->server->admin.verbs, 1);
     job->task.run = job_reply;

@@ -44,7 +44,7 @@ static const struct batch_kind {
     { "clone", JOB_CLONE, true, " target ", " time " },
     { "snapshot", JOB_CLONE, true, " target ", " time " },
 };
-static const char common[] = " kind source report dry_run rate ";
+static const char common[] = " author kind source report dry_run rate ";
 static const char booleans[] = " dry_run list all_versions bucket_key seal ";
 
 /* As the command line has them. */
@@ -365,6 +365,7 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         status = bucket_clone_make(b.server, b.source.id, b.head.target.bucket, strcmp(b.kind->name, "snapshot") == 0,
                                    &b.head.target.bucket_id, e);
     }
+    admin_job_author_set(query, &b.head);
     status = status == 200 ? submit_wait(&b, &number) : status;
     enc_free(&b.text);
     return status == 200 ? admin_job_answer(b.server, number, ret_json, e) : status;

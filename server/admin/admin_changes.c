@@ -1,4 +1,5 @@
 /* The feed of a bucket's changes for `cairn changes`: the readers are those of the S3 port's (gateway/handlers/bucket_changes.c). */
+#include "common/base/level.h"
 #include "gateway/events/change_feed.h"
 #include "gateway/events/target_list.h"
 #include "server/admin/admin_journal.h"
@@ -43,6 +44,10 @@ static unsigned reader_put(const struct admin_query *query, struct meta_reader_p
     struct job_call call = { .op.client = NULL };
     put.kind = META_READER_FEED;
     put.name = slice_str(name);
+    if (voter_level(query->server->voter) >= LEVEL_TENANTS) {
+        put.account = query->server->root->account.canonical_id;
+        put.is_operator = true;
+    }
     unsigned status = reader_find(query->server, bucket, name, &put.bucket_id, e);
     status = status == 200 ? limit_level_check(query->server, "journals", META_JOURNAL_LEVEL, e) : status;
     status = status == 200

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/access_decide.h"
+#include "gateway/access/author.h"
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/request_gate.h"
@@ -92,6 +93,18 @@ static void caller_fill(struct gate *gate, struct admin_caller *caller)
     caller->user = text_keep(gate, is_plain ? principal_full_name(principal) : SLICE_EMPTY);
 }
 
+static const char *author_keep(struct gate *gate)
+{
+    const struct author_request request = { gate->principal, slice_str(gate->access_key),
+                                            http_header_find(gate->http, "X-Amz-Security-Token"), http_peer_address(gate->http),
+                                            gate->http->is_tls };
+    struct enc text = ENC_INIT;
+    author_write(&request, &text);
+    const char *kept = arena_strndup(&gate->http->arena, text.data, text.len);
+    enc_free(&text);
+    return kept != NULL ? kept : "{}"; /* which names nobody, so that the job is paused */
+}
+
 static bool authorize(struct gate *gate)
 {
     struct admin_gate *admin = container_of(gate, struct admin_gate, gate);
@@ -102,6 +115,9 @@ static bool authorize(struct gate *gate)
     caller_fill(gate, caller);
     if (principal->kind == PRINCIPAL_ROOT || (action != NULL && slice_equal_str(principal->account.number, ACCOUNT_ROOT) &&
                                               allows(gate, principal, admin->need.action, &ground))) {
+        if (admin->need.action == MAY_JOB_WRITE && principal->kind != PRINCIPAL_ROOT) {
+            caller->author = author_keep(gate);
+        }
         return true;
     }
     caller->only_own = own_keys_may(admin, principal);

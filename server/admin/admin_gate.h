@@ -20,6 +20,7 @@ struct admin_caller {
     const char *refusal;    /* ... why */
     const char *arn;        /* "": not known */
     const char *access_key;
+    const char *author;     /* gateway/access/author.h, where the action is cairn:JobWrite; NULL for root */
     const char *user;       /* his name, if he signs with a permanent key that has no policy; else "" */
     bool only_own;          /* he lacks the action, and is let in for the keys of `user` alone */
     char secret[AUTH_SECRET_BYTES_MAX + 1]; /* that signed, if it is wanted; then whoever has wanted it wipes it */

@@ -1,6 +1,7 @@
 /* Admin verbs of jobs: list, show, pause, resume, cancel. */
 #include "server/admin/admin_job.h"
 
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
 #include "jobs/job_call.h"
@@ -66,6 +67,12 @@ unsigned admin_job_get(struct server *server, uint64_t number, struct admin_job_
 uint64_t admin_job_number(const struct admin_query *query)
 {
     return (uint64_t)json_integer_value(json_object_get(query->body, "id"));
+}
+
+void admin_job_author_set(const struct admin_query *query, struct job_head *head)
+{
+    head->author = slice_str(identity_body_text(query, "author"));
+    head->has_author = head->author.len > 0 && voter_level(query->server->voter) >= LEVEL_TENANTS;
 }
 
 unsigned admin_job_level_check(struct server *server, struct error *e)
@@ -188,7 +195,8 @@ unsigned admin_job_put(struct server *server, const struct job_rows *job, const 
 }
 
 /* The state that it is in already is no error. *ret_lost: somebody else changed it first. */
-static unsigned state_set(struct server *server, const struct job_rows *job, enum job_state state, bool *ret_lost, struct error *e)
+static unsigned state_set(const struct admin_query *query, const struct job_rows *job, enum job_state state, bool *ret_lost,
+                          struct error *e)
 {
     struct job_head head = job->head;
     if (head.state == state) {
@@ -202,7 +210,11 @@ static unsigned state_set(struct server *server, const struct job_rows *job, enu
     }
     head.state = (uint8_t)state;
     head.lease = (struct job_lease){ .beat = 0 };
-    unsigned status = admin_job_put(server, job, &head, NULL, 0, e);
+    if (state == JOB_RUNNING) {
+        admin_job_author_set(query, &head);
+    }
+    head.why = SLICE_EMPTY;
+    unsigned status = admin_job_put(query->server, job, &head, NULL, 0, e);
     *ret_lost = status == 409;
     return status;
 }
@@ -222,7 +234,7 @@ unsigned admin_job_state(const struct admin_query *query, json_t **ret_json, str
         lost = false;
         *e = (struct error)ERROR_INIT;
         status = admin_job_get(query->server, admin_job_number(query), &view, e);
-        status = status == 200 ? state_set(query->server, &view->job, state, &lost, e) : status;
+        status = status == 200 ? state_set(query, &view->job, state, &lost, e) : status;
         admin_job_end(view);
     }
     return status == 200 ? admin_job_answer(query->server, admin_job_number(query), ret_json, e) : status;

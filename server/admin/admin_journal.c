@@ -118,6 +118,7 @@ static unsigned row_add(void *data, const struct meta_reader_row *row, struct er
     json_t *json = json_pack("{s:o,s:s,s:o,s:b,s:o,s:o}", "bucket", identity_text_json(row->journal.bucket), "kind", kinds[reader->kind],
                              "name", identity_text_json(reader->name), "closed", reader->closed, "oldest", identity_time_json(row->oldest_ms),
                              "seen", identity_time_json(reader->seen_ms));
+    (void)json_object_set_new(json, "owner", reader->has_account ? identity_text_json(reader->account) : json_null());
     json_number_set(json, "cursor", reader->cursor);
     json_number_set(json, "waiting", meta_reader_waiting(&row->journal, reader));
     json_number_set(json, "dropped", reader->dropped + meta_reader_lost(&row->journal, reader));

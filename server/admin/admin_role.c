@@ -81,6 +81,7 @@ static unsigned trust_take(struct users_change *change)
         enc_free(&arn);
     }
     change->target.text = user != NULL ? enc_slice(&change->list) : slice_str(text);
+    identity_target_trust_pin(change);
     return identity_policy_check(change, POLICY_TRUST, change->target.text);
 }
 

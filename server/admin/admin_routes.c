@@ -1,5 +1,7 @@
 #include "server/admin/admin_routes.h"
 
+#include "server/admin/account_limits.h"
+#include "server/admin/account_sets.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_apply.h"
 #include "server/admin/admin_boundary.h"
@@ -102,6 +104,8 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/accounts", admin_accounts, BY_LEADER, MAY_IDENTITY_READ },
     { "GET", "/admin/v1/accounts/show", admin_account_show, BY_LEADER, MAY_IDENTITY_READ },
     { "POST", "/admin/v1/accounts/state", admin_account_state, BY_LEADER, MAY_IDENTITY_WRITE },
+    { "GET", "/admin/v1/accounts/limits", admin_account_limits, BY_LEADER, MAY_SETTING_READ },
+    { "POST", "/admin/v1/accounts/limits", admin_account_limits_set, BY_LEADER, MAY_LIMIT_WRITE },
     { "GET", "/admin/v1/sessions/revoked", admin_sessions_revoked, BY_LEADER, MAY_IDENTITY_READ },
     { "POST", "/admin/v1/sessions/revoke", admin_session_revoke, BY_LEADER, MAY_SESSION_REVOKE },
     { "GET", "/admin/v1/access/bucket", admin_access_bucket, BY_LEADER, MAY_IDENTITY_READ },
@@ -145,6 +149,8 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/remotes", admin_remote_add, BY_LEADER, MAY_SITE_WRITE },
     { "POST", "/admin/v1/remotes/test", admin_remote_test, BY_LEADER, MAY_SITE_WRITE },
     { "POST", "/admin/v1/remotes/remove", admin_remote_remove, BY_LEADER, MAY_SITE_WRITE },
+    { "GET", "/admin/v1/remotes/share", admin_destination_show, BY_LEADER, MAY_SETTING_READ },
+    { "POST", "/admin/v1/remotes/share", admin_destination_share, BY_LEADER, MAY_SITE_WRITE },
     { "GET", "/admin/v1/replication", admin_replication, BY_LEADER, MAY_STATUS_READ },
     { "POST", "/admin/v1/replication/resync", admin_replication_resync, BY_LEADER, MAY_SITE_WRITE },
     { "GET", "/admin/v1/site", admin_site, BY_LEADER, MAY_STATUS_READ },

@@ -1,10 +1,12 @@
 /* All targets are one setting, all remotes another. Each is read, changed and written in one job of admin_jobs. Gateways look at them each
  * second. */
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "gateway/events/change_json.h"
 #include "gateway/events/target_list.h"
 #include "journal/courier.h"
 #include "journal/targets/target_kind.h"
+#include "server/admin/account_sets.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/limit_verbs.h"
 #include "server/cluster/server_journal.h"
@@ -33,6 +35,7 @@ struct targets {
     struct job_call call; /* that the list borrows */
     struct target_list list;
     struct target *meant; /* by the body */
+    bool is_forced;       /* its removal */
 };
 
 /* To be ended in any case. The list has room for one more. */
@@ -79,6 +82,12 @@ static unsigned targets_end(struct targets *targets, unsigned status)
     return status;
 }
 
+static bool is_audits(const struct targets *targets, struct slice name)
+{
+    const char *audit_target = targets->server->options.audit_target;
+    return targets->book == &of_targets && audit_target != NULL && slice_equal_str(name, audit_target);
+}
+
 static json_t *target_json(const struct targets *targets, const struct target *target)
 {
     const int len = (int)target->name.len;
@@ -86,8 +95,10 @@ static json_t *target_json(const struct targets *targets, const struct target *t
     json_t *arn = targets->book == &of_remotes ? json_sprintf("arn:cairn:replication::%.*s:BUCKET", len, name)
                                                : json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", targets->server->options.region, len, name,
                                                               (int)target->kind.len, (const char *)target->kind.data);
-    return json_pack("{s:o,s:o,s:o,s:o,s:I}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind),
-                     "url", identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests);
+    const struct slice accounts = is_audits(targets, target->name) ? targets->server->root->account.canonical_id : target->accounts;
+    return json_pack("{s:o,s:o,s:o,s:o,s:I,s:o}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind), "url",
+                     identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests, "accounts",
+                     account_set_json(targets->server, accounts));
 }
 
 /* NULL: it is the reader of none of them. */
@@ -226,8 +237,25 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     }
     place->place = target->place;
     place->box = target->box;
+    place->accounts = target->accounts;
     targets->meant = place;
     return targets_put(targets, e);
+}
+
+/* That the audit's target is root's is stored too, for gateways that send their own audit elsewhere. */
+static unsigned accounts_read(const struct admin_query *query, const struct targets *targets, struct slice name, struct enc *out,
+                              struct error *e)
+{
+    const struct target *replaced = target_list_find(&targets->list, name);
+    const struct slice root = query->server->root->account.canonical_id;
+    if (!is_audits(targets, name) || voter_level(query->server->voter) < LEVEL_TENANTS) {
+        return account_set_read(query, replaced != NULL ? replaced->accounts : SLICE_EMPTY, out, e);
+    }
+    const unsigned status = account_set_read(query, root, out, e);
+    if (status == 200 && !slice_equal(enc_slice(out), root)) {
+        return server_fail(e, 409, "this is the audit's target (--audit-target), which only root's account may use");
+    }
+    return status;
 }
 
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
@@ -237,16 +265,21 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     struct target target = { .name = slice_str(identity_body_text(query, "name")), .kind = slice_str(kind->name),
                              .place = slice_str(config->place) };
     uint8_t key[SEALED_BOX_KEY_BYTES];
-    struct enc box = ENC_INIT;
+    struct enc box = ENC_INIT, accounts = ENC_INIT;
     struct targets targets;
     server_targets_key(query->server, key);
     target_config_seal(config, query->server->env, key, target.name, &box);
     mem_wipe(key, sizeof(key));
     target.box = enc_slice(&box);
     unsigned status = targets_get(query->server, kind == &remote_kind ? &of_remotes : &of_targets, &targets, e);
+    if (status == 200) {
+        status = accounts_read(query, &targets, target.name, &accounts, e);
+        target.accounts = enc_slice(&accounts);
+    }
     status = status == 200 ? target_place(&targets, &target, json_is_true(json_object_get(query->body, "replace")), e) : status;
     *ret_json = status == 200 ? target_json(&targets, targets.meant) : NULL;
     enc_free(&box);
+    enc_free(&accounts);
     return targets_end(&targets, status);
 }
 
@@ -361,6 +394,12 @@ unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, s
 static unsigned use_refuse(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct targets *targets = data;
+    struct slice remote;
+    unsigned slot = 0;
+    const bool is_mirror = meta_replica_reader_parse(row->reader.name, &remote, &slot) && slot == META_SLOT_MIRROR;
+    if (targets->is_forced && !is_mirror) {
+        return 200;
+    }
     return reader_target(targets, row) != targets->meant || row->reader.closed
                ? 200 : identity_fail(e, 409, "the bucket %.*s %s", (int)row->journal.bucket.len, (const char *)row->journal.bucket.data,
                                      targets->book->use);
@@ -382,6 +421,7 @@ static unsigned target_remove(const struct admin_query *query, const struct book
 {
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
+    targets.is_forced = json_is_true(json_object_get(query->body, "force"));
     status = status == 200 ? journal_rows_visit(query->server, use_refuse, &targets, e) : status;
     status = status == 200 ? journal_rows_visit(query->server, rest_remove, &targets, e) : status;
     if (status != 200) {

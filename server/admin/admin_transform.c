@@ -1,11 +1,14 @@
 /* All transforms are one setting, which is read, changed and written in one job of admin_jobs. */
 #include "server/admin/admin_transform.h"
 
+#include "common/base/level.h"
 #include "common/base/mem.h"
+#include "gateway/events/account_use.h"
 #include "gateway/events/target_list.h"
 #include "gateway/handlers/transform_view.h"
 #include "journal/functions/function_caller.h"
 #include "journal/functions/function_post.h"
+#include "server/admin/account_sets.h"
 #include "server/admin/admin_journal.h"
 #include "server/admin/limit_verbs.h"
 #include "server/cluster/server_journal.h"
@@ -81,25 +84,28 @@ static unsigned transforms_put(const struct transforms *all, struct error *e)
     return status;
 }
 
-static json_t *transform_json(const struct transform_list *list, const struct transform *transform)
+static json_t *transform_json(const struct transforms *all, const struct transform *transform)
 {
+    const struct transform_list *list = &all->list;
     json_t *paths = json_array();
     for (const struct transform_path *path = list->paths; path < list->paths + list->path_count; path++) {
         if (slice_equal(path->name, transform->name)) {
             json_t *row = json_pack("{s:o,s:o}", "bucket", identity_text_json(path->bucket), "prefix", identity_text_json(path->prefix));
+            (void)json_object_set_new(row, "accounts", account_set_json(all->server, path->owner));
             (void)json_array_append_new(paths, row);
         }
     }
-    return json_pack("{s:o,s:o,s:I,s:I,s:I,s:I,s:o}", "name", identity_text_json(transform->name),
-                     "url", identity_text_json(transform->place), "timeout_seconds", (json_int_t)transform->timeout_s,
-                     "parallel", (json_int_t)transform->parallel, "max_object_bytes", (json_int_t)transform->object_bytes_max,
-                     "max_answer_bytes", (json_int_t)transform->answer_bytes_max, "paths", paths);
+    return json_pack("{s:o,s:o,s:I,s:I,s:I,s:I,s:o,s:o}", "name", identity_text_json(transform->name), "url",
+                     identity_text_json(transform->place), "timeout_seconds", (json_int_t)transform->timeout_s, "parallel",
+                     (json_int_t)transform->parallel, "max_object_bytes", (json_int_t)transform->object_bytes_max, "max_answer_bytes",
+                     (json_int_t)transform->answer_bytes_max, "paths", paths, "accounts",
+                     account_set_json(all->server, transform->accounts));
 }
 
 static unsigned put_show(struct transforms *all, const struct transform *transform, json_t **ret_json, struct error *e)
 {
     unsigned status = transforms_put(all, e);
-    *ret_json = status == 200 ? transform_json(&all->list, transform) : NULL;
+    *ret_json = status == 200 ? transform_json(all, transform) : NULL;
     return status;
 }
 
@@ -123,7 +129,7 @@ static unsigned list_show(struct transforms *all, const struct admin_query *quer
     (void)e;
     *ret_json = json_pack("{s:[]}", "transforms");
     for (uint32_t i = 0; i < all->list.count; i++) {
-        (void)json_array_append_new(json_object_get(*ret_json, "transforms"), transform_json(&all->list, &all->room[i]));
+        (void)json_array_append_new(json_object_get(*ret_json, "transforms"), transform_json(all, &all->room[i]));
     }
     return 200;
 }
@@ -158,9 +164,18 @@ static unsigned transform_place(struct transforms *all, const struct admin_query
     if (place == NULL && all->list.count == TRANSFORMS_MAX) {
         return identity_fail(e, 409, "there are %d transforms already: remove some", TRANSFORMS_MAX);
     }
-    place = place != NULL ? place : &all->room[all->list.count++];
-    *place = *transform;
-    return put_show(all, place, ret_json, e);
+    struct enc accounts = ENC_INIT;
+    unsigned status = account_set_read(query, place != NULL ? place->accounts : SLICE_EMPTY, &accounts, e);
+    if (status == 200) {
+        if (place == NULL) {
+            place = &all->room[all->list.count++];
+        }
+        *place = *transform;
+        place->accounts = enc_slice(&accounts);
+        status = put_show(all, place, ret_json, e);
+    }
+    enc_free(&accounts);
+    return status;
 }
 
 static unsigned transform_add(struct transforms *all, const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -210,9 +225,43 @@ static unsigned transform_remove(struct transforms *all, const struct admin_quer
 static struct transform_path *path_read(struct transforms *all, const struct admin_query *query, struct transform_path *ret)
 {
     *ret = (struct transform_path){ slice_str(identity_body_text(query, "bucket")), slice_str(identity_body_text(query, "prefix")),
-                                    slice_str(identity_body_text(query, "name")) };
-    struct transform_path *longest = transform_list_path(&all->list, ret->bucket, ret->prefix);
+                                    slice_str(identity_body_text(query, "name")), SLICE_EMPTY };
+    struct transform_path *longest = transform_list_path(&all->list, ret->bucket, SLICE_EMPTY, ret->prefix);
     return longest != NULL && longest->prefix.len == ret->prefix.len ? longest : NULL;
+}
+
+/* The path keeps no owner below level 11, nor if its bucket does not exist. */
+static unsigned owner_fill(struct transforms *all, struct transform_path *path, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    const unsigned status = journal_ask(all->server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = path->bucket }, e);
+    if (status == 200 && call.op.buckets.count > 0 && voter_level(all->server->voter) >= LEVEL_TENANTS) {
+        path->owner = arena_copy(&all->call.arena, call.op.buckets.buckets[0].owner);
+    }
+    job_call_end(&call);
+    return status;
+}
+
+static unsigned owners_fill(struct transforms *all, const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    bool has_changed = false;
+    (void)query;
+    (void)ret_json;
+    for (struct transform_path *path = all->path_room; path < all->path_room + all->list.path_count; path++) {
+        if (path->owner.len > 0) {
+            continue;
+        }
+        if (owner_fill(all, path, e) != 200) {
+            return 503;
+        }
+        has_changed = has_changed || path->owner.len > 0;
+    }
+    return has_changed ? transforms_put(all, e) : 200;
+}
+
+bool admin_transform_owners_fill(struct server *server)
+{
+    return verb_run(&(struct admin_query){ .server = server }, owners_fill, NULL, &(struct error)ERROR_INIT) == 200;
 }
 
 static unsigned path_bind(struct transforms *all, const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -223,8 +272,14 @@ static unsigned path_bind(struct transforms *all, const struct admin_query *quer
     unsigned status = meant_find(all, query, &meant, e);
     /* A name that is mistyped would leave the bucket that was meant open. */
     status = status == 200 ? journal_bucket_find(all->server, identity_body_text(query, "bucket"), &bucket_id, e) : status;
+    if (status == 200) {
+        status = owner_fill(all, &path, e);
+    }
     if (status != 200) {
         return status;
+    }
+    if (!account_may_use(meant->accounts, path.owner)) {
+        return server_fail(e, 409, "the transform's --accounts do not include the bucket's account");
     }
     if (path.prefix.len > PREFIX_BYTES_MAX) {
         return identity_fail(e, 400, "a prefix has %d bytes at most", PREFIX_BYTES_MAX);

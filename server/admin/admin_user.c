@@ -2,6 +2,7 @@
  * Admin verbs of users. A user is an account of its own, or one of several in an account; an account with buckets is not left without
  * its user by accident.
  */
+#include "server/admin/account_limits.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_identities.h"
 #include "server/admin/admin_rate.h"
@@ -92,7 +93,11 @@ static unsigned create_decide(struct users_change *change)
         status = *account != '\0' ? account_join(change, account) : account_open(change);
     }
     status = status == 200 ? identity_policies_give(change) : status;
-    return status == 200 ? identity_key_add(change) : status;
+    if (status == 200) {
+        status = identity_key_add(change);
+    }
+    /* The limits are written first. A crash then leaves limits without an account, never an account without limits. */
+    return status == 200 ? account_limits_follow(change) : status;
 }
 
 static json_t *create_answer(const struct users_change *change, struct identity_set *set)

@@ -65,9 +65,13 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
     enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
     bool made = rc == ERRC_OK && op.result.outcome == META_OK;
     *ret_id = made ? op.result.value : 0;
+    const bool is_at_limit = rc == ERRC_OK && op.result.outcome == META_QUOTA;
     meta_op_release(&op);
     enc_free(&policy);
     enc_free(&mark);
+    if (is_at_limit) {
+        return server_fail(e, 409, "the account has reached its limit of buckets: see 'cairn account limits'");
+    }
     return rc != ERRC_OK ? 503 : made ? 200
            : server_fail(e, 409, "there is a bucket of that name already: 'cairn batch copy' copies into one");
 }

@@ -1,12 +1,13 @@
 #include "server/admin/limits_end.h"
 
+#include "server/admin/account_limits.h"
 #include "server/admin/admin_quota.h"
 #include "server/admin/admin_rate.h"
 
 unsigned limits_end_of_user(const struct users_change *change)
 {
     if (admin_rate_user_end(change->server, &change->target, change->e) == ERRC_OK &&
-        admin_quota_user_end(change->server, &change->target, change->e) == ERRC_OK) {
+        admin_quota_user_end(change->server, &change->target, change->e) == ERRC_OK && account_limits_follow(change) == 200) {
         return 200;
     }
     (void)error_wrap(change->e, "the user is deleted, but limits of his may be left ('cairn quota list', 'cairn rate list')");

@@ -41,6 +41,7 @@ void server_shop_fill(struct server *server, struct journal_shop *shop)
                                    .node = server->node_id, .name = alone ? "server" : server->cluster->identity.name, .alone = alone,
                                    .region = slice_str(server->options.region), .forbidden = server->options.forbid_targets,
                                    .kind_find = target_kind_find, .store = &server->store, .origin = server_origin(server) };
+    shop->audit_target = server->options.audit_target;
     server_targets_key(server, shop->key);
 }
 

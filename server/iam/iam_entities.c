@@ -33,9 +33,18 @@ bool iam_role_describe(struct iam_call *call)
     return true;
 }
 
+static bool trust_read(struct iam_call *call, const char *parameter)
+{
+    if (!iam_document_read(call, parameter, POLICY_TRUST, &call->target->text)) {
+        return false;
+    }
+    identity_target_trust_pin(call->change);
+    return true;
+}
+
 bool iam_role_trust(struct iam_call *call)
 {
-    return iam_document_read(call, "PolicyDocument", POLICY_TRUST, &call->target->text);
+    return trust_read(call, "PolicyDocument");
 }
 
 /* ---- all three ---- */
@@ -51,7 +60,7 @@ bool iam_entity_create(struct iam_call *call)
     }
     if (kind == IDENTITY_ROLE) {
         call->target->session_seconds_max = IAM_ROLE_SECONDS_LEAST;
-        if (!iam_role_update(call) || !iam_document_read(call, "AssumeRolePolicyDocument", POLICY_TRUST, &call->target->text)) {
+        if (!iam_role_update(call) || !trust_read(call, "AssumeRolePolicyDocument")) {
             return false;
         }
     }

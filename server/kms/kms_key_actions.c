@@ -5,6 +5,7 @@
 #include "server/kms/kms_key.h"
 #include "server/kms/kms_request.h"
 #include "server/server.h"
+#include "server/users/users_view.h"
 
 #include <stdlib.h>
 
@@ -68,6 +69,23 @@ static bool tags_read(struct kms_request *request)
                     "aws:, and a TagValue of up to %d", TAGS_MAX, TAG_KEY_BYTES_MAX, TAG_VALUE_BYTES_MAX);
 }
 
+static bool pins_set(struct kms_request *request, json_t *key, const struct policy *policy)
+{
+    struct identity_set *set;
+    struct enc pins = ENC_INIT;
+    struct error e = ERROR_INIT;
+    enum errc rc = users_view_open(request->kms->server, &set, &e);
+    if (rc == ERRC_OK) {
+        policy_pins_write(policy, identity_holder_of, set, &pins);
+        rc = users_view_status(set, &e);
+        users_view_close(set);
+    }
+    enc_u8(&pins, 0);
+    text_set(key, "pins", (const char *)pins.data);
+    enc_free(&pins);
+    return rc == ERRC_OK || kms_fail(&request->fault, KMS_UNAVAILABLE, "%s", e.text);
+}
+
 /* Into the key, if one is given. Who gives it must be able to give the next one, unless he says that he knows. */
 static bool policy_take(struct kms_request *request, json_t *key, bool is_needed)
 {
@@ -84,14 +102,15 @@ static bool policy_take(struct kms_request *request, json_t *key, bool is_needed
         return true;
     }
     text += strspn(text, " \t\r\n");
-    if (key_policy_parse(slice_str(text), true, &policy, &e) != ERRC_OK) {
+    if (key_policy_parse(slice_str(text), SLICE_EMPTY, true, &policy, &e) != ERRC_OK) {
         return kms_fail(&request->fault, KMS_BAD_POLICY, "%s", e.text);
     }
     text_set(key, "policy", text);
     const bool ok = may_lock || kms_may_use(request->kms, &asker, "kms:PutKeyPolicy", key, policy, &request->fault) ||
                     kms_fail(&request->fault, KMS_BAD_POLICY, "The new key policy will not allow you to update the key policy in the future.");
+    const bool is_taken = ok && pins_set(request, key, policy);
     policy_destroy(policy);
-    return ok;
+    return is_taken;
 }
 
 static bool description_take(struct kms_request *request, json_t *key)

@@ -51,7 +51,8 @@ struct kms_record *kms_record_open(const uint8_t key[SEALED_BOX_KEY_BYTES], stru
             box_close(key, SECRET_NAME, secret, &record->secret);
         }
         if (with_policy && *kms_text(json, "policy") != '\0' &&
-            key_policy_parse(slice_str(kms_text(json, "policy")), false, &record->policy, &e) != ERRC_OK) {
+            key_policy_parse(slice_str(kms_text(json, "policy")), slice_str(kms_text(json, "pins")), false, &record->policy, &e) !=
+                ERRC_OK) {
             record->policy = NULL; /* it allows nothing then */
         }
     }

@@ -3,6 +3,7 @@
 #include "gateway/keys/tag_seal.h"
 #include "gateway/s3/s3_operations.h"
 #include "journal/duty_record.h"
+#include "server/replication/rule_rights.h"
 #include "server/wait.h"
 
 #include <inttypes.h>
@@ -211,6 +212,15 @@ static bool needs_successor(const struct lane *lane, const struct batch *batch, 
     return lane->errand->slot == META_SLOT_MIRROR && item->was_null && later == batch->items + batch->count;
 }
 
+static enum reason version_send(struct lane *lane, struct sending *sending)
+{
+    const enum reason reason = rule_rights_check_version(lane->errand->rights, lane);
+    if (reason != REASON_NONE) {
+        return reason;
+    }
+    return lane->errand->is_cairn ? cairn_partner_send(lane, sending) : plain_partner_send(lane, sending);
+}
+
 static enum reason version_work(struct lane *lane, const struct batch *batch, struct item *item)
 {
     struct meta_replication_rule rule;
@@ -232,7 +242,7 @@ static enum reason version_work(struct lane *lane, const struct batch *batch, st
     item->size = version->row.size;
     item->was_marker = version->row.delete_marker;
     if (sending.rule != NULL) {
-        reason = lane->errand->is_cairn ? cairn_partner_send(lane, &sending) : plain_partner_send(lane, &sending);
+        reason = version_send(lane, &sending);
     }
     if (sending.is_gone && needs_successor(lane, batch, item)) {
         return successor_send(lane, item);
@@ -260,7 +270,7 @@ static enum reason current_restore(struct lane *lane, const struct batch *batch,
         is_to_come = is_to_come && batch->items[i].mark.seq != current->seq;
     }
     sending_plan(lane, &rule, &sending);
-    return sending.may_make && !is_to_come ? plain_partner_send(lane, &sending) : REASON_NONE;
+    return sending.may_make && !is_to_come ? version_send(lane, &sending) : REASON_NONE;
 }
 
 static bool must_wait(const struct lane *lane, const struct item *item, enum reason reason)

@@ -16,6 +16,7 @@
 struct partner {
     struct journal_shop *shop;
     char *name;
+    struct enc accounts; /* that may use the remote */
     struct remote_config config;
     atomic_bool stops;
     _Atomic uint64_t paid_ns;       /* until when the bytes that were sent use up the bandwidth */
@@ -27,6 +28,7 @@ struct errand {
     uint64_t bucket_id;
     struct slice bucket, far_bucket;
     struct slice rules;
+    struct rule_rights *rights;
     uint64_t since;                 /* meta_destination.since */
     unsigned slot;
     bool is_cairn;

@@ -74,6 +74,7 @@ static void end(struct task *task)
     }
     remote_config_end(&replicator->partner.config);
     mem_free(replicator->partner.name);
+    enc_free(&replicator->partner.accounts);
     mem_free(replicator->known);
     mem_free(replicator);
     done(data);
@@ -243,6 +244,7 @@ static void *start(struct journal_shop *shop, const struct target *target, const
     struct env *env = shop->caller.env;
     partner->shop = shop;
     partner->name = mem_strndup((const char *)target->name.data, target->name.len);
+    enc_raw(&partner->accounts, target->accounts.data, target->accounts.len);
     bool is_usable = remote_config_unseal(shop->key, target->name, target->box, &partner->config, &replicator->broken) == ERRC_OK;
     partner->config.link.stops = &partner->stops;
     partner->config.link.ranges = shop->forbidden;

@@ -3,6 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/replication/rule_rights.h"
 #include "server/replication/stand_by_compare.h"
 #include "server/wait.h"
 
@@ -33,6 +34,7 @@ struct run {
     struct job_call call;
     const struct meta_changes_reply *page;
     struct errand errand;
+    struct rule_rights rights;
     struct progress progress;
     uint64_t cursor, dropped;
     bool has_failed;                 /* a version was marked so */
@@ -155,7 +157,8 @@ static enum reason stand_by_check(struct lane *lane)
 static bool probe(struct run *run)
 {
     struct turn *turn = run->turn;
-    enum reason reason = turn->slot == META_SLOT_MIRROR ? stand_by_check(&turn->lanes[0]) : REASON_NONE;
+    enum reason reason = turn->slot == META_SLOT_MIRROR ? stand_by_check(&turn->lanes[0])
+                                                        : rule_rights_open(&run->rights, &turn->lanes[0], run->page->destination.edition);
     reason = reason != REASON_NONE || turn->habit.is_probed ? reason : lane_probe(&turn->lanes[0], &turn->habit.is_cairn);
     turn->habit.is_probed = reason == REASON_NONE;
     run->errand.is_cairn = turn->habit.is_cairn;
@@ -477,6 +480,7 @@ static bool errand_make(struct run *run)
                                    .is_smooth = turn->habit.is_smooth,
                                    /* a site's cursor would not notice a version that is passed over and then overwritten */
                                    .is_patient = turn->slot == META_SLOT_MIRROR || turn->habit.strikes < STRIKES_MAX };
+    run->errand.rights = &run->rights;
     run->cursor = page->reader.cursor;
     run->dropped = meta_reader_lost(&page->journal, &page->reader);
     return page->outcome == META_OK && (page->reader.closed || slice_equal_str(destination.remote, turn->partner->name));
@@ -533,6 +537,7 @@ void turn_run(struct turn *turn)
         wait_note(run, reason, turn->lanes[0].problem);
     }
     turn->end = reason != REASON_NONE ? TURN_WAITS : errand_make(run) ? page_do(run) : TURN_THROUGH;
+    rule_rights_close(&run->rights);
     job_call_end(&run->call);
     mem_free(run);
 }

@@ -3,6 +3,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/name_watch.h"
 #include "server/admin/quota_watch.h"
+#include "server/admin/rights_watch.h"
 #include "server/admin/site_watch.h"
 #include "server/proof/disk_logs.h"
 #include "server/proof/fsck.h"
@@ -51,6 +52,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->admin.quotas = quota_watch_start(server);
         server->admin.names = name_watch_start(server);
         server->admin.site = site_watch_start(server);
+        server->admin.rights = rights_watch_start(server);
         const struct http_front_options front = {
             .env = server->env,
             .loops = &server->admin.loop,
@@ -82,6 +84,8 @@ void server_admin_drain(struct server *server)
 {
     struct waiter waiter;
     waiting_port_end(server);
+    rights_watch_stop(server->admin.rights); /* before admin_jobs ends */
+    server->admin.rights = NULL;
     if (server->admin.front == NULL) {
         return;
     }

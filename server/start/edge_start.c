@@ -4,6 +4,7 @@
 #include "gateway/handlers/edge_answers.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
+#include "server/start/edge_watch.h"
 #include "server/start/server_steps.h"
 
 static void on_writes_fail(const struct error *why)
@@ -27,6 +28,7 @@ enum errc server_step_cache(struct server *server, struct error *e)
         return error_set(e, rc, "%s", why.text);
     }
     server->s3.edge_answers = edge_answers_create(server->env, server->session);
+    server->s3.edge_watch = edge_watch_start(server);
     return ERRC_OK;
 }
 
@@ -36,6 +38,7 @@ void server_cache_end(struct server *server)
         edge_cache_stop(server->s3.edge_cache);
     }
     if (server->s3.edge_answers != NULL) {
+        edge_watch_stop(server->s3.edge_watch);
         edge_answers_destroy(server->s3.edge_answers);
     }
 }

@@ -129,6 +129,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .spans = server_logs_spans(server->logs),
     };
     config.origin = server_origin(server);
+    config.audit_target = options->audit_target;
     credentials_derive(&server->credentials, "version id", config.version_key, sizeof(config.version_key));
     credentials_derive(&server->credentials, "list token", config.token_key, sizeof(config.token_key));
     server->s3.gateway = gateway_create(&config);

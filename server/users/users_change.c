@@ -7,6 +7,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "gateway/access/policy.h"
 #include "gateway/s3/s3_time.h"
 #include "server/server.h"
 #include "server/users/key_use.h"
@@ -163,6 +164,7 @@ static unsigned attempt(const struct users_changer *changer, bool *ret_stale, st
     }
     mem_wipe(change.secret_key, sizeof(change.secret_key));
     enc_free(&change.list);
+    enc_free(&change.pins);
     users_view_close(change.set);
     return status;
 }
@@ -303,4 +305,15 @@ unsigned identity_target_holder(struct users_change *change)
     return *user != '\0'    ? identity_target(change, IDENTITY_USER, user)
            : *group != '\0' ? identity_target(change, IDENTITY_GROUP, group)
                             : identity_target(change, IDENTITY_ROLE, role);
+}
+
+void identity_target_trust_pin(struct users_change *change)
+{
+    struct policy *trust = NULL;
+    enc_reset(&change->pins);
+    if (policy_parse(change->target.text, &(struct policy_scope){ .kind = POLICY_TRUST }, &trust, NULL) == ERRC_OK) {
+        policy_pins_write(trust, identity_holder_of, change->set, &change->pins);
+        policy_destroy(trust);
+    }
+    change->target.pins = enc_slice(&change->pins);
 }

@@ -29,6 +29,7 @@ struct users_change {
     bool only_adds;                   /* nobody can have gone by its absence: no gateway is waited for */
     struct slice former_name;         /* not empty: the record of this name and the target's kind goes in the same step */
     struct enc list;                  /* room for a list or text of the target's */
+    struct enc pins;
     char name[IDENTITY_FULL_NAME_BYTES_MAX + 1];
     bool replaces;                    /* the key to be added takes the place of one of the target's */
     unsigned (*afterwards)(const struct users_change *change); /* what follows from it, once it is in force; may be NULL */
@@ -74,6 +75,8 @@ unsigned identity_target_new(struct users_change *change, enum identity_kind kin
 /* The same for an account, whose own it is called then (identity_record.h). */
 unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
                                 const char *id_prefix);
+/* For a role that has been given a new trust policy: pins the users and roles that it names. */
+void identity_target_trust_pin(struct users_change *change);
 /* Whose policies the body means: "user", "group" or "role". */
 unsigned identity_target_holder(struct users_change *change);
 

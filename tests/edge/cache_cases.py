@@ -192,6 +192,29 @@ def stale_ends_when_the_bucket_says(site):
     same(site.edge.get(bucket, "k"), b"new", "the bytes")
 
 
+def stale_answers_end_with_their_grant_or_bucket(site):
+    """The answers would last for 300 seconds, which is longer than `until` waits."""
+    block = b"<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>"
+
+    def account_block(method, body=b""):
+        return site.home.request(method, "/v20180820/configuration/publicAccessBlock", body=body, headers={"x-amz-account-id": "0" * 12})
+
+    def made_again(bucket):
+        ok(site.home.delete(bucket, "k"))
+        ok(site.home.request("DELETE", f"/{bucket}"))
+        return site.home.make_bucket(bucket)
+
+    for change in (lambda bucket: site.home.request("DELETE", f"/{bucket}", "policy="), made_again, lambda _: account_block("PUT", block)):
+        bucket = site.bucket()
+        ok(allow_stale(site.home, bucket, 300))
+        open_to_all(site.home, bucket)
+        ok(site.home.put(bucket, "k", b"old"))
+        until("an answer is kept", lambda: "age" in ok(plain(site.edge, path_of(bucket, "k"))).headers)
+        ok(change(bucket))
+        until("it is refused", lambda: plain(site.edge, path_of(bucket, "k")).status == 403)
+    ok(account_block("DELETE"))
+
+
 def a_tag_that_cannot_act_is_refused(site):
     bucket = site.bucket()
     for value in "301", "-1", "1.5", "5s", "", "99999999999":
@@ -377,7 +400,7 @@ def reads_while_objects_change(site):
 
 FAST = [second_reads_and_their_ranges_stay_near, changes_elsewhere_are_seen_at_once, a_bucket_may_allow_stale_reads,
         own_writes_are_seen_at_once, stale_ends_when_the_bucket_says, a_tag_that_cannot_act_is_refused,
-        sealed_objects_lie_there_as_ciphertext, damage_costs_a_miss]
+        sealed_objects_lie_there_as_ciphertext, damage_costs_a_miss, stale_answers_end_with_their_grant_or_bucket]
 SLOW = [wrong_options_are_refused, own_changes_of_permissions_are_seen_at_once, the_cache_outlives_its_process,
         the_size_holds_and_what_is_read_stays, a_full_disk_costs_misses, the_cache_of_another_cluster_is_refused,
         versions_parts_and_packed_objects, a_stale_answer_holds_its_extents, reads_while_objects_change,

@@ -5,13 +5,11 @@
 """
 import os
 import re
-from unittest import mock
 
 from tenant_world import (ROOT, Broken, account_of, allow, arns, deny, equal, file_of, has, link, member, open_bucket, outcome, policy,
-                          read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb, warnings_of)
+                          read, root_of, run_cases, true, two_tenants, unsigned, until, user, verb, warnings_of, with_release)
 
 # isort: split
-from past_program import program_of
 from s3http import EMPTY
 
 WATCH = "events=s3%3AObjectCreated%3A%2A"
@@ -147,7 +145,7 @@ def partial_wildcards_allow_only_actions_of_aws(world):
 
 
 def policies_of_the_release_keep_their_meaning(world):
-    with mock.patch.dict(os.environ, {"CAIRN_BINARY": program_of("34b47c5")}):
+    with with_release():
         up, acme, _ = two_tenants(world)
         nobody, lister = member(acme, "nobody"), member(acme, "lister", allow("s3:List*"))
         for bucket in ("shared", "plain"):

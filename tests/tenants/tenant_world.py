@@ -2,8 +2,10 @@
 import json
 import os
 import sys
+from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "iam"))
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
 
 import botocore.exceptions
 from iam_world import Caller, account_of, allow, member, outcome, policy, root_of, tenant, user, verb
@@ -11,12 +13,13 @@ from server_world import ROOT, S3, equal, has, true
 from server_world import run_cases as run_named_cases
 
 # isort: split
+from past_program import program_of
 from s3http import Broken
 from waiting import until
 
 __all__ = ["ROOT", "S3", "Broken", "Caller", "account_of", "allow", "arns", "deny", "equal", "file_of", "has", "link", "member",
            "open_bucket", "outcome", "policy", "read", "refusal", "root_of", "run_cases", "true", "two_tenants", "unsigned", "until",
-           "user", "verb", "warnings_of"]
+           "user", "verb", "upgraded", "versioned", "warnings_of", "with_release"]
 
 
 def run_cases(suite, cases):
@@ -26,6 +29,23 @@ def run_cases(suite, cases):
 def two_tenants(world, *options):
     up = world.up(world.dirs(1), *options)
     return up, tenant(up, "acme"), tenant(up, "beta")
+
+
+def with_release():
+    """In this block, servers and commands are those of the last release."""
+    return mock.patch.dict(os.environ, {"CAIRN_BINARY": program_of("34b47c5")})
+
+
+def upgraded(world, up, *callers):
+    """Restarts the server with today's program. Returns it, and the callers at its port."""
+    equal(up.stop(), 0, "exit status")
+    up = world.up(world.dirs(1))
+    return up, *(caller.at(up.port) for caller in callers)
+
+
+def versioned(caller, bucket):
+    caller.s3.create_bucket(Bucket=bucket)
+    caller.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
 
 
 def deny(action, resource="*", **more):

@@ -32,8 +32,8 @@ static void setting_put(struct slice value)
 
 static void bucket_bind(bool is_bound)
 {
-    struct transform transform = { slice_str("f"), SLICE_EMPTY, slice_str("box"), 1, 1, 100, 100 };
-    struct transform_path path = { slice_str("bucket"), SLICE_EMPTY, slice_str("f") };
+    struct transform transform = { slice_str("f"), SLICE_EMPTY, slice_str("box"), 1, 1, 100, 100, SLICE_EMPTY };
+    struct transform_path path = { slice_str("bucket"), SLICE_EMPTY, slice_str("f"), SLICE_EMPTY };
     struct enc value = ENC_INIT;
     transform_list_encode(&value, &(struct transform_list){ 1, is_bound, &transform, &path });
     setting_put(enc_slice(&value));

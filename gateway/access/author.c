@@ -1,0 +1,120 @@
+#include "gateway/access/author.h"
+
+#include "gateway/s3/s3_request.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+
+static void text_set(json_t *json, const char *name, struct slice text)
+{
+    if (text.len > 0) {
+        (void)json_object_set_new(json, name, json_stringn((const char *)text.data, text.len));
+    }
+}
+
+static int bytes_append(const char *bytes, size_t len, void *out)
+{
+    enc_raw(out, bytes, len);
+    return 0;
+}
+
+static const char *kind_word(const struct principal *principal)
+{
+    if (principal->kind == PRINCIPAL_ROOT) {
+        return "root";
+    }
+    if (principal->kind == PRINCIPAL_ANONYMOUS) {
+        return "anonymous";
+    }
+    if (principal->session != NULL) {
+        return "session";
+    }
+    return principal->limits[PRINCIPAL_KEY_POLICY].applies ? "key" : "user";
+}
+
+void author_write(const struct author_request *request, struct enc *out)
+{
+    const struct principal *principal = request->principal;
+    json_t *json = json_pack("{s:s,s:b}", "kind", kind_word(principal), "tls", request->is_tls);
+    text_set(json, "arn", principal->arn);
+    text_set(json, "name", principal_full_name(principal));
+    text_set(json, "id", principal->user_id);
+    text_set(json, "key", request->access_key);
+    text_set(json, "token", principal->session != NULL ? request->token : SLICE_EMPTY);
+    text_set(json, "address", request->address);
+    (void)json_dump_callback(json, bytes_append, out, JSON_COMPACT);
+    json_decref(json);
+}
+
+static struct slice text_of(const json_t *json, const char *name)
+{
+    const char *text = json_string_value(json_object_get(json, name));
+    return slice_str(text != NULL ? text : "");
+}
+
+/* Returns no reference. */
+static struct principal *principal_find(const json_t *stored, struct identity_set *set, uint64_t wall_ms)
+{
+    const struct slice kind = text_of(stored, "kind");
+    struct identity_login login;
+    if (slice_equal_str(kind, "root")) {
+        return identity_set_config(set)->root;
+    }
+    if (slice_equal_str(kind, "session")) { /* at time 0 nothing has expired */
+        const bool is_valid = identity_login_session(set, text_of(stored, "key"), text_of(stored, "token"), 0, &login) == LOGIN_OK;
+        return is_valid ? login.principal : NULL;
+    }
+    if (slice_equal_str(kind, "key")) {
+        return identity_login_key(set, text_of(stored, "key"), wall_ms, &login) == LOGIN_OK ? login.principal : NULL;
+    }
+    const struct identity *user = slice_equal_str(kind, "user") ? identity_set_find(set, IDENTITY_USER, text_of(stored, "name")) : NULL;
+    if (user == NULL || user->damage != ERRC_OK || user->disabled || identity_is_refused(set, user)) {
+        return NULL;
+    }
+    return identity_principal(set, user);
+}
+
+void author_open(struct author *author, struct slice stored, struct identity_set *set, struct slice region, uint64_t wall_ms)
+{
+    json_t *json = json_loadb((const char *)stored.data, stored.len, 0, NULL);
+    *author = (struct author){ .stored = json,
+                               .arn = (const char *)text_of(json, "arn").data,
+                               .address = text_of(json, "address"),
+                               .is_secure = slice_str(json_is_true(json_object_get(json, "tls")) ? "true" : "false"),
+                               .region = region };
+    s3_time_iso(wall_ms, author->time_text);
+    (void)snprintf(author->epoch_text, sizeof(author->epoch_text), "%" PRIu64, wall_ms / 1000);
+    author->time = slice_str(author->time_text);
+    author->epoch = slice_str(author->epoch_text);
+    if (slice_equal_str(text_of(json, "kind"), "anonymous")) {
+        author->principal = principal_anonymous();
+        author->arn = "anonymous";
+        return;
+    }
+    struct principal *found = principal_find(json, set, wall_ms);
+    if (found != NULL && slice_equal(found->user_id, text_of(json, "id"))) {
+        author->principal = principal_ref(found);
+    }
+}
+
+void author_close(struct author *author)
+{
+    principal_unref(author->principal);
+    json_decref(author->stored);
+    *author = (struct author){ .principal = NULL };
+}
+
+bool author_value(void *data, struct slice key, struct policy_values *ret)
+{
+    const struct author *author = data;
+    const char *const keys[] = { "aws:SourceIp", "aws:SecureTransport", "aws:CurrentTime", "aws:EpochTime", "aws:RequestedRegion" };
+    const struct slice *const values[] = { &author->address, &author->is_secure, &author->time, &author->epoch, &author->region };
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        if (s3_name_equal(key, keys[i])) {
+            *ret = (struct policy_values){ values[i], 1 };
+            return values[i]->len > 0;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,39 @@
+/*
+ * author - who started work that outlives the request: replication rules, a batch job. The work goes on while its author keeps the rights.
+ *
+ * A user is remembered by name and id, so that rotating keys stops nothing and a later user of that name inherits nothing. A key with a
+ * policy of its own is remembered too. A session is remembered by its token, whose expiry does not count. Conditions see the address and
+ * the transport of the original request. The stored form is in docs/formats/identities.md.
+ * Thread: that of the identity set, which must be one that reads what it lacks (users_view.h).
+ */
+#ifndef GATEWAY_ACCESS_AUTHOR_H
+#define GATEWAY_ACCESS_AUTHOR_H
+
+#include "gateway/access/identity_login.h"
+#include "gateway/access/policy.h"
+#include "gateway/s3/s3_time.h"
+
+struct author_request {
+    const struct principal *principal;
+    struct slice access_key, token;
+    struct slice address;
+    bool is_tls;
+};
+void author_write(const struct author_request *request, struct enc *out);
+
+struct author {
+    struct principal *principal; /* NULL: deleted, disabled, suspended or revoked */
+    const char *arn;             /* as it was then */
+
+    struct json_t *stored;
+    struct slice address, is_secure, time, epoch, region;
+    char time_text[S3_TIME_ISO_BYTES], epoch_text[sizeof("18446744073709551615")];
+};
+
+/* The author borrows `region`, outlives the set, and must not be moved. Any thread may read it. */
+void author_open(struct author *author, struct slice stored, struct identity_set *set, struct slice region, uint64_t wall_ms);
+void author_close(struct author *author); /* one that is all zero is fine */
+/* For policy_request.value, with the author as `data`. */
+bool author_value(void *data, struct slice key, struct policy_values *ret);
+
+#endif

@@ -1,0 +1,35 @@
+#include "gateway/events/account_use.h"
+
+#include "common/messages/metadata_accounts.h"
+#include "gateway/access/principal.h"
+
+static bool is_root(struct slice owner)
+{
+    char root[CANONICAL_ID_BYTES + 1];
+    account_canonical_id(slice_str(ACCOUNT_ROOT), root);
+    return slice_equal_str(owner, root);
+}
+
+bool account_may_use(struct slice accounts, struct slice owner)
+{
+    return meta_accounts_admit(accounts, owner) || is_root(owner);
+}
+
+bool account_may_use_target(const struct target *target, const char *audit_target, struct slice owner)
+{
+    if (audit_target != NULL && slice_equal_str(target->name, audit_target)) {
+        return is_root(owner);
+    }
+    return account_may_use(target->accounts, owner);
+}
+
+void account_targets_keep(struct target_list *list, const char *audit_target, struct slice owner)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (account_may_use_target(&list->targets[i], audit_target, owner)) {
+            list->targets[kept++] = list->targets[i];
+        }
+    }
+    list->count = kept;
+}

@@ -1,0 +1,156 @@
+#!/usr/bin/python3
+"""Replication destinations have owners. Replication and jobs act with the rights of their author, for as long as those last.
+
+    tests/tenants/authors.py [CASE...]
+"""
+from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, refusal, root_of, run_cases,
+                          two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
+
+# isort: split
+from iam_world import tenant, trust
+from replica_world import Store
+
+
+def with_remote(world):
+    up, acme, beta = two_tenants(world)
+    far = Store(world, "far").up
+    versioned(root_of(far), "copy")
+    versioned(acme, "acmes")
+    versioned(beta, "betas")
+    remote_add(up, far)
+    return up, acme, beta, far
+
+
+def remote_add(up, far, *options):
+    verb(up, "remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.access}", f"secret-key={far.secret}", *options)
+
+
+def replicate(caller, bucket="acmes", to="far:copy"):
+    rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": f"arn:cairn:replication::{to}"}}
+    caller.s3.put_bucket_replication(Bucket=bucket, ReplicationConfiguration={"Role": "", "Rules": [rule]})
+
+
+def outcome_of_write(caller, key, bucket="acmes", **more):
+    caller.s3.put_object(Bucket=bucket, Key=key, Body=b"data", **more)
+    return settled(caller, key, bucket)
+
+
+def settled(caller, key, bucket="acmes"):
+    return until(f"{key} is settled",
+                 lambda: (state := caller.s3.head_object(Bucket=bucket, Key=key)["ReplicationStatus"]) != "PENDING" and state)
+
+
+def says(up, words):
+    row = verb(up, "replication", "status", "acmes")["destinations"][0]
+    return row["state"] == "waiting" and words in row["error"]
+
+
+def assert_waits(up, far, key, words):
+    root_of(up).s3.put_object(Bucket="acmes", Key=key, Body=b"data", ACL="bucket-owner-full-control")
+    until(f"the status says '{words}'", lambda: says(up, words))
+    equal(far.s3().get("copy", key).status, 404, key)
+
+
+def a_destination_belongs_to_its_first_account(world):
+    up, acme, beta, far = with_remote(world)
+    equal(verb(up, "remote", "share", "far", "copy")["accounts"], [], "at first")
+    replicate(acme)
+    acme.s3.delete_bucket_replication(Bucket="acmes")
+    has(refusal(replicate, caller=beta, bucket="betas")[1], "belongs to another account")
+    equal(outcome(beta.s3.get_bucket_replication, Bucket="betas"), "ReplicationConfigurationNotFoundError")
+    replicate(acme)
+    equal(verb(up, "remote", "share", "far", "copy", "--accounts=beta")["accounts"], ["beta"])
+    assert_waits(up, far, "waited", "belongs to another account")
+    verb(up, "remote", "share", "far", "copy", "--accounts=*")
+    replicate(beta, "betas")
+    equal([outcome_of_write(beta, "k", "betas"), settled(acme, "waited")], ["COMPLETED"] * 2, "once it is shared")
+    verb(up, "account", "limits", "acme", "--destinations=1")
+    has(refusal(replicate, caller=acme, to="far:second")[1], "1 replication destinations")
+    remote_add(up, far, "--replace", "--accounts=beta")
+    equal(refusal(replicate, caller=acme), refusal(replicate, caller=acme, to="absent:copy"), "as if absent")
+    until("the status says why", lambda: acme.s3.put_object(Bucket="acmes", Key="probe") and says(up, "--accounts"))
+    verb(up, "remote", "remove", "far", "--force")
+
+
+def rules_copy_what_their_author_may_read(world):
+    _, acme, _, far = with_remote(world)
+    elsewhere = {"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
+    acme.s3.put_bucket_policy(Bucket="acmes", Policy=policy(deny("s3:*", arns("acmes"), Principal="*", Condition=elsewhere)))
+    statements = [allow("s3:*"), deny("s3:GetObject", "arn:aws:s3:::acmes/hr/*"),
+                  deny("s3:Get*", Condition={"StringEquals": {"s3:ExistingObjectTag/class": "secret"}})]
+    for author in (member(acme, "author", *statements),
+                   acme.session(acme.sts.get_federation_token(Name="guest", Policy=policy(*statements)))):
+        replicate(author)
+        equal([outcome_of_write(acme, "open", ServerSideEncryption="AES256"), outcome_of_write(acme, "hr/pay"),
+               outcome_of_write(acme, "tagged", Tagging="class=secret")], ["COMPLETED", "FAILED", "FAILED"])
+    replicate(member(acme, "blind", allow("s3:PutReplicationConfiguration")))
+    equal([outcome_of_write(acme, "later"), far.s3().list_all("copy")], ["FAILED", ["open"]])
+
+
+def rules_stop_with_their_author(world):
+    up, acme, _, far = with_remote(world)
+    author = user(up, "author", "--account=acme", "--policy=readwrite")
+    replicate(author)
+    verb(up, "key", "delete", author.access)
+    equal(outcome_of_write(acme, "rotated"), "COMPLETED", "after the author's key is deleted")
+    for words, stop, start in [("disabled", ["user", "disable", "author"], ["user", "enable", "author"]),
+                               ("suspended", ["account", "suspend", "acme"], ["account", "resume", "acme"]),
+                               ("lost", ["policy", "detach", "readwrite", "--user=author"],
+                                ["policy", "attach", "readwrite", "--user=author"])]:
+        verb(up, *stop)
+        assert_waits(up, far, words, words)
+        has(up.cli("status", json_wanted=False)[1], words)
+        verb(up, *start)
+        equal(settled(acme, words), "COMPLETED", words)
+    verb(up, "user", "delete", "author")
+    user(up, "author", "--account=acme", "--policy=readwrite")
+    assert_waits(up, far, "namesake", "is deleted")
+    role = acme.iam.create_role(RoleName="role", AssumeRolePolicyDocument=trust(acme.keys["arn"]))["Role"]["Arn"]
+    acme.iam.put_role_policy(RoleName="role", PolicyName="all", PolicyDocument=policy(allow("s3:*")))
+    replicate(acme.session(acme.sts.assume_role(RoleArn=role, RoleSessionName="any")))
+    equal(settled(acme, "namesake"), "COMPLETED", "with a new author")
+    acme.iam.delete_role_policy(RoleName="role", PolicyName="all")
+    assert_waits(up, far, "role", "has lost")
+
+
+def a_job_pauses_when_its_operator_is_deleted(world):
+    up, acme, _ = two_tenants(world)
+    acme.s3.create_bucket(Bucket="bucket")
+    raw = link(acme)
+    for number in range(1200):  # at one a second, the job outlasts the case's time-out
+        equal(raw.put("bucket", f"k{number}", b"x").status, 200, "put")
+    verb(up, "policy", "put", "jobs", file_of(world, policy(allow("cairn:*"))))
+    first, second = (user(up, name, "--account=root", "--policy=jobs") for name in ("first", "second"))
+
+    def run(caller: Caller, *words):
+        return up.cli(*words, env={"CAIRN_ACCESS_KEY": caller.access, "CAIRN_SECRET_KEY": caller.secret})[1]
+
+    def paused():
+        return until("it is paused", lambda: (job := verb(up, "job", "show", number))["state"] == "paused" and job["why"])
+
+    other, number = (str(run(who, "batch", "verify", "--from=s3://bucket", "--rate=1")["id"]) for who in (second, first))
+    verb(up, "user", "delete", "first")
+    has(paused(), "user/first")
+    equal([verb(up, "job", "show", other)["why"], run(second, "job", "resume", number)["why"]], [None, None], "jobs of the second")
+    verb(up, "policy", "detach", "jobs", "--user=second")
+    has(paused(), "user/second")
+
+
+def rules_of_the_release_go_on(world):
+    with with_release():
+        up, acme, beta, _ = with_remote(world)
+        replicate(member(acme, "blind", allow("s3:PutReplicationConfiguration")))
+        replicate(beta, "betas")
+    up, acme, beta = upgraded(world, up, acme, beta)
+    equal([outcome_of_write(acme, "a"), outcome_of_write(beta, "b", "betas")], ["COMPLETED"] * 2, "a shared destination")
+    equal(sorted(verb(up, "remote", "share", "far", "copy")["accounts"]), ["acme", "beta"])
+    has(warnings_of(up, "acmes"), "no author")
+    replicate(acme)
+    third = tenant(up, "third")
+    versioned(third, "thirds")
+    equal([warnings_of(up, "acmes"), outcome(replicate, caller=third, bucket="thirds")], ["", "AccessDenied"])
+
+
+if __name__ == "__main__":
+    run_cases("authors", [a_destination_belongs_to_its_first_account, rules_copy_what_their_author_may_read, rules_stop_with_their_author,
+                          a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on])
