@@ -1,0 +1,51 @@
+#!/usr/bin/python3
+"""Runs the suites of identities, keys, replication and tenants against a program that is built with a sanitizer.
+
+usage: tests/sanitized.py asan|tsan --list
+       tests/sanitized.py asan|tsan SUITE.CASE
+
+Many cases kill their servers or expect a command to fail, so an exit status cannot show a finding. Every process writes its reports
+to one directory, and a file there fails the case.
+"""
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from runner import catalog
+
+SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
+          "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors"]
+
+
+def run_case(preset, suite, case):
+    with tempfile.TemporaryDirectory() as reports:
+        log = f"log_path={reports}/report"
+        environment = {**suite.environment(), "CAIRN_BINARY": str(catalog.ROOT / "build" / preset / "cairn"),
+                       "ASAN_OPTIONS": f"{log}:quarantine_size_mb=4:verify_asan_link_order=0",
+                       "LSAN_OPTIONS": f"suppressions={catalog.TESTS}/server/lsan.supp:print_suppressions=0",
+                       "UBSAN_OPTIONS": f"{log}:print_stacktrace=1",
+                       "TSAN_OPTIONS": f"{log}:suppressions={catalog.TESTS}/tsan.supp"}
+        status = subprocess.run(suite.command(case), env=environment, check=False).returncode
+        findings = [path.read_text(errors="replace") for path in Path(reports).iterdir()]
+    if findings:
+        print(*findings, sep="\n")
+        return 2
+    return status
+
+
+def main():
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    preset, chosen = sys.argv[1:]
+    suites = {suite.name: suite for suite in catalog.suites()}
+    if chosen == "--list":
+        for name in SUITES:
+            print(*(f"case {name}.{case}" for case in catalog.cases_of(suites[name])), sep="\n")
+        return
+    name, _, case = chosen.partition(".")
+    sys.exit(run_case(preset, suites[name], case))
+
+
+if __name__ == "__main__":
+    main()
