@@ -10,7 +10,7 @@ TARGET ?= all
 BASE ?= HEAD
 PART ?= full
 
-.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
@@ -159,6 +159,9 @@ bench-latency: ## enforce the limits on time that tests only print: failover, up
 
 bench-repair: build ## a single server's rebuild beside its write rate, on a mock of hard disks
 	@tests/recovery/bench_repair.py
+
+bench-tenants: build ## one tenant's latency beside another's costliest requests, and the memory of 20,000 half-sent bodies
+	@tests/tenants/bench.py
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
 	@tools/bench/jobs.py

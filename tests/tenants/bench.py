@@ -1,0 +1,133 @@
+#!/usr/bin/python3
+"""What one tenant's costliest legal requests do to another tenant's latency, and what half-sent bodies do to memory.
+
+    tests/tenants/bench.py [CASE...]
+
+A benchmark: run it on an idle machine. Quiet and loaded rounds alternate.
+"""
+import contextlib
+import multiprocessing
+import os
+import resource
+import socket
+import statistics
+import time
+
+from gate import BODY_BYTES, COSTLY, LONG_KEY
+from tenant_world import allow, deny, equal, link, member, outcome, policy, run_cases, true, two_tenants, until
+
+ROUNDS = 3
+GETS, DELETES = 500, 100
+GOAL = 3
+CONNECTIONS = 20000
+CHART_LIMIT_MIB = 1024
+
+
+def p99_ms(call, count, prepare=lambda: None):
+    times = []
+    for _ in range(count):
+        prepared = prepare()
+        began = time.perf_counter()
+        call(prepared)
+        times.append(time.perf_counter() - began)
+    return statistics.quantiles(times, n=100)[98] * 1000
+
+
+def loads(acme):
+    """For each protocol, a function that connects and returns the request to repeat."""
+    acme.s3.create_bucket(Bucket="acmes")
+    acme.s3.put_object(Bucket="acmes", Key=LONG_KEY, Body=b"data")
+    costly = policy(allow("s3:*"), *[deny("s3:*", COSTLY)] * 7)
+    reader = member(acme, "reader", allow("s3:*"), *[deny("s3:*", COSTLY)] * 7)
+    kms = acme.client("kms")
+    for _ in range(300):
+        kms.create_key(Description="d" * 8000)
+
+    def s3():
+        raw = link(reader)
+        return lambda: equal(raw.get("acmes", LONG_KEY).status, 200, "the costly GET")
+
+    def of(service, action, **arguments):
+        def connect():
+            call = getattr(acme.client(service), action)
+            return lambda: equal(outcome(call, **arguments), "ok", action)
+        return connect
+
+    return {"S3": s3,
+            "IAM": of("iam", "simulate_custom_policy", PolicyInputList=[costly], ActionNames=["s3:GetObject"], MaxItems=1000,
+                      ResourceArns=[f"arn:aws:s3:::b/{number}{LONG_KEY}" for number in range(40)]),
+            "STS": of("sts", "get_federation_token", Name="guest", Policy=policy(*[deny("s3:*", COSTLY)] * 3)),
+            "KMS": of("kms", "list_keys", Limit=1000)}
+
+
+def repeat(connect, sent):
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # a real client would not use the server's cores
+    request = connect()
+    while True:
+        request()
+        sent.value += 1
+
+
+@contextlib.contextmanager
+def under(connect, clients=4):
+    sent = multiprocessing.Value("q", 0, lock=False)
+    processes = [multiprocessing.Process(target=repeat, args=(connect, sent), daemon=True) for _ in range(clients)]
+    for process in processes:
+        process.start()
+    try:
+        until("the load runs", lambda: sent.value >= 10 * clients)
+        yield
+        true(all(process.is_alive() for process in processes), "a client of the load has failed")
+    finally:
+        for process in processes:
+            process.kill()
+            process.join()
+
+
+def latency(world):
+    _, acme, beta = two_tenants(world)
+    beta.s3.create_bucket(Bucket="betas")
+    beta.s3.put_object(Bucket="betas", Key="k", Body=b"data")
+    beta.iam.create_user(UserName="user")
+
+    def measure():
+        raw = link(beta)
+        return (p99_ms(lambda _: equal(raw.get("betas", "k").status, 200, "GET"), GETS),
+                p99_ms(lambda key: beta.iam.delete_access_key(UserName="user", AccessKeyId=key), DELETES,
+                       lambda: beta.iam.create_access_key(UserName="user")["AccessKey"]["AccessKeyId"]))
+
+    missed = []
+    for protocol, connect in loads(acme).items():
+        rounds = []
+        for _ in range(ROUNDS):
+            quiet = measure()
+            with under(connect):
+                rounds.append((quiet, measure()))
+        for at, name in enumerate(("GET", "DeleteAccessKey")):
+            ratios = sorted(loaded[at] / quiet[at] for quiet, loaded in rounds)
+            print(f"{name} beside {protocol}: p99 is {statistics.median(ratios):.1f} times the quiet "
+                  f"{statistics.median(quiet[at] for quiet, _ in rounds):.2f} ms ({ratios[0]:.1f} to {ratios[-1]:.1f})", flush=True)
+            if statistics.median(ratios) > GOAL:
+                missed.append(f"{name} beside {protocol}")
+    equal(missed, [], f"more than {GOAL} times")
+
+
+def memory(world):
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    count = min(CONNECTIONS, files - 100)
+    up, _, _ = two_tenants(world)
+    head = f"POST / HTTP/1.1\r\nHost: h\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: {BODY_BYTES}\r\n\r\n"
+    with contextlib.ExitStack() as connections:
+        for _ in range(count):
+            connection = connections.enter_context(socket.create_connection(("127.0.0.1", up.port), timeout=120))
+            with contextlib.suppress(ConnectionError):  # the server may have refused it already
+                connection.sendall(head.encode() + b"x" * (BODY_BYTES - 1))
+        with open(f"/proc/{up.process.pid}/status", encoding="utf-8") as status:
+            peak_mib = next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) // 1024
+    print(f"{count} half-sent bodies: at most {peak_mib} MiB resident")
+    true(peak_mib < CHART_LIMIT_MIB, f"the chart gives a gateway {CHART_LIMIT_MIB} MiB")
+
+
+if __name__ == "__main__":
+    run_cases("bench", [latency, memory])
