@@ -39,12 +39,22 @@ void inventory_file_done(struct inventory_file *file)
     enc_free(&file->bytes);
 }
 
+void inventory_key_write(struct enc *out, struct slice key)
+{
+    /* Of the characters that start a formula in a spreadsheet, URL encoding leaves only this one as it is. */
+    if (slice_starts(key, slice_str("-"))) {
+        enc_format(out, "%%2D");
+        key = slice_skip(key, 1);
+    }
+    s3_uri_encode(out, key, true);
+}
+
 /* No value but the key can have a quote, a comma or a line's end in it. */
 static void field_write(struct enc *out, unsigned column, const struct parquet_value *value)
 {
     char time[S3_TIME_ISO_BYTES];
     if (column == INVENTORY_KEY) {
-        s3_uri_encode(out, value->text, true);
+        inventory_key_write(out, value->text);
     } else if (all[column].type == PARQUET_TEXT) {
         enc_raw(out, value->text.data, value->text.len);
     } else if (all[column].type == PARQUET_TIME) {

@@ -25,6 +25,8 @@ size_t inventory_file_bytes(const struct inventory_file *file); /* so far; up to
 /* Of one row at least. Valid until the next row, with which another file begins. */
 struct slice inventory_file_end(struct inventory_file *file);
 
+/* Appends a key as a CSV cell, URL-encoded. */
+void inventory_key_write(struct enc *out, struct slice key);
 /* A manifest's fileSchema. */
 void inventory_schema_write(struct enc *out, bool is_parquet, uint32_t columns);
 

@@ -3,7 +3,7 @@
  * with the job; where it has a place for a report, all go there, an object for each page, and report.json when it ends.
  */
 #include "gateway/handlers/version_id.h"
-#include "gateway/s3/s3_uri.h"
+#include "jobs/inventory_file.h"
 #include "jobs/job_bytes.h"
 #include "jobs/job_json.h"
 #include "jobs/job_run.h"
@@ -28,7 +28,7 @@ static void line_append(struct enc *out, const struct run *run, const struct job
         version_id_encode(run->job.shop->cipher, meta_row_public_seq(version), version->nonce, version->null_version, id);
     }
     enc_format(out, "%.*s,", (int)bucket.len, (const char *)bucket.data);
-    s3_uri_encode(out, row->entry->key, true);
+    inventory_key_write(out, row->entry->key);
     enc_format(out, ",%s,%s\n", id, job_result_word(result));
 }
 

@@ -5,6 +5,7 @@
 #include "tools/kms_verb.h"
 #include "tools/limit_format.h"
 #include "tools/site_verb.h"
+#include "tools/terminal.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -171,14 +172,9 @@ static void format_links(const json_t *links)
 
 void format_key(const char *text, size_t len)
 {
-    for (size_t i = 0; i < len; i++) {
-        unsigned char byte = (unsigned char)text[i];
-        if (byte < ' ' || byte == 0x7f) {
-            (void)printf("\\x%02x", byte);
-        } else {
-            (void)putchar(byte);
-        }
-    }
+    char *shown = terminal_text(text, len);
+    (void)fputs(shown, stdout);
+    mem_free(shown);
 }
 
 void format_master_key(const json_t *json)

@@ -4,6 +4,7 @@
 #include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "remote/curl_sign.h"
+#include "tools/terminal.h"
 
 #include <curl/curl.h>
 #include <string.h>
@@ -46,7 +47,9 @@ static void request_set(CURL *curl, const struct admin_options *options, const c
 /* The server's own words where it gave some: {"error": "..."} or an S3 error's Message. */
 static enum errc answer_fail(long status, const struct enc *answer, struct error *e)
 {
-    json_t *json = json_loadb((const char *)answer->data, answer->len, 0, NULL);
+    json_t *raw = json_loadb((const char *)answer->data, answer->len, 0, NULL);
+    json_t *json = terminal_escaped(raw); /* the message may quote a user's text */
+    json_decref(raw);
     const char *text = json_string_value(json_object_get(json, "error"));
     enum errc rc;
     if (text != NULL && json_is_true(json_object_get(json, "starting"))) { /* nothing was done, and another voter may be ready */

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "tools/admin_run.h"
+#include "tools/terminal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,13 +15,13 @@ static size_t page_print(const struct admin_pages *pages, const json_t *page, bo
     json_array_foreach(json_object_get(page, pages->member), index, row) {
         if (as_json) {
             (void)printf("%s\n  ", before + index == 0 ? "" : ",");
-            (void)json_dumpf(row, stdout, JSON_PRESERVE_ORDER);
+            terminal_json_print(row, stdout, JSON_PRESERVE_ORDER);
             continue;
         }
         if (before + index == 0) { /* not before: pages without rows may come first */
             (void)printf("%s\n", pages->header);
         }
-        pages->row_print(row);
+        terminal_format(row, pages->row_print);
     }
     return before + index;
 }
@@ -35,7 +36,7 @@ static void end_print(const struct admin_pages *pages, const json_t *last, bool 
         (void)printf("%s\n", pages->none != NULL ? pages->none : pages->header);
     }
     if (pages->end_print != NULL) {
-        pages->end_print(last);
+        terminal_format(last, pages->end_print);
     }
 }
 

@@ -1,9 +1,11 @@
 #include "tools/admin_run.h"
 
 #include "common/base/mem.h"
+#include "tools/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 const char admin_common_help[] =
     "\nOptions of every admin command:\n"
@@ -17,7 +19,9 @@ const char admin_common_help[] =
 
 int admin_fail(const struct error *e)
 {
-    (void)fprintf(stderr, "cairn: %s\n", e->text);
+    char *text = terminal_text(e->text, strlen(e->text));
+    (void)fprintf(stderr, "cairn: %s\n", text);
+    mem_free(text);
     return e->code == ERRC_INVALID ? EXIT_USAGE : EXIT_FAILED;
 }
 
@@ -39,10 +43,10 @@ int admin_keys_check(const struct admin_options *options)
 int admin_answer_print(const struct admin_options *options, json_t *json, void (*format)(const json_t *json))
 {
     if (options->json) {
-        (void)json_dumpf(json, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        terminal_json_print(json, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)putchar('\n');
     } else {
-        format(json);
+        terminal_format(json, format);
     }
     json_decref(json);
     return 0;

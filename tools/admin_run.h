@@ -15,7 +15,7 @@ extern const char admin_common_help[];
 int admin_fail(const struct error *e);
 int admin_usage_fail(const char *text);
 int admin_keys_check(const struct admin_options *options); /* 0: there are keys */
-/* Prints the answer by `format`, or as JSON; takes the reference. Returns 0. */
+/* Prints the answer by `format`, or as JSON; takes the reference. Returns 0. `format` gets it escaped (tools/terminal.h). */
 int admin_answer_print(const struct admin_options *options, json_t *json, void (*format)(const json_t *json));
 /* Asks, prints, returns the exit status. */
 int admin_request_print(const struct admin_options *options, const char *method, const char *target, const char *body,

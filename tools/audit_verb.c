@@ -1,9 +1,11 @@
 /* `cairn audit find`: the records of audit files that match, by their time. */
 #include "common/base/gzip.h"
 #include "common/base/mem.h"
+#include "common/base/safe_text.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/journal_verb.h"
+#include "tools/terminal.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -39,6 +41,7 @@ struct search {
     const char *key, *bucket, *user, *operation, *since, *until;
     bool refused;
     char *key_text;       /* as a line of the file spells it; NULL: any line may match */
+    struct enc safe_key_text; /* the same with unsafe characters escaped: files of earlier releases have them raw */
     struct enc line;      /* its beginning, of the piece before */
     json_t **found;
     size_t count;
@@ -82,7 +85,7 @@ static void line_take(struct search *search, struct slice line)
 {
     if (line.len == 0 ||
         (search->key_text != NULL && line.data[0] == '{' && line.data[line.len - 1] == '}' && !holds(line, search->key_text) &&
-                          !holds(line, "\"kind\":\"lost\""))) {
+         !holds(line, (const char *)search->safe_key_text.data) && !holds(line, "\"kind\":\"lost\""))) {
         return;
     }
     json_t *record = json_loadb((const char *)line.data, line.len, JSON_ALLOW_NUL, NULL);
@@ -235,10 +238,10 @@ static void found_print(struct search *search)
             continue;
         }
         if (search->options.json) {
-            (void)json_dumpf(search->found[i], stdout, JSON_COMPACT);
+            terminal_json_print(search->found[i], stdout, JSON_COMPACT);
             (void)putchar('\n');
         } else {
-            record_print(search->found[i]);
+            terminal_format(search->found[i], record_print);
         }
     }
     if (search->count == 0) {
@@ -257,6 +260,10 @@ static int search_run(struct search *search)
     struct error e = ERROR_INIT;
     json_t *key = search->key != NULL ? json_string(search->key) : NULL;
     search->key_text = json_dumps(key, JSON_ENCODE_ANY);
+    if (search->key_text != NULL) {
+        safe_text_json(&search->safe_key_text, slice_str(search->key_text));
+        enc_u8(&search->safe_key_text, 0);
+    }
     search->found = mem_zalloc(FOUND_MAX * sizeof(search->found[0]));
     enum errc rc = files_read(search, &e);
     if (rc == ERRC_OK && search->count > FOUND_MAX) {
@@ -271,6 +278,7 @@ static int search_run(struct search *search)
     }
     mem_free(search->found);
     enc_free(&search->line);
+    enc_free(&search->safe_key_text);
     free(search->key_text);
     json_decref(key);
     return rc == ERRC_OK ? 0 : admin_fail(&e);

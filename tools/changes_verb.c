@@ -3,6 +3,7 @@
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/journal_verb.h"
+#include "tools/terminal.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -78,10 +79,10 @@ static enum errc lines_print(const struct feed *feed, const json_t *lines, struc
     json_t *line;
     json_array_foreach(lines, index, line) {
         if (feed->options.json) {
-            (void)json_dumpf(line, stdout, JSON_COMPACT);
+            terminal_json_print(line, stdout, JSON_COMPACT);
             (void)putchar('\n');
         } else {
-            line_print(line);
+            terminal_format(line, line_print);
         }
     }
     bool has_left = fflush(stdout) == 0 && ferror(stdout) == 0 &&

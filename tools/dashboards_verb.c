@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "tools/admin_run.h"
 #include "tools/monitoring_files.h"
+#include "tools/terminal.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -61,7 +62,7 @@ int dashboards_verb_run(const struct admin_options *options)
     if (rc != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
     } else if (options->json) {
-        (void)json_dumpf(json, stdout, JSON_COMPACT);
+        terminal_json_print(json, stdout, JSON_COMPACT);
         (void)putchar('\n');
     } else {
         written_print(folder);

@@ -2,6 +2,7 @@
 
 #include "tools/admin_format.h"
 #include "tools/limit_format.h"
+#include "tools/terminal.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -139,7 +140,7 @@ static void document_print(const char *title, const json_t *document)
 {
     if (json_is_object(document)) {
         (void)printf("\n%s\n", title);
-        (void)json_dumpf(document, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        terminal_json_print(document, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)putchar('\n');
     }
 }
@@ -173,7 +174,7 @@ void format_policies(const json_t *json)
 
 void format_policy(const json_t *json)
 {
-    (void)json_dumpf(json_object_get(json, "policy"), stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+    terminal_json_print(json_object_get(json, "policy"), stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     (void)putchar('\n');
 }
 

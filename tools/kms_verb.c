@@ -4,6 +4,7 @@
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
+#include "tools/identity_format.h"
 #include "tools/policy_file.h"
 #include "tools/setting_words.h"
 
@@ -101,14 +102,6 @@ static void format_kept(const json_t *json)
 {
     format_kms_key(json);
     (void)printf("The key stays. To use it again: cairn kms key enable %s\n", format_text(json, "id"));
-}
-
-static void format_key_policy(const json_t *json)
-{
-    json_t *policy = json_loads(format_text(json, "policy"), 0, NULL);
-    (void)json_dumpf(policy, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-    (void)putchar('\n');
-    json_decref(policy);
 }
 
 static void format_key_row(const json_t *row)
@@ -233,11 +226,9 @@ static int create_run(const struct admin_options *options, const struct own *own
                                                                         : admin_fail(&e);
 }
 
-/* days, file: NULL, or what the action takes. */
-static int change_run(const struct admin_options *options, const char *action, const char *days, const char *file,
-                      void (*format)(const json_t *json))
+/* days: NULL, or what the action takes. */
+static int change_run(const struct admin_options *options, const char *action, const char *days, void (*format)(const json_t *json))
 {
-    struct error e = ERROR_INIT;
     if (days != NULL && (*days == '\0' || strlen(days) > 4 || days[strspn(days, "0123456789")] != '\0')) {
         return admin_usage_fail("--days and --every take a number of days");
     }
@@ -245,14 +236,14 @@ static int change_run(const struct admin_options *options, const char *action, c
     if (days != NULL) {
         (void)json_object_set_new(body, "days", json_integer(strtol(days, NULL, 10)));
     }
-    return policy_file_add(&body, "policy", file, &e) == ERRC_OK ? admin_post_print(options, ROUTES "/keys/change", body, format)
-                                                                 : admin_fail(&e);
+    return admin_post_print(options, ROUTES "/keys/change", body, format);
 }
 
-static int show_run(const struct admin_options *options, void (*format)(const json_t *json))
+/* Returns the exit status. */
+static int key_ask(const struct admin_options *options, const char *route, json_t **ret_json)
 {
-    char *name = admin_escape(options->arguments[2]), *target = mem_format(ROUTES "/keys/show?name=%s", name);
-    const int status = admin_request_print(options, "GET", target, NULL, format);
+    char *name = admin_escape(options->arguments[2]), *target = mem_format(ROUTES "/keys/%s?name=%s", route, name);
+    const int status = ask(options, target, NULL, ret_json);
     mem_free(target);
     mem_free(name);
     return status;
@@ -260,28 +251,47 @@ static int show_run(const struct admin_options *options, void (*format)(const js
 
 static int rotate_run(const struct admin_options *options, const struct own *own)
 {
-    return own->every == NULL                 ? change_run(options, "rotate", NULL, NULL, format_rotated)
-           : strcmp(own->every, "never") == 0 ? change_run(options, "rotate-never", NULL, NULL, format_kms_key)
-                                              : change_run(options, "rotate-every", own->every, NULL, format_kms_key);
+    return own->every == NULL                 ? change_run(options, "rotate", NULL, format_rotated)
+           : strcmp(own->every, "never") == 0 ? change_run(options, "rotate-never", NULL, format_kms_key)
+                                              : change_run(options, "rotate-every", own->every, format_kms_key);
 }
 
 static int state_run(const struct admin_options *options, const struct own *own)
 {
     const char *word = options->arguments[1];
-    return change_run(options, word, own->days, NULL, strcmp(word, "cancel-delete") == 0 ? format_kept : format_kms_key);
+    return change_run(options, word, own->days, strcmp(word, "cancel-delete") == 0 ? format_kept : format_kms_key);
 }
 
 static int key_show_run(const struct admin_options *options, const struct own *own)
 {
+    json_t *key = NULL;
+    const int status = key_ask(options, "show", &key);
     (void)own;
-    return show_run(options, format_kms_key);
+    return status != 0 ? status : admin_answer_print(options, key, format_kms_key);
+}
+
+static int policy_put(const struct admin_options *options, json_t **ret_key)
+{
+    struct error e = ERROR_INIT;
+    json_t *body = admin_body_text(json_pack("{s:s}", "action", "policy"), "key", options->arguments[2]);
+    if (policy_file_add(&body, "policy", options->arguments[3], &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    return body != NULL ? ask(options, ROUTES "/keys/change", body, ret_key) : admin_usage_fail("a name is not valid UTF-8");
 }
 
 static int policy_run(const struct admin_options *options, const struct own *own)
 {
+    json_t *key = NULL;
+    const int status = options->argument_count > 3 ? policy_put(options, &key) : key_ask(options, "show", &key);
     (void)own;
-    return options->argument_count > 3 ? change_run(options, "policy", NULL, options->arguments[3], format_key_policy)
-                                       : show_run(options, format_key_policy);
+    if (status != 0) {
+        return status;
+    }
+    if (!options->json) { /* the policy comes as a string, which could not be parsed once it is escaped */
+        (void)json_object_set_new(key, "policy", json_loads(format_text(key, "policy"), 0, NULL));
+    }
+    return admin_answer_print(options, key, format_policy);
 }
 
 static int keys_run(const struct admin_options *options, const struct own *own)

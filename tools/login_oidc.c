@@ -5,6 +5,7 @@
 #include "common/base/env.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
+#include "tools/terminal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,10 +35,13 @@ struct flow {
 static const char *text_of(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
-    for (const char *at = text; at != NULL && *at != '\0'; at++) {
-        text = (unsigned char)*at < ' ' ? NULL : text;
+    if (text == NULL) {
+        return "";
     }
-    return text != NULL ? text : "";
+    char *shown = terminal_text(text, strlen(text));
+    const bool is_safe = strcmp(shown, text) == 0;
+    mem_free(shown);
+    return is_safe ? text : "";
 }
 
 static void random_text(char ret[RANDOM_TEXT_BYTES])

@@ -5,6 +5,7 @@
 #include "tools/idp_verb.h"
 #include "tools/login_keys.h"
 #include "tools/login_oidc.h"
+#include "tools/terminal.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -167,7 +168,9 @@ static enum errc keys_get(const struct login *login, json_t **ret_keys, struct e
     }
     char *arn = rc == ERRC_OK ? login_element(answer, "Arn") : NULL;
     if (arn != NULL) {
-        (void)fprintf(login->oidc.person, "You are %s until %s.\n", arn, format_text(*ret_keys, "Expiration"));
+        char *shown = terminal_text(arn, strlen(arn));
+        (void)fprintf(login->oidc.person, "You are %s until %s.\n", shown, format_text(*ret_keys, "Expiration"));
+        mem_free(shown);
     }
     mem_free(arn);
     mem_free(answer);
@@ -186,7 +189,7 @@ static enum errc keys_give(const struct login *login, const char *command, bool 
     if (rc == ERRC_OK && login->profile != NULL) {
         rc = login_keys_profile_write(keys, login->profile, e);
     } else if (rc == ERRC_OK && (as_json || login->is_process)) {
-        (void)json_dumpf(keys, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        terminal_json_print(keys, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)putchar('\n');
     } else if (rc == ERRC_OK) {
         login_keys_export(keys, login->endpoint);

@@ -4,6 +4,7 @@
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
 #include "tools/cluster_verb.h"
+#include "tools/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,8 +62,10 @@ static int status_print(const struct admin_options *options, json_t *json)
 {
     const int status = admin_answer_print(options, json_incref(json), format_status);
     if (!options->json) {
-        advice_print(options, "Notice", json_object_get(json, "notices"));
-        advice_print(options, "Problem", json_object_get(json, "problems"));
+        json_t *shown = terminal_escaped(json);
+        advice_print(options, "Notice", json_object_get(shown, "notices"));
+        advice_print(options, "Problem", json_object_get(shown, "problems"));
+        json_decref(shown);
     }
     json_decref(json);
     return status;
@@ -118,7 +121,9 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
             return admin_fail(&e);
         }
         if (rc == ERRC_OK) {
-            lack_text(json, lack, sizeof(lack));
+            json_t *shown = terminal_escaped(json);
+            lack_text(shown, lack, sizeof(lack));
+            json_decref(shown);
         } else { /* voters that start anew answer in a while */
             (void)snprintf(lack, sizeof(lack), "%s", e.text);
         }

@@ -8,6 +8,7 @@
 #include "tools/admin.h"
 #include "tools/admin_run.h"
 #include "tools/dashboards_verb.h"
+#include "tools/terminal.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -91,7 +92,7 @@ static void answer_write(FILE *file, const char *name, const struct enc *answer)
         (void)fputs(log, file);
     } else if (json != NULL) {
         objects_blank(json);
-        (void)json_dumpf(json, file, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        terminal_json_print(json, file, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)fputc('\n', file);
     } else if (strcmp(name, "metrics.txt") == 0) {
         metrics_write(file, enc_slice(answer));
@@ -272,7 +273,7 @@ int admin_support_run(int argc, char **argv)
     }
     if (options.json) {
         json_t *json = json_pack("{s:s}", "file", output);
-        (void)json_dumpf(json, stdout, JSON_COMPACT);
+        terminal_json_print(json, stdout, JSON_COMPACT);
         (void)putchar('\n');
         json_decref(json);
     } else {

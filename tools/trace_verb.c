@@ -3,6 +3,7 @@
 #include "tools/admin.h"
 #include "tools/admin_format.h"
 #include "tools/admin_run.h"
+#include "tools/terminal.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -82,10 +83,10 @@ static void lines_print(const struct source *source, const json_t *answer)
     json_array_foreach(json_object_get(answer, "lines"), index, line) {
         if (source->options.json) {
             (void)json_object_set_new(line, "gateway", json_string(source->options.admins[0]));
-            (void)json_dumpf(line, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
+            terminal_json_print(line, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
             (void)putchar('\n');
         } else {
-            line_print(line);
+            terminal_format(line, line_print);
         }
     }
 }

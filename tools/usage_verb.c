@@ -1,6 +1,7 @@
 #include "tools/usage_verb.h"
 
 #include "common/base/mem.h"
+#include "common/base/safe_text.h"
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 #include "tools/admin_run.h"
@@ -23,7 +24,7 @@ static const char help[] =
     "  --since   30d by default. TIME is in UTC: 2026-12, 2026-12-24, 2026-12-24T18:00:00Z; or so long ago: 12h, 30d\n"
     "  --until   the first hour that does not count; by default this one is the last\n"
     "  --every   a row for each hour or day, not one for all the time\n"
-    "  --csv     with a header line, and sizes in bytes\n"
+    "  --csv     with a header line, and sizes in bytes. A name that a spreadsheet would evaluate gets a ' in front\n"
     "track    count this prefix too, by a job that walks it each hour\n"
     "untrack  no longer; what was counted stays\n";
 
@@ -65,11 +66,11 @@ static void end_print(const json_t *page)
 
 static void line_print(const json_t *row)
 {
-    (void)putchar('"');
-    for (const char *at = format_text(row, "name"); *at != '\0'; at++) {
-        (void)printf(*at == '"' ? "\"%c" : "%c", *at);
-    }
-    (void)printf("\",%s,%s,%lld,%lld,%lld,%lld,%.9f,", format_text(row, "from"), format_text(row, "until"), format_number(row, "bytes"),
+    struct enc name = ENC_INIT;
+    safe_text_cell(&name, slice_str(format_text(row, "name")));
+    (void)fwrite(name.data, 1, name.len, stdout);
+    enc_free(&name);
+    (void)printf(",%s,%s,%lld,%lld,%lld,%lld,%.9f,", format_text(row, "from"), format_text(row, "until"), format_number(row, "bytes"),
                  format_number(row, "objects"), format_number(row, "average_bytes"), format_number(row, "peak_bytes"),
                  real_of(row, "gib_months"));
     if (json_is_number(json_object_get(row, "cost"))) {

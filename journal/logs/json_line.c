@@ -1,10 +1,12 @@
 #include "journal/logs/json_line.h"
 
 #include "common/base/assert.h"
+#include "common/base/safe_text.h"
 
+/* jansson ends a piece only between characters. */
 static int on_text(const char *text, size_t len, void *data)
 {
-    enc_raw(data, text, len);
+    safe_text_json(data, slice_of(text, len));
     return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "tools/apply/apply_plan.h"
 
 #include "common/base/mem.h"
+#include "tools/admin_format.h"
 #include "tools/admin_pages.h"
 
 #include <stdarg.h>
@@ -74,7 +75,14 @@ void apply_plan_sort(struct apply_plan *plan, size_t first)
 
 void apply_step_print(const struct apply_step *step)
 {
-    (void)printf("%c %s %s%s%s\n", "+~-"[step->action], step->kind, step->name, step->what[0] != '\0' ? ": " : "", step->what);
+    (void)printf("%c %s %s%s", "+~-"[step->action], step -> kind, step -> name, step -> what[0] != '\0' ? ": " : "");
+    /* The line breaks are ours: a user's tags and policies are quoted as JSON. */
+    for (const char *line = step->what; line != NULL;) {
+        const char *end = strchrnul(line, '\n');
+        format_key(line, (size_t)(end - line));
+        (void)putchar('\n');
+        line = *end != '\0' ? end + 1 : NULL;
+    }
 }
 
 json_t *apply_plan_json(const struct apply_plan *plan, size_t first)

@@ -142,9 +142,9 @@ static enum errc steps_run(struct run *run, const struct apply_plan *plan, size_
     for (; run->done_count < end; run->done_count++) {
         const struct apply_step *step = &plan->steps[run->done_count];
         if (!run->apply.admin.json) {
-            (void)printf("[%zu/%zu] %s %s%s%.*s\n", run->done_count + 1, plan->count, step->kind, step->name,
-                         step->what[0] != '\0' ? ": " : "",
-                         (int)strcspn(step->what, "\n"), step->what);
+            (void)printf("[%zu/%zu] %s %s%s", run->done_count + 1, plan->count, step->kind, step->name, step->what[0] != '\0' ? ": " : "");
+            format_key(step->what, strcspn(step->what, "\n"));
+            (void)putchar('\n');
             (void)fflush(stdout);
         }
         if (apply_turn_check(run->turn, e) != ERRC_OK || step->run(&run->apply, step->data, e) != ERRC_OK) {

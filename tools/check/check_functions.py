@@ -24,6 +24,9 @@ SECRET_WORDS = re.compile(r"secret|signature|signing|password|hmac", re.I)
 # A protocol that read a body by itself would miss the memory budget, the rates, or both.
 GATED = {"admin_call_read": ("server/admin/admin_call.", "server/admin/request_gate.c", "tests/"),
          "http_body_read": ("common/http/", "gateway/handlers/", "server/admin/admin_call.c", "tests/", "tools/bench/")}
+# What a command prints may hold a user's text. `cairn bench` prints only its own figures.
+RAW_JSON = ("json_dumpf", "json_dumpfd")
+RAW_JSON_FREE = ("tests/", "tools/bench/")
 CALL = re.compile(r"(?<![\w.>])([a-z_]\w*)[ \t]*\(")
 
 
@@ -52,6 +55,8 @@ def main():
                     findings.append((path, number, f"{name}() is banned; use {BANNED[name]}"))
                 elif name in GATED and not path.startswith(GATED[name]):
                     findings.append((path, number, f"{name}(): a protocol gets its bodies from server/admin/request_gate.h"))
+                elif name in RAW_JSON and not path.startswith(RAW_JSON_FREE):
+                    findings.append((path, number, f"{name}() prints control characters; use tools/terminal.h"))
                 elif seam_applies(path, name):
                     findings.append((path, number, f"{name}() goes round the seam (common/base/env.h)"))
                 elif heap_applies(path, name):

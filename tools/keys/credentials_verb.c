@@ -5,6 +5,7 @@
 #include "server/files/recovery_file.h"
 #include "tools/admin_run.h"
 #include "tools/keys/key_verbs.h"
+#include "tools/terminal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -147,7 +148,7 @@ static void answer_print(const struct request *request, const struct credentials
         json_t *json = request->export != NULL ? json_pack("{s:s}", "cluster_id", cluster)
                                                : json_pack("{s:s,s:s,s:s}", "cluster_id", cluster, "access_key", credentials->access_key,
                                                            "secret_key", credentials->secret_key);
-        (void)json_dumpf(json, stdout, JSON_INDENT(2));
+        terminal_json_print(json, stdout, JSON_INDENT(2));
         (void)putchar('\n');
         json_decref(json);
     } else if (request->gives_up) {
