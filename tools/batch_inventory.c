@@ -19,6 +19,7 @@ struct reading {
     enum inventory_take take;
     char *bucket;        /* that the files are in */
     struct slice source; /* that they list */
+    char *unconfirmed;   /* the source, if the server has to confirm it; else NULL */
     bool has_versions;
     struct enc line;     /* so far */
     enum errc rc;
@@ -64,15 +65,18 @@ static enum errc piece_fetch(struct reading *r, const char *escaped, struct enc 
     return rc;
 }
 
-static enum errc file_fetch(struct reading *r, const char *key, struct enc *bytes)
+/* source: NULL, or the bucket whose inventory the file has to belong to. */
+static enum errc file_fetch(struct reading *r, const char *key, const char *source, struct enc *bytes)
 {
     char *escaped_bucket = admin_escape(r->bucket), *escaped_key = admin_escape(key);
-    char *escaped = mem_format("bucket=%s&key=%s", escaped_bucket, escaped_key);
+    char *escaped_source = admin_escape(source != NULL ? source : "");
+    char *escaped = mem_format("bucket=%s&key=%s%s%s", escaped_bucket, escaped_key, source != NULL ? "&name=" : "", escaped_source);
     enum errc rc = ERRC_OK;
     for (size_t size = 1; rc == ERRC_OK && bytes->len < size;) {
         rc = piece_fetch(r, escaped, bytes, &size);
     }
     mem_free(escaped);
+    mem_free(escaped_source);
     mem_free(escaped_key);
     mem_free(escaped_bucket);
     return rc;
@@ -134,7 +138,7 @@ static enum errc data_read(struct reading *r, const json_t *file)
 {
     struct enc bytes = ENC_INIT;
     const char *key = format_text(file, "key");
-    enum errc rc = file_fetch(r, key, &bytes);
+    enum errc rc = file_fetch(r, key, NULL, &bytes);
     if (rc == ERRC_OK && !has_md5(enc_slice(&bytes), slice_str(format_text(file, "MD5checksum")))) {
         rc = error_set(r->e, ERRC_CORRUPT, "it does not have the MD5 that the manifest says");
     } else if (rc == ERRC_OK && !gzip_unpack(enc_slice(&bytes), text_take, r)) {
@@ -151,10 +155,10 @@ static enum errc manifest_fetch(struct reading *r, const char *key, json_t **ret
 {
     struct enc text = ENC_INIT, sum = ENC_INIT;
     char *sum_key = mem_format("%.*schecksum", (int)(strlen(key) - strlen("json")), key);
-    enum errc rc = file_fetch(r, key, &text);
+    enum errc rc = file_fetch(r, key, r->unconfirmed, &text);
     if (rc != ERRC_OK) {
         rc = error_wrap(r->e, "manifest.json");
-    } else if ((rc = file_fetch(r, sum_key, &sum)) != ERRC_OK) {
+    } else if ((rc = file_fetch(r, sum_key, NULL, &sum)) != ERRC_OK) {
         rc = error_wrap(r->e, "manifest.checksum, which says that an inventory is whole");
     } else if (!has_md5(enc_slice(&text), enc_slice(&sum))) {
         rc = error_set(r->e, ERRC_CORRUPT, "manifest.json does not have the MD5 that manifest.checksum says");
@@ -184,12 +188,13 @@ static enum errc manifest_check(struct reading *r, const json_t *manifest)
     return ERRC_OK;
 }
 
-enum errc batch_inventory_read(struct batch_list *list, const char *place, enum inventory_take take, struct error *e)
+enum errc batch_inventory_read(struct batch_list *list, const char *place, enum inventory_take take, bool trusts_source, struct error *e)
 {
     const char *slash = strchr(place, '/');
     struct reading r = { .list = list, .take = take, .bucket = mem_strndup(place, (size_t)(slash - place)),
                          .source = batch_inventory_source(place), .e = e };
     json_t *manifest = NULL;
+    r.unconfirmed = trusts_source ? NULL : mem_strndup((const char *)r.source.data, r.source.len);
     enum errc rc = manifest_fetch(&r, slash + 1, &manifest);
     rc = rc == ERRC_OK ? manifest_check(&r, manifest) : rc;
     const json_t *files = json_object_get(manifest, "files");
@@ -198,6 +203,7 @@ enum errc batch_inventory_read(struct batch_list *list, const char *place, enum 
     }
     json_decref(manifest);
     enc_free(&r.line);
+    mem_free(r.unconfirmed);
     mem_free(r.bucket);
     return rc;
 }

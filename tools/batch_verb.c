@@ -50,7 +50,8 @@ static const char help[] =
     "SOURCE is one of:\n"
     "  s3://BUCKET/PREFIX   the keys that begin so\n"
     "  s3://BUCKET/.../manifest.json  the keys of that inventory, in CSV; with --all-versions its versions. To delete them, also name\n"
-    "                       their bucket: --bucket=BUCKET. With --prefix it is a prefix like any other\n"
+    "                       their bucket: --bucket=BUCKET. Do the same if no inventory of their bucket is delivered there.\n"
+    "                       With --prefix it is a prefix like any other\n"
     "  FILE, or -           lines BUCKET,KEY or BUCKET,KEY,VERSION with URL-encoded keys; with --bucket=BUCKET one key a line, as it is\n"
     "  --dry-run            change nothing, and say what would be done\n"
     "  --report=s3://BUCKET/PREFIX  write there what became of each object, and a summary\n"
@@ -183,7 +184,10 @@ static enum errc inventory_send(struct batch *b, json_t **ret_job, struct error 
     struct batch_list list = { .options = &b->options, .body = b->body };
     bool restores = strcmp(format_text(b->body, "kind"), "restore-version") == 0;
     enum inventory_take take = b->all_versions ? TAKE_ALL_VERSIONS : restores ? TAKE_CURRENT_VERSIONS : TAKE_CURRENT;
-    enum errc rc = batch_list_end(&list, batch_inventory_read(&list, b->from + strlen(SCHEME), take, e), e);
+    /* A job that writes nothing gives the manifest's author nothing. */
+    const bool writes_nothing = strcmp(format_text(b->body, "kind"), "verify") == 0 && b->report == NULL;
+    const bool trusts_source = b->bucket != NULL || writes_nothing;
+    enum errc rc = batch_list_end(&list, batch_inventory_read(&list, b->from + strlen(SCHEME), take, trusts_source, e), e);
     *ret_job = list.job;
     return rc;
 }

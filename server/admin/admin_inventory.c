@@ -2,6 +2,7 @@
 #include "server/admin/admin_inventory.h"
 
 #include "gateway/s3/s3_inventory.h"
+#include "gateway/s3/s3_name.h"
 #include "server/admin/schedule_rows.h"
 #include "server/users/users_change.h"
 
@@ -56,6 +57,13 @@ static enum errc bucket_list(struct listing *l, const struct meta_bucket *bucket
     return rc;
 }
 
+static void listing_end(struct listing *l)
+{
+    job_call_end(&l->buckets);
+    job_call_end(&l->rows);
+    job_call_end(&l->documents);
+}
+
 unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
@@ -70,8 +78,53 @@ unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, s
     bool more = at > 0 && (at < page->count || page->truncated);
     *ret_json = json_pack("{s:o,s:o}", "inventories", l.inventories, "next",
                           more ? identity_text_json(page->buckets[at - 1].name) : json_null());
-    job_call_end(&l.buckets);
-    job_call_end(&l.rows);
-    job_call_end(&l.documents);
+    listing_end(&l);
     return rc == ERRC_OK ? 200 : 503;
+}
+
+/* Whether the key is FOLDER/TIME/NAME in the inventory's destination. */
+static bool delivers(json_t *inventory, const char *bucket, const char *key)
+{
+    const char *destination, *folder;
+    if (json_unpack(inventory, "{s:{s:s,s:s}}", "destination", "bucket", &destination, "prefix", &folder) != 0) {
+        return false;
+    }
+    if (strcmp(destination, bucket) != 0 || strncmp(key, folder, strlen(folder)) != 0) {
+        return false;
+    }
+    return strchr(key + strlen(folder), '/') == strrchr(key, '/');
+}
+
+static enum errc source_list(struct listing *l, struct slice source)
+{
+    if (!s3_bucket_name_valid(source)) {
+        return ERRC_OK;
+    }
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket = source };
+    const enum errc rc = schedule_ask(l->server, &l->buckets, &query, l->e);
+    if (rc != ERRC_OK || l->buckets.op.buckets.count == 0) {
+        return rc;
+    }
+    return bucket_list(l, &l->buckets.op.buckets.buckets[0]);
+}
+
+unsigned admin_inventory_source_check(const struct admin_query *query, struct error *e)
+{
+    struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
+    const enum errc rc = source_list(&l, slice_str(query->name));
+    bool is_configured = false;
+    for (size_t i = 0; i < json_array_size(l.inventories) && !is_configured; i++) {
+        is_configured = delivers(json_array_get(l.inventories, i), query->bucket, query->key);
+    }
+    json_decref(l.inventories);
+    listing_end(&l);
+    if (rc != ERRC_OK) {
+        return 503;
+    }
+    if (!is_configured) {
+        return identity_fail(e, 409,
+                             "no inventory of the bucket '%.63s' is delivered there. If you do mean that bucket, name it with --bucket",
+                             query->name);
+    }
+    return 200;
 }

@@ -157,6 +157,10 @@ unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_jso
     if (!s3_bucket_name_valid(piece.query.bucket) || !s3_key_valid(piece.query.key) || !is_inventorys(piece.query.key)) {
         return server_fail(e, 400, "that is not the name of a bucket, and of a manifest or a .csv.gz in it");
     }
+    const unsigned checked = query->name != NULL ? admin_inventory_source_check(query, e) : 200;
+    if (checked != 200) {
+        return checked;
+    }
     waiter_init(&piece.waiter);
     wait_run(query->server->completions, piece_ask, &piece);
     unsigned status = waiter_wait(&piece.waiter) == ERRC_OK ? piece_answer(&piece, ret_json) : piece.is_refused ? 409 : 503;
