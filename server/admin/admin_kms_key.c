@@ -5,6 +5,7 @@
 #include "server/admin/bucket_walk.h"
 #include "server/admin/limit_verbs.h"
 #include "server/json_set.h"
+#include "server/kms/kms_index.h"
 #include "server/kms/kms_key.h"
 #include "server/kms/kms_request.h"
 #include "server/kms/service_client.h"
@@ -106,9 +107,10 @@ static bool key_show(struct verb *verb, const char *name, json_t **ret_json)
     struct kms_search search = { .account = slice_str(verb->account) };
     struct kms_found found = { NULL, NULL };
     json_t *aliases = json_object();
-    const bool ok = kms_search_name(&search, slice_str(name), &verb->fault) &&
-                    kms_find(verb->kms, &search, KMS_FRESH, &found, &verb->fault) == KMS_GOT &&
-                    kms_store_walk(verb->kms->store, KMS_ALIAS_RECORDS, NULL, alias_see, aliases, &verb->fault);
+    const bool ok =
+        kms_search_name(&search, slice_str(name), &verb->fault) &&
+        kms_find(verb->kms, &search, KMS_FRESH, &found, &verb->fault) == KMS_GOT &&
+        kms_index_walk(verb->kms->index, kms_text(found.key->json, "account"), KMS_ALIAS_RECORDS, NULL, alias_see, aliases, &verb->fault);
     if (ok) {
         *ret_json = key_json(verb->kms, found.key, aliases);
         (void)json_object_set_new(*ret_json, "policy", json_string(kms_text(found.key->json, "policy")));

@@ -46,12 +46,22 @@ static bool on_holder(void *data, const struct identity *holder)
     return true;
 }
 
+static bool stop_at_first(void *data, const struct identity *holder)
+{
+    (void)data;
+    (void)holder;
+    return false;
+}
+
 size_t iam_policy_uses(struct iam_call *call, const struct identity *policy, enum iam_use use)
 {
     struct uses uses = { .call = call, .policy = policy, .use = use };
-    const size_t anywhere = identity_set_walk(call->set, term_of(&uses), SLICE_EMPTY, NULL, NULL);
-    if (!policy->canned || anywhere == 0) {
-        return anywhere;
+    if (!policy->canned) {
+        return identity_set_walk(call->set, term_of(&uses), SLICE_EMPTY, NULL, NULL);
+    }
+    /* Its holders may belong to any account, so only the first is looked at. */
+    if (identity_set_walk(call->set, term_of(&uses), SLICE_EMPTY, stop_at_first, NULL) == 0) {
+        return 0;
     }
     for (size_t i = 0; i < HOLDER_KINDS; i++) {
         uses.kind = holders[i];

@@ -5,9 +5,11 @@
 #include "server/kms/kms.h"
 
 #include "common/base/mem.h"
+#include "gateway/handlers/metric_text.h"
 #include "server/kms/cluster_key.h"
 #include "server/kms/key_answer.h"
 #include "server/kms/key_copies.h"
+#include "server/kms/kms_index.h"
 #include "server/kms/kms_keeper.h"
 #include "server/kms/kms_rights.h"
 #include "server/kms/kms_use.h"
@@ -153,6 +155,7 @@ void kms_start(struct server *server)
     kms->day_ms = options->lifecycle_day_s > 0 ? options->lifecycle_day_s * UINT64_C(1000) : DAY_MS;
     kms->cluster_key = cluster_key_create(server);
     kms->store = kms_store_create(server);
+    kms->index = kms_index_create(kms);
     kms->links = service_links_create(server);
     kms->copies = key_copies_create(kms);
     kms->keeper = kms_keeper_start(kms);
@@ -173,7 +176,9 @@ void kms_stop(struct server *server)
         return;
     }
     kms_keeper_stop(kms->keeper);
+    kms_index_stop(kms->index);
     kms_store_drain(kms->store);
+    kms_index_destroy(kms->index);
     service_links_destroy(kms->links);
     key_copies_destroy(kms->copies);
     kms_store_destroy(kms->store);
@@ -186,5 +191,8 @@ void kms_metrics_write(const struct server *server, struct enc *out)
 {
     if (kms_of(server) != NULL) {
         service_links_metrics_write(kms_of(server)->links, out);
+        metric_text_family(out, "cairn_key_records_listed_total", "counter",
+                           "KMS records that this process has read to list or count them.");
+        enc_format(out, "cairn_key_records_listed_total %llu\n", (unsigned long long)kms_store_listed_count(kms_of(server)->store));
     }
 }

@@ -1,4 +1,5 @@
 /* The actions of aliases. Each needs the right on the alias, by the caller's own policies, and on each key that it touches. */
+#include "server/kms/kms_index.h"
 #include "server/kms/kms_request.h"
 #include "server/server.h"
 
@@ -72,7 +73,7 @@ static bool alias_decide(struct kms_change *change)
 static bool alias_count(void *data, struct kms_record *alias)
 {
     struct alias_edit *edit = data;
-    edit->of_account += strcmp(kms_text(alias->json, "account"), edit->request->account) == 0;
+    edit->of_account++;
     edit->of_key += strcmp(kms_text(alias->json, "key"), kms_text(edit->request->target.key->json, "id")) == 0;
     return true;
 }
@@ -89,7 +90,7 @@ static bool target_check(struct alias_edit *edit)
         return kms_fail(&request->fault, KMS_INVALID, "An alias names a key of its own account, and not the default key.");
     }
     return (!kms_key_is(key, KEY_STATE_PENDING) || kms_key_usable(key, &request->fault)) &&
-           kms_store_walk(request->kms->store, KMS_ALIAS_RECORDS, NULL, alias_count, edit, &request->fault) &&
+           kms_index_walk(request->kms->index, request->account, KMS_ALIAS_RECORDS, NULL, alias_count, edit, &request->fault) &&
            ((edit->of_key < ALIASES_OF_KEY_MAX && (edit->of_account < ALIASES_MAX || edit->step == ALIAS_UPDATE)) ||
             kms_fail(&request->fault, KMS_TOO_MANY, "A key has %d aliases at most, and an account %d.", ALIASES_OF_KEY_MAX, ALIASES_MAX));
 }

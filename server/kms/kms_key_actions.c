@@ -1,6 +1,7 @@
 /* The actions that make, show and change keys: their state, rotation, policy and tags. */
 #include "gateway/access/key_access.h"
 #include "gateway/s3/s3_request.h"
+#include "server/kms/kms_index.h"
 #include "server/kms/kms_keeper.h"
 #include "server/kms/kms_key.h"
 #include "server/kms/kms_request.h"
@@ -9,7 +10,7 @@
 
 #include <stdlib.h>
 
-#define KEYS_MAX 10000           /* of root's account, and of all others together; default keys do not count */
+#define KEYS_MAX              10000 /* of root's account; default keys do not count */
 #define KEYS_OF_TENANT_MAX 1000
 #define DESCRIPTION_BYTES_MAX 8192
 #define TAGS_MAX 50
@@ -122,30 +123,20 @@ static bool description_take(struct kms_request *request, json_t *key)
 
 /* ---- CreateKey ---- */
 
-struct count {
-    const char *account;
-    size_t own, of_tenants;
-};
-
 static bool key_count(void *data, struct kms_record *key)
 {
-    struct count *count = data;
-    const char *account = kms_text(key->json, "account");
-    count->own += !kms_key_is_default(key->json) && strcmp(account, count->account) == 0;
-    count->of_tenants += !kms_key_is_default(key->json) && strcmp(account, ACCOUNT_ROOT) != 0;
+    *(size_t *)data += !kms_key_is_default(key->json);
     return true;
 }
 
 static bool room_check(struct kms_request *request)
 {
-    struct count count = { .account = request->account };
-    if (!kms_store_walk(request->kms->store, KMS_KEY_RECORDS, NULL, key_count, &count, &request->fault)) {
+    const size_t most = strcmp(request->account, ACCOUNT_ROOT) == 0 ? KEYS_MAX : KEYS_OF_TENANT_MAX;
+    size_t count = 0;
+    if (!kms_index_walk(request->kms->index, request->account, KMS_KEY_RECORDS, NULL, key_count, &count, &request->fault)) {
         return false;
     }
-    const bool has_room =
-        strcmp(request->account, ACCOUNT_ROOT) == 0 ? count.own < KEYS_MAX : count.own < KEYS_OF_TENANT_MAX && count.of_tenants < KEYS_MAX;
-    return has_room || kms_fail(&request->fault, KMS_TOO_MANY, "A tenant has %d keys at most; all tenants, and root, %d: delete some.",
-                                KEYS_OF_TENANT_MAX, KEYS_MAX);
+    return count < most || kms_fail(&request->fault, KMS_TOO_MANY, "This account has reached its limit of %zu keys: delete some.", most);
 }
 
 static bool create_decide(struct kms_change *change)

@@ -12,6 +12,7 @@ struct kms {
     uint64_t day_ms;
     struct cluster_key *cluster_key;
     struct kms_store *store;
+    struct kms_index *index;
     struct service_links *links;
     struct kms_keeper *keeper;
     struct key_copies *copies;

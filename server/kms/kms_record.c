@@ -94,6 +94,24 @@ uint64_t kms_number(const json_t *json, const char *name)
     return (uint64_t)json_integer_value(json_object_get(json, name));
 }
 
+struct identity_term kms_record_account_term(const char *account, const char *prefix)
+{
+    return identity_term_subject(slice_str(account), IDENTITY_KIND_END, slice_str(prefix));
+}
+
+void kms_record_terms_add(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box, struct identity_terms *terms)
+{
+    const char *prefix = slice_starts(name, slice_str(KMS_KEY_RECORDS)) ? KMS_KEY_RECORDS : KMS_ALIAS_RECORDS;
+    if (!slice_starts(name, slice_str(prefix))) {
+        return;
+    }
+    struct kms_record *record = kms_record_open(key, name, box, false);
+    if (record != NULL) {
+        terms->all[terms->count++] = kms_record_account_term(kms_text(record->json, "account"), prefix);
+    }
+    kms_record_unref(record);
+}
+
 uint64_t kms_key_deletion_ms(const json_t *key, uint64_t day_ms)
 {
     return kms_key_is(key, KEY_STATE_PENDING) ? kms_number(key, "deletion_from") + kms_number(key, "deletion_days") * day_ms : 0;

@@ -7,6 +7,7 @@
 #define SERVER_KMS_KMS_RECORD_H
 
 #include "common/base/sealed_box.h"
+#include "gateway/access/identity_term.h"
 #include "gateway/access/policy.h"
 
 #include <jansson.h>
@@ -37,6 +38,11 @@ void kms_record_unref(struct kms_record *record); /* NULL is fine */
 void kms_record_secret(const struct kms_record *record, struct enc *out); /* appends; the caller wipes it */
 const char *kms_text(const json_t *json, const char *name);              /* "" where there is none */
 uint64_t kms_number(const json_t *json, const char *name);               /* 0 likewise */
+
+/* Finds an account's records with this prefix, which is KMS_KEY_RECORDS or KMS_ALIAS_RECORDS. */
+struct identity_term kms_record_account_term(const char *account, const char *prefix);
+/* Adds that term if the sealed record is a key or an alias. */
+void kms_record_terms_add(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box, struct identity_terms *terms);
 
 /* ---- of keys ---- */
 

@@ -1,5 +1,6 @@
 #include "server/kms/kms_request.h"
 
+#include "server/kms/kms_index.h"
 #include "server/kms/service_http.h"
 
 #include <stdio.h>
@@ -127,7 +128,7 @@ struct page {
 static bool page_see(void *data, struct kms_record *record)
 {
     struct page *page = data;
-    json_t *row = strcmp(kms_text(record->json, "account"), page->request->account) == 0 ? page->row(page->request, record) : NULL;
+    json_t *row = page->row(page->request, record);
     page->has_more = row != NULL && json_array_size(page->rows) >= page->limit;
     if (row != NULL && !page->has_more) {
         (void)json_array_append(page->rows, row);
@@ -144,7 +145,7 @@ bool request_page(struct kms_request *request, const char *prefix, const char *m
     const char *marker = NULL;
     (void)json_object_set_new(request->out, member, page.rows);
     if (!request_number(request, "Limit", 1, PAGE_ROWS_MAX, &page.limit) || !request_text(request, "Marker", 0, NAME_BYTES, &marker) ||
-        !kms_store_walk(request->kms->store, prefix, marker, page_see, &page, &request->fault)) {
+        !kms_index_walk(request->kms->index, request->account, prefix, marker, page_see, &page, &request->fault)) {
         return false;
     }
     (void)json_object_set_new(request->out, "Truncated", json_boolean(page.has_more));

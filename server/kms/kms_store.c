@@ -33,6 +33,7 @@ struct kms_store {
     uint8_t *key; /* of records, in locked memory */
     struct task renewal;
     atomic_bool renews;
+    atomic_uint_fast64_t listed_count;
 
     pthread_mutex_t lock;
     struct executor *threads; /* begin with the first task */
@@ -177,9 +178,15 @@ enum kms_got kms_store_get(struct kms_store *store, const char *name, enum kms_h
     return ok ? KMS_GOT : KMS_FAILED;
 }
 
-/* A record that cannot be read is passed over. */
 bool kms_store_walk(struct kms_store *store, const char *prefix, const char *after, bool (*visit)(void *data, struct kms_record *record),
                     void *data, struct kms_fault *fault)
+{
+    return kms_store_walk_term(store, NULL, prefix, after, visit, data, fault);
+}
+
+/* A record that cannot be read is passed over. */
+bool kms_store_walk_term(struct kms_store *store, const struct identity_term *term, const char *prefix, const char *after,
+                         bool (*visit)(void *data, struct kms_record *record), void *data, struct kms_fault *fault)
 {
     struct server *server = store->server;
     struct error e = ERROR_INIT;
@@ -187,12 +194,18 @@ bool kms_store_walk(struct kms_store *store, const char *prefix, const char *aft
     enum errc rc = ERRC_OK;
     enc_format(&last, "%s%s", prefix, after != NULL ? after : "");
     for (bool goes_on = true; goes_on;) {
-        const struct meta_query query = { .type = META_QRY_IDENTITIES, .name = enc_slice(&last) };
+        struct meta_query query = { .type = META_QRY_IDENTITIES, .name = enc_slice(&last) };
+        if (term != NULL) {
+            query.type = META_QRY_IDENTITY_WALK;
+            query.ids = slice_of(term, sizeof(*term));
+            query.want_body = true;
+        }
         struct arena arena;
         struct meta_op op;
         arena_init(&arena, PAGE_ARENA_BYTES);
         rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
         goes_on = rc == ERRC_OK && op.identities.count > 0;
+        (void)atomic_fetch_add(&store->listed_count, goes_on ? op.identities.count : 0);
         for (uint32_t i = 0; goes_on && i < op.identities.count; i++) {
             const struct meta_identity *row = &op.identities.identities[i];
             goes_on = slice_starts(row->access_key, slice_str(prefix));
@@ -207,6 +220,11 @@ bool kms_store_walk(struct kms_store *store, const char *prefix, const char *aft
     }
     enc_free(&last);
     return rc == ERRC_OK || metadata_fail(fault, &e);
+}
+
+uint64_t kms_store_listed_count(struct kms_store *store)
+{
+    return atomic_load(&store->listed_count);
 }
 
 struct kms_record *kms_store_open(struct kms_store *store, struct slice name, struct slice box)
@@ -305,6 +323,35 @@ bool kms_change_make(struct kms_store *store, struct kms_change *change)
     /* Also where nothing was written: who has made it so may still be waiting. */
     change->wait_ms = ok && server->cluster != NULL && !change->only_adds ? KMS_LEASE_MS + LEASE_MARGIN_MS : 0;
     return ok && (!again || kms_fail(change->fault, KMS_UNAVAILABLE, "Others change keys or users all the time: try again."));
+}
+
+static bool terms_write(struct server *server, const char *name, bool *ret_again, struct kms_fault *fault)
+{
+    const struct identity_term term = term_of(name);
+    const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&term, sizeof(term)) };
+    struct error e = ERROR_INIT;
+    struct arena arena;
+    struct meta_op op;
+    uint8_t outcome = META_OK;
+    arena_init(&arena, PAGE_ARENA_BYTES);
+    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
+    if (rc == ERRC_OK && op.identity_find.found.count > 0) {
+        rc = users_record_index(server, &op.identity_find.found.identities[0], op.identity_find.revision, &outcome, &e);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc == ERRC_OK ? outcome_take(outcome, ret_again, fault) : metadata_fail(fault, &e);
+}
+
+bool kms_store_terms_renew(struct kms_store *store, const char *name, struct kms_fault *fault)
+{
+    bool again = true;
+    for (unsigned i = 0; again && i < ATTEMPTS_MAX; i++) {
+        if (!terms_write(store->server, name, &again, fault)) {
+            return false;
+        }
+    }
+    return !again || kms_fail(fault, KMS_UNAVAILABLE, "Keys or users are changing too often: try again.");
 }
 
 /* ---- life ---- */

@@ -35,6 +35,13 @@ enum kms_got kms_store_get(struct kms_store *store, const char *name, enum kms_h
 /* Those whose names begin so, behind `after` (NULL: all), in order and without their policies. visit false: enough. */
 bool kms_store_walk(struct kms_store *store, const char *prefix, const char *after, bool (*visit)(void *data, struct kms_record *record),
                     void *data, struct kms_fault *fault);
+/* The same, limited to the records that have this term. NULL: no such limit. */
+bool kms_store_walk_term(struct kms_store *store, const struct identity_term *term, const char *prefix, const char *after,
+                         bool (*visit)(void *data, struct kms_record *record), void *data, struct kms_fault *fault);
+uint64_t kms_store_listed_count(struct kms_store *store); /* records that walks have fetched */
+/* Gives a stored record the terms that it would be written with now. One that is gone is fine. */
+bool kms_store_terms_renew(struct kms_store *store, const char *name, struct kms_fault *fault);
+
 struct kms_record *kms_store_open(struct kms_store *store, struct slice name, struct slice box); /* as kms_record_open() */
 bool kms_store_level_check(struct kms_store *store, struct kms_fault *fault); /* KMS_TOO_EARLY */
 

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "gateway/access/identity_entry.h"
+#include "server/kms/kms_record.h"
 #include "server/server.h"
 #include "server/users/users_read.h"
 
@@ -13,11 +14,12 @@ static void terms_make(struct server *server, struct slice name, struct slice re
     uint8_t key[SEALED_BOX_KEY_BYTES];
     identity_record_key(&server->credentials, key);
     struct identity_entry *entry = identity_entry_open(name, record, key);
-    mem_wipe(key, sizeof(key));
     *ret = (struct identity_terms){ .all[0] = identity_term_name(IDENTITY_KIND_END, name), .count = 1 };
     if (entry != NULL) {
         identity_terms_of(entry->identity, ret);
     }
+    kms_record_terms_add(key, name, record, ret);
+    mem_wipe(key, sizeof(key));
     identity_entry_unref(entry);
 }
 
@@ -38,8 +40,8 @@ struct meta_command users_write_command(struct server *server, struct slice name
     };
 }
 
-static enum errc record_index(struct server *server, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
-                              struct error *e)
+enum errc users_record_index(struct server *server, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
+                             struct error *e)
 {
     struct identity_terms terms;
     terms_make(server, record->access_key, record->record, &terms);
@@ -69,7 +71,7 @@ enum errc users_index_build(struct server *server, uint64_t revision, uint8_t *r
             const struct meta_identity *record = &op.identities.identities[i];
             enc_reset(&last);
             enc_raw(&last, record->access_key.data, record->access_key.len);
-            rc = record_index(server, record, revision, ret_outcome, e);
+            rc = users_record_index(server, record, revision, ret_outcome, e);
         }
         meta_op_release(&op);
         arena_done(&arena);

@@ -17,6 +17,9 @@ struct server;
 
 /* At level 9. *ret_outcome: OK or STALE. */
 MUST_CHECK enum errc users_index_build(struct server *server, uint64_t revision, uint8_t *ret_outcome, struct error *e);
+/* Step 1 for one record, which was read at that revision. */
+MUST_CHECK enum errc users_record_index(struct server *server, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
+                                        struct error *e);
 
 /*
  * The command that puts this sealed record, or with an empty one removes it; it borrows all arguments. Unchecked.
