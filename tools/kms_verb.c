@@ -1,5 +1,6 @@
 #include "tools/kms_verb.h"
 
+#include "common/base/env.h"
 #include "common/base/mem.h"
 #include "tools/admin_format.h"
 #include "tools/admin_pages.h"
@@ -14,38 +15,41 @@
 #include <time.h>
 
 #define ROUTES "/admin/v1/kms"
+#define COUNT_NS_MAX UINT64_C(10000000000) /* a key that has leaked must not stay enabled while a large store is counted */
 
-static const char help[] =
-    "Usage: cairn kms status [OPTION]...\n"
-    "   or: cairn kms key create [ALIAS] [--description TEXT] [--policy FILE] [--account USER] [--region NAME]\n"
-    "                            [--service NAME --remote-key KEY] [OPTION]...\n"
-    "   or: cairn kms key list [OPTION]...\n"
-    "   or: cairn kms key show|disable|enable|cancel-delete KEY [OPTION]...\n"
-    "   or: cairn kms key rotate KEY [--every DAYS|never] [OPTION]...\n"
-    "   or: cairn kms key schedule-delete KEY [--days 7..30] [OPTION]...\n"
-    "   or: cairn kms key policy KEY [FILE] [OPTION]...\n"
-    "   or: cairn kms alias set ALIAS KEY | remove ALIAS [--account USER] [OPTION]...\n"
-    "   or: cairn kms service add NAME vault|aws URL SETTING=VALUE... [--replace] [OPTION]...\n"
-    "   or: cairn kms service list | test NAME | remove NAME [OPTION]...\n"
-    "   or: cairn kms cluster-key show|rotate [OPTION]...\n"
-    "The keys of SSE-KMS and of the KMS protocol, and the cluster key of SSE-S3 (docs/KMS.md).\n"
-    "KEY is an id, an ARN, or an alias of root's account.\n"
-    "create           a built-in key; with --service one that needs a key of that service too.\n"
-    "                 --region is for its ARN: that of the gateways, if it is not us-east-1\n"
-    "rotate           new material for what is written from now on; the old stays for reading.\n"
-    "                 With --every (90 to 2560) not now, but regularly\n"
-    "disable          nothing is read or written under the key until 'enable'\n"
-    "schedule-delete  disables it, and destroys it after --days (30): all objects under it are lost\n"
-    "policy           prints the key's policy, or replaces it by FILE (-: the standard input)\n"
-    "service test     asks the service now, from the voter that leads, and tries the keys that are made with it\n\n"
-    "  KIND   SETTINGS (SETTING=@FILE takes the value from a file)\n"
-    "  vault  token | token-file | role-id and secret-id or secret-id-file; approle-mount mount namespace ca-file\n"
-    "  aws    region access-key secret-key; ca-file\n"
-    "OpenBao is of the kind vault. Files whose setting ends in -file are read where gateways and voters run.\n";
+static const char help[] = "Usage: cairn kms status [OPTION]...\n"
+                           "   or: cairn kms key create [ALIAS] [--description TEXT] [--policy FILE] [--account USER] [--region NAME]\n"
+                           "                            [--service NAME --remote-key KEY] [OPTION]...\n"
+                           "   or: cairn kms key list [OPTION]...\n"
+                           "   or: cairn kms key show|enable|cancel-delete KEY [OPTION]...\n"
+                           "   or: cairn kms key disable KEY [--dry-run] [OPTION]...\n"
+                           "   or: cairn kms key rotate KEY [--every DAYS|never] [OPTION]...\n"
+                           "   or: cairn kms key schedule-delete KEY [--days 7..30] [--dry-run] [OPTION]...\n"
+                           "   or: cairn kms key policy KEY [FILE] [OPTION]...\n"
+                           "   or: cairn kms alias set ALIAS KEY | remove ALIAS [--account USER] [OPTION]...\n"
+                           "   or: cairn kms service add NAME vault|aws URL SETTING=VALUE... [--replace] [OPTION]...\n"
+                           "   or: cairn kms service list | test NAME | remove NAME [OPTION]...\n"
+                           "   or: cairn kms cluster-key show|rotate [OPTION]...\n"
+                           "The keys of SSE-KMS and of the KMS protocol, and the cluster key of SSE-S3 (docs/KMS.md).\n"
+                           "KEY is an id, an ARN, or an alias of root's account.\n"
+                           "create           a built-in key; with --service one that needs a key of that service too.\n"
+                           "                 --region is for its ARN: that of the gateways, if it is not us-east-1\n"
+                           "rotate           new material for what is written from now on; the old stays for reading.\n"
+                           "                 With --every (90 to 2560) not now, but regularly\n"
+                           "disable          nothing is read or written under the key until 'enable'\n"
+                           "schedule-delete  disables it, and destroys it after --days (30): all objects under it are lost\n"
+                           "                 Both first say how many versions under Object Lock depend on the key, and count for up to\n"
+                           "                 10 seconds. --dry-run counts all of them and changes nothing\n"
+                           "policy           prints the key's policy, or replaces it by FILE (-: the standard input)\n"
+                           "service test     asks the service now, from the voter that leads, and tries the keys that are made with it\n\n"
+                           "  KIND   SETTINGS (SETTING=@FILE takes the value from a file)\n"
+                           "  vault  token | token-file | role-id and secret-id or secret-id-file; approle-mount mount namespace ca-file\n"
+                           "  aws    region access-key secret-key; ca-file\n"
+                           "OpenBao is of the kind vault. Files whose setting ends in -file are read where gateways and voters run.\n";
 
 struct own {
     const char *description, *policy, *account, *region, *service, *remote_key, *every, *days;
-    bool replace;
+    bool replace, dry_run;
 };
 
 /* ---- answers ---- */
@@ -78,6 +82,10 @@ static void format_kms_key(const json_t *json)
     (void)printf("  made         %s\n  versions     %lld\n", format_text(json, "created"), format_number(json, "versions"));
     if (has(json, "next_rotation")) {
         (void)printf("  rotation     every %lld days, next on %s\n", format_number(json, "rotate_days"), format_text(json, "next_rotation"));
+    }
+    if (json_is_integer(json_object_get(json, "locked_versions"))) {
+        (void)printf("  needed by    %s%lld locked versions of objects\n", format_flag(json, "locked_versions_complete") ? "" : "at least ",
+                     format_number(json, "locked_versions"));
     }
     if (has(json, "deletion")) {
         (void)printf("The key is destroyed on %s. Every object under it is then lost for good, and none can be read until then.\n"
@@ -226,23 +234,30 @@ static int create_run(const struct admin_options *options, const struct own *own
                                                                         : admin_fail(&e);
 }
 
-/* days: NULL, or what the action takes. */
-static int change_run(const struct admin_options *options, const char *action, const char *days, void (*format)(const json_t *json))
+/* days: NULL, or what the action takes. Returns the exit status. */
+static int change_body(const struct admin_options *options, const char *action, const char *days, json_t **ret_body)
 {
     if (days != NULL && (*days == '\0' || strlen(days) > 4 || days[strspn(days, "0123456789")] != '\0')) {
         return admin_usage_fail("--days and --every take a number of days");
     }
-    json_t *body = admin_body_text(json_pack("{s:s}", "action", action), "key", options->arguments[2]);
+    *ret_body = admin_body_text(json_pack("{s:s}", "action", action), "key", options->arguments[2]);
     if (days != NULL) {
-        (void)json_object_set_new(body, "days", json_integer(strtol(days, NULL, 10)));
+        (void)json_object_set_new(*ret_body, "days", json_integer(strtol(days, NULL, 10)));
     }
-    return admin_post_print(options, ROUTES "/keys/change", body, format);
+    return *ret_body != NULL ? 0 : admin_usage_fail("a name is not valid UTF-8");
+}
+
+static int change_run(const struct admin_options *options, const char *action, const char *days, void (*format)(const json_t *json))
+{
+    json_t *body = NULL;
+    const int status = change_body(options, action, days, &body);
+    return status != 0 ? status : admin_post_print(options, ROUTES "/keys/change", body, format);
 }
 
 /* Returns the exit status. */
-static int key_ask(const struct admin_options *options, const char *route, json_t **ret_json)
+static int key_ask(const struct admin_options *options, json_t **ret_json)
 {
-    char *name = admin_escape(options->arguments[2]), *target = mem_format(ROUTES "/keys/%s?name=%s", route, name);
+    char *name = admin_escape(options->arguments[2]), *target = mem_format(ROUTES "/keys/show?name=%s", name);
     const int status = ask(options, target, NULL, ret_json);
     mem_free(target);
     mem_free(name);
@@ -262,10 +277,90 @@ static int state_run(const struct admin_options *options, const struct own *own)
     return change_run(options, word, own->days, strcmp(word, "cancel-delete") == 0 ? format_kept : format_kms_key);
 }
 
+struct locked {
+    long long count;
+    bool is_complete;
+};
+
+static enum errc locked_count(const struct admin_options *options, uint64_t until_ns, struct locked *locked, struct error *e)
+{
+    char *name = admin_escape(options->arguments[2]), *after = mem_strdup("");
+    enum errc rc = ERRC_OK;
+    while (rc == ERRC_OK && !locked->is_complete && env_now_ns(env_real()) < until_ns) {
+        json_t *page = NULL;
+        char *target = mem_format(ROUTES "/keys/locked?name=%s&after=%s", name, after);
+        rc = admin_request(options, "GET", target, NULL, &page, e);
+        locked->count += format_number(page, "locked_versions");
+        locked->is_complete = rc == ERRC_OK && !has(page, "next");
+        mem_free(after);
+        after = admin_escape(format_text(page, "next"));
+        mem_free(target);
+        json_decref(page);
+    }
+    mem_free(after);
+    mem_free(name);
+    return rc;
+}
+
+/* A count that fails does not stop the change: the server may be older, or the operator may have only cairn:KmsWrite. */
+static void locked_warn(const struct admin_options *options, struct locked *locked)
+{
+    struct error e = ERROR_INIT;
+    const enum errc rc = locked_count(options, env_now_ns(env_real()) + COUNT_NS_MAX, locked, &e);
+    if (locked->count > 0) {
+        (void)fprintf(stderr,
+                      "cairn: warning: locked versions that depend on this key: %lld. "
+                      "Without it they cannot be read, and their locks still prevent deleting them.\n",
+                      locked->count);
+    }
+    if (!locked->is_complete && rc != ERRC_NOT_FOUND) {
+        (void)fprintf(stderr, "cairn: warning: not all locked versions were counted: %s\n",
+                      rc == ERRC_OK ? "--dry-run counts all" : e.text);
+    }
+}
+
+static int retire_preview(const struct admin_options *options, struct locked *locked, json_t **ret_key)
+{
+    struct error e = ERROR_INIT;
+    if (locked_count(options, UINT64_MAX, locked, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    return key_ask(options, ret_key);
+}
+
+static int retire(const struct admin_options *options, const struct own *own, struct locked *locked, json_t **ret_key)
+{
+    json_t *body = NULL;
+    const int status = change_body(options, options->arguments[1], own->days, &body);
+    if (status != 0) {
+        return status;
+    }
+    locked_warn(options, locked);
+    return ask(options, ROUTES "/keys/change", body, ret_key);
+}
+
+/* `disable` and `schedule-delete`. */
+static int retire_run(const struct admin_options *options, const struct own *own)
+{
+    struct locked locked = { 0 };
+    json_t *key = NULL;
+    int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    status = own->dry_run ? retire_preview(options, &locked, &key) : retire(options, own, &locked, &key);
+    if (status != 0) {
+        return status;
+    }
+    (void)json_object_set_new(key, "locked_versions", json_integer(locked.count));
+    (void)json_object_set_new(key, "locked_versions_complete", json_boolean(locked.is_complete));
+    return admin_answer_print(options, key, format_kms_key);
+}
+
 static int key_show_run(const struct admin_options *options, const struct own *own)
 {
     json_t *key = NULL;
-    const int status = key_ask(options, "show", &key);
+    const int status = key_ask(options, &key);
     (void)own;
     return status != 0 ? status : admin_answer_print(options, key, format_kms_key);
 }
@@ -283,7 +378,7 @@ static int policy_put(const struct admin_options *options, json_t **ret_key)
 static int policy_run(const struct admin_options *options, const struct own *own)
 {
     json_t *key = NULL;
-    const int status = options->argument_count > 3 ? policy_put(options, &key) : key_ask(options, "show", &key);
+    const int status = options->argument_count > 3 ? policy_put(options, &key) : key_ask(options, &key);
     (void)own;
     if (status != 0) {
         return status;
@@ -388,9 +483,9 @@ static const struct form {
     { "key", "list", 2, 2, "", keys_run },
     { "key", "show", 3, 3, "", key_show_run },
     { "key", "rotate", 3, 3, "--every ", rotate_run },
-    { "key", "disable", 3, 3, "", state_run },
+    { "key", "disable", 3, 3, "--dry-run ", retire_run },
     { "key", "enable", 3, 3, "", state_run },
-    { "key", "schedule-delete", 3, 3, "--days ", state_run },
+    { "key", "schedule-delete", 3, 3, "--days --dry-run ", retire_run },
     { "key", "cancel-delete", 3, 3, "", state_run },
     { "key", "policy", 3, 4, "", policy_run },
     { "alias", "set", 4, 4, "--account ", alias_run },
@@ -419,9 +514,16 @@ int admin_kms_run(int argc, char **argv)
     struct error e = ERROR_INIT;
     struct own own = { .replace = false };
     const struct admin_own_option list[] = {
-        { "--description", &own.description, NULL }, { "--policy", &own.policy, NULL },   { "--account", &own.account, NULL },
-        { "--region", &own.region, NULL },           { "--service", &own.service, NULL }, { "--remote-key", &own.remote_key, NULL },
-        { "--every", &own.every, NULL },             { "--days", &own.days, NULL },       { "--replace", NULL, &own.replace },
+        { "--description", &own.description, NULL },
+        { "--policy", &own.policy, NULL },
+        { "--account", &own.account, NULL },
+        { "--region", &own.region, NULL },
+        { "--service", &own.service, NULL },
+        { "--remote-key", &own.remote_key, NULL },
+        { "--every", &own.every, NULL },
+        { "--days", &own.days, NULL },
+        { "--replace", NULL, &own.replace },
+        { "--dry-run", NULL, &own.dry_run },
         { NULL, NULL, NULL },
     };
     if (admin_options_parse_own(argc, argv, list, &options, &e) != ERRC_OK) {

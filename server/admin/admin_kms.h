@@ -8,6 +8,7 @@
 /* admin_kms_key.c */
 unsigned admin_kms_keys(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_kms_key_show(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_kms_key_locked(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_kms_key_create(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_kms_key_change(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_kms_alias_set(const struct admin_query *query, json_t **ret_json, struct error *e);

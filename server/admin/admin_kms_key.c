@@ -4,6 +4,7 @@
 #include "server/admin/admin_kms.h"
 #include "server/admin/bucket_walk.h"
 #include "server/admin/limit_verbs.h"
+#include "server/admin/locked_versions.h"
 #include "server/json_set.h"
 #include "server/kms/kms_index.h"
 #include "server/kms/kms_key.h"
@@ -127,6 +128,23 @@ unsigned admin_kms_key_show(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
     }
     return key_show(&verb, query->name, ret_json) ? 200 : admin_kms_fail(&verb.fault, e);
+}
+
+unsigned admin_kms_key_locked(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct kms_search search = { .account = slice_str(ACCOUNT_ROOT) };
+    struct kms_found found;
+    struct kms_fault fault;
+    if (query->name == NULL || *query->name == '\0') {
+        return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
+    }
+    if (!kms_search_name(&search, slice_str(query->name), &fault) ||
+        kms_find(kms_of(query->server), &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
+        return admin_kms_fail(&fault, e);
+    }
+    const unsigned status = locked_versions_count(query, kms_text(found.key->json, "arn"), ret_json, e);
+    kms_found_end(&found);
+    return status;
 }
 
 struct listing {

@@ -161,6 +161,7 @@ static const struct admin_route routes[] = {
     { "POST", "/admin/v1/kms/cluster-key/rotate", admin_kms_cluster_key_rotate, BY_LEADER, MAY_KMS_WRITE },
     { "GET", "/admin/v1/kms/keys", admin_kms_keys, BY_LEADER, MAY_KMS_READ },
     { "GET", "/admin/v1/kms/keys/show", admin_kms_key_show, BY_LEADER, MAY_KMS_READ },
+    { "GET", "/admin/v1/kms/keys/locked", admin_kms_key_locked, BY_LEADER, MAY_KMS_READ },
     { "POST", "/admin/v1/kms/keys", admin_kms_key_create, BY_LEADER, MAY_KMS_WRITE },
     { "POST", "/admin/v1/kms/keys/change", admin_kms_key_change, BY_LEADER, MAY_KMS_WRITE },
     { "POST", "/admin/v1/kms/aliases", admin_kms_alias_set, BY_LEADER, MAY_KMS_WRITE },

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""KMS keys of tenants: a list reads only the caller's."""
+"""KMS keys of tenants: a list reads only the caller's, and retiring a key warns about locked versions."""
+import datetime
 import os
 import re
 from unittest import mock
 
-from tenant_world import equal, run_cases, two_tenants, until
+from tenant_world import S3, allow, equal, file_of, has, policy, run_cases, two_tenants, until, user, verb
 
 # isort: split
 from past_program import program_of
@@ -59,5 +60,46 @@ def keys_of_the_release_are_indexed(world):
     check_lists(acme.at(up.port), acme_ids)
 
 
+def retiring_a_key_counts_its_locked_versions(world):
+    up, acme, _ = two_tenants(world)
+    key, other, unused = make_keys(acme, 3)
+    retained = {"ObjectLockMode": "COMPLIANCE", "ObjectLockRetainUntilDate": datetime.datetime(2099, 1, 1, tzinfo=datetime.timezone.utc)}
+
+    def put(bucket, under, **more):
+        acme.s3.put_object(Bucket=bucket, Key="k", Body=b"x", ServerSideEncryption="aws:kms", SSEKMSKeyId=under, **more)
+    for bucket in ("first", "open", "second"):
+        acme.s3.create_bucket(Bucket=bucket, ObjectLockEnabledForBucket=bucket != "open")
+        put(bucket, key, Tagging="not=locked")
+    for _ in range(260):  # more than a page
+        put("first", key, **retained)
+    put("second", f"alias/of-{key}", ObjectLockLegalHoldStatus="ON", BucketKeyEnabled=True)
+    put("second", key, ObjectLockLegalHoldStatus="OFF")
+    put("second", other, **retained)
+    acme.s3.put_object(Bucket="second", Key="plain", Body=b"x", **retained)
+    acme.s3.delete_object(Bucket="second", Key="k")
+    for which, count in ((key, 261), (other, 1), (unused, 0)):
+        shown = verb(up, "kms", "key", "schedule-delete", which, "--dry-run")
+        equal((shown["state"], shown["locked_versions"], shown["locked_versions_complete"]), ("enabled", count, True), "a dry run")
+    for action, state in (("disable", "disabled"), ("schedule-delete", "pending-deletion")):
+        status, shown, warning = up.cli("kms", "key", action, key)
+        equal((status, shown["state"]), (0, state), action)
+        has(warning, f"locked versions that depend on this key: {shown['locked_versions']}.")
+    admin = S3("127.0.0.1", up.admin_port, up.access, up.secret)
+    for after in ("0", "zz", "ff00"):
+        equal(admin.request("GET", "/admin/v1/kms/keys/locked", f"after={after}&name={key}").status, 400, f"after={after}")
+
+
+def a_count_that_fails_does_not_stop_the_change(world):
+    up = world.up(world.dirs(1))
+    key = verb(up, "kms", "key", "create")["id"]
+    writer = user(up, "writer", "--account", "root")
+    verb(up, "policy", "put", "own", file_of(world, policy(allow("cairn:KmsWrite"))), "--user", "writer")
+    keys = {"CAIRN_ACCESS_KEY": writer.access, "CAIRN_SECRET_KEY": writer.secret}
+    status, shown, warning = up.cli("kms", "key", "disable", key, env=keys)
+    equal((status, shown["state"], shown["locked_versions_complete"]), (0, "disabled", False), "the answer")
+    has(warning, ["not all locked versions were counted", "cairn:KmsRead"])
+
+
 if __name__ == "__main__":
-    run_cases("tenant_keys", [lists_read_only_the_callers_records, keys_of_the_release_are_indexed])
+    run_cases("tenant_keys", [lists_read_only_the_callers_records, keys_of_the_release_are_indexed,
+                              retiring_a_key_counts_its_locked_versions, a_count_that_fails_does_not_stop_the_change])
