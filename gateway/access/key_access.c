@@ -90,6 +90,17 @@ const char *key_access_refusal(const struct policy_request *request, const struc
     return policy_budget_is_spent(budgeted.budget) ? POLICY_BUDGET_REFUSAL : refusal;
 }
 
+bool key_access_is_hidden(const struct principal *principal, const struct key_guard *guard)
+{
+    if (principal->kind == PRINCIPAL_ROOT || slice_equal(principal->account.number, guard->account)) {
+        return false;
+    }
+    if (slice_equal_str(guard->account, ACCOUNT_ROOT)) {
+        return false; /* the operator's keys are there for all tenants, who need to learn which right they lack */
+    }
+    return guard->is_default || guard->policy == NULL || !policy_addresses(guard->policy, principal);
+}
+
 static bool condition_key_acts(struct slice key)
 {
     /* Those of grants are asked of no request that there is here, which is as it should be. */

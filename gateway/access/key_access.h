@@ -20,6 +20,8 @@ struct key_guard {
 
 /* NULL: he may. Else why not, and what would help (static). */
 const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard);
+/* Whether a refusal must not reveal the key: it is another tenant's, and is not shared with this principal. */
+bool key_access_is_hidden(const struct principal *principal, const struct key_guard *guard);
 
 /* As policy_parse(). is_new: a condition key of kms: that no request here has is refused, for a Deny would not act. */
 MUST_CHECK enum errc key_policy_parse(struct slice text, struct slice pins, bool is_new, struct policy **ret, struct error *e);

@@ -67,5 +67,7 @@ struct policy {
 };
 
 void policy_keys_mark(struct policy *policy); /* once it has its statements */
+/* Whether some Allow is meant for this principal, whatever its actions. An Allow for "*" counts only without conditions. */
+bool policy_addresses(const struct policy *policy, const struct principal *principal);
 
 #endif

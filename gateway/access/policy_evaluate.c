@@ -52,6 +52,20 @@ static bool principals_match(const struct policy_statement *statement, const str
     return principals->negated;
 }
 
+bool policy_addresses(const struct policy *policy, const struct principal *principal)
+{
+    for (size_t i = 0; i < policy->statement_count; i++) {
+        const struct policy_statement *statement = &policy->statements[i];
+        for (size_t k = 0; statement->effect == POLICY_ALLOW && k < statement->principals.count; k++) {
+            const struct policy_principal *named = &statement->principals.items[k];
+            if (principal_is(named, principal) && (named->form != POLICY_PRINCIPAL_ANYONE || statement->condition_count == 0)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Of a service or a provider. */
 static bool outsider_match(const struct policy_statement *statement, enum policy_principal_form form, struct slice name)
 {

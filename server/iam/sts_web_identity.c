@@ -211,6 +211,14 @@ static bool himself_take(const struct web *web)
 
 /* ---- the token ---- */
 
+static bool no_provider_fail(struct web *web)
+{
+    const char *text = arena_format(
+        &web->vouched->call->arena,
+        "No OpenIDConnect provider found in your account for %.255s that accepts this token's signature and audience", web->jwt.issuer);
+    return vouched_fail(web->vouched, 400, "InvalidIdentityToken", text);
+}
+
 /* The provider is that of the token's issuer in the account of RoleArn, which may be the provider's own ARN; without one in root's. */
 static bool provider_find(struct web *web, const char *arn, bool *ret_has_role)
 {
@@ -222,8 +230,7 @@ static bool provider_find(struct web *web, const char *arn, bool *ret_has_role)
     struct enc text = ENC_INIT;
     if (subject.len == 0 || !vouched_provider_take(vouched, record, PROVIDER_OIDC) ||
         strncmp(vouched->provider.url, web->jwt.issuer, strlen("https")) != 0) {
-        return vouched_fail(vouched, 400, "InvalidIdentityToken",
-                            arena_format(&vouched->call->arena, "No OpenIDConnect provider found in your account for %.255s", web->jwt.issuer));
+        return no_provider_fail(web);
     }
     identity_arn(record, &text);
     web->provider_arn = query_keep(vouched->call, &text);
@@ -255,6 +262,9 @@ static bool token_exchange(struct web *web, const char *token)
     enum errc rc = issuer_keys_verify(&vouched->provider, &web->jwt, &e);
     const json_t *client_ids = json_object_get(vouched->provider.json, "client_ids");
     rc = rc == ERRC_OK ? jwt_claims_check(&web->jwt, client_ids, call->now_ms, &web->audience, &e) : rc;
+    if (rc == ERRC_INVALID && !vouched->provider.is_roots) {
+        return no_provider_fail(web); /* anyone can send such a token to learn which issuers a tenant trusts */
+    }
     if (rc != ERRC_OK) {
         return token_fail(web, rc, &e);
     }

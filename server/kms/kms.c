@@ -64,8 +64,13 @@ static bool job_use(struct s3_job *job)
     const struct kms_record *key = job->use.found.key;
     const struct kms_asker asker = { .who = call->asker, .is_via_s3 = true, .context = call->context, .alias = job->search.name.alias };
     const bool makes = call->step == KEY_KMS_MAKE;
-    if (call->step == KEY_KMS_FIND ||
-        !kms_may_use(job->use.kms, &asker, makes ? "kms:GenerateDataKey" : "kms:Decrypt", key->json, key->policy, &job->fault)) {
+    if (call->step == KEY_KMS_FIND) {
+        return true;
+    }
+    if (!kms_may_use(job->use.kms, &asker, makes ? "kms:GenerateDataKey" : "kms:Decrypt", key->json, key->policy, &job->fault)) {
+        if (makes) { /* a reader does not choose the key, and so cannot probe for one */
+            kms_find_conceal(&job->search, key, call->asker.principal, &job->fault);
+        }
         return true;
     }
     if (makes) {

@@ -143,7 +143,7 @@ static bool source_key_find(struct kms_request *request, const char *key_name, s
     char name[KMS_RECORD_NAME_BYTES];
     if (json_object_get(request->in, key_name) == NULL) {
         memcpy(search.name.id, use->blob.key_id, KMS_ID_BYTES);
-        return kms_find(request->kms, &search, KMS_LEASED, &use->found, &request->fault) == KMS_GOT;
+        return request_key_search(request, &search, KMS_LEASED, &use->found);
     }
     kms_key_record_name(use->blob.key_id, name);
     return request_key_find(request, key_name, KMS_LEASED, use->blob.version, &use->found, ret_alias) &&

@@ -1,5 +1,6 @@
 #include "server/kms/kms_find.h"
 
+#include "gateway/access/key_access.h"
 #include "server/kms/kms_key.h"
 #include "server/users/users_view.h"
 
@@ -147,6 +148,18 @@ static void absence_tell(const struct kms_search *search, struct kms_fault *faul
     } else {
         kms_id_text(search->name.id, id);
         (void)kms_fail(fault, KMS_NOT_FOUND, "Key '%s' does not exist.", id);
+    }
+}
+
+void kms_find_conceal(const struct kms_search *search, const struct kms_record *key, const struct principal *asker, struct kms_fault *fault)
+{
+    const struct key_guard guard = { slice_str(kms_text(key->json, "account")), key->policy, kms_key_is_default(key->json) };
+    char room[CANONICAL_ID_BYTES + 1];
+    if (slice_equal(canonical_of(guard.account, room), search->owner)) {
+        return; /* its account lets the asker write to the bucket, so the refusal should name the missing right */
+    }
+    if (asker != NULL && key_access_is_hidden(asker, &guard)) {
+        absence_tell(search, fault);
     }
 }
 

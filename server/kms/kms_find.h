@@ -24,6 +24,9 @@ struct kms_found {
 
 bool kms_search_name(struct kms_search *search, struct slice text, struct kms_fault *fault); /* KMS_NOT_FOUND: it is no name */
 enum kms_got kms_find(struct kms *kms, const struct kms_search *search, enum kms_how how, struct kms_found *ret, struct kms_fault *fault);
+/* If the key that was found is hidden from the asker, sets the fault that its absence would have caused. asker NULL: the operator. */
+void kms_find_conceal(const struct kms_search *search, const struct kms_record *key, const struct principal *asker,
+                      struct kms_fault *fault);
 void kms_found_end(struct kms_found *found); /* a zeroed one is fine */
 
 void kms_service_record_name(const char *service, char ret_name[KMS_RECORD_NAME_BYTES]);

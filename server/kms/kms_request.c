@@ -83,6 +83,15 @@ static bool parameters_check(struct kms_request *request)
 
 /* ---- keys ---- */
 
+bool request_key_search(struct kms_request *request, const struct kms_search *search, enum kms_how how, struct kms_found *ret)
+{
+    if (kms_find(request->kms, search, how, ret, &request->fault) != KMS_GOT) {
+        return false;
+    }
+    kms_find_conceal(search, ret->key, request->who.principal, &request->absence);
+    return true;
+}
+
 bool request_key_find(struct kms_request *request, const char *name, enum kms_how how, uint32_t version, struct kms_found *ret,
                       struct slice *ret_alias)
 {
@@ -90,8 +99,7 @@ bool request_key_find(struct kms_request *request, const char *name, enum kms_ho
                                  .makes_default = strcmp(request->action->name, "DescribeKey") == 0 };
     const char *text = NULL;
     const bool ok = request_text(request, name, 1, KEY_ARN_BYTES_MAX, &text) &&
-                    kms_search_name(&search, slice_str(text), &request->fault) &&
-                    kms_find(request->kms, &search, how, ret, &request->fault) == KMS_GOT;
+                    kms_search_name(&search, slice_str(text), &request->fault) && request_key_search(request, &search, how, ret);
     if (ret_alias != NULL) {
         *ret_alias = search.name.alias;
     }
@@ -105,8 +113,14 @@ bool request_may(struct kms_request *request, const char *action, const struct k
     (void)snprintf(name, sizeof(name), "kms:%s", action != NULL ? action : request->action->name);
     whole.who = request->who;
     whole.tags = request->tags;
-    return key != NULL ? kms_may_use(request->kms, &whole, name, key->json, key->policy, &request->fault)
-                       : kms_may(request->kms, &whole, name, "*", &request->fault);
+    if (key == NULL) {
+        return kms_may(request->kms, &whole, name, "*", &request->fault);
+    }
+    if (!kms_may_use(request->kms, &whole, name, key->json, key->policy, &request->fault)) {
+        return false;
+    }
+    request->absence.trouble = KMS_FINE;
+    return true;
 }
 
 json_t *request_time_json(uint64_t wall_ms)
@@ -194,7 +208,12 @@ static void on_used(struct kms_use *use)
 bool kms_request_start(struct kms_request *request)
 {
     request->out = json_object();
-    return !parameters_check(request) || !request->action->run(request) || request->used == NULL || uses_run(request);
+    const bool ok = parameters_check(request) && request->action->run(request);
+    if (request->absence.trouble != KMS_FINE) {
+        request->fault = request->absence;
+        return true;
+    }
+    return !ok || request->used == NULL || uses_run(request);
 }
 
 void kms_request_end(struct kms_request *request)

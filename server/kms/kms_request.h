@@ -34,6 +34,7 @@ struct kms_request {
     uint64_t wait_ms;           /* before it leaves: a change is in force everywhere by then */
 
     /* the actions' */
+    struct kms_fault absence;   /* set when a hidden key is found; it becomes the answer unless request_may() allows that key */
     json_t *tags;               /* that it gives; NULL: none */
     struct kms_use use;         /* started after `run`, if that sets ... */
     void (*used)(struct kms_request *request); /* ... this, which may set both anew */
@@ -53,6 +54,7 @@ bool request_number(struct kms_request *request, const char *name, uint32_t leas
 bool request_flag(struct kms_request *request, const char *name, bool *ret);
 bool request_word(struct kms_request *request, const char *name, const char *only); /* is not given, or that */
 
+bool request_key_search(struct kms_request *request, const struct kms_search *search, enum kms_how how, struct kms_found *ret);
 bool request_key_find(struct kms_request *request, const char *name, enum kms_how how, uint32_t version, struct kms_found *ret,
                       struct slice *ret_alias);
 /* action: without "kms:"; NULL: the request's. key NULL: of no key. asker: NULL, or has the context and the alias. */
