@@ -20,7 +20,8 @@ static const char help[] =
     "Usage: cairn cluster attend --data DIR --beacon ADDR:PORT [OPTION]...\n"
     "Run beside the voter or storage node that has DIR, until stopped. A stand-by is promoted. A process of the same name\n"
     "that was there before, and has lost its folder, is drained and removed. ADDR:PORT takes connections while this one is\n"
-    "ready: it is in service, and the cluster has been at full strength since this command began.\n";
+    "ready: it is in service, and the cluster has been at full strength since this command began.\n"
+    "For a storage node, CAIRN_STORAGE_KEY_FILE can replace the keys: see cairn-cluster(1).\n";
 
 struct attendant {
     struct admin_options options;
@@ -35,7 +36,7 @@ static enum errc voter_check(const struct admin_options *options, const json_t *
     json_t *answer = NULL, *member;
     size_t index;
     bool votes = false, is_led = false;
-    enum errc rc = admin_request(options, "GET", "/admin/v1/metadata", NULL, &answer, e);
+    enum errc rc = cluster_request(options, "GET", "/admin/v1/metadata", NULL, &answer, e);
     json_array_foreach(json_object_get(answer, "members"), index, member) {
         votes = votes || (cluster_is(member, "node", format_text(self, "id")) && cluster_is(member, "role", "voter"));
         is_led = is_led || format_flag(member, "leads");
@@ -56,7 +57,7 @@ static enum errc storage_check(const struct admin_options *options, const json_t
     if (!cluster_node_runs(self)) {
         return error_set(e, ERRC_UNAVAILABLE, "the voters do not hear it");
     }
-    enum errc rc = admin_request(options, "GET", "/admin/v1/disks", NULL, &answer, e);
+    enum errc rc = cluster_request(options, "GET", "/admin/v1/disks", NULL, &answer, e);
     json_array_foreach(json_object_get(answer, "disks"), index, disk) {
         serves = serves || (cluster_is(disk, "node", format_text(self, "name")) &&
                             (cluster_is(disk, "state", "online") || cluster_is(disk, "state", "full")));
@@ -94,7 +95,7 @@ static enum errc predecessors_retire(const struct admin_options *options, const 
 static enum errc strength_check(const struct admin_options *options, bool is_voter, struct error *e)
 {
     json_t *status = NULL;
-    enum errc rc = admin_request(options, "GET", "/admin/v1/status", NULL, &status, e);
+    enum errc rc = cluster_request(options, "GET", "/admin/v1/status", NULL, &status, e);
     if (rc == ERRC_OK && !is_voter) {
         rc = cluster_strength_check(status, e);
     } else if (rc == ERRC_OK && format_number(status, "metadata_replicas_behind") > 0) {
@@ -131,7 +132,7 @@ static bool look(struct attendant *attendant)
     struct error why = ERROR_INIT;
     json_t *nodes = NULL;
     enum errc rc = cluster_self_read(attendant->data, &self, &why);
-    rc = rc == ERRC_OK ? admin_request(&attendant->options, "GET", "/admin/v1/nodes", NULL, &nodes, &why) : rc;
+    rc = rc == ERRC_OK ? cluster_request(&attendant->options, "GET", "/admin/v1/nodes", NULL, &nodes, &why) : rc;
     rc = rc == ERRC_OK ? member_look(attendant, nodes, cluster_node_find(nodes, self.node), &why) : rc;
     json_decref(nodes);
     if (attendant->strong_looks < CLUSTER_STEADY_LOOKS) {

@@ -25,6 +25,7 @@ static const char help[] =
     "Usage: cairn cluster enter --role ROLE --data DIR --token-file FILE [OPTION]... [DISK]... [-- INIT-OPTION...]\n"
     "Prepare the start of a process of a cluster. If DIR has not joined, or its certificate has ended, wait for a voter\n"
     "and write a token to FILE. If its node was removed, rename DIR and each DISK to NAME.removed-ID first.\n"
+    "For a storage node, CAIRN_STORAGE_KEY_FILE can replace the keys: see cairn-cluster(1).\n"
     "  --role ROLE          metadata, storage-node or gateway\n"
     "  --beacon ADDR:PORT   of a voter: say there, while it waits, that it belongs to no cluster\n"
     "  --name NAME          of this process\n"
@@ -63,7 +64,7 @@ static bool is_removed(const struct entry *entry, struct node_id node)
 {
     json_t *nodes = NULL;
     struct error ignored = ERROR_INIT;
-    bool removed = admin_request(&entry->options, "GET", "/admin/v1/nodes", NULL, &nodes, &ignored) == ERRC_OK &&
+    bool removed = cluster_request(&entry->options, "GET", "/admin/v1/nodes", NULL, &nodes, &ignored) == ERRC_OK &&
                    cluster_is(cluster_node_find(nodes, node), "state", "removed");
     json_decref(nodes);
     return removed;
@@ -134,6 +135,9 @@ static enum errc token_await(struct entry *entry, struct error *e)
             json_decref(answer);
             cluster_say(rc == ERRC_OK ? "it has a token to join with" : "its token cannot be written");
             return rc;
+        }
+        if (asked == ERRC_DENIED && cluster_has_storage_key(&entry->options)) {
+            return error_set(e, asked, "%s: do the voters have the same CAIRN_STORAGE_KEY_FILE?", why.text);
         }
         if (asked == ERRC_DENIED) {
             return error_set(e, asked, "%s: are these the root keys of that cluster?", why.text);

@@ -2,6 +2,7 @@
 
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/io/storage_key.h"
 #include "tools/admin_format.h"
 
 #include <signal.h>
@@ -12,6 +13,7 @@
 
 #define RUNS_AGE_S_MAX 3 /* of the last heartbeat */
 #define EXIT_SIGNAL 128
+#define ROUTES         "/admin/v1/"
 
 static void on_signal(int number)
 {
@@ -31,8 +33,34 @@ int cluster_verb_begin(int argc, char **argv, const struct admin_own_option *own
     }
     (void)sigaction(SIGTERM, &end, NULL); /* the first process of a container gets no signal that it has no handler for */
     (void)sigaction(SIGINT, &end, NULL);
+    if (ret_options->access_key[0] == '\0' && storage_key_path() != NULL) {
+        memcpy(ret_options->access_key, STORAGE_KEY_ID, sizeof(STORAGE_KEY_ID));
+        return storage_key_read(ret_options->secret_key, &e) == ERRC_OK ? -1 : admin_fail(&e);
+    }
     int status = admin_keys_check(ret_options);
     return status != 0 ? status : -1;
+}
+
+bool cluster_has_storage_key(const struct admin_options *options)
+{
+    return strcmp(options->access_key, STORAGE_KEY_ID) == 0;
+}
+
+enum errc cluster_request(const struct admin_options *options, const char *method, const char *target, const char *body, json_t **ret_json,
+                          struct error *e)
+{
+    if (!cluster_has_storage_key(options)) {
+        return admin_request(options, method, target, body, ret_json, e);
+    }
+    struct admin_options current = *options;
+    enum errc rc = storage_key_read(current.secret_key, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    char *narrower = mem_format(STORAGE_KEY_ROUTES "%s", target + strlen(ROUTES));
+    rc = admin_request(&current, method, narrower, body, ret_json, e);
+    mem_free(narrower);
+    return rc;
 }
 
 void cluster_say(const char *text)
@@ -91,7 +119,7 @@ enum errc cluster_post(const struct admin_options *options, const char *target, 
     json_t *answer = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    enum errc rc = admin_request(options, "POST", target, text, ret_answer != NULL ? ret_answer : &answer, e);
+    enum errc rc = cluster_request(options, "POST", target, text, ret_answer != NULL ? ret_answer : &answer, e);
     json_decref(answer);
     free(text);
     return rc;
@@ -131,7 +159,7 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
 enum errc cluster_spread_check(const struct admin_options *options, struct error *e)
 {
     json_t *answer = NULL;
-    enum errc rc = admin_request(options, "GET", "/admin/v1/durability", NULL, &answer, e);
+    enum errc rc = cluster_request(options, "GET", "/admin/v1/durability", NULL, &answer, e);
     long long crowded = format_number(answer, "crowded_stripes");
     json_decref(answer);
     return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full strength: %lld stripes are crowded, and have to move: "

@@ -21,6 +21,10 @@ int cluster_resize_run(int argc, char **argv);
 
 /* Takes the command line apart, prints `help` where that is wanted. -1: go on; else the exit status. */
 int cluster_verb_begin(int argc, char **argv, const struct admin_own_option *own, const char *help, struct admin_options *ret_options);
+bool cluster_has_storage_key(const struct admin_options *options);
+/* Like admin_request(). With the storage key it asks the form of the route that this key opens. */
+MUST_CHECK enum errc cluster_request(const struct admin_options *options, const char *method, const char *target, const char *body,
+                                     json_t **ret_json, struct error *e);
 /* Prints a line, unless it is the same as the one before. */
 void cluster_say(const char *text);
 /* Who the process with this --data is, by its certificate. NOT_FOUND: it has not joined. */

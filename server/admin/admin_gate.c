@@ -8,6 +8,7 @@
 #include "gateway/access/author.h"
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_storage.h"
 #include "server/admin/request_gate.h"
 #include "server/server.h"
 #include "server/users/users_directory.h"
@@ -113,6 +114,9 @@ static bool authorize(struct gate *gate)
     struct access_ground ground = { .why = "it is not of root's account ('cairn user create NAME --account root')" };
     const char *action = operator_action_text(admin->need.action);
     caller_fill(gate, caller);
+    if (admin_storage_key_opens(principal, admin_target_path(gate->http->target))) {
+        return true;
+    }
     if (principal->kind == PRINCIPAL_ROOT || (action != NULL && slice_equal_str(principal->account.number, ACCOUNT_ROOT) &&
                                               allows(gate, principal, admin->need.action, &ground))) {
         if (admin->need.action == MAY_JOB_WRITE && principal->kind != PRINCIPAL_ROOT) {

@@ -17,6 +17,7 @@
 #include "server/admin/admin_recovery.h"
 #include "server/admin/admin_replication.h"
 #include "server/admin/admin_site.h"
+#include "server/admin/admin_storage.h"
 #include "server/admin/admin_transform.h"
 #include "server/admin/admin_usage.h"
 #include "server/server.h"
@@ -179,6 +180,14 @@ static const struct admin_route routes[] = {
     { "GET", "/admin/v1/nodes", admin_nodes, BY_LEADER, MAY_STATUS_READ },
     { "POST", "/admin/v1/nodes/state", admin_node_state, BY_LEADER, MAY_NODE_DRAIN },
     { "POST", "/admin/v1/tokens", admin_token_create, BY_LEADER, MAY_TOKEN_CREATE },
+    /* The storage key opens these too. */
+    { "GET", "/admin/v1/storage/status", admin_storage_status, BY_LEADER, MAY_ROOT_ONLY },
+    { "GET", "/admin/v1/storage/durability", admin_storage_durability, BY_LEADER, MAY_ROOT_ONLY },
+    { "GET", "/admin/v1/storage/disks", admin_disks, BY_LEADER, MAY_ROOT_ONLY },
+    { "GET", "/admin/v1/storage/nodes", admin_nodes, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/storage/nodes/state", admin_storage_node_retire, BY_LEADER, MAY_ROOT_ONLY },
+    { "POST", "/admin/v1/storage/tokens", admin_storage_token_create, BY_LEADER, MAY_ROOT_ONLY },
+
     { "GET", "/admin/v1/metadata", admin_metadata, BY_VOTER, MAY_STATUS_READ },
     { "GET", "/admin/v1/metadata/checkpoint", admin_checkpoint, BY_LEADER, MAY_METADATA_BACKUP },
     { "GET", "/admin/v1/metadata/checkpoint/piece", admin_checkpoint_piece, BY_LEADER, MAY_METADATA_BACKUP },

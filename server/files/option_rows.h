@@ -41,6 +41,7 @@ struct option_row {
     enum option_kind kind;
     enum option_place place;
     unsigned commands;       /* enum server_command, or-ed */
+    unsigned not_from_common; /* commands that got the option later, and for which [common] must keep meaning nothing */
     size_t member;           /* offset in server_options; 0: the kind knows its members */
     size_t list_count;       /* of a list: offset of its count; 0: one value */
     unsigned list_max;

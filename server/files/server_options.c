@@ -147,7 +147,8 @@ static enum errc entry_apply(const struct section *section, const struct option_
                          section->name);
     }
     struct server_options other = { 0 }; /* of a role that shares the section: checked and dropped */
-    bool is_ours = (row->commands & options->command) != 0;
+    const unsigned ignored_by = section == sections ? row->not_from_common : 0;
+    bool is_ours = (row->commands & ~ignored_by & options->command) != 0;
     enum errc rc = row_apply(row, entry->value, seen, is_ours ? options : &other, e);
     return rc == ERRC_OK ? rc : error_wrap(e, "%s:%u: %s", options->config, entry->line, entry->key);
 }

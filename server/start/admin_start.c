@@ -1,6 +1,7 @@
 /* Start and end of the admin port, and of what its verbs prove. */
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_storage.h"
 #include "server/admin/name_watch.h"
 #include "server/admin/quota_watch.h"
 #include "server/admin/rights_watch.h"
@@ -22,12 +23,21 @@
 #define ADMIN_IDLE_MS 30000
 #define ADMIN_STALL_MS 60000 /* of an answer that its client does not take */
 
+/* The keys that are known without the metadata. */
+static bool own_keys_find(void *data, struct slice access_key, struct auth_identity *ret)
+{
+    const struct server *server = data;
+    return server_root_find(data, access_key, ret) ||
+           (server->options.command == SERVER_METADATA && admin_storage_key_find(access_key, ret));
+}
+
 /* Voters have no gateway, and answer admin verbs all the same. */
 void server_admin_auth_prepare(struct server *server)
 {
     server->s3.config.region = slice_str(server->options.region);
-    server->admin.auth = (struct auth_config){ .identities = { .find = server_root_find, .data = server },
-                                               .region = server->s3.config.region, .any_region = true };
+    server->admin.auth = (struct auth_config){ .identities = { .find = own_keys_find, .data = server },
+                                               .region = server->s3.config.region,
+                                               .any_region = true };
 }
 
 static void admin_prepare(struct server *server)

@@ -7,6 +7,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/admin/admin_forward.h"
+#include "server/admin/admin_storage.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -16,9 +17,9 @@
 #include "server/cluster/process_keys.h"
 #include "server/cluster/server_background.h"
 #include "server/cluster/server_disks.h"
+#include "server/cluster/server_logs.h"
 #include "server/cluster/server_node.h"
 #include "server/cluster/voter_links.h"
-#include "server/cluster/server_logs.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
 #include "server/users/users_lookup.h"
@@ -291,9 +292,27 @@ const server_step *cluster_steps(enum server_command command)
     static const server_step recover[] = { server_step_executors, cluster_step_recover, NULL };
     static const server_step rebuild[] = { server_step_executors, cluster_step_rebuild, NULL };
     static const server_step metadata[] = {
-        step_probe, server_step_executors, step_out_loop, cluster_identity_start, cluster_renew_start, cluster_greeting_start,
-        cluster_step_voter, step_port, waiting_port_begin, cluster_step_member, step_voter_register_await, process_keys_start,
-        step_node_loops, step_map, server_step_session, step_serve, server_step_logs, server_step_admin, NULL,
+        server_step_tls,
+        admin_storage_key_check,
+        step_probe,
+        server_step_executors,
+        step_out_loop,
+        cluster_identity_start,
+        cluster_renew_start,
+        cluster_greeting_start,
+        cluster_step_voter,
+        step_port,
+        waiting_port_begin,
+        cluster_step_member,
+        step_voter_register_await,
+        process_keys_start,
+        step_node_loops,
+        step_map,
+        server_step_session,
+        step_serve,
+        server_step_logs,
+        server_step_admin,
+        NULL,
     };
     static const server_step storage_node[] = {
         step_probe, server_step_executors, step_out_loop, cluster_identity_start, step_disks, server_step_node, server_step_scrubs,

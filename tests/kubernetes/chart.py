@@ -38,6 +38,8 @@ CONTRADICTIONS = {
     "rootKeys.existingSecret=a,rootKeys.accessKey=abc,rootKeys.secretKey=abcdefgh": "rootKeys has both",
     "tls.existingSecret=a,tls.certManager.issuerRef.name=b": "tls has both",
     "tls.certManager.dnsNames={a}": "who is to sign them",
+    "mode=cluster,tls.voters=true": "tls.voters needs",
+    "tls.existingSecret=a,tls.voters=true": "tls.voters needs",
     "ingress.tlsSecret=a": "set ingress.host",
     "single.options.s3-listen=:80": "the chart sets itself",
     "serviceMonitor.enabled=true,single.options.metrics-auth=true": "Prometheus does not sign",
@@ -55,7 +57,8 @@ def helm(*arguments):
 
 
 def chart_renders(_):
-    for values, sets in ((EVERYTHING, ["server"]), (EVERYTHING + ",mode=cluster,zones.enabled=true", ["gateway", "storage", "voter"])):
+    for values, sets in ((EVERYTHING, ["server"]),
+                         (EVERYTHING + ",mode=cluster,zones.enabled=true,tls.voters=true", ["gateway", "storage", "voter"])):
         linted = helm("lint", "--strict", CHART, "--set", values)
         equal(linted.returncode, 0, linted.stdout + linted.stderr)
         text = helm("template", "cairn", CHART, "--set", values).stdout

@@ -43,6 +43,7 @@ voters:
 storage:
   replicas: 6             # at least K+M
   disks: 1                # volumes of each. Fixed.
+  existingSecret: ""      # has storageKey, 16 to 128 characters, with which these pods join; else one is made and kept
   volume: {size: 100Gi, storageClass: ""}
   resources:
     requests: {cpu: 250m, memory: 256Mi}
@@ -59,6 +60,7 @@ upgrade:
 
 # https on the S3 port. The certificate must have the name NAME.NAMESPACE.svc; a renewed one is taken without a restart.
 tls:
+  voters: false           # recommended: https on the voters' admin port too. The certificate also needs the names NAME-voter-0, -1, ...
   existingSecret: ""      # has tls.crt, tls.key and ca.crt
   certManager:
     issuerRef: {}         # {name: my-ca, kind: ClusterIssuer}; an issuer that gives ca.crt

@@ -32,6 +32,9 @@
 {{- if and $v.tls.certManager.dnsNames (not $v.tls.certManager.issuerRef) }}
 {{- fail "tls.certManager.dnsNames needs tls.certManager.issuerRef: who is to sign them?" }}
 {{- end }}
+{{- if and $v.tls.voters (or (ne $v.mode "cluster") (not (include "cairn.tlsSecret" .))) }}
+{{- fail "tls.voters needs mode=cluster and a certificate: set tls.existingSecret or tls.certManager.issuerRef." }}
+{{- end }}
 {{- if and (not $v.ingress.host) (or $v.ingress.className $v.ingress.tlsSecret $v.ingress.annotations) }}
 {{- fail "ingress has settings and no host: set ingress.host." }}
 {{- end }}

@@ -43,6 +43,29 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 {{ if .Values.tls.certManager.issuerRef }}{{ include "cairn.fullname" . }}-tls{{ else }}{{ .Values.tls.existingSecret }}{{ end }}
 {{- end }}
 
+{{/* Empty: the voters' admin port has plain http. */}}
+{{- define "cairn.voterTlsSecret" -}}
+{{ if .Values.tls.voters }}{{ include "cairn.tlsSecret" . }}{{ end }}
+{{- end }}
+
+{{/* (a Secret's name): a volume for clients, without the private key. */}}
+{{- define "cairn.caVolume" -}}
+{name: tls, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
+{{- end }}
+
+{{- define "cairn.storageSecret" -}}
+{{ .Values.storage.existingSecret | default (printf "%s-storage-key" (include "cairn.fullname" .)) }}
+{{- end }}
+
+{{/* A file, not a variable, so that running pods follow a change of the Secret. */}}
+{{- define "cairn.storageKeyVolume" -}}
+{name: storage-key, secret: {secretName: {{ include "cairn.storageSecret" . | quote }}, items: [{key: storageKey, path: key}]}}
+{{- end }}
+
+{{- define "cairn.storageKey" -}}
+- {name: CAIRN_STORAGE_KEY_FILE, value: /storage-key/key}
+{{- end }}
+
 {{- define "cairn.scheme" -}}
 {{ if include "cairn.tlsSecret" . }}https{{ else }}http{{ end }}
 {{- end }}
@@ -61,9 +84,15 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 {{- join "," $all }}
 {{- end }}
 
+{{/* (root, whether they have https) */}}
+{{- define "cairn.voterAdmins" -}}
+{{- $plain := include "cairn.voters" (list (first .) 0 9001) }}
+{{- if last . }}https://{{ replace "," ",https://" $plain }}{{ else }}{{ $plain }}{{ end }}
+{{- end }}
+
 {{/* What --admin wants, in the release's namespace. */}}
 {{- define "cairn.admin" -}}
-{{- if eq .Values.mode "cluster" }}{{ include "cairn.voters" (list . 0 9001) }}
+{{- if eq .Values.mode "cluster" }}{{ include "cairn.voterAdmins" (list . .Values.tls.voters) }}
 {{- else }}{{ include "cairn.scheme" . }}://{{ include "cairn.fullname" . }}.{{ .Release.Namespace }}.svc:9001{{ end }}
 {{- end }}
 

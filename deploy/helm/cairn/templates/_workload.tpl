@@ -20,7 +20,9 @@ spec:
       labels: {{- $selector | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: cairn
+        {{- if ne $component "storage" }}
         checksum/root-keys: {{ toJson $root.Values.rootKeys | sha256sum | trunc 8 | quote }}
+        {{- end }}
         {{- with $role.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "cairn.pod" (list $root $role) | nindent 6 }}
@@ -88,17 +90,26 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* (root, --admin, volume): the container that decides whether a voter or storage node is ready. Its log says why not. */}}
+{{/* What a client of the voters adds to the end of its [args] and of its [volumeMounts]. */}}
+{{- define "cairn.caArgument" }}{{ if .Values.tls.voters }}, --ca=/tls/ca.crt{{ end }}{{ end }}
+{{- define "cairn.tlsMount" }}{{ if .Values.tls.voters }}, {name: tls, mountPath: /tls}{{ end }}{{ end }}
+
+{{/* (root, --admin, component, volume): the container that decides whether a voter or storage node is ready. Its log says why not. */}}
 {{- define "cairn.attend" -}}
-{{- $root := first . -}}
+{{- $root := first . }}{{ $ofStorage := eq (index . 2) "storage" -}}
 - name: attend
   {{- include "cairn.container" (list $root $root.Values.helperResources) | nindent 2 }}
-  args: [cluster, attend, --data=/data/cairn, "--beacon=0.0.0.0:7002", "--admin={{ index . 1 }}"]
+  args: [cluster, attend, --data=/data/cairn, "--beacon=0.0.0.0:7002", "--admin={{ index . 1 }}"{{ include "cairn.caArgument" $root }}]
   env:
     {{- include "cairn.places" $root | nindent 4 }}
+    {{- if $ofStorage }}
+    {{- include "cairn.storageKey" $root | nindent 4 }}
+    {{- else }}
     {{- include "cairn.keys" (list $root "CAIRN") | nindent 4 }}
+    {{- end }}
   readinessProbe: {tcpSocket: {port: 7002}, periodSeconds: 2, failureThreshold: 2}
-  volumeMounts: [{name: {{ last . }}, mountPath: /data, readOnly: true}]
+  volumeMounts: [{name: {{ last . }}, mountPath: /data, readOnly: true}{{ include "cairn.tlsMount" $root }}
+                 {{- if $ofStorage }}, {name: storage-key, mountPath: /storage-key}{{ end }}]
 {{- end }}
 
 {{/* A probe's action. A start waits for its disks and its voters, however long that takes: killing it would help neither. */}}

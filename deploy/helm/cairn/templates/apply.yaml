@@ -21,7 +21,7 @@ data:
             - |
               until curl -sS -m 10 -o /dev/null {{ if $tls }}--cacert /tls/ca.crt {{ end }}{{ include "cairn.s3" . }}; do sleep 2; done
               {{- if and (eq .Values.mode "cluster") (or .Release.IsInstall .Values.upgrade.requireFullStrength) }}
-              cairn status --wait={{ .Values.upgrade.wait }} --admin={{ include "cairn.admin" . }}
+              cairn status --wait={{ .Values.upgrade.wait }} --admin={{ include "cairn.admin" . }}{{ if .Values.tls.voters }} --ca=/tls/ca.crt{{ end }}
               {{- end }}
           env: {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
           volumeMounts: [{{ if $tls }}{name: tls, mountPath: /tls}{{ end }}]
@@ -48,6 +48,6 @@ data:
               {{- else }} []
               {{- end }}
         {{- if $tls }}
-        - {name: tls, secret: {secretName: {{ quote $tls }}, items: [{key: ca.crt, path: ca.crt}]}}
+        - {{ include "cairn.caVolume" $tls }}
         {{- end }}
 {{- end }}

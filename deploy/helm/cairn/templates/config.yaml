@@ -6,6 +6,7 @@ data:
   fixed: {{ include "cairn.fixed" . | quote }}
   {{- if eq .Values.mode "cluster" }}
   admin: {{ include "cairn.admin" . | quote }}
+  voterTlsSecret: {{ include "cairn.voterTlsSecret" . | quote }}
   join: {{ include "cairn.voters" (list . 0 7000) | quote }}
   others: {{ include "cairn.voters" (list . 1 7001) | quote }}
   {{- end }}

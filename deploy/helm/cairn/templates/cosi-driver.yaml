@@ -48,6 +48,6 @@ spec:
       volumes:
         - {name: socket, emptyDir: {}}
         {{- if $tls }}
-        - {name: tls, secret: {secretName: {{ quote $tls }}, items: [{key: ca.crt, path: ca.crt}]}}
+        - {{ include "cairn.caVolume" $tls }}
         {{- end }}
 {{- end }}

@@ -4,11 +4,12 @@
         {{- include "cairn.zone" . | nindent 8 }}
         - name: enter
           {{- include "cairn.container" (list . .Values.helperResources) | nindent 10 }}
-          args: [cluster, enter, --role=gateway, --data=/data/cairn, --token-file=/run/cairn/token, --admin=$(ADMIN)]
+          args: [cluster, enter, --role=gateway, --data=/data/cairn, --token-file=/run/cairn/token, --admin=$(ADMIN)
+                 {{- include "cairn.caArgument" . }}]
           env:
             {{- include "cairn.places" . | nindent 12 }}
             {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
-          volumeMounts: [{name: data, mountPath: /data}, {name: run, mountPath: /run/cairn}]
+          volumeMounts: [{name: data, mountPath: /data}, {name: run, mountPath: /run/cairn}{{ include "cairn.tlsMount" . }}]
       containers:
         - name: cairn
           {{- include "cairn.container" (list . .Values.gateways.resources) | nindent 10 }}

@@ -16,7 +16,7 @@ spec:
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}
         - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/MONITORING.md
-      {{- if and (include "cairn.tlsSecret" $) (ne . "voter") }}
+      {{- if and (include "cairn.tlsSecret" $) (or (ne . "voter") $.Values.tls.voters) }}
       scheme: https
       tlsConfig:
         serverName: {{ $name }}.{{ $.Release.Namespace }}.svc

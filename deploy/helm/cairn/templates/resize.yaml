@@ -1,7 +1,11 @@
 {{- if eq .Values.mode "cluster" }}
 {{- $name := include "cairn.fullname" . }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- /* A rollback does not wait for full strength: it may be what brings that back. */}}
 {{- range $job, $hooks := dict "prepare" "pre-upgrade" "prepare-back" "pre-rollback" "finish" "post-upgrade,post-rollback" }}
+{{- $tls := include "cairn.voterTlsSecret" $ }}
+{{- /* Before an upgrade the voters still have the scheme of the installed release. */}}
+{{- if and $installed (eq $job "prepare") }}{{ $tls = dig "data" "voterTlsSecret" "" $installed }}{{ end }}
 ---
 {{ include "cairn.hook" (list $ "resize" $hooks 0 (printf "-%s" $job)) }}
       containers:
@@ -10,7 +14,10 @@
           args:
             - cluster
             - resize
-            - --admin={{ include "cairn.admin" $ }}
+            - --admin={{ include "cairn.voterAdmins" (list $ $tls) }}
+            {{- if $tls }}
+            - --ca=/tls/ca.crt
+            {{- end }}
             - --voters={{ $name }}-voter={{ $.Values.voters.replicas }}
             - --storage-nodes={{ $name }}-storage={{ $.Values.storage.replicas }}
             - --wait={{ $.Values.upgrade.wait }}
@@ -20,5 +27,9 @@
             - --full-strength
             {{- end }}
           env: {{- include "cairn.keys" (list $ "CAIRN") | nindent 12 }}
+      {{- if $tls }}
+          volumeMounts: [{name: tls, mountPath: /tls}]
+      volumes: [{{ include "cairn.caVolume" $tls }}]
+      {{- end }}
 {{- end }}
 {{- end }}

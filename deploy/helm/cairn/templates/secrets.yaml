@@ -12,6 +12,17 @@ data:
   secretKey: {{ b64enc .secretKey | default (include "cairn.kept" (list $known "secretKey" 40)) | quote }}
 {{- end }}
 {{- end }}
+{{- if and (eq .Values.mode "cluster") (not .Values.storage.existingSecret) }}
+{{- $known := lookup "v1" "Secret" .Release.Namespace (include "cairn.storageSecret" .) }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "cairn.metadata" (list . "keys" "-storage-key") | nindent 2 }}
+  annotations: {helm.sh/resource-policy: keep}
+data:
+  storageKey: {{ include "cairn.kept" (list $known "storageKey" 40) | quote }}
+{{- end }}
 {{- range $name, $user := .Values.users }}
 {{- if not $user.existingSecret }}
 {{- $known := lookup "v1" "Secret" $.Release.Namespace (printf "%s-user-%s" (include "cairn.fullname" $) $name) }}

@@ -11,13 +11,13 @@
         - name: enter
           {{- include "cairn.container" (list . .Values.helperResources) | nindent 10 }}
           args: [cluster, enter, --role=storage-node, --data=/data/cairn, --token-file=/run/cairn/token, --admin=$(ADMIN),
-                 {{ join ", " $disks }}]
+                 {{ join ", " $disks }}{{ include "cairn.caArgument" . }}]
           env:
             {{- include "cairn.places" . | nindent 12 }}
-            {{- include "cairn.keys" (list . "CAIRN") | nindent 12 }}
-          volumeMounts: {{ toJson $mounts }}
+            {{- include "cairn.storageKey" . | nindent 12 }}
+          volumeMounts: [{{ range $mounts }}{{ toJson . }}, {{ end }}{name: storage-key, mountPath: /storage-key}{{ include "cairn.tlsMount" . }}]
       containers:
-        - name: cairn # it has no root keys
+        - name: cairn
           {{- include "cairn.container" (list . .Values.storage.resources) | nindent 10 }}
           args:
             - storage-node
@@ -31,8 +31,13 @@
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports: [{name: cluster, containerPort: 7000}]
           volumeMounts: {{ toJson $mounts }}
-        {{- include "cairn.attend" (list . "$(ADMIN)" "disk0") | nindent 8 }}
-      volumes: {{- include "cairn.memberVolumes" . | nindent 8 }}
+        {{- include "cairn.attend" (list . "$(ADMIN)" "storage" "disk0") | nindent 8 }}
+      volumes:
+        {{- include "cairn.memberVolumes" . | nindent 8 }}
+        - {{ include "cairn.storageKeyVolume" . }}
+        {{- with include "cairn.voterTlsSecret" . }}
+        - {{ include "cairn.caVolume" . }}
+        {{- end }}
   volumeClaimTemplates:
     {{- range until (int .Values.storage.disks) }}
     {{- include "cairn.claim" (list (printf "disk%d" .) $.Values.storage.volume) | nindent 4 }}
