@@ -4,7 +4,6 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_time.h"
-#include "gateway/s3/s3_uri.h"
 #include "gateway/s3/s3_xml_write.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_audit.h"
@@ -12,6 +11,7 @@
 #include "server/iam/fair_lane.h"
 #include "server/iam/iam_actions.h"
 #include "server/iam/kms_door.h"
+#include "server/iam/query_form.h"
 #include "server/iam/sts_actions.h"
 #include "server/server.h"
 
@@ -21,8 +21,7 @@
 
 #define FORM_TYPE "application/x-www-form-urlencoded"
 #define BODY_BYTES_MAX (128u << 10)
-#define ARENA_BYTES (64u << 20) /* never reached: a body, and what some records make */
-#define PARAMS_MAX 1024
+#define ARENA_BYTES             (64u << 20) /* never reached: a body, and what some records make */
 #define PLACE_BYTES             (16u << 10) /* a call takes one more place in its lane for this much memory */
 #define CLIENT_CHECK_MS         200
 #define DRAIN_STEP_MS 10
@@ -312,93 +311,9 @@ static void signature_refuse(struct query_call *call, enum s3_error code, const 
 
 /* ---- what is asked ---- */
 
-static bool text_decode(struct query_call *call, struct slice raw, struct slice *ret)
-{
-    uint8_t *text = arena_zalloc(&call->arena, raw.len + 1);
-    *ret = slice_of(text, 0);
-    return s3_uri_decode(raw, true, text, &ret->len) && memchr(text, '\0', ret->len) == NULL && s3_utf8_valid(*ret);
-}
-
-static bool params_add(struct query_call *call, struct slice form)
-{
-    while (form.len > 0) {
-        const uint8_t *end = memchr(form.data, '&', form.len);
-        const struct slice pair = slice_of(form.data, end != NULL ? (size_t)(end - form.data) : form.len);
-        const uint8_t *equals = pair.len > 0 ? memchr(pair.data, '=', pair.len) : NULL;
-        const size_t name_len = equals != NULL ? (size_t)(equals - pair.data) : pair.len;
-        struct s3_param param = { .name = SLICE_EMPTY };
-        form = slice_skip(form, pair.len + 1);
-        if (pair.len == 0) {
-            continue;
-        }
-        if (call->param_count == PARAMS_MAX || !text_decode(call, slice_of(pair.data, name_len), &param.name) ||
-            !text_decode(call, slice_skip(pair, name_len + 1), &param.value)) {
-            return query_fail(call, 400, "MalformedQueryString", "Parameters are URL-encoded UTF-8, and %d at most", PARAMS_MAX);
-        }
-        if (query_text(call, (const char *)param.name.data) != NULL) {
-            return query_fail(call, 400, "MalformedQueryString", "%.64s is given twice", (const char *)param.name.data);
-        }
-        call->params[call->param_count++] = param;
-    }
-    return true;
-}
-
-static bool is_heeded(const struct query_action *action, struct slice name)
-{
-    const size_t len = strcspn((const char *)name.data, ".");
-    if (slice_equal_str(name, "Action") || slice_equal_str(name, "Version") || s3_name_starts(name, "x-amz-")) {
-        return true;
-    }
-    for (const char *at = action->parameters; *at != '\0'; at += strspn(at, " ")) {
-        const size_t its = strcspn(at, " ");
-        if (its == len && memcmp(at, name.data, len) == 0) {
-            return true;
-        }
-        at += its;
-    }
-    return false;
-}
-
-static bool action_find(struct query_call *call)
-{
-    const char *action = query_text(call, "Action"), *version = query_text(call, "Version");
-    if (action == NULL || version == NULL) {
-        return query_fail(call, 400, action == NULL ? "MissingAction" : "MissingParameter", "A call has an Action and a Version");
-    }
-    call->service = strcmp(version, iam_service.version) == 0   ? &iam_service
-                    : strcmp(version, sts_service.version) == 0 ? &sts_service
-                                                                : NULL;
-    call->action = call->service != NULL ? call->service->find(slice_str(action)) : NULL;
-    if (call->action == NULL) {
-        return query_fail(call, 400, "InvalidAction", "Could not find operation %.64s for version %.16s", action, version);
-    }
-    for (size_t i = 0; i < call->param_count; i++) {
-        if (!is_heeded(call->action, call->params[i].name)) {
-            return query_fail(call, 400, "ValidationError", "%s does not take %.64s here", action, (const char *)call->params[i].name.data);
-        }
-    }
-    return true;
-}
-
 static bool is_of_kms(const struct http_request *http)
 {
     return slice_starts(http_header_find(http, KMS_TARGET_HEADER), slice_str(KMS_TARGET_PREFIX));
-}
-
-static size_t pairs_count(struct slice form)
-{
-    size_t count = 1;
-    for (size_t i = 0; i < form.len; i++) {
-        count += form.data[i] == '&';
-    }
-    return count;
-}
-
-static bool form_read(struct query_call *call, const struct admin_request *request)
-{
-    const size_t count = pairs_count(request->query) + pairs_count(request->body);
-    call->params = arena_alloc(&call->arena, (count < PARAMS_MAX ? count : PARAMS_MAX) * sizeof(*call->params));
-    return params_add(call, request->query) && params_add(call, request->body) && action_find(call);
 }
 
 static struct door_call *call_begin(struct query_door *door, struct admin_call *received)
@@ -418,7 +333,7 @@ static enum gate_parse on_body(struct gate *gate)
     entry->at = call_begin(entry->door, gate->call);
     struct query_call *call = &entry->at->call;
     const struct admin_request *request = &gate->call->request;
-    if (is_of_kms(call->http) ? !kms_call_begin(call, request->body) : !form_read(call, request)) {
+    if (is_of_kms(call->http) ? !kms_call_begin(call, request->body) : !query_form_read(call, request->query, request->body)) {
         return GATE_PARSE_FAILED;
     }
     gate->service = call->service->name;
