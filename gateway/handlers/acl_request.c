@@ -1,6 +1,7 @@
 #include "gateway/handlers/acl_request.h"
 
 #include "common/base/assert.h"
+#include "gateway/handlers/replica_request.h"
 #include "gateway/handlers/request_accounts.h"
 
 static struct slice keep(struct request *r, struct enc *bytes)
@@ -113,7 +114,8 @@ struct slice acl_object_owner(const struct request *r)
     struct slice canned;
     bool gives = ownership == OWNERSHIP_BUCKET_OWNER_PREFERRED && s3_value_get(&r->s3, "x-amz-acl", &canned) &&
                  slice_equal_str(canned, "bucket-owner-full-control");
-    if (ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED || gives) {
+    const bool is_mirrored = r->replica != NULL && r->replica->is_mirror; /* root only signs; the manifest names any other owner */
+    if (ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED || gives || is_mirrored) {
         return SLICE_EMPTY;
     }
     struct slice id = principal_owner_id(principal);

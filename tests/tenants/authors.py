@@ -3,7 +3,7 @@
 
     tests/tenants/authors.py [CASE...]
 """
-from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, refusal, root_of, run_cases,
+from tenant_world import (Caller, allow, arns, deny, equal, file_of, has, link, member, outcome, policy, read, refusal, root_of, run_cases,
                           two_tenants, until, upgraded, user, verb, versioned, warnings_of, with_release)
 
 # isort: split
@@ -18,6 +18,15 @@ def with_remote(world):
     versioned(acme, "acmes")
     versioned(beta, "betas")
     remote_add(up, far)
+    return up, acme, beta, far
+
+
+def with_standby(world):
+    up, acme, beta = two_tenants(world)
+    far = Store(world, "far").up
+    versioned(acme, "acmes")
+    remote_add(up, far)
+    verb(up, "site", "add", "far")
     return up, acme, beta, far
 
 
@@ -151,6 +160,26 @@ def rules_of_the_release_go_on(world):
     equal([warnings_of(up, "acmes"), outcome(replicate, caller=third, bucket="thirds")], ["", "AccessDenied"])
 
 
+def objects_keep_their_owner_at_a_standby(world):
+    up, acme, beta, far = with_standby(world)
+    keys = []
+    for name, more in (("plain", {}), ("encrypted", {"ServerSideEncryption": "AES256"})):
+        acme.s3.put_object(Bucket="acmes", Key=name, Body=b"data", **more)
+        upload = {"Bucket": "acmes", "Key": f"{name}-parts"}
+        upload["UploadId"] = acme.s3.create_multipart_upload(**upload, **more)["UploadId"]
+        parts = [{"PartNumber": number, "ETag": acme.s3.upload_part(**upload, PartNumber=number, Body=bytes(5 << 20))["ETag"]}
+                 for number in (1, 2)]
+        acme.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        keys += [name, upload["Key"]]
+    root_of(up).s3.put_object(Bucket="acmes", Key="roots", Body=b"data")
+    until("all have arrived", lambda: all(far.s3().get("acmes", key).status == 200 for key in [*keys, "roots"]))
+    until("the users have arrived", lambda: all(outcome(caller.at(far.port).s3.list_buckets) == "ok" for caller in (acme, beta)))
+    for port in (up.port, far.port):
+        equal([read(acme.at(port), "acmes", key) for key in [*keys, "roots"]], ["ok"] * 4 + ["AccessDenied"])
+        equal(read(beta.at(port), "acmes", "plain"), "AccessDenied", "another tenant")
+
+
 if __name__ == "__main__":
     run_cases("authors", [a_destination_belongs_to_its_first_account, rules_copy_what_their_author_may_read, rules_stop_with_their_author,
-                          a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on])
+                          a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on,
+                          objects_keep_their_owner_at_a_standby])
