@@ -36,6 +36,7 @@ unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, s
 unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_remotes(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_remote_reserve(struct server *server, const char *name, struct error *e); /* for root's account, from level 11 on */
 unsigned admin_remote_test(const struct admin_query *query, json_t **ret_json, struct error *e);
 unsigned admin_remote_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
 json_t *admin_targets_failing(struct server *server); /* as admin_targets() shows them. Gives */

@@ -1,6 +1,7 @@
 #include "server/admin/admin_site.h"
 
 #include "common/io/log.h"
+#include "server/admin/admin_journal.h"
 #include "server/admin/limit_verbs.h"
 #include "server/json_set.h"
 #include "server/server.h"
@@ -111,6 +112,9 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
         return identity_fail(e, 409, "this site is mirrored to '%s', and to one site at most: see 'cairn site status'", before.remote);
     }
     status = status == 200 ? partner_join(server, &state, e) : status;
+    if (status == 200) {
+        status = admin_remote_reserve(server, remote, e);
+    }
     status = status == 200 ? site_state_put(server, &state, true, e) : status;
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }

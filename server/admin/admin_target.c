@@ -316,6 +316,18 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     return status;
 }
 
+unsigned admin_remote_reserve(struct server *server, const char *name, struct error *e)
+{
+    struct targets targets;
+    unsigned status = targets_get(server, &of_remotes, &targets, e);
+    struct target *remote = target_list_find(&targets.list, slice_str(name));
+    if (status == 200 && remote != NULL && voter_level(server->voter) >= LEVEL_TENANTS) {
+        remote->accounts = server->root->account.canonical_id;
+        status = targets_put(&targets, e);
+    }
+    return targets_end(&targets, status);
+}
+
 /* ---- test, skip ---- */
 
 static unsigned test_ask(const struct admin_query *query, const struct book *book, json_t **ret_json, struct error *e)

@@ -3,6 +3,7 @@
 #include "gateway/access/access_actions.h"
 #include "gateway/events/account_use.h"
 #include "gateway/handlers/access_check.h"
+#include "server/site/site_state.h"
 #include "server/users/users_view.h"
 
 #define TAG_KEY "s3:ExistingObjectTag/"
@@ -123,6 +124,20 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
+/* Its keys are root's at the standby. After a promotion, a tenant's rule could write into any bucket there. */
+static enum reason standby_refuse(struct lane *lane)
+{
+    struct job_call call = { .op.client = NULL };
+    struct site_state site = { .role = META_SITE_NONE };
+    enum reason reason = lane_ask(lane, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(META_SETTING_SITE) });
+    if (reason == REASON_NONE && site_state_decode(call.op.setting.value, &site) && site.role != META_SITE_NONE &&
+        strcmp(site.remote, lane->partner->name) == 0) {
+        reason = lane_fail(lane, REASON_DENIED, "the remote is the standby site, which only root's account may use");
+    }
+    job_call_end(&call);
+    return reason;
+}
+
 static enum reason principals_read(struct rule_rights *rights, struct lane *lane, struct slice author)
 {
     const struct journal_shop *shop = lane->partner->shop;
@@ -195,7 +210,10 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     if (rights->owner == NULL || rights->owner->account.is_suspended) {
         return lane_fail(lane, REASON_DENIED, "the bucket's account is suspended or deleted");
     }
-    return author.len > 0 ? author_check(rights, lane) : REASON_NONE;
+    if (!slice_equal_str(rights->owner->account.number, ACCOUNT_ROOT)) {
+        reason = standby_refuse(lane);
+    }
+    return reason == REASON_NONE && author.len > 0 ? author_check(rights, lane) : reason;
 }
 
 void rule_rights_close(struct rule_rights *rights)

@@ -49,7 +49,7 @@ static void text_decode(struct dec *dec, char *text, size_t bytes)
 
 /* ---- the role ---- */
 
-static bool state_decode(struct slice bytes, struct site_state *ret)
+bool site_state_decode(struct slice bytes, struct site_state *ret)
 {
     struct dec dec = dec_of(bytes);
     bool is_known = dec_u8(&dec) == VERSION;
@@ -65,7 +65,7 @@ unsigned site_state_get(struct server *server, struct site_state *ret, struct er
     struct job_call call = { .op.client = NULL };
     *ret = (struct site_state){ .role = META_SITE_NONE };
     unsigned status = site_setting_ask(server, &call, META_SETTING_SITE, e);
-    if (status == 200 && call.op.setting.value.len > 0 && !state_decode(call.op.setting.value, ret)) {
+    if (status == 200 && call.op.setting.value.len > 0 && !site_state_decode(call.op.setting.value, ret)) {
         *ret = (struct site_state){ .role = META_SITE_NONE };
         status = server_fail(e, 500, "the role of this site cannot be read");
     }

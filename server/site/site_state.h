@@ -39,6 +39,7 @@ struct site_beat { uint64_t count, generation; };
 unsigned site_beat_get(struct server *server, struct site_beat *ret, struct error *e);
 unsigned site_beat_put(struct server *server, const struct site_beat *was, uint64_t count, struct error *e);
 
+MUST_CHECK bool site_state_decode(struct slice bytes, struct site_state *ret); /* `ret` must be zeroed */
 unsigned site_state_get(struct server *server, struct site_state *ret, struct error *e);
 /* With is_new the report of an earlier pair goes first. */
 unsigned site_state_put(struct server *server, const struct site_state *state, bool is_new, struct error *e);

@@ -179,7 +179,17 @@ def objects_keep_their_owner_at_a_standby(world):
         equal(read(beta.at(port), "acmes", "plain"), "AccessDenied", "another tenant")
 
 
+def the_standbys_remote_is_closed_to_tenants(world):
+    up, acme, _, far = with_standby(world)
+    equal(refusal(replicate, caller=acme), refusal(replicate, caller=acme, to="absent:copy"), "as if absent")
+    remote_add(up, far, "--replace", "--accounts=*")  # as an earlier release has left it
+    replicate(acme)
+    acme.s3.put_object(Bucket="acmes", Key="k")
+    until("the status says why", lambda: "only root's account" in str(verb(up, "replication", "status", "acmes")))
+
+
 if __name__ == "__main__":
     run_cases("authors", [a_destination_belongs_to_its_first_account, rules_copy_what_their_author_may_read, rules_stop_with_their_author,
                           a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on,
-                          objects_keep_their_owner_at_a_standby])
+                          objects_keep_their_owner_at_a_standby,
+                          the_standbys_remote_is_closed_to_tenants])
