@@ -6,6 +6,12 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#define CONTEXT_VALUE_BYTES_MAX 256
+
+static const char *const context_keys[AUTHOR_CONTEXT_KEYS] = { "aws:SourceIp",        "aws:SecureTransport", "aws:UserAgent",
+                                                               "aws:Referer",         "s3:TlsVersion",       "s3:authType",
+                                                               "s3:signatureversion", "s3:signatureAge",     "s3:x-amz-content-sha256" };
+
 static void text_set(json_t *json, const char *name, struct slice text)
 {
     if (text.len > 0) {
@@ -36,13 +42,19 @@ static const char *kind_word(const struct principal *principal)
 void author_write(const struct author_request *request, struct enc *out)
 {
     const struct principal *principal = request->principal;
-    json_t *json = json_pack("{s:s,s:b}", "kind", kind_word(principal), "tls", request->is_tls);
+    json_t *json = json_pack("{s:s}", "kind", kind_word(principal));
     text_set(json, "arn", principal->arn);
     text_set(json, "name", principal_full_name(principal));
     text_set(json, "id", principal->user_id);
     text_set(json, "key", request->access_key);
     text_set(json, "token", principal->session != NULL ? request->token : SLICE_EMPTY);
-    text_set(json, "address", request->address);
+    for (size_t i = 0; i < AUTHOR_CONTEXT_KEYS; i++) {
+        struct policy_values values;
+        if (request->value(request->data, slice_str(context_keys[i]), &values) && values.count == 1) {
+            const struct slice text = values.items[0];
+            text_set(json, context_keys[i], slice_of(text.data, text.len < CONTEXT_VALUE_BYTES_MAX ? text.len : CONTEXT_VALUE_BYTES_MAX));
+        }
+    }
     (void)json_dump_callback(json, bytes_append, out, JSON_COMPACT);
     json_decref(json);
 }
@@ -78,11 +90,10 @@ static struct principal *principal_find(const json_t *stored, struct identity_se
 void author_open(struct author *author, struct slice stored, struct identity_set *set, struct slice region, uint64_t wall_ms)
 {
     json_t *json = json_loadb((const char *)stored.data, stored.len, 0, NULL);
-    *author = (struct author){ .stored = json,
-                               .arn = (const char *)text_of(json, "arn").data,
-                               .address = text_of(json, "address"),
-                               .is_secure = slice_str(json_is_true(json_object_get(json, "tls")) ? "true" : "false"),
-                               .region = region };
+    *author = (struct author){ .stored = json, .arn = (const char *)text_of(json, "arn").data, .region = region };
+    for (size_t i = 0; i < AUTHOR_CONTEXT_KEYS; i++) {
+        author->context[i] = text_of(json, context_keys[i]);
+    }
     s3_time_iso(wall_ms, author->time_text);
     (void)snprintf(author->epoch_text, sizeof(author->epoch_text), "%" PRIu64, wall_ms / 1000);
     author->time = slice_str(author->time_text);
@@ -108,8 +119,14 @@ void author_close(struct author *author)
 bool author_value(void *data, struct slice key, struct policy_values *ret)
 {
     const struct author *author = data;
-    const char *const keys[] = { "aws:SourceIp", "aws:SecureTransport", "aws:CurrentTime", "aws:EpochTime", "aws:RequestedRegion" };
-    const struct slice *const values[] = { &author->address, &author->is_secure, &author->time, &author->epoch, &author->region };
+    for (size_t i = 0; i < AUTHOR_CONTEXT_KEYS; i++) {
+        if (s3_name_equal(key, context_keys[i])) {
+            *ret = (struct policy_values){ &author->context[i], 1 };
+            return author->context[i].len > 0;
+        }
+    }
+    const char *const keys[] = { "aws:CurrentTime", "aws:EpochTime", "aws:RequestedRegion" };
+    const struct slice *const values[] = { &author->time, &author->epoch, &author->region };
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         if (s3_name_equal(key, keys[i])) {
             *ret = (struct policy_values){ values[i], 1 };

@@ -2,8 +2,8 @@
  * author - who started work that outlives the request: replication rules, a batch job. The work goes on while its author keeps the rights.
  *
  * A user is remembered by name and id, so that rotating keys stops nothing and a later user of that name inherits nothing. A key with a
- * policy of its own is remembered too. A session is remembered by its token, whose expiry does not count. Conditions see the address and
- * the transport of the original request. The stored form is in docs/formats/identities.md.
+ * policy of its own is remembered too. A session is remembered by its token, whose expiry does not count. Conditions see where the original
+ * request came from and how it was signed. The stored form is in docs/formats/identities.md.
  * Thread: that of the identity set, which must be one that reads what it lacks (users_view.h).
  */
 #ifndef GATEWAY_ACCESS_AUTHOR_H
@@ -13,11 +13,13 @@
 #include "gateway/access/policy.h"
 #include "gateway/s3/s3_time.h"
 
+#define AUTHOR_CONTEXT_KEYS 9
+
 struct author_request {
     const struct principal *principal;
     struct slice access_key, token;
-    struct slice address;
-    bool is_tls;
+    bool (*value)(void *data, struct slice key, struct policy_values *ret); /* as in struct policy_request */
+    void *data;
 };
 void author_write(const struct author_request *request, struct enc *out);
 
@@ -26,7 +28,8 @@ struct author {
     const char *arn;             /* as it was then */
 
     struct json_t *stored;
-    struct slice address, is_secure, time, epoch, region;
+    struct slice context[AUTHOR_CONTEXT_KEYS];
+    struct slice time, epoch, region;
     char time_text[S3_TIME_ISO_BYTES], epoch_text[sizeof("18446744073709551615")];
 };
 

@@ -12,6 +12,8 @@
 #include "gateway/events/replication_rules.h"
 #include "gateway/handlers/request_seal.h"
 
+#define AUTHOR_VALUES_BYTES (1u << 20) /* more than all headers of a request */
+
 static void decided(struct request *r)
 {
     const struct meta_op *op = &r->calls->op;
@@ -33,10 +35,12 @@ static void decided(struct request *r)
 /* From here on r->state is the command. */
 static void put_propose(struct request *r, const struct meta_command *command)
 {
-    struct author_request request = { r->auth.principal, r->auth.access_key, SLICE_EMPTY, http_peer_address(r->http), r->s3.is_tls };
+    struct author_request request = { r->auth.principal, r->auth.access_key, SLICE_EMPTY, access_value, &r->access };
     struct enc author = ENC_INIT;
     (void)s3_value_get(&r->s3, "x-amz-security-token", &request.token); /* only sessions have one */
+    arena_init(&r->values, AUTHOR_VALUES_BYTES);
     author_write(&request, &author);
+    arena_done(&r->values);
     struct meta_command *kept = r->state = request_zalloc(r, sizeof(*kept) + author.len);
     *kept = *command;
     kept->replication_put.author = slice_of(memcpy(kept + 1, author.data, author.len), author.len);

@@ -379,7 +379,7 @@ static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct
     if ((bucket->documents & META_DOC_BIT(META_DOC_REPLICATION)) != 0 &&
         (bucket->documents & META_DOC_BIT(META_DOC_REPLICATION_AUTHOR)) == 0) {
         remark_add(report, "bucket", bucket->name,
-                   "its replication rules have no author, so they copy objects whoever may read them, until they are put again");
+                   "its replication rules have no author, so they copy objects without checking read permissions until they are put again");
     }
     json_decref(rows);
     bucket_reach_close(reach);

@@ -96,9 +96,11 @@ static void caller_fill(struct gate *gate, struct admin_caller *caller)
 
 static const char *author_keep(struct gate *gate)
 {
+    struct context context = { .address = http_peer_address(gate->http),
+                               .secure = slice_str(gate->http->is_tls ? "true" : "false"),
+                               .agent = http_header_find(gate->http, "User-Agent") };
     const struct author_request request = { gate->principal, slice_str(gate->access_key),
-                                            http_header_find(gate->http, "X-Amz-Security-Token"), http_peer_address(gate->http),
-                                            gate->http->is_tls };
+                                            http_header_find(gate->http, "X-Amz-Security-Token"), context_value, &context };
     struct enc text = ENC_INIT;
     author_write(&request, &text);
     const char *kept = arena_strndup(&gate->http->arena, text.data, text.len);

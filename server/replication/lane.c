@@ -275,6 +275,10 @@ static enum reason current_restore(struct lane *lane, const struct batch *batch,
 
 static bool must_wait(const struct lane *lane, const struct item *item, enum reason reason)
 {
+    /* A full account refuses a marker for an absent key. The deletes that would make room must not wait behind it. */
+    if (reason == REASON_FULL && item->was_marker && item->has_mark && lane->errand->is_cairn && lane->errand->slot != META_SLOT_MIRROR) {
+        return false;
+    }
     bool may_be_its_own = !item->is_delete && (reason == REASON_BUSY || reason == REASON_SOURCE || reason == REASON_AWAY) &&
                           item->has_mark && !lane->awaits_keys;
     return reason != REASON_NONE &&

@@ -74,7 +74,8 @@ enum reason rule_rights_check_version(struct rule_rights *rights, struct lane *l
 {
     static const char *const actions[] = { "s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectVersionForReplication" };
     struct subject subject = { .rights = rights, .version = lane_version(lane) };
-    bool is_allowed = false, is_denied = false;
+    bool is_allowed = subject.version->row.delete_marker; /* it has none of the tags that an Allow may depend on */
+    bool is_denied = false;
     if (rights->documents == NULL) {
         return REASON_NONE;
     }
@@ -160,7 +161,8 @@ static enum reason author_check(struct rule_rights *rights, struct lane *lane)
 {
     const struct meta_documents_reply *reply = &rights->bucket.op.documents;
     if (rights->author.principal == NULL) {
-        return lane_fail(lane, REASON_DENIED, "%s, who put the rules, is deleted, disabled or revoked: put them again", rights->author.arn);
+        return lane_fail(lane, REASON_DENIED, "%s, who put the rules, is deleted, disabled, renamed or revoked: put them again",
+                         rights->author.arn);
     }
     const struct meta_query query = { .type = META_QRY_SETTING, .name = access_block_setting(&rights->bucket.arena, reply->bucket.owner) };
     struct job_call call = { .op.client = NULL };

@@ -84,7 +84,9 @@ def a_destination_belongs_to_its_first_account(world):
 def rules_copy_what_their_author_may_read(world):
     _, acme, _, far = with_remote(world)
     elsewhere = {"NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
-    acme.s3.put_bucket_policy(Bucket="acmes", Policy=policy(deny("s3:*", arns("acmes"), Principal="*", Condition=elsewhere)))
+    unsigned = {"StringNotEquals": {"s3:signatureversion": "AWS4-HMAC-SHA256"}}
+    acme.s3.put_bucket_policy(Bucket="acmes", Policy=policy(*(deny("s3:*", arns("acmes"), Principal="*", Condition=condition)
+                                                              for condition in (elsewhere, unsigned))))
     statements = [allow("s3:*"), deny("s3:GetObject", "arn:aws:s3:::acmes/hr/*"),
                   deny("s3:Get*", Condition={"StringEquals": {"s3:ExistingObjectTag/class": "secret"}})]
     for author in (member(acme, "author", *statements),
@@ -188,8 +190,25 @@ def the_standbys_remote_is_closed_to_tenants(world):
     until("the status says why", lambda: "only root's account" in str(verb(up, "replication", "status", "acmes")))
 
 
+def deletes_reach_a_full_destination(world):
+    up, acme, _ = two_tenants(world)
+    far = Store(world, "far").up
+    holder = tenant(far, "holder")
+    versioned(holder, "copy")
+    versioned(acme, "acmes")
+    remote_add(up, holder, "parallel=1")
+    replicate(member(acme, "author", allow("s3:PutReplicationConfiguration"),
+                     allow("s3:GetObject", Condition={"StringEquals": {"s3:ExistingObjectTag/class": "open"}})))
+    equal(outcome_of_write(acme, "k", Tagging="class=open"), "COMPLETED")
+    verb(far, "quota", "set", "account", "holder", "--size=4")
+    for key in ("absent", "k"):
+        acme.s3.delete_object(Bucket="acmes", Key=key)
+    until("the delete has arrived", lambda: far.s3().get("copy", "k").status == 404)
+
+
 if __name__ == "__main__":
     run_cases("authors", [a_destination_belongs_to_its_first_account, rules_copy_what_their_author_may_read, rules_stop_with_their_author,
                           a_job_pauses_when_its_operator_is_deleted, rules_of_the_release_go_on,
                           objects_keep_their_owner_at_a_standby,
-                          the_standbys_remote_is_closed_to_tenants])
+                          the_standbys_remote_is_closed_to_tenants,
+                          deletes_reach_a_full_destination])
