@@ -111,6 +111,10 @@ void own_object_seal(struct own_object *object, const struct own_keys *keys, con
     object->keys = *keys;
     object->done = done;
     object->data = data;
+    if ((bucket->bucket.documents & META_DOC_BIT(META_DOC_SNAPSHOT)) != 0) {
+        seal_end(object, KEY_DENIED, "The bucket is a read-only snapshot.");
+        return;
+    }
     if (!own_bucket_encryption(bucket, &object->arena, &encryption)) {
         seal_end(object, KEY_DAMAGED, OWN_ENCRYPTION_UNREADABLE);
         return;

@@ -198,21 +198,23 @@ int admin_bucket_run(int argc, char **argv)
         return admin_fail(&e);
     }
     if (options.help) {
-        (void)printf("Usage: cairn bucket list [OPTION]...\n"
-                     "   or: cairn bucket show BUCKET [OPTION]...\n"
-                     "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
-                     "   or: cairn bucket etag BUCKET md5|opaque [OPTION]...\n"
-                     "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
-                     "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
-                     "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
-                     "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
-                     "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
-                     "       ('cairn class list'; STANDARD: the code of new buckets)\n"
-                     "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their\n"
-                     "       CPU time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
-                     "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
-                     "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'\n"
-                     "snapshot  a clone with a policy that refuses all changes, named BUCKET-DATE-TIME unless NEW is given\n%s", admin_common_help);
+        (void)printf(
+            "Usage: cairn bucket list [OPTION]...\n"
+            "   or: cairn bucket show BUCKET [OPTION]...\n"
+            "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
+            "   or: cairn bucket etag BUCKET md5|opaque [OPTION]...\n"
+            "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
+            "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
+            "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
+            "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
+            "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
+            "       ('cairn class list'; STANDARD: the code of new buckets)\n"
+            "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their\n"
+            "       CPU time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
+            "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
+            "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'\n"
+            "snapshot  a read-only clone, named BUCKET-DATE-TIME unless NEW is given\n%s",
+            admin_common_help);
         return 0;
     }
     const char *verb = options.argument_count > 0 ? options.arguments[0] : "";

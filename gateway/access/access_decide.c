@@ -38,7 +38,8 @@ bool access_wants(const struct principal *principal, const struct bucket_access 
 {
     bool wants = bucket != NULL && bucket->policy != NULL && policy_wants(bucket->policy, keys);
     for (size_t i = 0; bucket != NULL && bucket->snapshot != NULL && i < bucket->snapshot->source_count && !wants; i++) {
-        wants = bucket->snapshot->sources[i].policy != NULL && policy_wants(bucket->snapshot->sources[i].policy, keys);
+        const struct policy *policy = bucket->snapshot->sources[i].access->policy;
+        wants = policy != NULL && policy_wants(policy, keys);
     }
     for (size_t i = 0; i < principal->policy_count && !wants; i++) {
         wants = policy_wants(principal->policies[i], keys);
@@ -182,7 +183,7 @@ static bool policies_ask(struct run *run)
 
 /* ---- snapshots ---- */
 
-/* Asks the same of the source, by its name and its policy, and heeds only a Deny. */
+/* Asks the same of the source, by its name, policy and tags, and heeds only a Deny. */
 static bool source_denies(const struct run *run, const struct snapshot_source *source)
 {
     const struct slice prefix = slice_str("arn:aws:s3:::"), name = slice_skip(run->question->resource, prefix.len);
@@ -193,10 +194,9 @@ static bool source_denies(const struct run *run, const struct snapshot_source *s
     if (slash != NULL) {
         enc_raw(&arn, slash, (size_t)(name.data + name.len - slash));
     }
-    const struct bucket_access bucket = { .policy = source->policy };
     struct access_question question = *run->question;
     question.resource = enc_slice(&arn);
-    question.bucket = &bucket;
+    question.bucket = source->access;
     const bool denies = !policies_ask(&(struct run){ .question = &question, .need = run->need, .budget = run->budget });
     enc_free(&arn);
     return denies;

@@ -1,16 +1,18 @@
 #include "gateway/access/snapshot_mark.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/bucket_access.h"
 #include "gateway/access/text_list.h"
 
 #define POLICY_START "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Snapshot\","
 
-bool snapshot_mark_write(struct slice source, struct slice source_policy, struct slice source_mark, struct enc *out)
+bool snapshot_mark_write(struct slice source, const struct bucket_documents *documents, struct enc *out)
 {
     enc_bytes(out, source);
-    enc_bytes(out, source_policy);
-    enc_raw(out, source_mark.data, source_mark.len);
-    return text_list_count(source_mark) / 2 < SNAPSHOT_SOURCES_MAX;
+    enc_bytes(out, documents->policy);
+    enc_bytes(out, documents->tagging);
+    enc_raw(out, documents->snapshot.data, documents->snapshot.len);
+    return text_list_count(documents->snapshot) / 3 < SNAPSHOT_SOURCES_MAX;
 }
 
 struct snapshot_mark *snapshot_mark_create(struct slice document)
@@ -20,7 +22,7 @@ struct snapshot_mark *snapshot_mark_create(struct slice document)
     uint8_t *name_room = mark->names;
     bool is_read = true;
     while (is_read && dec_left(&dec) > 0 && mark->source_count < SNAPSHOT_SOURCES_MAX) {
-        const struct slice name = dec_bytes(&dec), policy = dec_bytes(&dec);
+        const struct slice name = dec_bytes(&dec), policy = dec_bytes(&dec), tagging = dec_bytes(&dec);
         if (dec.failed || name.len == 0) {
             is_read = false;
             break;
@@ -28,8 +30,8 @@ struct snapshot_mark *snapshot_mark_create(struct slice document)
         struct snapshot_source *source = &mark->sources[mark->source_count++];
         source->name = slice_of(memcpy(name_room, name.data, name.len), name.len);
         name_room += name.len;
-        const struct policy_scope scope = { .kind = POLICY_BUCKET, .bucket = name };
-        is_read = policy.len == 0 || policy_parse(policy, &scope, &source->policy, NULL) == ERRC_OK;
+        source->access = bucket_access_create(name, &(struct bucket_documents){ .policy = policy, .tagging = tagging });
+        is_read = !source->access->is_unreadable;
     }
     if (!is_read || !dec_done(&dec)) {
         snapshot_mark_destroy(mark);
@@ -41,7 +43,7 @@ struct snapshot_mark *snapshot_mark_create(struct slice document)
 void snapshot_mark_destroy(struct snapshot_mark *mark)
 {
     for (size_t i = 0; mark != NULL && i < mark->source_count; i++) {
-        policy_destroy(mark->sources[i].policy);
+        bucket_access_unref(mark->sources[i].access);
     }
     mem_free(mark);
 }

@@ -2,7 +2,7 @@
  * snapshot_mark - what makes a bucket a snapshot: it is read-only, and it denies what its source denied.
  *
  * The mark is the bucket's document META_DOC_SNAPSHOT. It lists the source, and the sources of that if it was a snapshot too, each as
- * `bytes` name and `bytes` its policy at that time (empty: none). Pure.
+ * `bytes` name, `bytes` its policy and `bytes` the tags that its conditions saw at that time (empty: none). Pure.
  */
 #ifndef GATEWAY_ACCESS_SNAPSHOT_MARK_H
 #define GATEWAY_ACCESS_SNAPSHOT_MARK_H
@@ -12,9 +12,12 @@
 
 #define SNAPSHOT_SOURCES_MAX 8
 
+struct bucket_access;
+struct bucket_documents;
+
 struct snapshot_source {
     struct slice name;
-    struct policy *policy; /* NULL: it had none */
+    struct bucket_access *access; /* its policy and tags */
 };
 
 struct snapshot_mark {
@@ -23,8 +26,8 @@ struct snapshot_mark {
     uint8_t names[];
 };
 
-/* Appends the mark for a snapshot of a bucket with this policy and this mark (each may be empty). False: too many sources. */
-bool snapshot_mark_write(struct slice source, struct slice source_policy, struct slice source_mark, struct enc *out);
+/* Appends the mark for a snapshot of a bucket with these documents. False: too many sources. */
+bool snapshot_mark_write(struct slice source, const struct bucket_documents *documents, struct enc *out);
 /* NULL: it cannot be read. */
 struct snapshot_mark *snapshot_mark_create(struct slice document);
 void snapshot_mark_destroy(struct snapshot_mark *mark); /* NULL is fine */

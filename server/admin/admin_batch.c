@@ -117,6 +117,17 @@ static unsigned place_read(struct batch *b, const char *member, struct job_place
     return ret->prefix.len <= KEY_BYTES_MAX ? 200 : identity_fail(b->e, 400, "the prefix of the %s is longer than a key", member);
 }
 
+/* A new class or key leaves objects as readers see them, and retiring a disk or a key must reach snapshots too. */
+static bool is_changed(const struct job_head *head, const struct job_place *place)
+{
+    if (place == &head->report) {
+        return true;
+    }
+    const bool keeps_source = head->kind == JOB_COPY || head->kind == JOB_CLONE || head->kind == JOB_VERIFY ||
+                              head->kind == JOB_CHANGE_CLASS || head->kind == JOB_REENCRYPT;
+    return !head->dry_run && (place == &head->target || !keeps_source);
+}
+
 static unsigned place_find(struct batch *b, const char *member, struct job_place *ret, struct meta_bucket *ret_bucket)
 {
     struct arena arena;
@@ -132,6 +143,8 @@ static unsigned place_find(struct batch *b, const char *member, struct job_place
     } else if (op.buckets.count == 0) {
         status = identity_fail(b->e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", (int)ret->bucket.len,
                                (const char *)ret->bucket.data);
+    } else if ((op.buckets.buckets[0].documents & META_DOC_BIT(META_DOC_SNAPSHOT)) != 0 && is_changed(&b->head, ret)) {
+        status = identity_fail(b->e, 409, "the %s is a read-only snapshot; deleting its policy makes it an ordinary bucket", member);
     } else {
         *ret_bucket = op.buckets.buckets[0];
         ret->bucket_id = ret_bucket->id;

@@ -2,6 +2,7 @@
 
 #include "common/base/level.h"
 #include "gateway/access/snapshot_mark.h"
+#include "gateway/handlers/access_check.h"
 #include "server/server.h"
 #include "server/users/users_change.h"
 
@@ -10,16 +11,6 @@
     (META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_OPAQUE_ETAGS) |                       \
      META_DOC_BIT(META_DOC_ENCRYPTION))
 
-static struct slice document_of(const struct meta_documents_reply *reply, enum meta_document_kind kind)
-{
-    for (uint32_t i = 0; i < reply->count; i++) {
-        if (reply->documents[i].kind == kind) {
-            return reply->documents[i].value;
-        }
-    }
-    return SLICE_EMPTY;
-}
-
 /* Below level 11 it stays empty, and the policy alone makes the snapshot read-only. */
 static unsigned mark_make(struct server *server, const struct meta_documents_reply *source, struct enc *mark, struct error *e)
 {
@@ -27,8 +18,8 @@ static unsigned mark_make(struct server *server, const struct meta_documents_rep
     if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
         return 503;
     }
-    if (level < LEVEL_TENANTS ||
-        snapshot_mark_write(source->bucket.name, document_of(source, META_DOC_POLICY), document_of(source, META_DOC_SNAPSHOT), mark)) {
+    const struct bucket_documents documents = access_documents(source);
+    if (level < LEVEL_TENANTS || snapshot_mark_write(source->bucket.name, &documents, mark)) {
         return 200;
     }
     return identity_fail(e, 409, "a chain of snapshots of snapshots is limited to %d: use 'cairn bucket clone'", SNAPSHOT_SOURCES_MAX);
@@ -94,7 +85,8 @@ unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct sli
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS,
                                       .bucket_id = source_id,
-                                      .from = COPIED_DOCUMENTS | META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_SNAPSHOT) };
+                                      .from = COPIED_DOCUMENTS | META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_TAGGING) |
+                                              META_DOC_BIT(META_DOC_SNAPSHOT) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);

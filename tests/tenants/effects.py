@@ -111,6 +111,10 @@ def a_snapshot_is_read_only(world):
         equal([outcome(caller.s3.delete_object, Bucket="frozen", Key="k"),
                outcome(caller.s3.put_bucket_acl, Bucket="frozen", ACL="public-read"),
                read(caller, "frozen", "k")], ["AccessDenied", "AccessDenied", "ok"], "requests, under another policy")
+    for job in (("delete", "--from=s3://frozen/k"), ("copy", "--from=s3://bucket/", "--to=s3://frozen/"),
+                ("tag", "--from=s3://frozen/", "--tags=a=b"), ("verify", "--from=s3://bucket/", "--report=s3://frozen/")):
+        true("read-only snapshot" in up.cli("batch", *job, json_wanted=False)[2], f"batch {job[0]} is refused")
+    verb(up, "batch", "copy", "--from=s3://frozen/", "--to=s3://bucket/", "--wait")
     acme.s3.delete_bucket_policy(Bucket="frozen")
     acme.s3.delete_object(Bucket="frozen", Key="k")
     acme.s3.delete_bucket(Bucket="frozen")
@@ -125,10 +129,14 @@ def a_snapshot_denies_what_its_source_denies(world):
     by_own = member(acme, "by-own", allow("s3:*"), deny("s3:GetObject", "arn:aws:s3:::bucket/hr/*"))
     acme.s3.put_bucket_policy(Bucket="bucket", Policy=policy(deny("s3:GetObject", "arn:aws:s3:::bucket/hr/*",
                                                                   Principal={"AWS": by_bucket.keys["arn"]})))
+    by_tag = member(acme, "by-tag", allow("s3:*"),
+                    deny("s3:GetObject", "arn:aws:s3:::*/hr/*", Condition={"StringEquals": {"aws:ResourceTag/class": "secret"}}))
+    acme.s3.put_bucket_tagging(Bucket="bucket", Tagging={"TagSet": [{"Key": "class", "Value": "secret"}]})
+    equal(link(acme).request("PUT", "/bucket", "abac=", body=b"<AbacStatus><Status>Enabled</Status></AbacStatus>").status, 200, "ABAC")
     verb(up, "bucket", "snapshot", "bucket", "first", "--wait")
     verb(up, "bucket", "snapshot", "first", "second", "--wait")
     for bucket in ("first", "second"):
-        for caller in (by_bucket, by_own):
+        for caller in (by_bucket, by_own, by_tag):
             equal([read(caller, bucket, "hr/pay"), read(caller, bucket, "open")], ["AccessDenied", "ok"],
                   f"{caller.keys['arn']} in {bucket}")
         equal(read(acme, bucket, "hr/pay"), "ok", "the administrator")
