@@ -103,6 +103,44 @@ static void user_find(struct task *task)
     }
 }
 
+static void key_begin(struct own_object *object)
+{
+    object->looked.run = user_find;
+    if (object->choice.mode == SSE_NONE) {
+        seal_end(object, KEY_OK, NULL);
+    } else if (sse_has_kms(object->choice.mode)) {
+        user_find(&object->looked);
+    } else {
+        key_make(object);
+    }
+}
+
+/* A file passes from one account to another only while both are active. */
+static void accounts_check(struct task *task)
+{
+    struct own_object *object = container_of(task, struct own_object, looked);
+    const struct account_source *accounts = &object->keys.accounts;
+    const struct slice owners[] = { object->file.key_user, object->bucket_owner };
+    if (object->look_status != ERRC_OK || accounts->find == NULL) {
+        seal_end(object, KEY_UNAVAILABLE, "The bucket's owner cannot be looked up now.");
+        return;
+    }
+    for (size_t i = 0; i < sizeof(owners) / sizeof(owners[0]); i++) {
+        struct principal *owner = NULL;
+        if (!accounts->find(accounts->data, ACCOUNT_BY_CANONICAL_ID, owners[i], &owner)) {
+            accounts->refresh(accounts->data, on_looked, object);
+            return;
+        }
+        const bool is_active = owner != NULL && !owner->account.is_suspended;
+        principal_unref(owner);
+        if (!is_active) {
+            seal_end(object, KEY_DENIED, "The source's or the destination's account is suspended or deleted.");
+            return;
+        }
+    }
+    key_begin(object);
+}
+
 void own_object_seal(struct own_object *object, const struct own_keys *keys, const struct meta_documents_reply *bucket,
                      void (*done)(void *data), void *data)
 {
@@ -125,13 +163,12 @@ void own_object_seal(struct own_object *object, const struct own_keys *keys, con
     object->choice.owner = object->key_user;
     object->choice.bucket = bucket->bucket.name;
     object->choice.key = enc_slice(&object->key);
-    object->looked.run = user_find;
-    if (object->choice.mode == SSE_NONE) {
-        seal_end(object, KEY_OK, NULL);
-    } else if (sse_has_kms(object->choice.mode)) {
-        user_find(&object->looked);
+    object->bucket_owner = bucket->bucket.owner;
+    if (file->key_user.len > 0 && !slice_equal(file->key_user, object->bucket_owner)) {
+        object->looked.run = accounts_check;
+        accounts_check(&object->looked);
     } else {
-        key_make(object);
+        key_begin(object);
     }
 }
 

@@ -23,7 +23,7 @@ struct job_file {
     struct slice bytes;
     enum sse_mode mode;       /* NONE: as its bucket wants it, by the rights of that one's owner */
     struct slice key_id;      /* with a mode; borrowed, like the next */
-    struct slice key_user;    /* the canonical id of the account whose rights count for that */
+    struct slice key_user;    /* the canonical id of the account that sends it, whose rights count for that; empty: the store */
 };
 
 struct own_keys {
@@ -48,7 +48,7 @@ struct own_object {
     struct arena arena;
     struct own_keys keys;
     struct key_choice choice;
-    struct slice key_user;
+    struct slice key_user, bucket_owner;
     struct principal *user;
     struct task looked;       /* for the user */
     enum errc look_status;

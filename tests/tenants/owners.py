@@ -199,7 +199,29 @@ def bindings_of_the_release_get_owners(world):
     equal(link(beta).get("bucket", "key").body, b"stored", "another account's bucket")
 
 
+def an_inventory_between_accounts_needs_both(world):
+    up, acme, beta = two_tenants(world, "--lifecycle-day", "2s")
+    filled(acme)
+    beta.s3.create_bucket(Bucket="reports")
+    beta.s3.put_bucket_policy(Bucket="reports",
+                              Policy=policy(allow("s3:PutObject", arns("reports"), Principal={"Service": "s3.amazonaws.com"})))
+    configure(link(acme), "bucket", "all")
+
+    def refused():
+        return {job["id"] for job in verb(up, "job", "list")["jobs"] if "suspended or deleted" in (job["why"] or "")}
+
+    verb(up, "account", "suspend", "beta")
+    until("a job fails", refused)
+    files = up.s3().list_all("reports")
+    verb(up, "account", "resume", "beta")
+    until("reports arrive again", lambda: up.s3().list_all("reports") != files)
+    earlier = refused()
+    verb(up, "account", "delete", "acme", "--force")
+    until("another job fails", lambda: refused() - earlier)
+
+
 if __name__ == "__main__":
     run_cases("owners", [a_target_serves_its_accounts, the_audits_target_is_no_tenants, a_purge_stays_in_its_bucket,
                          a_transform_serves_its_accounts, one_account_cannot_hold_all_calls, a_new_user_inherits_nothing_by_name,
-                         an_inventory_does_not_follow_its_destinations_name, bindings_of_the_release_get_owners])
+                         an_inventory_does_not_follow_its_destinations_name, bindings_of_the_release_get_owners,
+                         an_inventory_between_accounts_needs_both])
