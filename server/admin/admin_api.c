@@ -199,6 +199,8 @@ struct admin_answer admin_verb_run(struct server *server, const struct admin_rou
         answer = admin_answer_error(400, "the query makes no sense");
     } else if (body.len > 0 && (query.body = json_loadb((const char *)body.data, body.len, 0, NULL)) == NULL) {
         answer = admin_answer_error(400, "the body is not JSON");
+    } else if (!admin_audit_has_room(query.body)) {
+        answer = admin_answer_error(400, "the body has more members than its audit record of 1536 bytes can hold");
     } else {
         query_fill(&query, params, count);
         answer = verb_answer(route, &query);

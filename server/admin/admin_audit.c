@@ -52,6 +52,28 @@ static bool member_add(json_t *summary, const char *name, json_t *value)
     return false;
 }
 
+/* Names, flags and numbers say what a request does. False: one of them did not fit. */
+static bool short_members_add(json_t *summary, json_t *body)
+{
+    json_t *value = NULL;
+    const char *name = NULL;
+    json_object_foreach(body, name, value)
+    {
+        if (json_dumpb(value, NULL, 0, DUMP_FLAGS | JSON_ENSURE_ASCII) <= TAIL_BYTES && !member_add(summary, name, value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool admin_audit_has_room(json_t *body)
+{
+    json_t *summary = json_object();
+    const bool has_room = short_members_add(summary, body);
+    json_decref(summary);
+    return has_room;
+}
+
 /* Subjects that are plain names come first: no padding in another member can then take their room. */
 static json_t *summary_make(json_t *body)
 {
@@ -63,6 +85,7 @@ static json_t *summary_make(json_t *body)
             (void)member_add(summary, subjects[i], value); /* tried again below */
         }
     }
+    (void)short_members_add(summary, body); /* otherwise the request was refused */
     json_object_foreach(body, name, value)
     {
         if (json_object_get(summary, name) == NULL && !member_add(summary, name, value)) {

@@ -19,5 +19,8 @@ void admin_change_log(const struct server *server, const char *peer, struct slic
 
 /* Appends the body as a record shows it: JSON of at most AUDIT_BODY_BYTES_MAX bytes, without secrets. Nothing if it is no JSON object. */
 void admin_audit_body(struct slice body, struct enc *out);
+/* False: the body has so many short members that its record could lack one that matters. It must then be refused. */
+struct json_t;
+bool admin_audit_has_room(struct json_t *body);
 
 #endif

@@ -53,9 +53,11 @@ static void padding_never_hides_the_subject(void **state)
             json_decref(name);
         }
         (void)json_object_set_new(body, "user", json_string("ann"));
+        (void)json_object_set_new(body, "suspended", json_true());
         json_t *shown = shown_of(body);
         const char *secret = json_string_value(json_object_get(shown, "secret_key"));
         assert_string_equal(json_string_value(json_object_get(shown, "user")), "ann");
+        assert_true(!admin_audit_has_room(body) || json_is_true(json_object_get(shown, "suspended")));
         assert_true(secret == NULL || strcmp(secret, "(not shown)") == 0);
         json_decref(shown);
         json_decref(body);
