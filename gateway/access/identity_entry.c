@@ -89,7 +89,7 @@ struct identity_entry *identity_entry_session(struct slice access_key, struct sl
         return NULL;
     }
     if (entry->session->policy.len > 0) {
-        entry->policy = text_parse(entry, of_identity(false, false), slice_str("(of the session)"), entry->session->policy);
+        entry->policy = text_parse(entry, of_identity(false, true), slice_str("(of the session)"), entry->session->policy);
         entry->is_unreadable = entry->policy == NULL;
     }
     entry->bytes += sizeof(*entry->session) + entry->text.len;

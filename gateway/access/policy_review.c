@@ -40,6 +40,9 @@ static bool has_stray_blank(const struct policy_pattern *resource)
 static bool is_malformed_s3_arn(const struct policy_pattern *resource)
 {
     const struct slice text = pattern_start(resource), head = slice_of(text.data, resource->head_bytes), prefix = slice_str(S3_ARN);
+    if (s3_name_starts(head, "arn:s3:")) {
+        return true;
+    }
     if (!s3_name_starts(head, "arn:aws:s3:") || slice_starts(prefix, head)) {
         return false;
     }

@@ -24,9 +24,9 @@ unsigned admin_job_put(struct server *server, const struct job_rows *job, const 
                        uint32_t other_count, struct error *e);
 /* The answer of the verbs that change one. */
 unsigned admin_job_answer(struct server *server, uint64_t number, json_t **ret_json, struct error *e);
-/* The body's "id"; 0: it has none. */
 /* Makes who sent the request the job's author. The head borrows the body. */
 void admin_job_author_set(const struct admin_query *query, struct job_head *head);
+/* The body's "id"; 0: it has none. */
 uint64_t admin_job_number(const struct admin_query *query);
 /* 409 while the cluster is below the level of jobs. */
 unsigned admin_job_level_check(struct server *server, struct error *e);
