@@ -71,7 +71,7 @@ struct principal *principal_root(struct slice account_number, struct slice displ
     root->principal = (struct principal){
         .references = 1,
         .kind = PRINCIPAL_ROOT,
-        .account = { slice_str(root->number), slice_str(root->canonical_id), slice_str(root->display_name), SLICE_EMPTY },
+        .account = { slice_str(root->number), slice_str(root->canonical_id), slice_str(root->display_name), SLICE_EMPTY, false },
         .user_id = slice_str(root->number),
         .arn = slice_str(root->arn),
         .destroy = root_destroy,

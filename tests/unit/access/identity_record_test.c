@@ -18,7 +18,7 @@ static struct identity user_full(void)
     return (struct identity){
         .kind = IDENTITY_USER, .name = slice_str("ann"), .id = slice_str("AIDAAAAAAAAAAAAAAAAA"), .created_ms = 5, .attached_count = 2,
         .attached = { slice_str("readonly"), slice_str("own") }, .inline_count = 1,
-        .inlines = { { slice_str("mine"), slice_str("{}"), false } }, .disabled = true, .account = slice_str("123456789012"),
+        .inlines = { { slice_str("mine"), slice_str("{}"), false, false } }, .disabled = true, .account = slice_str("123456789012"),
         .owns_account = true, .display_name = slice_str("Ann A"), .email = slice_str("ann@example.com"), .group_count = 1,
         .groups = { slice_str("devs") }, .key_count = 2,
         .keys = { { .access_key = slice_str("AKIA1"), .secret_key = slice_str(SECRET), .disabled = true, .created_ms = 6, .expires_ms = 7 },
@@ -149,7 +149,8 @@ static void version_two_is_as_documented(void **state)
     const struct identity policy = {
         .kind = IDENTITY_POLICY, .name = slice_str("123456789012/p"), .id = slice_str("ID"), .created_ms = 5, .text = slice_str("{}"),
         .account = slice_str("123456789012"), .path = slice_str("/x/"), .description = slice_str("w"), .tags = slice_str("\x01k\x01v"),
-        .star_is_iam = true, .version = 2, .version_ms = 6, .versions_made = 3, .other_count = 1, .others = { { 1, 5, slice_str("old") } },
+        .star_is_iam = true, .version = 2, .version_ms = 6, .versions_made = 3, .other_count = 1,
+        .others = { { 1, 5, slice_str("old"), false } },
     };
     sealed_box_close(key, nonce, slice_str("policy/123456789012/p"), slice_of(text, sizeof(text) - 1), &wanted);
     assert_int_equal(identity_record_seal(&policy, key, nonce, &record), ERRC_OK);

@@ -68,7 +68,7 @@ static struct meta_object_reply look(struct site *site, struct meta_version_ref 
 static struct meta_result arrive(struct site *site, struct meta_replica replica, bool is_marker)
 {
     struct meta_command command = is_marker
-        ? (struct meta_command){ .type = META_CMD_OBJECT_DELETE, .object_delete = { site->bucket, KEY } }
+        ? (struct meta_command){ .type = META_CMD_OBJECT_DELETE, .object_delete = { .bucket_id = site->bucket, .key = KEY } }
                                             : fixture_put_inline(&site->f, site->bucket, KEY, slice_str("x"));
     replica.given = true;
     replica.here = site->origin;
@@ -318,7 +318,7 @@ static void lifecycle_waits_for_a_destination(void **state)
     (void)state;
     begin(&site, 1);
     (void)fixture_apply(&site.f, &(struct meta_command){ .type = META_CMD_DOCUMENT_PUT, .document_put = {
-        site.bucket, { .kind = META_DOC_LIFECYCLE, .value = slice_str("rules") } } });
+        .bucket_id = site.bucket, .document = { .kind = META_DOC_LIFECYCLE, .value = slice_str("rules") } } });
     const struct meta_result older = fixture_put(&site.f, site.bucket, "key", "1"), newer = fixture_put(&site.f, site.bucket, "key", "2");
     const struct meta_command expire = { .type = META_CMD_VERSION_EXPIRE, .version_expire = {
         .bucket_id = site.bucket, .key = KEY, .generation = fixture_bucket_get(&site.f, site.bucket).revision,
