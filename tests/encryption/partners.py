@@ -158,7 +158,8 @@ def rules_keep_objects_sealed(world):
 
     fails(here, "forbidden", kms_modes(other_arn)[0], "kms:Decrypt")
     here.verb("user", "delete", "author", "--force")
-    fails(here, "orphaned", modes[0], "put them again")
+    ok(s3.request("PUT", "/bucket/orphaned", "", WORDS, modes[0].write), "a write without an author")
+    until("the status says why", lambda: "put them again" in here.shown()["error"])
     for key in ("forbidden", "orphaned"):
         equal(there.up.s3().request("HEAD", f"/bucket/{key}").status, 404, key)
     here.stop()

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What one tenant's costliest legal requests do to another tenant's latency, and what half-sent bodies do to memory.
 
-    tests/tenants/bench.py [CASE...]
+    tests/tenants/bench.py [memory] [latency]
 
 A benchmark: run it on an idle machine. Quiet and loaded rounds alternate.
 """
@@ -11,10 +11,14 @@ import os
 import resource
 import socket
 import statistics
+import sys
 import time
 
 from gate import BODY_BYTES, COSTLY, LONG_KEY
-from tenant_world import allow, deny, equal, link, member, outcome, policy, run_cases, true, two_tenants, until
+from tenant_world import allow, deny, equal, link, member, outcome, policy, true, two_tenants, until
+
+# isort: split
+from server_world import World
 
 ROUNDS = 3
 GETS, DELETES = 500, 100
@@ -130,4 +134,7 @@ def memory(world):
 
 
 if __name__ == "__main__":
-    run_cases("bench", [latency, memory])
+    benchmarks = {"memory": memory, "latency": latency}
+    for chosen in sys.argv[1:] or benchmarks:
+        with World() as new_world:
+            benchmarks[chosen](new_world)

@@ -68,14 +68,16 @@ def the_caller_cannot_blank_the_audit(world):
     arn = acme.iam.create_policy(PolicyName=name, Path=path, PolicyDocument=policy(allow("s3:*")))["Policy"]["Arn"]
     padding = {f"{start}{number}Name": "x" * 300 for number in range(20) for start in ("x-amz-", "UserName.")}
     query(link(acme), "iam", Action="AttachUserPolicy", **padding, UserName="target", PolicyArn=arn)
-    body = {**{f"pad{number}": "x" * 50 for number in range(100)}, "name": "beta", "enabled": False}
     admin = S3("127.0.0.1", up.admin_port, up.access, up.secret)
-    equal(admin.request("POST", "/admin/v1/users/state", body=json.dumps(body).encode()).status, 200, "a padded admin call")
+    for length, status in ((50, 400), (300, 200)):
+        body = {**{f"pad{number}": "x" * length for number in range(40)}, "name": "beta", "enabled": False}
+        equal(admin.request("POST", "/admin/v1/users/state", body=json.dumps(body).encode()).status, status, "a padded admin call")
     with open(audit, encoding="utf-8") as file:
-        attach, state = file.read().splitlines()[-2:]
+        attach, _, state = file.read().splitlines()[-3:]
     for words in ("AttachUserPolicy", "target", name, "user/acme"):
         has(attach, words, "the record")
     has(state, "beta", "the record")
+    has(state, "enabled", "the record")
 
 
 def all_policies_of_a_request_share_one_budget(world):

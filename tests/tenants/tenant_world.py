@@ -39,6 +39,7 @@ def with_release():
 def upgraded(world, up, *callers):
     """Restarts the server with today's program. Returns it, and the callers at its port."""
     equal(up.stop(), 0, "exit status")
+    world.keys = (up.access, up.secret)  # a second server may have replaced them
     up = world.up(world.dirs(1))
     return up, *(caller.at(up.port) for caller in callers)
 
