@@ -312,7 +312,7 @@ def a_bound_path_gives_no_stored_byte(world):
     equal(verb(up, "transform", "unbind", "upper", "bucket/in/")["paths"], [], "paths")
     verb(up, "transform", "remove", "upper")
     equal([(row["name"], row["paths"]) for row in verb(up, "transform", "list")["transforms"]],
-          [("same", [{"bucket": "bucket", "prefix": "in/deep"}])], "what is left")
+          [("same", [{"bucket": "bucket", "prefix": "in/deep", "accounts": ["root"]}])], "what is left")
     for request in ways.values():
         ok(request())
     end(up)
