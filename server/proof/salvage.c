@@ -86,7 +86,7 @@ static enum errc newcomers_check(struct salvage_walk *walk, struct error *e)
     return rc;
 }
 
-/* Only the operator may let repair work on extents whose other shards may be on the disks that are away. */
+/* Only the operator may let repair work on extents whose other shards may be on the disks that are offline. */
 static enum errc automatic_check(const struct salvage *salvage, struct error *e)
 {
     const uint64_t away = atomic_load(&salvage->counts.disks_away);
@@ -94,7 +94,7 @@ static enum errc automatic_check(const struct salvage *salvage, struct error *e)
         (away <= atomic_load(&salvage->disks_lost) && atomic_load(&salvage->counts.incomplete) == 0)) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_UNAVAILABLE, "disks that are away may hold shards that are needed: see 'cairn status'");
+    return error_set(e, ERRC_UNAVAILABLE, "offline disks may hold shards that are needed: see 'cairn status'");
 }
 
 static enum errc state_advance(const struct salvage *salvage, struct error *e)
@@ -204,7 +204,7 @@ bool salvage_start(struct salvage *salvage, struct salvage_options options)
     return run_start(salvage, options, false);
 }
 
-/* A draining disk never becomes OUT, however long it is away. */
+/* A draining disk never becomes OUT, however long it is offline. */
 static bool is_lost(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk)
 {
     return disk->state == META_DISK_OUT ||
