@@ -42,34 +42,38 @@ function(cairn_module name)
     endif()
 endfunction()
 
-cairn_module(cairn_base FOLDERS common/base LINK OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH ipsec_mb Threads::Threads)
+cairn_module(cairn_base FOLDERS common/base common/base/crypto LINK OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH ipsec_mb Threads::Threads)
 cairn_module(cairn_io FOLDERS common/io LINK cairn_base PkgConfig::UV OpenSSL::SSL PkgConfig::ROCKSDB)
 cairn_module(cairn_rpc FOLDERS common/rpc common/messages LINK cairn_io cairn_base)
 cairn_module(cairn_http FOLDERS common/http LINK cairn_io PkgConfig::H2O PkgConfig::UV OpenSSL::SSL)
 cairn_module(cairn_cluster FOLDERS common/cluster LINK cairn_base)
 cairn_module(cairn_erasure FOLDERS erasure LINK cairn_base PkgConfig::ISAL)
-cairn_module(cairn_metadata FOLDERS metadata/machine metadata/log metadata/voter LINK cairn_rpc cairn_cluster cairn_base PkgConfig::RAFT)
+cairn_module(cairn_metadata FOLDERS metadata/machine metadata/machine/apply metadata/log metadata/voter LINK cairn_rpc cairn_cluster cairn_base PkgConfig::RAFT)
 cairn_module(cairn_storage_node FOLDERS storage-node LINK cairn_rpc cairn_erasure cairn_base)
-cairn_module(cairn_s3 FOLDERS gateway/s3 LINK cairn_base LibXml2::LibXml2 PkgConfig::ICU)
-cairn_module(cairn_access FOLDERS gateway/access LINK cairn_s3 cairn_base PkgConfig::JANSSON)
+cairn_module(cairn_s3 FOLDERS gateway/s3 gateway/s3/documents LINK cairn_base LibXml2::LibXml2 PkgConfig::ICU)
+cairn_module(cairn_access FOLDERS gateway/access gateway/access/policy LINK cairn_s3 cairn_base PkgConfig::JANSSON)
 cairn_module(cairn_auth FOLDERS gateway/auth LINK cairn_access cairn_s3 cairn_base)
 cairn_module(cairn_gateway_data FOLDERS gateway/data LINK cairn_erasure cairn_rpc cairn_cluster)
 cairn_module(cairn_keys FOLDERS gateway/keys LINK cairn_gateway_data cairn_access cairn_s3 PkgConfig::JANSSON)
-cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/events gateway/transform
+cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/request gateway/request/access gateway/request/object gateway/events gateway/transform
              LINK cairn_http cairn_keys cairn_gateway_data cairn_auth cairn_s3)
+cairn_module(cairn_service FOLDERS service LINK cairn_handlers)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
-cairn_module(cairn_jobs FOLDERS jobs LINK cairn_handlers PkgConfig::JANSSON)
+cairn_module(cairn_jobs FOLDERS jobs jobs/inventory jobs/lifecycle LINK cairn_service PkgConfig::JANSSON)
 cairn_module(cairn_http_client FOLDERS remote/http LINK cairn_io cairn_auth PkgConfig::JANSSON PkgConfig::CURL)
-cairn_module(cairn_journal FOLDERS journal journal/targets journal/logs LINK cairn_jobs cairn_http_client target_headers ${CMAKE_DL_LIBS})
+cairn_module(cairn_journal FOLDERS journal journal/targets telemetry LINK cairn_jobs cairn_remote target_headers ${CMAKE_DL_LIBS})
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
-cairn_module(cairn_tools FOLDERS tools tools/bench LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
-cairn_module(cairn_apply FOLDERS tools/apply LINK cairn_tools PkgConfig::YAML)
-cairn_module(cairn_top FOLDERS tools/top LINK cairn_tools PkgConfig::NCURSES)
-cairn_module(cairn_server FOLDERS server server/files server/users server/replication server/cluster server/proof server/admin server/minio
-                                  server/site server/federation server/kms server/iam server/start
+cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster tools/cli/security tools/bench
+             LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
+cairn_module(cairn_apply FOLDERS tools/cli/apply LINK cairn_tools PkgConfig::YAML)
+cairn_module(cairn_top FOLDERS tools/cli/top LINK cairn_tools PkgConfig::NCURSES)
+cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
+                                  server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/security
+                                  server/minio server/s3_port server/start
+                                  secrets identity/store identity/federation identity/iam kms kms/external replication/bucket replication/site
              LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
-cairn_module(cairn_key_tools FOLDERS tools/keys LINK cairn_tools cairn_server)
+cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 
 # What `cairn support dashboards` writes.
 file(GLOB monitoring_sources CONFIGURE_DEPENDS deploy/monitoring/*.py deploy/monitoring/*.yml)

@@ -20,7 +20,7 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
 # Linked from its archive: Debian 12 itself has an older libraft, and the package is to install without a second source.
 find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBDIR} REQUIRED)
 set_property(TARGET PkgConfig::RAFT PROPERTY INTERFACE_LINK_LIBRARIES ${RAFT_ARCHIVE})
-# Clients of brokers: their headers only. Each library is loaded when a target needs it (journal/targets/library.h).
+# Clients of brokers: their headers only. Each library is loaded when a target needs it (remote/library.h).
 pkg_check_modules(RDKAFKA REQUIRED rdkafka>=2.0)
 pkg_check_modules(NATS REQUIRED libnats>=3.4)
 pkg_check_modules(RABBITMQ REQUIRED librabbitmq>=0.11)
@@ -30,10 +30,10 @@ pkg_check_modules(MOSQUITTO REQUIRED libmosquitto>=2.0)
 pkg_check_modules(LDAP REQUIRED ldap>=2.5) # likewise, when a directory is asked
 add_library(target_headers INTERFACE)
 target_include_directories(target_headers SYSTEM INTERFACE ${PQ_INCLUDE_DIRS})
-# AES-GCM by VAES (common/base/aead.h). It exists for this kind of processor only.
+# AES-GCM by VAES (common/base/crypto/aead.h). It exists for this kind of processor only.
 add_library(ipsec_mb INTERFACE)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     find_library(IPSEC_MB IPSec_MB REQUIRED)
     target_link_libraries(ipsec_mb INTERFACE ${IPSEC_MB})
-    set_source_files_properties(common/base/aead.c PROPERTIES COMPILE_DEFINITIONS CAIRN_IPSEC_MB)
+    set_source_files_properties(common/base/crypto/aead.c PROPERTIES COMPILE_DEFINITIONS CAIRN_IPSEC_MB)
 endif()

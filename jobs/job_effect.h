@@ -5,7 +5,7 @@
 #define JOBS_JOB_EFFECT_H
 
 #include "gateway/access/acl.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 #include "gateway/s3/s3_encryption.h"
 
 struct job_encryption {

@@ -3,10 +3,10 @@
 #include "common/base/assert.h"
 #include "jobs/batch_job.h"
 #include "jobs/copy_job.h"
-#include "jobs/inventory_job.h"
-#include "jobs/lifecycle_job.h"
+#include "jobs/inventory/inventory_job.h"
+#include "jobs/inventory/usage_job.h"
+#include "jobs/lifecycle/lifecycle_job.h"
 #include "jobs/reencrypt_job.h"
-#include "jobs/usage_job.h"
 #include "jobs/verify_job.h"
 
 const struct job_kind *job_kind_of(enum job_kind_number number)

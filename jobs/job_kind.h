@@ -15,9 +15,9 @@
 
 #include "gateway/access/principal.h"
 #include "gateway/data/data_store.h"
-#include "jobs/job_call.h"
 #include "jobs/job_pace.h"
 #include "jobs/job_record.h"
+#include "service/job_call.h"
 
 #define JOB_ACT_WEIGHT_MAX 16 /* of an act that moves many bytes, in places of the window (job_pace.h) */
 

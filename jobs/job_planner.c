@@ -3,11 +3,11 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "jobs/inventory/usage_plan.h"
 #include "jobs/job_prune.h"
-#include "jobs/lifecycle_plan.h"
-#include "jobs/rule_clock.h"
+#include "jobs/lifecycle/lifecycle_plan.h"
+#include "jobs/lifecycle/rule_clock.h"
 #include "jobs/schedule_plan.h"
-#include "jobs/usage_plan.h"
 
 #define REST_MS 60000  /* where a test has made days short: some times a day */
 #define SOON_MS 1000

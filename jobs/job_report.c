@@ -2,8 +2,8 @@
  * What a job says of its rows: a line of CSV for each that something came of. The first few that tell of failures, or of a dry run, stay
  * with the job; where it has a place for a report, all go there, an object for each page, and report.json when it ends.
  */
-#include "gateway/handlers/version_id.h"
-#include "jobs/inventory_file.h"
+#include "gateway/s3/version_id.h"
+#include "jobs/inventory/inventory_file.h"
 #include "jobs/job_bytes.h"
 #include "jobs/job_json.h"
 #include "jobs/job_run.h"

@@ -8,8 +8,8 @@
 #ifndef JOBS_JOB_SUBMIT_H
 #define JOBS_JOB_SUBMIT_H
 
-#include "jobs/job_call.h"
 #include "jobs/job_record.h"
+#include "service/job_call.h"
 
 #define JOB_SUBMIT_CHANGES_MAX 4
 

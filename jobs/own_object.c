@@ -6,7 +6,7 @@
 #include "common/base/list.h"
 #include "gateway/access/snapshot_mark.h"
 #include "gateway/keys/envelope.h"
-#include "jobs/job_call.h"
+#include "service/job_call.h"
 
 #define ARENA_BYTES (1u << 20) /* the envelope, and inline bytes */
 

@@ -7,7 +7,7 @@
 
 #include "common/base/level.h"
 #include "gateway/access/name_pin.h"
-#include "gateway/s3/s3_inventory.h"
+#include "gateway/s3/documents/s3_inventory.h"
 #include "jobs/job_schedule.h"
 
 #define ARENA_BYTES (16u << 20) /* the longest document, as it is read */

@@ -8,7 +8,7 @@
 #ifndef JOURNAL_JOURNAL_KEEPER_H
 #define JOURNAL_JOURNAL_KEEPER_H
 
-#include "jobs/job_call.h"
+#include "service/job_call.h"
 
 struct journal_keeper;
 

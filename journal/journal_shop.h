@@ -4,10 +4,10 @@
 #ifndef JOURNAL_JOURNAL_SHOP_H
 #define JOURNAL_JOURNAL_SHOP_H
 
-#include "common/base/block_cipher.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/base/id.h"
-#include "jobs/job_call.h"
 #include "journal/targets/target_kind.h"
+#include "service/job_call.h"
 
 struct journal_metrics {
     _Atomic uint64_t delivered, delivered_bytes, failures, passed_over;

@@ -1,5 +1,5 @@
 /*
- * trade - what the holder of a duty does: it takes events to a target (courier.h), or versions to a remote (server/replication).
+ * trade - what the holder of a duty does: it takes events to a target (courier.h), or versions to a remote (replication/bucket).
  *
  * Thread: the shop's executor.
  */

@@ -1,8 +1,8 @@
 #include "server/compat_mode.h"
 
-#include "server/files/environment.h"
-#include "server/json_setting.h"
+#include "server/config/environment.h"
 #include "server/server.h"
+#include "service/json_setting.h"
 
 static enum errc mode_store(struct server *server, bool is_minio, struct error *e)
 {

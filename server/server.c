@@ -4,7 +4,7 @@
 #include "common/io/log.h"
 #include "metadata/voter/voter.h"
 #include "server/server.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 unsigned server_fail(struct error *e, unsigned status, const char *text)
 {

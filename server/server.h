@@ -10,17 +10,17 @@
 #ifndef SERVER_SERVER_H
 #define SERVER_SERVER_H
 
-#include "common/base/block_cipher.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/http/http_front.h"
 #include "common/http/http_tls.h"
 #include "gateway/auth/auth_request.h"
 #include "gateway/data/data_store.h"
-#include "gateway/handlers/handlers.h"
+#include "gateway/request/handlers.h"
 #include "metadata/voter/voter.h"
-#include "server/files/credentials.h"
-#include "server/files/data_dir.h"
-#include "server/files/server_options.h"
-#include "server/wait.h"
+#include "secrets/credentials.h"
+#include "server/config/server_options.h"
+#include "server/datadir/data_dir.h"
+#include "service/wait.h"
 #include "storage-node/node.h"
 
 #include <jansson.h>
@@ -49,7 +49,7 @@ struct server_s3 {
     struct loop *loops[SERVER_LOOPS_MAX];
     unsigned loop_count;
     struct executor *hashing;          /* serial: md5_feed_help() */
-    struct fair_lane *costly_lane;     /* gateway/handlers/request_offload.h */
+    struct fair_lane *costly_lane;     /* gateway/request/request_offload.h */
     struct minio_door *minio;          /* between the port and the gateway */
     struct site_door *site;            /* in front of that */
     struct query_door *query;          /* and of that: IAM and STS */

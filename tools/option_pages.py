@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes what the pages say of options, out of the table that parses them (server/files/option_rows.c).
+"""Writes what the pages say of options, out of the table that parses them (server/config/option_rows.c).
 
     tools/option_pages.py           writes them
     tools/option_pages.py --check   fails when they are not up to date (tools/check/check_option_pages.py)
@@ -21,9 +21,9 @@ ROLES = ("server", "metadata", "storage-node", "gateway")
 CLUSTER = ("cluster init", "metadata", "storage-node", "gateway")
 
 # The rows as a program of their own prints them: nothing else has to be built, and `cairn` needs no verb for it.
-SOURCES = ("server/files/option_rows.c", "server/files/server_options_help.c", "common/base/assert.c")
+SOURCES = ("server/config/option_rows.c", "server/config/server_options_help.c", "common/base/assert.c")
 PRINTER = r"""
-#include "server/files/option_rows.h"
+#include "server/config/option_rows.h"
 #include <stdio.h>
 #define TEXT(text) ((text) != NULL ? (text) : "")
 int main(void)
@@ -175,7 +175,7 @@ def main() -> None:
             with open(full, "w", encoding="utf-8") as file:
                 file.write(wanted)
     if stale and "--check" in sys.argv:
-        sys.exit(f"{', '.join(stale)}: not what server/files/option_rows.c says: run tools/option_pages.py")
+        sys.exit(f"{', '.join(stale)}: not what server/config/option_rows.c says: run tools/option_pages.py")
 
 
 main()

@@ -8,7 +8,7 @@
 #ifndef COMMON_IO_TLS_RECORD_H
 #define COMMON_IO_TLS_RECORD_H
 
-#include "common/base/aead.h"
+#include "common/base/crypto/aead.h"
 #include "common/base/digest.h"
 #include "common/base/error.h"
 

@@ -68,7 +68,7 @@ enum meta_versioning { META_VERSIONING_UNSET, META_VERSIONING_ENABLED, META_VERS
 
 /* What a bucket is configured with, as one text for each: checked by the gateway, opaque to the metadata service. */
 enum meta_document_kind {
-    META_DOC_POLICY = 1, /* JSON as it was sent, and a mark (gateway/access/policy_edition.h) */
+    META_DOC_POLICY = 1, /* JSON as it was sent, and a mark (gateway/access/policy/policy_edition.h) */
     META_DOC_ACL,
     META_DOC_OWNERSHIP,
     META_DOC_PUBLIC_ACCESS,
@@ -655,7 +655,7 @@ struct meta_token {
     uint64_t expires_ms;            /* wall clock of the proposer */
 };
 struct meta_token_put { struct meta_token token; };
-/* Each TOKEN_PUT and TOKEN_USE deletes some tokens that ended long ago (metadata/machine/apply_node.c). */
+/* Each TOKEN_PUT and TOKEN_USE deletes some tokens that ended long ago (metadata/machine/apply/apply_node.c). */
 /* Compare-and-set: the first key to use a token has it; the same key may use it again (a join whose answer was lost).
  * On OK the node is in the map. */
 struct meta_token_use {
@@ -667,8 +667,8 @@ struct meta_token_use {
 
 /* META_SETTING_LEVEL: `uint`, the cluster's level (common/base/level.h); STALE unless it rises. */
 #define META_SETTING_LEVEL "level"
-/* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970; jobs/rule_clock.h). Where there is
- * one, no retention ends by a clock that is further ahead of it than META_LOCK_MARGIN_MS: it is saved every ten minutes. */
+/* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970; jobs/lifecycle/rule_clock.h).
+ * Where there is one, no retention ends by a clock that is further ahead of it than META_LOCK_MARGIN_MS: it is saved every ten minutes. */
 #define META_SETTING_RULE_CLOCK "rule-clock"
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)
 /* META_SETTING_SITE begins with a version and an enum meta_site_role, a byte each (docs/formats/sites.md). From level 8 on. */

@@ -17,7 +17,7 @@
 /* [CLUSTER_GREET] from any process to a voter, which needs no leader to answer. */
 struct cluster_greeting {
     struct slice address;        /* of a voter that greets; otherwise empty */
-    uint32_t authority_progress; /* server/cluster/cluster_authority.h */
+    uint32_t authority_progress; /* server/cluster/keys/cluster_authority.h */
     uint32_t removed_sum;        /* CRC32C of the last `removed_gateways` that the caller got */
 };
 

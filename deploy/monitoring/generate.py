@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The files of `cairn support dashboards`, as a file of C for the build (tools/monitoring_files.h).
+"""The files of `cairn support dashboards`, as a file of C for the build (tools/cli/cluster/monitoring_files.h).
 
     deploy/monitoring/generate.py FILE.c
 """
@@ -36,7 +36,7 @@ def files() -> dict[str, str]:
 
 
 def c_text() -> str:
-    lines, rows = ['#include "tools/monitoring_files.h"'], []
+    lines, rows = ['#include "tools/cli/cluster/monitoring_files.h"'], []
     for i, (name, text) in enumerate(files().items()):
         raw = text.encode()
         lines += [f"static const unsigned char file_{i}[] = {{",

@@ -1,7 +1,7 @@
 #include "gateway/access/access_decide.h"
 
 #include "gateway/access/acl.h"
-#include "gateway/access/policy_document.h"
+#include "gateway/access/policy/policy_document.h"
 #include "gateway/s3/s3_request.h"
 
 #include <stdio.h>

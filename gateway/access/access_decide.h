@@ -20,9 +20,9 @@
 #define GATEWAY_ACCESS_ACCESS_DECIDE_H
 
 #include "gateway/access/bucket_access.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 #include "gateway/access/principal.h"
-#include "gateway/s3/s3_acl.h"
+#include "gateway/s3/documents/s3_acl.h"
 
 enum access_on { ACCESS_ON_SERVICE, ACCESS_ON_BUCKET, ACCESS_ON_OBJECT };
 

@@ -14,7 +14,7 @@
 
 #include "common/base/codec.h"
 #include "gateway/access/principal.h"
-#include "gateway/s3/s3_acl.h"
+#include "gateway/s3/documents/s3_acl.h"
 
 enum acl_grantee { ACL_OWNER = 1, ACL_ACCOUNT, ACL_ALL_USERS, ACL_AUTHENTICATED_USERS, ACL_LOG_DELIVERY };
 

@@ -10,7 +10,7 @@
 #define GATEWAY_ACCESS_AUTHOR_H
 
 #include "gateway/access/identity_login.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 #include "gateway/s3/s3_time.h"
 
 #define AUTHOR_CONTEXT_KEYS 9

@@ -1,9 +1,9 @@
 #include "gateway/access/bucket_access.h"
 
 #include "common/base/mem.h"
-#include "gateway/s3/s3_documents.h"
+#include "gateway/s3/documents/s3_documents.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_request.h"
-#include "gateway/s3/s3_xml_write.h"
 
 #define RULES_ARENA_BYTES (16u << 20) /* the longest document, as it is read */
 #define RULES_KEPT_BYTES (64u << 10)  /* each loop has many buckets. Of a document with more no answer says when objects expire */

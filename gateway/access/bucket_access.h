@@ -10,10 +10,10 @@
 #ifndef GATEWAY_ACCESS_BUCKET_ACCESS_H
 #define GATEWAY_ACCESS_BUCKET_ACCESS_H
 
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 #include "gateway/access/snapshot_mark.h"
+#include "gateway/s3/documents/s3_lifecycle_rules.h"
 #include "gateway/s3/s3_encryption.h"
-#include "gateway/s3/s3_lifecycle_rules.h"
 
 #include "common/base/codec.h"
 #include "gateway/s3/s3_tags.h"
@@ -56,7 +56,7 @@ struct bucket_access {
     bool has_bad_encryption;     /* a configuration that this program cannot read: nothing is written */
     struct s3_tag *tags;         /* that conditions see; one block with their texts */
     size_t tag_count;
-    struct enc read_filter; /* the notification rules for reads (gateway/handlers/read_events.h); empty: none */
+    struct enc read_filter; /* the notification rules for reads (gateway/request/read_events.h); empty: none */
 };
 
 /* The value of the tag that a condition key names: of exactly that key, else of the first that differs in case alone. */

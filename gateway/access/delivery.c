@@ -1,7 +1,7 @@
 #include "gateway/access/delivery.h"
 
 #include "common/base/codec.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_time.h"
 

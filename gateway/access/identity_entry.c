@@ -1,7 +1,7 @@
 #include "gateway/access/identity_entry.h"
 
 #include "common/base/mem.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 static struct identity_entry *entry_make(size_t more_bytes)
 {

@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/access/name_pin.h"
-#include "gateway/access/policy_edition.h"
+#include "gateway/access/policy/policy_edition.h"
 
 #include <stdio.h>
 

@@ -10,7 +10,7 @@
 #define GATEWAY_ACCESS_IDENTITY_RECORD_H
 
 #include "common/base/arena.h"
-#include "common/base/sealed_box.h"
+#include "common/base/crypto/sealed_box.h"
 #include "gateway/access/principal.h"
 
 #define IDENTITY_NAME_BYTES_MAX 128   /* without the account; of a user or role: USER_NAME_BYTES_MAX */

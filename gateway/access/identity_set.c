@@ -4,7 +4,7 @@
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 #include <strings.h>
 

@@ -1,6 +1,6 @@
 #include "gateway/access/key_access.h"
 
-#include "gateway/access/policy_document.h"
+#include "gateway/access/policy/policy_document.h"
 #include "gateway/s3/s3_request.h"
 
 struct own_say {

@@ -10,7 +10,7 @@
 #ifndef GATEWAY_ACCESS_KEY_ACCESS_H
 #define GATEWAY_ACCESS_KEY_ACCESS_H
 
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 struct key_guard {
     struct slice account;        /* the key's */

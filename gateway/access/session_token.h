@@ -6,7 +6,7 @@
 #ifndef GATEWAY_ACCESS_SESSION_TOKEN_H
 #define GATEWAY_ACCESS_SESSION_TOKEN_H
 
-#include "common/base/sealed_box.h"
+#include "common/base/crypto/sealed_box.h"
 
 #define SESSION_KEY_PREFIX "ASIA"
 #define SESSION_TOKEN_BYTES_MAX 12288 /* as text: with a signature and a long key it fits the head of a request */

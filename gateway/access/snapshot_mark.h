@@ -9,7 +9,7 @@
 #define GATEWAY_ACCESS_SNAPSHOT_MARK_H
 
 #include "common/base/codec.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 #define SNAPSHOT_SOURCES_MAX 8
 

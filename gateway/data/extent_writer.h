@@ -15,8 +15,8 @@
 #ifndef GATEWAY_DATA_EXTENT_WRITER_H
 #define GATEWAY_DATA_EXTENT_WRITER_H
 
+#include "common/base/crypto/md5_feed.h"
 #include "common/base/span.h"
-#include "common/base/md5_feed.h"
 #include "gateway/data/data_store.h"
 
 /* Buffers of one stream that its nodes have not taken yet, or that are not hashed, over its extents. */

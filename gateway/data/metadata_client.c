@@ -139,7 +139,8 @@ static enum errc answer_decode(struct meta_op *op)
     return rc;
 }
 
-/* A refusal leaves nothing behind it (metadata/machine/apply_request.c): an earlier attempt that is still on its way is decided anew. */
+/* A refusal leaves nothing behind it (metadata/machine/apply/apply_request.c): an earlier attempt that is still on its way is decided
+ * anew. */
 static enum errc refusal_judge(struct meta_op *op)
 {
     bool open = op->kind == KIND_COMMAND && op->unknown && op->result.outcome != META_OK;

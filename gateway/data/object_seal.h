@@ -7,7 +7,7 @@
 #ifndef GATEWAY_DATA_OBJECT_SEAL_H
 #define GATEWAY_DATA_OBJECT_SEAL_H
 
-#include "common/base/aead.h"
+#include "common/base/crypto/aead.h"
 #include "common/base/env.h"
 #include "common/messages/metadata_messages.h"
 

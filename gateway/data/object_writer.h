@@ -16,8 +16,8 @@
 #ifndef GATEWAY_DATA_OBJECT_WRITER_H
 #define GATEWAY_DATA_OBJECT_WRITER_H
 
+#include "common/base/crypto/md5_feed.h"
 #include "common/base/span.h"
-#include "common/base/md5_feed.h"
 #include "gateway/data/data_store.h"
 #include "gateway/data/object_seal.h"
 

@@ -6,7 +6,7 @@
 #ifndef GATEWAY_DATA_UNIT_OPENER_H
 #define GATEWAY_DATA_UNIT_OPENER_H
 
-#include "common/base/aead.h"
+#include "common/base/crypto/aead.h"
 #include "gateway/data/read_unit.h"
 
 /*

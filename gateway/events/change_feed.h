@@ -4,7 +4,7 @@
 #ifndef GATEWAY_EVENTS_CHANGE_FEED_H
 #define GATEWAY_EVENTS_CHANGE_FEED_H
 
-#include "common/base/block_cipher.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/messages/metadata_messages.h"
 #include "gateway/s3/s3_error.h"
 

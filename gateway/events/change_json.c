@@ -3,9 +3,9 @@
 #include "common/base/assert.h"
 #include "common/base/digest.h"
 #include "common/base/hex.h"
-#include "gateway/handlers/version_id.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/s3_uri.h"
+#include "gateway/s3/version_id.h"
 
 json_t *change_json_text(struct slice text)
 {

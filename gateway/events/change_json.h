@@ -4,8 +4,8 @@
 #ifndef GATEWAY_EVENTS_CHANGE_JSON_H
 #define GATEWAY_EVENTS_CHANGE_JSON_H
 
-#include "common/base/block_cipher.h"
 #include "common/base/codec.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/messages/metadata_journal.h"
 
 #include <jansson.h>

@@ -4,8 +4,8 @@
 #ifndef GATEWAY_EVENTS_EVENT_MESSAGE_H
 #define GATEWAY_EVENTS_EVENT_MESSAGE_H
 
-#include "common/base/block_cipher.h"
 #include "common/base/codec.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/messages/metadata_journal.h"
 
 #define EVENT_SEQUENCER_BYTES 33 /* with the terminator, and room for any bucket id */

@@ -6,7 +6,7 @@
 
 #include "common/messages/metadata_journal.h"
 #include "gateway/events/target_list.h"
-#include "gateway/s3/s3_documents.h"
+#include "gateway/s3/documents/s3_documents.h"
 
 extern const struct s3_document notification_document;
 

@@ -8,7 +8,7 @@
 
 #include "common/messages/metadata_messages.h"
 #include "gateway/events/target_list.h"
-#include "gateway/s3/s3_documents.h"
+#include "gateway/s3/documents/s3_documents.h"
 
 extern const struct s3_document replication_document;
 bool replication_takes_kms(const struct s3_xml_node *root); /* some rule has SseKmsEncryptedObjects */

@@ -1,6 +1,6 @@
 #include "gateway/events/target_list.h"
 
-#include "gateway/s3/s3_documents.h"
+#include "gateway/s3/documents/s3_documents.h"
 
 #define ARN_PARTS_MAX 7
 

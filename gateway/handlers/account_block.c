@@ -8,11 +8,11 @@
  * It is a setting of the metadata service, the document as it is written here; empty: deleted. Each decision that rests on something
  * public asks for it anew (access_check.c), so a change holds from its answer on.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
-#include "gateway/s3/s3_documents.h"
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_documents.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 /* The canonical id of the account that is named: one's own, or for root any. Empty, and r->err set, where it is neither. */
 static struct slice account_read(struct request *r)

@@ -4,8 +4,8 @@
  *   Get: (public grants: are they ignored? ASKED ->) answered
  *   Put: READING (document, or none with headers) -> (public: is that blocked? ASKED ->) PROPOSED -> answered
  */
-#include "gateway/handlers/acl_request.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/operations.h"
 
 /* ---- Get ---- */
 

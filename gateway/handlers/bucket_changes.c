@@ -5,13 +5,13 @@
  *                                                                    ^  nothing yet, and the client waits: PAUSED
  *   DELETE: PROPOSED -> answered
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/events/change_feed.h"
 #include "gateway/events/change_json.h"
 #include "gateway/events/target_list.h"
-#include "gateway/handlers/access_renewal.h"
-#include "gateway/handlers/gateway_state.h"
+#include "gateway/request/access/access_renewal.h"
+#include "gateway/request/gateway_state.h"
 
 #define PAUSE_MS 100
 #define WAIT_S_MAX 50 /* balancers give up after a minute */

@@ -6,9 +6,9 @@
  *
  * What the bucket begins with besides its record (ACL, ownership, public access block, kind of ETags) is part of the one command.
  */
-#include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/bucket_head.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

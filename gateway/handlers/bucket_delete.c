@@ -5,7 +5,7 @@
  *
  * The command has the bucket's id, for the name may be another's by then. A cluster in an upgrade may know names only: it is told again.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 static void delete_decided(struct request *r)
 {

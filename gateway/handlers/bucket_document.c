@@ -8,7 +8,7 @@
  * What is stored is the document as s3_xml_tree_write() spells it. Where the operation has a header that belongs to the
  * document, its value and a line end stand before it.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "common/base/level.h"
@@ -18,11 +18,11 @@
 #include "gateway/events/replication_rules.h"
 #include "gateway/handlers/inventory_check.h"
 #include "gateway/handlers/logging_check.h"
-#include "gateway/handlers/request_seal.h"
-#include "gateway/handlers/write_class.h"
-#include "gateway/s3/s3_documents.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/s3/documents/s3_documents.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_listing.h"
-#include "gateway/s3/s3_xml_write.h"
 
 #define PAGE 100 /* configurations with ids, as AWS lists them */
 #define CORS_BYTES_MAX (64u << 10)

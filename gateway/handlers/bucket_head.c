@@ -1,6 +1,6 @@
 /* HeadBucket, GetBucketLocation, GetBucketVersioning: one answer each from the bucket record. */
 #include "gateway/handlers/bucket_head.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

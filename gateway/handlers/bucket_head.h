@@ -4,7 +4,7 @@
 #ifndef GATEWAY_HANDLERS_BUCKET_HEAD_H
 #define GATEWAY_HANDLERS_BUCKET_HEAD_H
 
-#include "gateway/handlers/handler_request.h"
+#include "gateway/request/handler_request.h"
 
 /* x-amz-bucket-arn of the request's bucket, in answers of CreateBucket and HeadBucket. */
 void bucket_arn_header(struct request *r);

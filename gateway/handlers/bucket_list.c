@@ -5,7 +5,7 @@
  *
  * Without parameters the whole list is sent (S3-SURFACE 3), gathered page by page.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "common/base/id.h"

@@ -1,5 +1,5 @@
 /* GetObjectLockConfiguration: answered from the bucket record. PutObjectLockConfiguration: READING -> PROPOSED -> answered. */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/s3/s3_lock.h"
 

@@ -5,7 +5,7 @@
  *
  * No target is called: one that is away gets its events, and the test message before them, when it comes.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/level.h"
 #include "gateway/events/notification.h"

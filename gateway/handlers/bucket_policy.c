@@ -8,15 +8,15 @@
  * The policy is returned as it was sent, to the byte. x-amz-confirm-remove-self-bucket-access changes nothing: as on AWS, a policy that
  * shuts its author out is taken, and root can always replace it. Source: S3-SURFACE 3, 4.16, 4.17.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "gateway/access/name_pin.h"
-#include "gateway/access/policy.h"
-#include "gateway/access/policy_edition.h"
-#include "gateway/handlers/request_accounts.h"
-#include "gateway/s3/s3_xml_read.h"
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/access/policy/policy.h"
+#include "gateway/access/policy/policy_edition.h"
+#include "gateway/request/access/request_accounts.h"
+#include "gateway/s3/documents/s3_xml_read.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 /* A policy may let others in, but it is the owner's account that reads and changes it. True: refused, and answered. */
 static bool is_foreign(struct request *r)

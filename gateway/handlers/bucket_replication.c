@@ -5,12 +5,12 @@
  *
  * No remote is called: what is wrong there `cairn replication status` tells, and nothing is lost meanwhile.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/access/author.h"
 #include "gateway/events/replication_rules.h"
-#include "gateway/handlers/request_accounts.h"
-#include "gateway/handlers/request_seal.h"
+#include "gateway/request/access/request_accounts.h"
+#include "gateway/request/object/request_seal.h"
 
 #define AUTHOR_VALUES_BYTES (1u << 20) /* more than all headers of a request */
 

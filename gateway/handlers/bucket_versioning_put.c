@@ -4,7 +4,7 @@
  * What a lock forbids is decided at commit, for the bucket of that id; a cluster in an upgrade may know names only: it is told again.
  * Source: S3-SURFACE 4.8.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 static void versioning_decided(struct request *r)
 {

@@ -6,14 +6,14 @@
  * A stream that has missed something, or whose caller has lost the right to it, is cut. The reader of a gateway that died goes by the
  * journal's keeper.
  */
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/events/change_feed.h"
 #include "gateway/events/event_filter.h"
 #include "gateway/events/event_message.h"
 #include "gateway/events/event_names.h"
-#include "gateway/handlers/access_renewal.h"
-#include "gateway/handlers/gateway_state.h"
+#include "gateway/request/access/access_renewal.h"
+#include "gateway/request/gateway_state.h"
 
 #define PAUSE_MS 100
 #define PING_NS UINT64_C(5000000000)      /* something is written: shows whether the client is there */

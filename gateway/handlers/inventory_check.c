@@ -3,9 +3,9 @@
 #include "common/base/list.h"
 #include "gateway/access/delivery.h"
 #include "gateway/access/name_pin.h"
-#include "gateway/handlers/request_seal.h"
 #include "gateway/keys/key_task.h"
-#include "gateway/s3/s3_inventory.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/s3/documents/s3_inventory.h"
 
 #define FILE_KINDS 4
 

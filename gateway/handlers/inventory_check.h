@@ -9,8 +9,8 @@
 #ifndef GATEWAY_HANDLERS_INVENTORY_CHECK_H
 #define GATEWAY_HANDLERS_INVENTORY_CHECK_H
 
-#include "gateway/handlers/handler_request.h"
-#include "gateway/s3/s3_xml_tree.h"
+#include "gateway/request/handler_request.h"
+#include "gateway/s3/documents/s3_xml_tree.h"
 
 /* root: the checked document. `next` runs, now or later; or the request is refused. */
 void inventory_check(struct request *r, const struct s3_xml_node *root, request_step *next);

@@ -1,9 +1,9 @@
 #include "gateway/handlers/listing_rows.h"
 
 #include "common/base/assert.h"
-#include "gateway/handlers/acl_request.h"
-#include "gateway/handlers/gateway_state.h"
-#include "gateway/handlers/request_accounts.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/access/request_accounts.h"
+#include "gateway/request/gateway_state.h"
 
 struct listing_start listing_start_past(struct arena *arena, struct slice group)
 {

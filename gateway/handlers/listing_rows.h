@@ -2,7 +2,7 @@
 #ifndef GATEWAY_HANDLERS_LISTING_ROWS_H
 #define GATEWAY_HANDLERS_LISTING_ROWS_H
 
-#include "gateway/handlers/handler_request.h"
+#include "gateway/request/handler_request.h"
 
 struct listing_start {
     struct slice marker;

@@ -1,7 +1,7 @@
 #include "gateway/handlers/logging_check.h"
 
 #include "gateway/access/delivery.h"
-#include "gateway/handlers/request_accounts.h"
+#include "gateway/request/access/request_accounts.h"
 #include "gateway/s3/s3_name.h"
 
 #include <stdio.h>

@@ -8,8 +8,8 @@
 #ifndef GATEWAY_HANDLERS_LOGGING_CHECK_H
 #define GATEWAY_HANDLERS_LOGGING_CHECK_H
 
-#include "gateway/handlers/handler_request.h"
-#include "gateway/s3/s3_logging.h"
+#include "gateway/request/handler_request.h"
+#include "gateway/s3/documents/s3_logging.h"
 
 /* `next` runs later; or the request is refused. */
 void logging_check(struct request *r, const struct s3_logging *logging, request_step *next);

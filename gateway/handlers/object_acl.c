@@ -4,9 +4,9 @@
  *   Get: ASKED -> (public grants: are they ignored? ASKED ->) answered
  *   Put: READING (document, or none with headers) -> ASKED (whose is it?) -> (public: is that blocked? ASKED ->) PROPOSED -> answered
  */
-#include "gateway/handlers/acl_request.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/operations.h"
 
 static bool is_enforced(const struct request *r)
 {

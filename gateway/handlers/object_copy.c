@@ -9,13 +9,13 @@
  * Extents are shared where they are in the copy's code, and both or neither are sealed, in whatever modes. The ETag of a single-part
  * source is its MD5 and carries over; any other source is read once, to know it, unless the copy has an opaque ETag.
  */
-#include "gateway/handlers/copy_source.h"
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/write_class.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/object/copy_source.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "gateway/s3/s3_multipart.h"

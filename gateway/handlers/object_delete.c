@@ -4,10 +4,10 @@
  *   PROPOSED -> answered. Conditions are decided at commit, against the current version.
  *      ^---- ASKED anew whether he may, when it has met another object than that was decided for
  */
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/replica_request.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/replica_request.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/s3/s3_time.h"
 

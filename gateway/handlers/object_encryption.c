@@ -5,13 +5,13 @@
  *                ^                                        |
  *                +-- wrapped by somebody else meanwhile --+ (at most 3 times)
  */
-#include "gateway/handlers/gateway_state.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/request_seal.h"
+#include "gateway/request/gateway_state.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/request/operations.h"
 
-#include "gateway/s3/s3_xml_read.h"
+#include "gateway/s3/documents/s3_xml_read.h"
 
 #define TRIES_MAX 3
 

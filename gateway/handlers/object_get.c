@@ -8,14 +8,14 @@
  *
  * At a gateway with a cache the first answer may be one of a moment ago: edge_read.h.
  */
-#include "gateway/handlers/edge_read.h"
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/object_stream.h"
 #include "gateway/handlers/object_transform.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/website.h"
+#include "gateway/request/object/edge_read.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/object_stream.h"
+#include "gateway/request/operations.h"
+#include "gateway/request/website.h"
 
 #include "common/base/assert.h"
 #include "gateway/s3/s3_multipart.h"

@@ -5,10 +5,10 @@
  *              ^                                                    |
  *              +------ the version was overwritten in between ------+ (at most 3 times)
  */
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/operations.h"
 
-#include "gateway/handlers/request_seal.h"
+#include "gateway/request/object/request_seal.h"
 #include "gateway/s3/s3_attributes.h"
 
 #define TRIES_MAX 3 /* after that a 503: the client's retry starts over */

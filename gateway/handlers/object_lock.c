@@ -5,8 +5,8 @@
  *
  * What is wrong is told in this order: document, key, a bucket without object lock (S3-SURFACE B12).
  */
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/operations.h"
 
 /* False, and answered: there is nothing to lock with in this bucket. */
 static bool bucket_has_lock(struct request *r)

@@ -9,12 +9,12 @@
 #include "gateway/handlers/object_post.h"
 
 #include "common/base/assert.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/request_authenticate.h"
+#include "gateway/request/access/request_authenticate.h"
+#include "gateway/request/operations.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_form_headers.h"
 #include "gateway/s3/s3_known_names.h"
 #include "gateway/s3/s3_uri.h"
-#include "gateway/s3/s3_xml_write.h"
 
 /* ---- the answer ---- */
 

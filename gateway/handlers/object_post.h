@@ -2,7 +2,7 @@
 #ifndef GATEWAY_HANDLERS_OBJECT_POST_H
 #define GATEWAY_HANDLERS_OBJECT_POST_H
 
-#include "gateway/handlers/handler_request.h"
+#include "gateway/request/handler_request.h"
 
 /* The object of r->body.form is committed; headers of the new version are set. etag: without quotes. */
 void object_post_answer(struct request *r, const char *etag);

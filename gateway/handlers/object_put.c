@@ -7,15 +7,15 @@
  *
  * Conditions and quotas are looked at before the body is asked for, to spare a hopeless upload, and decided at commit.
  */
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_attributes.h"
 #include "gateway/handlers/object_post.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/object_upload.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/replica_request.h"
-#include "gateway/handlers/write_class.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/object_upload.h"
+#include "gateway/request/object/replica_request.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "gateway/s3/s3_multipart.h"

@@ -8,10 +8,10 @@
  * A request with a client token may have been done before, and its source be gone for that reason: so before one is refused for what
  * stands at either key, the metadata are asked for the token (PROBING).
  */
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/transform_view.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/operations.h"
+#include "gateway/request/transform_view.h"
 
 #include "gateway/data/object_reader.h"
 #include "gateway/s3/s3_rename.h"

@@ -4,8 +4,8 @@
  *   GetObjectTagging: ASKED -> answered.   PutObjectTagging: READING (document) -> PROPOSED -> answered.
  *   DeleteObjectTagging: PROPOSED -> answered.
  */
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/operations.h"
 
 static void tagging_answer(struct request *r)
 {

@@ -1,6 +1,6 @@
 #include "gateway/handlers/object_transform.h"
 
-#include "gateway/handlers/object_record.h"
+#include "gateway/request/object/object_record.h"
 #include "gateway/s3/s3_uri.h"
 #include "gateway/transform/transform_caller.h"
 

@@ -9,8 +9,8 @@
 #ifndef GATEWAY_HANDLERS_OBJECT_TRANSFORM_H
 #define GATEWAY_HANDLERS_OBJECT_TRANSFORM_H
 
-#include "gateway/handlers/gateway_state.h"
-#include "gateway/handlers/object_stream.h"
+#include "gateway/request/gateway_state.h"
+#include "gateway/request/object/object_stream.h"
 
 /* What object_get.c has found and allowed; all of it lives as long as the request. */
 struct transform_source {

@@ -7,14 +7,14 @@
  * Each entry is decided by itself, right before it is proposed; the answer keeps the order of the request.
  */
 #include "gateway/handlers/delete_entries.h"
-#include "gateway/handlers/edge_read.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/object/edge_read.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/request_end.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/request_end.h"
 
 #define DELETE_WINDOW 64
 #define AUTHORIZE_NS  250000u       /* at a stretch: a bucket's policy may take long for each key, and others wait for the thread */

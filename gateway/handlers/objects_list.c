@@ -4,7 +4,7 @@
  *   ASKED -> answered
  */
 #include "gateway/handlers/listing_rows.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

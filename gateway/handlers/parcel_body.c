@@ -3,7 +3,7 @@
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/messages/node_messages.h"
-#include "gateway/handlers/object_upload.h"
+#include "gateway/request/object/object_upload.h"
 #include "gateway/s3/s3_multipart.h"
 
 #define BODY_BYTES_MAX (S3_PUT_BYTES_MAX + (256u << 20)) /* with the label, tags, and units that pieces begin or end in */

@@ -8,8 +8,8 @@
 #ifndef GATEWAY_HANDLERS_PARCEL_BODY_H
 #define GATEWAY_HANDLERS_PARCEL_BODY_H
 
-#include "gateway/handlers/handler_request.h"
 #include "gateway/handlers/replica_parcel.h"
+#include "gateway/request/handler_request.h"
 
 struct parcel_body {
     /* set by the handler before run */

@@ -3,11 +3,11 @@
  *
  *   ASKED -> allowed? -> range -> key -> object_stream
  */
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/object_stream.h"
 #include "gateway/handlers/object_transform.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/upload_target.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/object_stream.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "gateway/s3/s3_etag.h"

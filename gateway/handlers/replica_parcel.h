@@ -7,8 +7,8 @@
 #ifndef GATEWAY_HANDLERS_REPLICA_PARCEL_H
 #define GATEWAY_HANDLERS_REPLICA_PARCEL_H
 
+#include "common/base/crypto/sealed_box.h"
 #include "common/base/digest.h"
-#include "common/base/sealed_box.h"
 #include "common/messages/metadata_messages.h"
 
 #define PARCEL_LABEL_BYTES_MAX (256u << 10)

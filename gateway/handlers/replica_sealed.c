@@ -7,14 +7,14 @@
 #include "gateway/handlers/replica_sealed.h"
 
 #include "common/base/mem.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/object_upload.h"
 #include "gateway/handlers/parcel_body.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/replica_request.h"
-#include "gateway/handlers/upload_target.h"
-#include "gateway/handlers/write_class.h"
 #include "gateway/keys/key_task.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/object_upload.h"
+#include "gateway/request/object/replica_request.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/object/write_class.h"
 
 struct sealed_state {
     struct parcel_body body; /* first: it finds itself as r->state */

@@ -5,7 +5,7 @@
 #ifndef GATEWAY_HANDLERS_REPLICA_SEALED_H
 #define GATEWAY_HANDLERS_REPLICA_SEALED_H
 
-#include "gateway/handlers/handler_request.h"
+#include "gateway/request/handler_request.h"
 
 /* NULL: the request is none of these. */
 const struct handler *replica_sealed_handler(const struct s3_request *request);

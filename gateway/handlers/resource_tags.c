@@ -8,8 +8,8 @@
  * Terraform's provider and Crossplane read the tags of every bucket so. The whole set is written anew: of two changes at the same moment
  * the later one counts, as with PutBucketTagging. Source: S3-SURFACE 3; AWS "API_control_TagResource".
  */
-#include "gateway/handlers/document_load.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/document_load.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

@@ -4,8 +4,8 @@
  * A compare-and-set on the upload; its parts become garbage. The condition is on the time of initiation, which never changes: so
  * it may be looked at before. AWS has it for directory buckets, where an upload that is gone is a success (S3-SURFACE 3).
  */
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/upload_target.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/operations.h"
 
 #include "gateway/s3/s3_time.h"
 

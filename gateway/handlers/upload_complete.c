@@ -9,13 +9,13 @@
  * What the object will be is computed here from the stored parts; the commit compares the listed parts with
  * those that are stored then, so that a part replaced in between is noticed.
  */
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/replica_request.h"
-#include "gateway/handlers/request_seal.h"
 #include "gateway/handlers/upload_expect.h"
-#include "gateway/handlers/upload_target.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/replica_request.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 #include "common/base/bytes.h"

@@ -3,14 +3,14 @@
  *
  * (class named, key) ASKED -> PROPOSED -> answered. All properties of the object to be are fixed here.
  */
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/object_attributes.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/replica_request.h"
-#include "gateway/handlers/request_seal.h"
-#include "gateway/handlers/upload_target.h"
-#include "gateway/handlers/write_class.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/object/replica_request.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 struct create_state {
     struct s3_multipart_rules rules;

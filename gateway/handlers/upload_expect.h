@@ -6,7 +6,7 @@
 #ifndef GATEWAY_HANDLERS_UPLOAD_EXPECT_H
 #define GATEWAY_HANDLERS_UPLOAD_EXPECT_H
 
-#include "gateway/handlers/handler_request.h"
+#include "gateway/request/handler_request.h"
 #include "gateway/s3/s3_multipart.h"
 
 struct upload_expect {

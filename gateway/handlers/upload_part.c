@@ -6,11 +6,11 @@
  * The upload is looked up before the body is asked for: a part of nothing is refused without reading it.
  * The part keeps the checksum of the upload's algorithm, or CRC64NVME, besides the one that came with it.
  */
-#include "gateway/handlers/object_upload.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/upload_target.h"
-#include "gateway/handlers/write_class.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/object/object_upload.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 struct part_state {
     uint8_t upload_id[UPLOAD_ID_BYTES];

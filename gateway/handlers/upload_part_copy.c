@@ -5,12 +5,12 @@
  *                                   ^              (another code, or inline: WRITING too)      |
  *                                   +------- the source changed in between (at most 3 times) --+
  */
-#include "gateway/handlers/copy_source.h"
-#include "gateway/handlers/object_upload.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/quota_check.h"
-#include "gateway/handlers/upload_target.h"
-#include "gateway/handlers/write_class.h"
+#include "gateway/request/access/quota_check.h"
+#include "gateway/request/object/copy_source.h"
+#include "gateway/request/object/object_upload.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 #define COPY_TRIES_MAX 3
 

@@ -1,10 +1,10 @@
 /*   ListParts: ASKED -> answered.                                                                       */
-#include "gateway/handlers/acl_request.h"
-#include "gateway/handlers/expiration_header.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/request_accounts.h"
-#include "gateway/handlers/request_seal.h"
-#include "gateway/handlers/upload_target.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/access/request_accounts.h"
+#include "gateway/request/object/expiration_header.h"
+#include "gateway/request/object/request_seal.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

@@ -1,9 +1,9 @@
 /*   ListMultipartUploads: ASKED -> answered. Uploads and common prefixes come apart and are merged by key.  */
-#include "gateway/handlers/acl_request.h"
 #include "gateway/handlers/listing_rows.h"
-#include "gateway/handlers/operations.h"
-#include "gateway/handlers/request_accounts.h"
-#include "gateway/handlers/upload_target.h"
+#include "gateway/request/access/acl_request.h"
+#include "gateway/request/access/request_accounts.h"
+#include "gateway/request/object/upload_target.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

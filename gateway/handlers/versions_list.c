@@ -8,7 +8,7 @@
  * bucket that never had versioning a key has nothing but its null version, and the marker is `null`, as on AWS.
  */
 #include "gateway/handlers/listing_rows.h"
-#include "gateway/handlers/operations.h"
+#include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
 

@@ -1,8 +1,8 @@
 #include "gateway/keys/envelope.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/sealed_box.h"
 #include "common/base/mem.h"
-#include "common/base/sealed_box.h"
 
 #include <string.h>
 

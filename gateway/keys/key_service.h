@@ -1,7 +1,7 @@
 /*
  * key_service - where the keys come from that wrap the keys of objects: the cluster's own for SSE-S3, those of a KMS for SSE-KMS.
  *
- * Who implements it (server/kms) caches, and decides by the key's policy and the asker's.
+ * Who implements it (kms) caches, and decides by the key's policy and the asker's.
  * Thread: key_service_ask() from any; it never waits. Memory: all that a call points to is borrowed until it is answered.
  */
 #ifndef GATEWAY_KEYS_KEY_SERVICE_H

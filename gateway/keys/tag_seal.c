@@ -1,9 +1,9 @@
 #include "gateway/keys/tag_seal.h"
 
 #include "common/base/assert.h"
+#include "common/base/crypto/sealed_box.h"
 #include "common/base/digest.h"
 #include "common/base/mem.h"
-#include "common/base/sealed_box.h"
 #include "common/messages/metadata_envelope.h"
 
 #define SALT_BYTES 16

@@ -1,6 +1,6 @@
 #include "gateway/s3/s3_attributes.h"
 
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 static const struct {
     const char *name;

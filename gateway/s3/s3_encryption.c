@@ -3,8 +3,8 @@
 #include "common/base/base64.h"
 #include "common/base/digest.h"
 #include "common/base/mem.h"
-#include "gateway/s3/s3_documents.h"
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_documents.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "gateway/s3/s3_error.h"
 
 #include "common/base/assert.h"
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

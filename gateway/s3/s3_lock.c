@@ -1,9 +1,9 @@
 #include "gateway/s3/s3_lock.h"
 
 #include "common/base/assert.h"
+#include "gateway/s3/documents/s3_xml_schema.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_time.h"
-#include "gateway/s3/s3_xml_schema.h"
-#include "gateway/s3/s3_xml_write.h"
 
 #define DAYS_MAX 36500
 #define YEARS_MAX 100

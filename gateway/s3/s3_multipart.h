@@ -3,10 +3,10 @@
 #define GATEWAY_S3_MULTIPART_H
 
 #include "common/base/checksum.h"
+#include "gateway/s3/documents/s3_xml_read.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_headers.h"
 #include "gateway/s3/s3_request.h"
-#include "gateway/s3/s3_xml_read.h"
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 #include "gateway/s3/s3_result.h"
 
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 /* AWS no longer sends DisplayName, but programs that were written for Cairn, MinIO or Ceph read it (S3-SURFACE E14). */
 static void result_account(struct enc *out, const char *element, const struct s3_owner *account)

@@ -9,10 +9,10 @@
 
 #include "common/base/checksum.h"
 #include "common/base/codec.h"
+#include "gateway/s3/documents/s3_xml_read.h"
 #include "gateway/s3/s3_error.h"
 #include "gateway/s3/s3_listing.h"
 #include "gateway/s3/s3_tags.h"
-#include "gateway/s3/s3_xml_read.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,7 +7,7 @@
 #ifndef GATEWAY_S3_TAGS_H
 #define GATEWAY_S3_TAGS_H
 
-#include "gateway/s3/s3_xml_schema.h"
+#include "gateway/s3/documents/s3_xml_schema.h"
 
 #define S3_OBJECT_TAGS_MAX 10
 #define S3_BUCKET_TAGS_MAX 50

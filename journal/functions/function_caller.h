@@ -6,7 +6,7 @@
 #ifndef JOURNAL_FUNCTIONS_FUNCTION_CALLER_H
 #define JOURNAL_FUNCTIONS_FUNCTION_CALLER_H
 
-#include "common/base/sealed_box.h"
+#include "common/base/crypto/sealed_box.h"
 #include "gateway/transform/transform_caller.h"
 
 #define FUNCTION_PARALLEL_MAX 256

@@ -2,9 +2,9 @@
  * An exchange of AMQP 0-9-1 (librabbitmq): persistent messages that the broker confirms, and returns where no queue takes them.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <amqp.h>
 #include <amqp_ssl_socket.h>

@@ -4,8 +4,8 @@
 #ifndef JOURNAL_TARGETS_TARGET_CONFIG_H
 #define JOURNAL_TARGETS_TARGET_CONFIG_H
 
+#include "common/base/crypto/sealed_box.h"
 #include "common/base/env.h"
-#include "common/base/sealed_box.h"
 #include "gateway/events/event_message.h"
 
 #include <jansson.h>

@@ -3,9 +3,9 @@
  * partition as Java's producer would.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <errno.h>
 #include <librdkafka/rdkafka.h>

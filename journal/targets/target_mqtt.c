@@ -2,9 +2,9 @@
  * A topic of MQTT (libmosquitto), at QoS 1. Version 5: under the ones before, a broker acknowledges what it has refused.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <mosquitto.h>
 #include <mqtt_protocol.h>

@@ -2,9 +2,9 @@
  * A subject of NATS that a JetStream stream takes (libnats). The stream acknowledges each message, and drops repeats by their id.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <nats/nats.h>
 

@@ -2,9 +2,9 @@
  * A table of PostgreSQL (libpq), which is made if it is not there: a row for each message, and none for a repeat.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <libpq-fe.h>
 #include <poll.h>

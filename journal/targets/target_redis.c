@@ -2,9 +2,9 @@
  * A stream of Redis or Valkey (hiredis): one XADD for each message, with the fields id, event, bucket, key and message.
  */
 #include "common/base/mem.h"
-#include "journal/targets/library.h"
-#include "journal/targets/target_address.h"
 #include "journal/targets/target_kind.h"
+#include "remote/library.h"
+#include "remote/target_address.h"
 
 #include <hiredis/hiredis.h>
 

@@ -1,6 +1,6 @@
 #include "remote/http/address_filter.h"
 
-#include "gateway/access/policy_value.h"
+#include "gateway/access/policy/policy_value.h"
 
 #include <netinet/in.h>
 

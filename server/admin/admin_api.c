@@ -14,15 +14,15 @@
 #include "server/admin/admin_call.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/admin_gate.h"
-#include "server/admin/admin_job.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/admin_task.h"
+#include "server/admin/buckets/admin_job.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
-#include "server/cluster/server_logs.h"
+#include "server/cluster/roles/server_logs.h"
 #include "server/server.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <openssl/crypto.h>
 #include <stdlib.h>

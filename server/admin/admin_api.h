@@ -13,7 +13,7 @@
 #include "common/http/http_request.h"
 #include "gateway/s3/s3_request.h"
 #include "server/admin/admin_call.h"
-#include "server/admin_query.h"
+#include "service/admin_query.h"
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 #include "server/admin/admin_audit.h"
 
 #include "common/io/log.h"
-#include "server/cluster/server_logs.h"
+#include "server/cluster/roles/server_logs.h"
 #include "server/server.h"
 
 #include <jansson.h>

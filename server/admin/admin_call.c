@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
-#include "gateway/handlers/gate.h"
+#include "gateway/request/access/gate.h"
 #include "server/admin/admin_verb.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
-#include "server/admin/quorum_view.h"
+#include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
 

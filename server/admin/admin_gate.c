@@ -6,14 +6,14 @@
 #include "common/io/log.h"
 #include "gateway/access/access_decide.h"
 #include "gateway/access/author.h"
-#include "gateway/access/minio_action.h"
+#include "gateway/access/policy/minio_action.h"
 #include "gateway/s3/s3_time.h"
+#include "identity/store/users_directory.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_audit.h"
-#include "server/admin/admin_storage.h"
 #include "server/admin/call_gate.h"
+#include "server/admin/cluster/admin_storage.h"
 #include "server/server.h"
-#include "server/users/users_directory.h"
 
 #include <inttypes.h>
 

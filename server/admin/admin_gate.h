@@ -9,7 +9,7 @@
 #ifndef SERVER_ADMIN_ADMIN_GATE_H
 #define SERVER_ADMIN_ADMIN_GATE_H
 
-#include "gateway/access/operator_action.h"
+#include "gateway/access/policy/operator_action.h"
 #include "gateway/auth/auth_request.h"
 #include "server/admin/admin_call.h"
 
@@ -30,7 +30,7 @@ struct admin_caller {
 
 struct admin_need {
     enum operator_action action;
-    const char *minio_action; /* allows the call too (gateway/access/minio_action.h); NULL: none */
+    const char *minio_action; /* allows the call too (gateway/access/policy/minio_action.h); NULL: none */
     bool or_own_keys;       /* a user who has cairn:OwnKeyWrite will do for his own */
     bool wants_secret;
     bool is_admin_port;

@@ -1,6 +1,6 @@
 #include "server/admin/admin_task.h"
 
-#include "gateway/handlers/gate.h"
+#include "gateway/request/access/gate.h"
 #include "server/server.h"
 
 static void on_loop(struct task *posted)

@@ -3,9 +3,9 @@
 #include "common/base/assert.h"
 #include "common/base/hex.h"
 #include "common/base/list.h"
+#include "identity/store/users_directory.h"
 #include "server/admin/admin_api.h"
 #include "server/server.h"
-#include "server/users/users_directory.h"
 
 #include <openssl/crypto.h>
 

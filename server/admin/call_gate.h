@@ -1,5 +1,5 @@
 /*
- * call_gate - takes a request through gateway/handlers/gate.h for a protocol that needs its whole body.
+ * call_gate - takes a request through gateway/request/access/gate.h for a protocol that needs its whole body.
  *
  * The admin API, MinIO's admin API, site messages, IAM, STS and KMS get their bodies only from here. The order of the steps depends on
  * what the signature covers:
@@ -14,7 +14,7 @@
 #ifndef SERVER_ADMIN_CALL_GATE_H
 #define SERVER_ADMIN_CALL_GATE_H
 
-#include "gateway/handlers/gate.h"
+#include "gateway/request/access/gate.h"
 #include "server/admin/admin_call.h"
 
 struct server;

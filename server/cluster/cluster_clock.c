@@ -8,8 +8,8 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_duty.h"
 #include "server/cluster/voter_links.h"
+#include "service/cluster_duty.h"
 
 #include <stdlib.h>
 

@@ -11,8 +11,8 @@
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_duty.h"
 #include "server/server.h"
+#include "service/cluster_duty.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * cluster_greeting - every process greets the voters, so that all find each other without a leader.
  *
- * A greeting carries the addresses of voters (server/files/voter_book.h) and the certificate authority (cluster_authority.h). While no
+ * A greeting carries the addresses of voters (server/datadir/voter_book.h) and the certificate authority (cluster_authority.h). While no
  * leader answers, a process also searches: it greets whichever voter of its cluster listens at a --join address or at a known address.
  * If that fails, it offers its CA certificates there, since a restored voter may not know of the latest rotation.
  * Thread: server->completions; start and stop on the main thread.

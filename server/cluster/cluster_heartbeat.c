@@ -15,11 +15,11 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_duty.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/dir_change.h"
 #include "server/cluster/voter_links.h"
+#include "service/cluster_duty.h"
 
 #define BEAT_MS 1000
 #define TALES_MAX       (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */

@@ -12,10 +12,10 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_renew.h"
-#include "server/cluster/key_keeper.h"
-#include "server/cluster/process_keys.h"
-#include "server/files/recovery_file.h"
+#include "server/cluster/keys/cluster_renew.h"
+#include "server/cluster/keys/key_keeper.h"
+#include "server/cluster/keys/process_keys.h"
+#include "server/datadir/recovery_file.h"
 
 #include <stdio.h>
 #include <string.h>

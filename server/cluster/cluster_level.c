@@ -1,6 +1,6 @@
 #include "server/cluster/cluster_level.h"
 
-#include "common/base/aead.h"
+#include "common/base/crypto/aead.h"
 #include "common/base/level.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"

@@ -13,9 +13,9 @@
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
 #include "server/cluster/cluster_limits.h"
-#include "server/cluster/process_keys.h"
-#include "server/cluster/server_background.h"
-#include "server/cluster/voter_shares.h"
+#include "server/cluster/keys/process_keys.h"
+#include "server/cluster/keys/voter_shares.h"
+#include "server/cluster/roles/server_background.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -14,8 +14,8 @@
 #include "server/cluster/cluster_stand_in.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/restore_state.h"
-#include "server/cluster/server_background.h"
-#include "server/cluster/server_disks.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/cluster/roles/server_disks.h"
 #include "server/cluster/voter_links.h"
 
 #include <stdio.h>

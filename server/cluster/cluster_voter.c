@@ -11,7 +11,7 @@
 #include "metadata/voter/voter_member.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <stdio.h>
 #include <string.h>

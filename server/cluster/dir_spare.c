@@ -4,10 +4,10 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_change.h"
-#include "server/cluster/server_background.h"
-#include "server/cluster/server_disks.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/cluster/roles/server_disks.h"
 #include "server/server.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #define MAP_ARENA_BYTES (4u << 20)
 

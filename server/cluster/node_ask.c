@@ -1,9 +1,10 @@
-/* On the voter that leads: a storage node carries out a verb (server/admin/node_side.c), asked over the port of the cluster's processes. */
+/* On the voter that leads: a storage node carries out a verb (server/admin/cluster/node_side.c), asked over the port of the cluster's
+ * processes. */
 #include "common/base/mem.h"
 #include "common/messages/cluster_messages.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/server_disks.h"
+#include "server/cluster/roles/server_disks.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "server/cluster/restore_state.h"
 
 #include "server/cluster/upkeep_setting.h"
-#include "server/json_setting.h"
+#include "service/json_setting.h"
 
 static enum errc repair_hold(struct server *server, bool holds, struct error *e)
 {

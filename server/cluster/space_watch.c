@@ -3,8 +3,8 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_duty.h"
 #include "server/server.h"
+#include "service/cluster_duty.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #include "server/cluster/stripe_strength.h"
 
-#include "server/cluster/server_node.h"
+#include "server/cluster/roles/server_node.h"
 #include "server/server.h"
 
 #include <string.h>

@@ -10,7 +10,7 @@
 #include "common/base/env.h"
 #include "common/messages/cluster_messages.h"
 #include "gateway/data/metadata_client.h"
-#include "server/files/process_identity.h"
+#include "server/datadir/process_identity.h"
 
 struct cluster;
 struct rpc_client;

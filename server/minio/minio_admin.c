@@ -3,7 +3,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "gateway/access/minio_action.h"
+#include "gateway/access/policy/minio_action.h"
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_call.h"

@@ -1,8 +1,8 @@
 /* `mc admin config` for notify_webhook: each of its entries is a webhook target with MinIO's message format. */
 #include "gateway/events/target_list.h"
+#include "identity/store/users_change.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
-#include "server/users/users_change.h"
 
 #define SUBSYSTEM "notify_webhook"
 #define NAMELESS  "_" /* as in MinIO's ARNs */

@@ -1,9 +1,9 @@
 #include "server/minio/minio_idp.h"
 
 #include "gateway/s3/s3_time.h"
-#include "server/federation/directory.h"
+#include "identity/federation/directory.h"
+#include "identity/store/users_change.h"
 #include "server/server.h"
-#include "server/users/users_change.h"
 
 #define WELL_KNOWN "/.well-known/openid-configuration"
 #define NAMELESS "_"

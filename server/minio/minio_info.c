@@ -1,9 +1,9 @@
 /* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service restart`. */
 #include "common/base/mem.h"
-#include "server/cluster/server_node.h"
-#include "server/json_set.h"
+#include "server/cluster/roles/server_node.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
+#include "service/json_set.h"
 
 #include <signal.h>
 #include <unistd.h>

@@ -2,10 +2,10 @@
 
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
-#include "server/cluster/server_background.h"
-#include "server/cluster/server_node.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/cluster/roles/server_node.h"
 #include "server/server.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <ctype.h>
 #include <inttypes.h>

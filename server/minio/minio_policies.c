@@ -1,4 +1,4 @@
-/* Policies as MinIO's admin API has them. The built-in ones have its names (gateway/access/policy_canned.c). */
+/* Policies as MinIO's admin API has them. The built-in ones have its names (gateway/access/policy/policy_canned.c). */
 #include "gateway/s3/s3_time.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"

@@ -1,7 +1,7 @@
 /* `mc admin kms key status` and `mc admin replicate status`. */
+#include "replication/site/site_state.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
-#include "server/site/site_state.h"
 
 /* MinIO's names of keys are aliases in root's account here. */
 static unsigned key_status(struct minio_request *request, const char *name, json_t **ret_json)

@@ -1,13 +1,13 @@
-#include "server/minio/minio_trace.h"
-#include "gateway/access/minio_action.h"
+#include "gateway/access/policy/minio_action.h"
 #include "server/admin/admin_gate.h"
+#include "server/minio/minio_trace.h"
 
 #include "common/base/buffer.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/http/http_request.h"
 #include "gateway/s3/s3_time.h"
-#include "server/admin/trace.h"
+#include "server/metrics/trace.h"
 #include "server/server.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
  * minio_trace - `mc admin trace`: the requests of this process as they come, one JSON document after another, until the client leaves.
  *
- *   respond -> [wait -> lines of server/admin/trace.h, or an empty one -> written]* -> client gone | server stops
+ *   respond -> [wait -> lines of server/metrics/trace.h, or an empty one -> written]* -> client gone | server stops
  *
  * Thread: the loop of the request; lines are made on the admin loop.
  */

@@ -8,7 +8,7 @@
 #define SERVER_START_ACCESS_LOG_H
 
 #include "common/io/loop.h"
-#include "gateway/handlers/handlers.h"
+#include "gateway/request/handlers.h"
 
 #define ACCESS_LOG_DELAY_MS 20
 

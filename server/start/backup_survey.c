@@ -3,10 +3,10 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc.h"
 #include "gateway/access/identity_record.h"
+#include "identity/store/users_read.h"
+#include "kms/kms_record.h"
 #include "metadata/machine/machine.h"
-#include "server/json_setting.h"
-#include "server/kms/kms_record.h"
-#include "server/users/users_read.h"
+#include "service/json_setting.h"
 
 #define ARENA_BYTES (16u << 20)
 

@@ -7,8 +7,8 @@
 #define SERVER_START_BACKUP_SURVEY_H
 
 #include "common/base/codec.h"
+#include "secrets/credentials.h"
 #include "server/cluster/upkeep_setting.h"
-#include "server/files/credentials.h"
 
 struct machine;
 

@@ -22,12 +22,12 @@
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/snapshot_message.h"
 #include "metadata/voter/voter_rebuild.h"
+#include "secrets/sealed_credentials.h"
+#include "secrets/text_file.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/dir_keys.h"
-#include "server/files/sealed_credentials.h"
-#include "server/files/text_file.h"
+#include "server/cluster/keys/dir_keys.h"
 #include "server/start/server_steps.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <stdio.h>
 #include <string.h>

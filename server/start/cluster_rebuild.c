@@ -10,11 +10,11 @@
 #include "common/base/mem.h"
 #include "metadata/voter/voter_rebuild.h"
 #include "remote/backup_fetch.h"
+#include "secrets/sealed_credentials.h"
 #include "server/cluster/cluster.h"
-#include "server/files/recovery_file.h"
-#include "server/files/sealed_credentials.h"
-#include "server/json_setting.h"
+#include "server/datadir/recovery_file.h"
 #include "server/start/backup_survey.h"
+#include "service/json_setting.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,11 +8,11 @@
  * | 4 | the other voters are removed in the map           | done                                      |                     |
  */
 #include "common/base/mem.h"
+#include "kms/key_copies.h"
 #include "metadata/voter/voter.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/restore_state.h"
-#include "server/kms/key_copies.h"
-#include "server/wait.h"
+#include "service/wait.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 /*
- * Buckets and users that the environment names (server/files/default_things.h), made before anybody is served. What is there stays as it
+ * Buckets and users that the environment names (server/config/default_things.h), made before anybody is served. What is there stays as it
  * is, also where the variable says something else now: a start changes nothing that somebody may have changed.
  */
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/bucket_access.h"
+#include "replication/site/site_state.h"
 #include "server/admin/admin_api.h"
-#include "server/files/default_things.h"
+#include "server/config/default_things.h"
 #include "server/server.h"
-#include "server/site/site_state.h"
 #include "server/start/server_steps.h"
 
 #include <string.h>

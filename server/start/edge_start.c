@@ -1,7 +1,7 @@
 /* Start and end of a gateway's cache (docs/EDGE.md). */
 #include "common/io/log.h"
 #include "gateway/data/edge_cache.h"
-#include "gateway/handlers/edge_answers.h"
+#include "gateway/request/object/edge_answers.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
 #include "server/start/edge_watch.h"

@@ -2,11 +2,11 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "gateway/handlers/access_check.h"
-#include "gateway/handlers/edge_answers.h"
-#include "server/admin/admin_journal.h"
-#include "server/cluster/cluster_duty.h"
+#include "gateway/request/access/access_check.h"
+#include "gateway/request/object/edge_answers.h"
+#include "server/admin/buckets/admin_journal.h"
 #include "server/server.h"
+#include "service/cluster_duty.h"
 
 #define ROUND_MS 1000
 

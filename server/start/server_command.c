@@ -1,9 +1,9 @@
 #include "server/start/server_command.h"
 
-#include "server/files/dir_owner.h"
-#include "server/files/environment.h"
-#include "server/files/minio_cluster.h"
-#include "server/files/server_options.h"
+#include "server/config/environment.h"
+#include "server/config/minio_cluster.h"
+#include "server/config/server_options.h"
+#include "server/datadir/dir_owner.h"
 #include "server/server.h"
 #include "server/start/server_lifecycle.h"
 #include "server/start/service_notify.h"

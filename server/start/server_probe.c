@@ -1,6 +1,6 @@
 /* A look at a port before anything is written. Between this and the listeners somebody else may take it: then the start
  * fails later, with the data set made. */
-#include "server/files/server_options.h"
+#include "server/config/server_options.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

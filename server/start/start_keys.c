@@ -1,7 +1,7 @@
 /* The root keys at a start of `cairn server`: made, read, rotated. */
 #include "common/io/log.h"
-#include "server/cluster/dir_keys.h"
-#include "server/cluster/key_keeper.h"
+#include "server/cluster/keys/dir_keys.h"
+#include "server/cluster/keys/key_keeper.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 

@@ -5,12 +5,12 @@
 #include "common/io/loop.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_call.h"
-#include "server/admin/quorum_view.h"
+#include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
-#include "server/cluster/cluster_duty.h"
-#include "server/cluster/key_keeper.h"
+#include "server/cluster/keys/key_keeper.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
+#include "service/cluster_duty.h"
 
 #include <stdlib.h>
 

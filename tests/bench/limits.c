@@ -5,9 +5,9 @@
  *
  * A limit is one step that so many threads repeat for LIMIT_MS, each with a file and memory of its own; together they count.
  */
+#include "common/base/crypto/md5_lanes.h"
 #include "common/base/digest.h"
 #include "common/base/env.h"
-#include "common/base/md5_lanes.h"
 #include "common/base/mem.h"
 #include "erasure/erasure_codec.h"
 

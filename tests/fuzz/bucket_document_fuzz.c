@@ -3,9 +3,9 @@
  * the same; requests are then matched against it.
  */
 #include "gateway/events/notification.h"
-#include "gateway/s3/s3_cors.h"
+#include "gateway/s3/documents/s3_cors.h"
+#include "gateway/s3/documents/s3_website.h"
 #include "gateway/s3/s3_tags.h"
-#include "gateway/s3/s3_website.h"
 
 #include <stdlib.h>
 

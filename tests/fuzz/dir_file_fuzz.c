@@ -12,7 +12,7 @@
 #include "common/base/mem.h"
 #include "metadata/log/checkpoint.h"
 #include "metadata/log/mirror_files.h"
-#include "server/files/key_holders.h"
+#include "secrets/key_holders.h"
 #include "storage-node/superblock.h"
 #include "tests/sim/lib/env_sim.h"
 

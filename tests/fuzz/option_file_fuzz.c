@@ -6,7 +6,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
-#include "server/files/option_file.h"
+#include "server/config/option_file.h"
 
 #include <stdint.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * Fuzz target: policies as anybody may put them. The first line is the value of every condition key, the rest is the policy, read as that
  * of a bucket and as that of a user; what is taken decides about some requests.
  */
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 #include <stdlib.h>
 

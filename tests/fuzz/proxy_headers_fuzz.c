@@ -1,5 +1,5 @@
 /* Fuzz target: the headers of proxies. The input is what a client wrote; whatever it is, it cannot overrule what the proxy appends. */
-#include "gateway/handlers/proxy_headers.h"
+#include "gateway/request/access/proxy_headers.h"
 
 #include <stdlib.h>
 

@@ -3,11 +3,11 @@
  * Every accepted parameter is unique, terminated UTF-8, and every refusal has an error code.
  */
 #include "gateway/s3/s3_uri.h"
-#include "server/iam/query_form.h"
+#include "identity/iam/query_form.h"
 
 #include <stdlib.h>
 
-#define BODY_BYTES_MAX (128u << 10) /* as in server/iam/query_door.c */
+#define BODY_BYTES_MAX (128u << 10) /* as in server/s3_port/query_door.c */
 #define ARENA_BYTES    (64u << 20)
 #define MEMBERS_MAX    50
 

@@ -2,8 +2,8 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/messages/recovery_messages.h"
-#include "server/files/authority_bundle.h"
-#include "server/files/recovery_file.h"
+#include "server/datadir/authority_bundle.h"
+#include "server/datadir/recovery_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -3,9 +3,9 @@
  * Whatever is accepted encodes to bytes that are accepted again and mean the same.
  */
 #include "common/messages/metadata_envelope.h"
-#include "gateway/handlers/replica_manifest.h"
 #include "gateway/handlers/replica_parcel.h"
 #include "gateway/keys/key_wrap.h"
+#include "gateway/request/object/replica_manifest.h"
 
 #include <stdlib.h>
 

@@ -5,9 +5,8 @@
  * Input: method LF target LF name:value LF ... What was read must mean the same when written and read again.
  */
 #include "common/base/assert.h"
-#include "common/base/block_cipher.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/base/id.h"
-#include "gateway/handlers/version_id.h"
 #include "gateway/s3/s3_condition.h"
 #include "gateway/s3/s3_headers.h"
 #include "gateway/s3/s3_lock.h"
@@ -15,6 +14,7 @@
 #include "gateway/s3/s3_range.h"
 #include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_time.h"
+#include "gateway/s3/version_id.h"
 
 #include <string.h>
 #include <strings.h>

@@ -1,9 +1,9 @@
 /*
  * Fuzz target: every XML request body reader; what was read is written again and must read back.
  */
+#include "gateway/s3/documents/s3_xml_read.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_result.h"
-#include "gateway/s3/s3_xml_read.h"
-#include "gateway/s3/s3_xml_write.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
  * their clocks are hours off; workers end in the middle of a page, are cut off, and stand still until another one has their range.
  * A failure prints its seed; LIFECYCLE_SEED=s runs that one alone.
  */
-#include "common/base/block_cipher.h"
+#include "common/base/crypto/block_cipher.h"
 #include "common/base/mem.h"
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"

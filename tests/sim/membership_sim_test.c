@@ -10,7 +10,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_member.h"
-#include "server/files/voter_book.h"
+#include "server/datadir/voter_book.h"
 #include "tests/sim/lib/process_sim.h"
 
 #include <setjmp.h>

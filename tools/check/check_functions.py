@@ -15,15 +15,16 @@ SEAM = ("open openat creat close read write pread pwrite preadv pwritev fsync fd
         "fallocate ftruncate clock_gettime gettimeofday time nanosleep usleep sleep getrandom random arc4random "
         "pthread_create pthread_mutex_lock pthread_cond_wait socket connect accept send recv").split()
 HEAP = "malloc calloc realloc free strdup strndup".split()
-HEAP_FREE = ("common/base/mem.c", "tests/", "remote/", "tools/", "server/", "main.c", "common/io/kv_rocksdb.c",
+HEAP_FREE = ("common/base/mem.c", "tests/", "remote/", "tools/", "server/", "main.c",
+             "identity/", "kms/", "replication/", "secrets/", "service/", "common/io/kv_rocksdb.c",
              "metadata/voter/raft_core.c", "common/http/")
 # memcmp and strcmp stop at the first difference: not where secrets are compared.
 SECRET = ("memcmp", "strcmp", "strncmp")
-SECRET_FOLDERS = ("gateway/auth/", "server/files/credentials.c")
+SECRET_FOLDERS = ("gateway/auth/", "secrets/credentials.c")
 SECRET_WORDS = re.compile(r"secret|signature|signing|password|hmac", re.I)
 # A protocol that read a body by itself would miss the memory budget, the rates, or both.
 GATED = {"admin_call_read": ("server/admin/admin_call.", "server/admin/call_gate.c", "tests/"),
-         "http_body_read": ("common/http/", "gateway/handlers/", "server/admin/admin_call.c", "tests/", "tools/bench/")}
+         "http_body_read": ("common/http/", "gateway/request/", "gateway/handlers/", "server/admin/admin_call.c", "tests/", "tools/bench/")}
 # What a command prints may hold a user's text. `cairn bench` prints only its own figures.
 RAW_JSON = ("json_dumpf", "json_dumpfd")
 RAW_JSON_FREE = ("tests/", "tools/bench/")
@@ -56,7 +57,7 @@ def main():
                 elif name in GATED and not path.startswith(GATED[name]):
                     findings.append((path, number, f"{name}(): a protocol gets its bodies from server/admin/call_gate.h"))
                 elif name in RAW_JSON and not path.startswith(RAW_JSON_FREE):
-                    findings.append((path, number, f"{name}() prints control characters; use tools/terminal.h"))
+                    findings.append((path, number, f"{name}() prints control characters; use tools/cli/terminal.h"))
                 elif seam_applies(path, name):
                     findings.append((path, number, f"{name}() goes round the seam (common/base/env.h)"))
                 elif heap_applies(path, name):

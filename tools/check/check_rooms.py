@@ -11,7 +11,7 @@ import sys
 import tree
 
 ROOMS = ("common/", "erasure/", "gateway/", "jobs/", "journal/", "metadata/", "remote/", "server/", "storage-node/", "tools/",
-         "upkeep/")
+         "upkeep/", "identity/", "kms/", "replication/", "secrets/", "service/", "telemetry/")
 BEGIN, END = "<!-- files: tools/check/check_rooms.py --write -->\n", "<!-- end of files -->\n"
 
 

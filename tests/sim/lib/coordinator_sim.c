@@ -24,7 +24,7 @@ struct coordinator_sim {
     struct voter voter;         /* nothing of it is used but that it leads */
 };
 
-/* ---- server/wait.h: who waits lets the simulation go on ---- */
+/* ---- service/wait.h: who waits lets the simulation go on ---- */
 
 void waiter_init(struct waiter *waiter)
 {

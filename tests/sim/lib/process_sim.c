@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "server/files/voter_book.h"
+#include "server/datadir/voter_book.h"
 #include "storage-node/superblock.h"
 
 #include <stdio.h>

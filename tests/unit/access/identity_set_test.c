@@ -1,6 +1,6 @@
 /* Who a key, an account or an address belongs to, and who is refused. */
 #include "gateway/access/identity_login.h"
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Pattern matching against its definition, its cost, and the budget that all policies of one authorization share. */
 #include "gateway/access/access_decide.h"
 #include "gateway/access/key_access.h"
-#include "gateway/access/policy_pattern.h"
+#include "gateway/access/policy/policy_pattern.h"
 #include "tests/unit/access/policy_world.h"
 
 #define ROUNDS         200000

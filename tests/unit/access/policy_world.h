@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_ACCESS_POLICY_WORLD_H
 #define TESTS_UNIT_ACCESS_POLICY_WORLD_H
 
-#include "gateway/access/policy.h"
+#include "gateway/access/policy/policy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

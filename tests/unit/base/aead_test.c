@@ -3,8 +3,8 @@
  *
  * Method: faults are planted in its table of functions for this processor.
  */
-#include "common/base/aead.h"
-#include "common/base/aead_parts.h"
+#include "common/base/crypto/aead.h"
+#include "common/base/crypto/aead_parts.h"
 
 #ifdef __x86_64__
 #include <intel-ipsec-mb.h>

@@ -1,7 +1,7 @@
 /* Goal: streams of several threads, hashed together, each get the MD5 of their own bytes, however they come, stop or fail. */
+#include "common/base/crypto/md5_feed.h"
 #include "common/base/digest.h"
 #include "common/base/list.h"
-#include "common/base/md5_feed.h"
 #include "common/base/mem.h"
 
 #include <semaphore.h>

@@ -1,6 +1,6 @@
 /* Goal: MD5 in lanes gives what OpenSSL's gives, whatever the number of streams, the lengths and the pieces. */
+#include "common/base/crypto/md5_lanes.h"
 #include "common/base/digest.h"
-#include "common/base/md5_lanes.h"
 #include "common/base/mem.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Goal: the table of metrics configurations is bounded, follows revisions, and loses no count to threads. Filters: tests/s3. */
-#include "gateway/handlers/bucket_meters.h"
+#include "gateway/request/bucket_meters.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -3,8 +3,8 @@
  * Method: the whole gateway on virtual time. The cache has a real file; its threads are queues of that time, which can be held up.
  */
 #include "gateway/data/edge_cache.h"
-#include "gateway/handlers/edge_answers.h"
-#include "gateway/handlers/gateway_state.h"
+#include "gateway/request/gateway_state.h"
+#include "gateway/request/object/edge_answers.h"
 #include "gateway/s3/s3_tags.h"
 #include "tests/unit/handlers/s3_world.h"
 

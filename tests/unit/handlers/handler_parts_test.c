@@ -1,7 +1,7 @@
 /* Goal: the pure bits of the handlers: code mappings, markers of listings, the access line, latency buckets. */
-#include "gateway/handlers/handlers.h"
 #include "gateway/handlers/listing_rows.h"
-#include "gateway/handlers/request_end.h"
+#include "gateway/request/handlers.h"
+#include "gateway/request/request_end.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

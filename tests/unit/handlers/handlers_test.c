@@ -4,8 +4,8 @@
  */
 #include "common/base/level.h"
 #include "common/base/storage_class.h"
-#include "gateway/handlers/object_record.h"
-#include "gateway/handlers/request_end.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/request/request_end.h"
 #include "tests/unit/handlers/s3_world.h"
 
 static struct slice pattern(size_t len, unsigned seed)

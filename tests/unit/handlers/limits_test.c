@@ -2,7 +2,7 @@
  * Goal: what quotas and rates do to requests that no client can see: what is read, asked, left behind, and how long it takes.
  * Method: the whole gateway with its watch, on virtual time.
  */
-#include "gateway/handlers/limits_watch.h"
+#include "gateway/request/access/limits_watch.h"
 #include "tests/unit/handlers/s3_world.h"
 
 #define MIB (1u << 20)

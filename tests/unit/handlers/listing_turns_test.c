@@ -1,5 +1,5 @@
 /* When an account's listings wait for each other. The executor is a mock that only notes what was posted. */
-#include "gateway/handlers/listing_turns.h"
+#include "gateway/request/listing_turns.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

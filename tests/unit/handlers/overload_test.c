@@ -1,5 +1,5 @@
 /* Goal: new requests are refused when, and only when, those before them wait for long and go on waiting. Time is virtual. */
-#include "gateway/handlers/overload.h"
+#include "gateway/request/overload.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

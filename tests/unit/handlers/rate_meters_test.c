@@ -1,5 +1,5 @@
 /* Goal: a rate holds, for its holder alone, at one gateway and at several. Method: virtual time, clients that ask evenly. */
-#include "gateway/handlers/rate_meters.h"
+#include "gateway/request/access/rate_meters.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * Goal: a gateway that has not heard the transforms for a lease hands out no stored byte by what it knew.
  * Method: the whole gateway on virtual time, without its watch, which in a real process mostly wins the race. Functions are all busy.
  */
-#include "gateway/handlers/gateway_state.h"
+#include "gateway/request/gateway_state.h"
 #include "gateway/transform/transform_caller.h"
 #include "tests/unit/handlers/s3_world.h"
 

@@ -1,5 +1,5 @@
 /* Goal: public version ids hide and return what they name, and nothing else decodes. */
-#include "gateway/handlers/version_id.h"
+#include "gateway/s3/version_id.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

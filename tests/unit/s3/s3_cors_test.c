@@ -2,7 +2,7 @@
  * Goal: a cross-origin request is allowed by the first rule that fits it wholly (AWS "Elements of a CORS configuration").
  * Method: one configuration, requests in a table.
  */
-#include "gateway/s3/s3_cors.h"
+#include "gateway/s3/documents/s3_cors.h"
 
 #include "common/base/mem.h"
 

@@ -2,10 +2,10 @@
  * Goal: listing tokens are authentic, XML bodies are read strictly, results are written whole.
  * Method: bodies and documents in tables. How keys fold: tests/unit/metadata.
  */
+#include "gateway/s3/documents/s3_xml_read.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_listing.h"
 #include "gateway/s3/s3_result.h"
-#include "gateway/s3/s3_xml_read.h"
-#include "gateway/s3/s3_xml_write.h"
 
 #include "common/base/mem.h"
 

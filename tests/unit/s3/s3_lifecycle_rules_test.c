@@ -3,7 +3,7 @@
  * Method: cases in a table; and random rules and versions against a second evaluator, which goes from midnight to midnight and asks each
  * rule whether the version has been there for long enough.
  */
-#include "gateway/s3/s3_lifecycle_rules.h"
+#include "gateway/s3/documents/s3_lifecycle_rules.h"
 
 #include "common/base/codec.h"
 #include "common/base/mem.h"

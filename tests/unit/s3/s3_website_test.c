@@ -2,7 +2,7 @@
  * Goal: paths of the website endpoint are redirected as AWS documents it ("Configuring a webpage redirect").
  * Method: configurations with their requests in a table; the first three rules are examples of that page.
  */
-#include "gateway/s3/s3_website.h"
+#include "gateway/s3/documents/s3_website.h"
 
 #include "common/base/mem.h"
 

@@ -2,8 +2,8 @@
  * Goal: a document is read as a tree, and only what its table allows passes.
  * Method: one table with every kind of value, and documents in a table; what passes is written and read again.
  */
-#include "gateway/s3/s3_xml_schema.h"
-#include "gateway/s3/s3_xml_write.h"
+#include "gateway/s3/documents/s3_xml_schema.h"
+#include "gateway/s3/documents/s3_xml_write.h"
 
 #include "common/base/mem.h"
 

@@ -1,5 +1,5 @@
 /* What an operator is shown of a bucket's lifecycle rules, also where they or their progress are damaged. */
-#include "server/admin/bucket_rules.h"
+#include "server/admin/buckets/bucket_rules.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

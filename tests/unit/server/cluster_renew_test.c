@@ -2,7 +2,7 @@
  * Goal: who gets a new certificate, when it is asked for, and what is taken for one.
  */
 #include "common/base/mem.h"
-#include "server/cluster/cluster_renew.h"
+#include "server/cluster/keys/cluster_renew.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

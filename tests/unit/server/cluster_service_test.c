@@ -7,7 +7,7 @@
 #include "common/io/certificate.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_state.h"
-#include "server/admin/disk_holdings.h"
+#include "server/admin/cluster/disk_holdings.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/cluster_level.h"

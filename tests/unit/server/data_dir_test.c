@@ -3,11 +3,11 @@
  * locked, or vanish under the lock; links and files of others in a DIR that would be emptied. Real files, faults by the seam.
  */
 #include "common/base/mem.h"
-#include "server/files/sealed_credentials.h"
-#include "server/files/data_dir.h"
-#include "server/files/folder_make.h"
-#include "server/files/process_identity.h"
-#include "server/files/unfinished_format.h"
+#include "secrets/sealed_credentials.h"
+#include "server/datadir/data_dir.h"
+#include "server/datadir/folder_make.h"
+#include "server/datadir/process_identity.h"
+#include "server/datadir/unfinished_format.h"
 #include "storage-node/superblock.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* Goal: "{1...4}" means what it means on MinIO's command line, and what has no meaning is refused with its name. Method: a table. */
 #include "common/base/mem.h"
-#include "server/files/dir_pattern.h"
+#include "server/config/dir_pattern.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

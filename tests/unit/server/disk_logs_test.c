@@ -8,8 +8,8 @@
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter_state.h"
 #include "server/cluster/cluster.h"
-#include "server/proof/disk_logs.h"
-#include "server/proof/fsck_parts.h"
+#include "server/fsck/disk_logs.h"
+#include "server/fsck/fsck_parts.h"
 #include "tests/lib/turn_env.h"
 
 #include <setjmp.h>

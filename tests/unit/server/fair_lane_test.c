@@ -1,5 +1,5 @@
 /* Worker threads that accounts share: no account takes every thread or every place, and waiting accounts take turns. */
-#include "gateway/handlers/fair_lane.h"
+#include "gateway/request/fair_lane.h"
 #include "tests/lib/waiting.h"
 
 #include <setjmp.h>

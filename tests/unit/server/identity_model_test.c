@@ -3,8 +3,8 @@
  * Method: seeded; users, groups and policies change in the real state machine, also between the queries of one reading, and in an array.
  */
 #include "gateway/access/identity_login.h"
-#include "gateway/access/policy.h"
-#include "server/users/users_read.h"
+#include "gateway/access/policy/policy.h"
+#include "identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 #include "tests/lib/turn_env.h"
 

@@ -1,7 +1,7 @@
 /* Loops ask who a key belongs to while its record changes under them; under ThreadSanitizer too. */
 #include "common/base/list.h"
-#include "server/users/users_directory.h"
-#include "server/users/users_read.h"
+#include "identity/store/users_directory.h"
+#include "identity/store/users_read.h"
 #include "tests/lib/identity_voter.h"
 
 #include <setjmp.h>

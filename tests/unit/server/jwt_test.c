@@ -3,9 +3,9 @@
  * with every algorithm, are in tests/iam.
  */
 #include "common/base/base64.h"
+#include "identity/federation/directory.h"
+#include "identity/federation/jwt.h"
 #include "remote/http/address_filter.h"
-#include "server/federation/directory.h"
-#include "server/federation/jwt.h"
 
 #include <arpa/inet.h>
 #include <openssl/evp.h>

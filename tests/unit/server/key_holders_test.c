@@ -1,8 +1,8 @@
 /* Shares of the master key, and holders in memory whose writes end at any point. */
-#include "server/files/key_holders.h"
+#include "secrets/key_holders.h"
 
 #include "common/base/mem.h"
-#include "server/cluster/dir_keys.h"
+#include "server/cluster/keys/dir_keys.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
  * Goal: the options and variables of MinIO mean here what they mean there, Cairn's own win, and what cannot be is refused with its name.
  * Method: the command line is parsed with variables set; nothing is listened on, no name is looked up.
  */
-#include "server/files/environment.h"
-#include "server/files/minio_cluster.h"
-#include "server/files/option_rows.h"
+#include "server/config/environment.h"
+#include "server/config/minio_cluster.h"
+#include "server/config/option_rows.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "journal/logs/record_lines.h"
+#include "telemetry/record_lines.h"
 
 #include <jansson.h>
 

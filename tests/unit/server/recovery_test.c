@@ -1,11 +1,11 @@
 /* Seeded properties of what a recovery relies on: its file, the CA bundle, the address book, key copies and the status's advice. */
 #include "common/base/mem.h"
 #include "common/io/certificate.h"
-#include "server/admin/status_advice.h"
-#include "server/files/authority_bundle.h"
-#include "server/files/recovery_file.h"
-#include "server/files/voter_book.h"
-#include "server/kms/key_copy_set.h"
+#include "kms/key_copy_set.h"
+#include "server/admin/cluster/status_advice.h"
+#include "server/datadir/authority_bundle.h"
+#include "server/datadir/recovery_file.h"
+#include "server/datadir/voter_book.h"
 #include "tests/sim/lib/env_sim.h"
 
 #include <setjmp.h>

@@ -4,7 +4,7 @@
  * Method: files of our own in a temporary folder; deploy/debian/cairn.ini with its comments taken away.
  */
 #include "common/base/mem.h"
-#include "server/files/option_rows.h"
+#include "server/config/option_rows.h"
 
 #include <regex.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Goal: series of tenants are bounded, are those of the largest, and an account counts all its buckets. Method: more than are shown. */
-#include "gateway/handlers/metric_text.h"
-#include "server/admin/usage_tally.h"
+#include "gateway/s3/metric_text.h"
+#include "server/metrics/usage_tally.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

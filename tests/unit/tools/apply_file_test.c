@@ -2,7 +2,7 @@
  * Goal: the file of `cairn apply` means what it looks like, or is refused with its line; no refusal repeats a value.
  * Method: tables; and a good file changed at random (APPLY_SEED), under the sanitizers.
  */
-#include "tools/apply/apply_file.h"
+#include "tools/cli/apply/apply_file.h"
 
 #include "common/base/mem.h"
 

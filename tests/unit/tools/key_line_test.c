@@ -2,7 +2,7 @@
  * Goal: a line of a list names the key that its writer meant, or is refused.
  * Method: a table; and random keys, encoded as reports do it.
  */
-#include "tools/key_line.h"
+#include "tools/cli/security/key_line.h"
 
 #include "gateway/s3/s3_uri.h"
 #include "tests/lib/machine_fixture.h"

@@ -2,9 +2,9 @@
  * Goal: rates are those of the counters, also when a gateway begins anew; a picture fits any screen and sends it nothing but text.
  * Method: texts of /metrics written by hand, and changed at random; a large cluster with hostile names at every height.
  */
-#include "tools/top/top_lines.h"
-#include "tools/top/top_picture.h"
-#include "tools/top/top_sample.h"
+#include "tools/cli/top/top_lines.h"
+#include "tools/cli/top/top_picture.h"
+#include "tools/cli/top/top_sample.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,17 @@
+/*
+ * issuer_fetch - asks an OpenID Connect issuer for his keys: discovery, then the key set, within his `timeout` for both.
+ *
+ * A provider that is not of root's account is reached by https and at public addresses only; that is decided on each address that is
+ * connected to. Thread: one that may wait. Source: OpenID Connect Discovery 4.
+ */
+#ifndef IDENTITY_FEDERATION_ISSUER_FETCH_H
+#define IDENTITY_FEDERATION_ISSUER_FETCH_H
+
+#include "identity/federation/provider.h"
+
+#define ISSUER_ANSWER_BYTES_MAX (256u << 10)
+
+/* *ret_keys: as of jwt_keys_read(). UNAVAILABLE. */
+MUST_CHECK enum errc issuer_fetch(const struct provider *provider, json_t **ret_keys, struct error *e);
+
+#endif

@@ -1,0 +1,329 @@
+/*
+ *   READ -> DECIDE -> WRITE -> what the gateways knew is void
+ *     ^ something has changed meanwhile ---'
+ */
+#include "identity/store/users_change.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "gateway/access/policy/policy.h"
+#include "gateway/s3/s3_time.h"
+#include "identity/store/key_use.h"
+#include "identity/store/users_directory.h"
+#include "identity/store/users_lookup.h"
+#include "identity/store/users_read.h"
+#include "identity/store/users_write.h"
+#include "server/server.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <time.h>
+
+#define ATTEMPTS_MAX 30
+#define BACKOFF_MS 20 /* at most, at random: processes that met do not meet again */
+
+static void rest(uint64_t ms)
+{
+    struct timespec left = { .tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000 };
+    while (nanosleep(&left, &left) != 0) {
+    }
+}
+
+/* ---- writing ---- */
+
+static unsigned target_check(struct users_change *change)
+{
+    struct identity_terms terms;
+    struct identity *target = &change->target;
+    target->account = target->account.len > 0 ? target->account : slice_str(ACCOUNT_ROOT);
+    if (!users_view_is_indexed(change->set) && (identity_is_newer(target) || change->former_name.len > 0)) {
+        return identity_fail(change->e, 409, "this needs level %d: upgrade every process, and the cluster rises by itself. "
+                             "'cairn node list' shows which are behind", META_IDENTITY_LEVEL);
+    }
+    identity_terms_of(target, &terms);
+    for (uint32_t i = 0; i < terms.unique_count; i++) {
+        const struct identity *other = identity_set_get(change->set, terms.all[i]);
+        if (other != NULL && !slice_equal(other->name, target->name) && !slice_equal(other->name, change->former_name)) {
+            return identity_fail(change->e, 409, "there is a %s of this name in the account already, or one with this key or address",
+                                 identity_kind_text(other->kind));
+        }
+    }
+    return 200;
+}
+
+static unsigned target_seal(struct users_change *change, struct enc *ret_record)
+{
+    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
+    identity_record_key(&change->server->credentials, key);
+    env_random(change->server->env, nonce, sizeof(nonce));
+    const enum errc rc = identity_record_seal(&change->target, key, nonce, ret_record);
+    mem_wipe(key, sizeof(key));
+    return rc == ERRC_OK ? 200
+                         : identity_fail(change->e, 409, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
+                                         (int)change->target.name.len, (const char *)change->target.name.data,
+                                         IDENTITY_RECORD_BYTES_MAX >> 10);
+}
+
+static unsigned record_write(struct users_change *change, struct slice record, bool *ret_stale)
+{
+    struct server *server = change->server;
+    struct identity_terms terms;
+    char name[IDENTITY_RECORD_NAME_BYTES], former[IDENTITY_RECORD_NAME_BYTES] = "";
+    uint8_t outcome = META_OK;
+    identity_record_name(change->target.kind, change->target.name, name);
+    if (change->former_name.len > 0 && !slice_equal(change->former_name, change->target.name)) {
+        identity_record_name(change->target.kind, change->former_name, former);
+    }
+    struct meta_command command = users_write_command(server, slice_str(name), record, users_view_is_indexed(change->set) ? &terms : NULL);
+    if (command.type == META_CMD_IDENTITY_SET) {
+        command.identity_set.replaces = slice_str(former);
+        command.identity_set.check = true;
+        command.identity_set.revision = identity_set_revision(change->set);
+    } else {
+        command.identity_put.check = true;
+        command.identity_put.revision = identity_set_revision(change->set);
+    }
+    if (wait_outcome(&server->meta, server->completions, &command, &outcome, change->e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_stale = outcome == META_STALE;
+    return outcome == META_OK || *ret_stale ? 200
+           : outcome == META_STAND_BY       ? server_fail(change->e, 409, ADMIN_STAND_BY)
+                                            : server_fail(change->e, 500, "the change was not taken");
+}
+
+/* 200 and *ret_stale: once more. */
+static unsigned decide_and_write(const struct users_changer *changer, struct users_change *change, bool *ret_stale)
+{
+    struct enc record = ENC_INIT;
+    uint8_t outcome;
+    if (!users_view_is_indexed(change->set) && users_view_level(change->set) >= META_IDENTITY_LEVEL) {
+        *ret_stale = true;
+        return key_use_begin(change->server, change->e) == ERRC_OK &&
+                       users_index_build(change->server, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK ? 200 : 503;
+    }
+    unsigned status = changer->decide(change);
+    const bool writes = !change->same && !change->remove;
+    status = status == 200 && writes ? target_check(change) : status;
+    status = status == 200 && writes ? target_seal(change, &record) : status;
+    status = users_view_status(change->set, change->e) == ERRC_OK ? status : 503;
+    status = status == 200 && !change->same ? record_write(change, enc_slice(&record), ret_stale) : status;
+    enc_free(&record);
+    return status;
+}
+
+/* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
+static void gateways_await(const struct users_changer *changer, const struct users_change *change)
+{
+    const uint64_t lease_ms = IDENTITY_DIRECTORY_LEASE_MS + 100; /* clocks do not run quite alike */
+    if (change->only_adds && users_view_is_indexed(change->set)) {
+        return;
+    }
+    if (change->server->cluster == NULL) {
+        server_identities_await(change->server);
+    } else if (changer->ret_wait_ms != NULL) {
+        *changer->ret_wait_ms = lease_ms;
+    } else {
+        rest(lease_ms);
+    }
+}
+
+/* The set still has the record as it was. */
+static void uses_forget(const struct users_change *change)
+{
+    const struct identity *target = &change->target;
+    if (change->same || change->only_adds || (target->kind != IDENTITY_USER && target->kind != IDENTITY_ROLE)) {
+        return;
+    }
+    const struct identity *before =
+        identity_set_find(change->set, target->kind, change->former_name.len > 0 ? change->former_name : target->name);
+    if (before != NULL) {
+        key_use_forget(change->server, before, change->remove ? NULL : target);
+    }
+}
+
+static unsigned attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
+{
+    struct server *server = changer->server;
+    struct users_change change = { .server = server, .query = changer->query, .data = changer->data, .e = e };
+    *ret_stale = false;
+    (void)pthread_mutex_lock(&server->identities_lock);
+    change.now_ms = env_wall_ms(server->env);
+    unsigned status = users_view_open(server, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : 503;
+    (void)pthread_mutex_unlock(&server->identities_lock);
+    if (status == 200 && !*ret_stale) {
+        LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
+                 log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
+        gateways_await(changer, &change);
+        uses_forget(&change);
+        status = change.afterwards != NULL ? change.afterwards(&change) : 200;
+        if (status == 200 && changer->decided != NULL) {
+            changer->decided(&change);
+        }
+    }
+    mem_wipe(change.secret_key, sizeof(change.secret_key));
+    enc_free(&change.list);
+    enc_free(&change.pins);
+    users_view_close(change.set);
+    return status;
+}
+
+unsigned users_change_make(const struct users_changer *changer, struct error *e)
+{
+    for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
+        bool stale;
+        uint8_t random;
+        const unsigned status = attempt(changer, &stale, e);
+        if (status != 200 || !stale) {
+            return status;
+        }
+        env_random(changer->server->env, &random, sizeof(random));
+        rest(i > 0 ? random % BACKOFF_MS : 0);
+    }
+    return server_fail(e, 503, "others change users, groups or policies all the time: try again");
+}
+
+/* ---- admin verbs ---- */
+
+struct verb {
+    identity_answer *answer;
+    json_t **ret_json;
+    unsigned status;
+};
+
+/* The answer says what is there now: a reader of it need not guess what the change has done. */
+static void verb_answer(const struct users_change *change)
+{
+    struct verb *verb = change->data;
+    struct identity_set *set = NULL;
+    if (users_view_open(change->server, &set, change->e) == ERRC_OK) {
+        *verb->ret_json = verb->answer(change, set);
+        verb->status = users_view_status(set, change->e) == ERRC_OK ? 200 : 503;
+        users_view_close(set);
+    }
+}
+
+unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
+                          struct error *e)
+{
+    struct verb verb = { answer, ret_json, 503 };
+    const unsigned status = users_change_make(&(struct users_changer){ query->server, query, &verb, decide, verb_answer, NULL }, e);
+    return status == 200 ? verb.status : status;
+}
+
+unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, struct identity_set *set,
+                                                                           unsigned *ret_status, struct error *e),
+                           json_t **ret_json, struct error *e)
+{
+    struct identity_set *set = NULL;
+    unsigned status = 200;
+    if (users_view_open(query->server, &set, e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_json = show(query, set, &status, e);
+    status = users_view_status(set, e) == ERRC_OK ? status : 503;
+    users_view_close(set);
+    return status;
+}
+
+/* ---- what a request means ---- */
+
+const char *identity_body_text(const struct admin_query *query, const char *name)
+{
+    const char *text = json_string_value(json_object_get(query->body, name));
+    return text != NULL ? text : "";
+}
+
+unsigned identity_fail(struct error *e, unsigned status, const char *format, ...)
+{
+    char text[ERROR_TEXT_BYTES];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args); /* a long list is cut off */
+    va_end(args);
+    return server_fail(e, status, text);
+}
+
+unsigned identity_target(struct users_change *change, enum identity_kind kind, const char *name)
+{
+    const struct identity *found = identity_set_find(change->set, kind, slice_str(name));
+    const char *what = identity_kind_text(kind);
+    if (found == NULL) {
+        return identity_fail(change->e, 404, "there is no %s '%.128s': see 'cairn %s list'", what, name, what);
+    }
+    if (found->damage != ERRC_OK && !found->canned) {
+        return identity_fail(change->e, 409, "the record of %s '%.128s' cannot be read (%s): delete it and make it anew", what, name,
+                             errc_text(found->damage));
+    }
+    change->target = *found;
+    return 200;
+}
+
+uint32_t identity_membership_find(const struct identity *user, struct slice group)
+{
+    uint32_t i = 0;
+    while (i < user->group_count && !s3_names_equal(user->groups[i], group)) {
+        i++;
+    }
+    return i;
+}
+
+unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
+                                const char *id_prefix)
+{
+    const char *what = identity_kind_text(kind);
+    const bool is_roots = slice_equal_str(account, ACCOUNT_ROOT);
+    if (!identity_name_valid(kind, slice_str(name))) {
+        return identity_fail(change->e, 400, "a %s is called by 1 to %d of A-Z, a-z, 0-9 and _+=,.@-", what,
+                             kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
+    }
+    (void)snprintf(change->name, sizeof(change->name), "%.*s%s%s", is_roots ? 0 : (int)account.len, (const char *)account.data,
+                   is_roots ? "" : "/", name);
+    if (identity_set_find(change->set, kind, slice_str(change->name)) != NULL) {
+        return identity_fail(change->e, 409, "there is a %s '%s' already (names differ in more than case)", what, name);
+    }
+    if (!users_view_is_indexed(change->set) && identity_set_count(change->set) >= IDENTITIES_UNINDEXED_MAX) {
+        return identity_fail(change->e, 409, "there are %d users, groups and policies already: delete some, or upgrade every process",
+                             IDENTITIES_UNINDEXED_MAX);
+    }
+    if (!is_roots &&
+        identity_set_walk(change->set, identity_term_all_in(account, kind), SLICE_EMPTY, NULL, NULL) >= IDENTITIES_OF_ACCOUNT_MAX) {
+        return identity_fail(change->e, 409, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
+    }
+    const bool has_long_id = kind <= IDENTITY_ROLE && users_view_level(change->set) >= IDENTITY_FORMS_LEVEL;
+    credentials_id_make_sized(change->server->env, id_prefix, has_long_id ? IDENTITY_LONG_ID_BYTES : IDENTITY_ID_BYTES, change->id);
+    change->target = (struct identity){ .kind = kind, .name = slice_str(change->name), .id = slice_str(change->id), .account = account,
+                                        .created_ms = change->now_ms };
+    change->only_adds = kind <= IDENTITY_ROLE;
+    return 200;
+}
+
+unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
+{
+    return identity_target_new_in(change, slice_str(ACCOUNT_ROOT), kind, name, id_prefix);
+}
+
+unsigned identity_target_holder(struct users_change *change)
+{
+    const char *user = identity_body_text(change->query, "user");
+    const char *group = identity_body_text(change->query, "group");
+    const char *role = identity_body_text(change->query, "role");
+    if ((*user != '\0') + (*group != '\0') + (*role != '\0') != 1) {
+        return server_fail(change->e, 400, "name a user or a group or a role: --user NAME, --group NAME or --role NAME");
+    }
+    return *user != '\0'    ? identity_target(change, IDENTITY_USER, user)
+           : *group != '\0' ? identity_target(change, IDENTITY_GROUP, group)
+                            : identity_target(change, IDENTITY_ROLE, role);
+}
+
+void identity_target_trust_pin(struct users_change *change)
+{
+    struct policy *trust = NULL;
+    enc_reset(&change->pins);
+    if (policy_parse(change->target.text, &(struct policy_scope){ .kind = POLICY_TRUST }, &trust, NULL) == ERRC_OK) {
+        policy_pins_write(trust, identity_holder_of, change->set, &change->pins);
+        policy_destroy(trust);
+    }
+    change->target.pins = enc_slice(&change->pins);
+}

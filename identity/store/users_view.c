@@ -1,0 +1,170 @@
+#include "identity/store/users_view.h"
+
+#include "common/base/level.h"
+#include "common/base/mem.h"
+#include "identity/store/users_read.h"
+#include "server/server.h"
+
+#define PAGE_ARENA_BYTES (4u << 20)
+#define FIRST_PAGE_ROWS 128 /* most walks end early */
+
+struct users_view {
+    struct server *server;
+    struct users_read read;
+    struct waiter waiter;
+    bool is_indexed;
+    enum errc status;
+    struct error error;
+};
+
+static struct users_view *view_of(const struct identity_set *set)
+{
+    return identity_set_config(set)->source.data;
+}
+
+static void on_read(struct users_read *read)
+{
+    waiter_wake(read->data, read->status);
+}
+
+static void read_there(void *data)
+{
+    users_read_start(data);
+}
+
+static void fetch(void *data, struct identity_set *set)
+{
+    struct users_view *view = data;
+    struct server *server = view->server;
+    if (view->status != ERRC_OK) {
+        return;
+    }
+    view->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .credentials = &server->credentials,
+                                      .set = set, .done = on_read, .data = &view->waiter };
+    waiter_init(&view->waiter);
+    wait_run(server->completions, read_there, &view->read);
+    view->status = waiter_wait(&view->waiter);
+    view->error = view->read.error;
+}
+
+/* ---- walks ---- */
+
+struct walk {
+    struct users_view *view;
+    struct identity_term term;
+    identity_visit *visit;
+    void *data;
+    uint8_t key[SEALED_BOX_KEY_BYTES];
+    size_t count;
+    bool goes_on;
+};
+
+static void record_visit(struct walk *walk, const struct meta_identity *record)
+{
+    struct identity_terms terms;
+    if (walk->visit == NULL && walk->view->is_indexed) {
+        walk->count++;
+        return;
+    }
+    struct identity_entry *entry = identity_entry_open(record->access_key, record->record, walk->key);
+    if (entry != NULL && !walk->view->is_indexed) {
+        identity_terms_of(entry->identity, &terms);
+    }
+    if (entry != NULL && (walk->view->is_indexed || identity_terms_have(&terms, walk->term))) {
+        walk->count++;
+        walk->goes_on = walk->visit == NULL || walk->visit(walk->data, entry->identity);
+    }
+    identity_entry_unref(entry);
+}
+
+/* *after: the name of the last record; becomes that of this page's. */
+static void page_visit(struct walk *walk, struct enc *after)
+{
+    struct users_view *view = walk->view;
+    struct arena arena;
+    struct meta_op op;
+    struct error e = ERROR_INIT;
+    const struct meta_query query = {
+        .type = view->is_indexed ? META_QRY_IDENTITY_WALK : META_QRY_IDENTITIES, .name = enc_slice(after),
+        .ids = slice_of(&walk->term, sizeof(walk->term)), .want_body = walk->visit != NULL, .limit = walk->count == 0 ? FIRST_PAGE_ROWS : 0,
+    };
+    arena_init(&arena, PAGE_ARENA_BYTES);
+    const enum errc rc = wait_query(&view->server->meta, view->server->completions, &arena, &op, &query, &e);
+    if (rc != ERRC_OK) {
+        view->status = rc;
+        view->error = e;
+    }
+    walk->goes_on = rc == ERRC_OK && op.identities.count > 0;
+    for (uint32_t i = 0; walk->goes_on && i < op.identities.count; i++) {
+        enc_reset(after);
+        enc_raw(after, op.identities.identities[i].access_key.data, op.identities.identities[i].access_key.len);
+        record_visit(walk, &op.identities.identities[i]);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+}
+
+static size_t walk_run(void *data, struct identity_term term, struct slice after, identity_visit *visit, void *visit_data)
+{
+    struct walk walk = { .view = data, .term = term, .visit = visit, .data = visit_data, .goes_on = true };
+    struct enc last = ENC_INIT;
+    enc_raw(&last, after.data, after.len < META_IDENTITY_NAME_BYTES_MAX ? after.len : META_IDENTITY_NAME_BYTES_MAX);
+    identity_record_key(&walk.view->server->credentials, walk.key);
+    while (walk.goes_on && walk.view->status == ERRC_OK) {
+        page_visit(&walk, &last);
+    }
+    mem_wipe(walk.key, sizeof(walk.key));
+    enc_free(&last);
+    return walk.count;
+}
+
+/* ---- life ---- */
+
+enum errc users_view_open(struct server *server, struct identity_set **ret_set, struct error *e)
+{
+    struct users_view *view = mem_zalloc(sizeof(*view));
+    struct identity_set *set = users_set_create(&server->credentials, server->root, &(struct identity_source){ fetch, walk_run, view });
+    view->server = server;
+    fetch(view, set);
+    view->is_indexed = view->read.is_indexed;
+    const enum errc rc = users_view_status(set, e);
+    if (rc != ERRC_OK) {
+        users_view_close(set);
+        return rc;
+    }
+    *ret_set = set;
+    return ERRC_OK;
+}
+
+enum errc users_view_status(const struct identity_set *set, struct error *e)
+{
+    const struct users_view *view = view_of(set);
+    if (view->status == ERRC_OK) {
+        return ERRC_OK;
+    }
+    error_clear(e);
+    return error_set(e, view->status, "%s", view->error.text);
+}
+
+void users_view_close(struct identity_set *set)
+{
+    if (set != NULL) {
+        mem_free(view_of(set));
+        identity_set_destroy(set);
+    }
+}
+
+bool users_view_is_indexed(const struct identity_set *set)
+{
+    return view_of(set)->is_indexed;
+}
+
+unsigned users_view_level(struct identity_set *set)
+{
+    struct users_view *view = view_of(set);
+    unsigned level = 0;
+    if (view->status == ERRC_OK) {
+        view->status = wait_level(&view->server->meta, view->server->completions, &level, &view->error);
+    }
+    return level;
+}

@@ -1,0 +1,250 @@
+#include "jobs/inventory/usage_sample.h"
+
+#include "common/base/mem.h"
+#include "jobs/inventory/usage_series.h"
+#include "jobs/job_schedule.h"
+
+#include <stdlib.h>
+
+#define PAGE_ROWS 1000
+#define NAMES_BYTES_MAX (1u << 30) /* ten million buckets */
+
+struct entry {
+    struct meta_usage_point point;
+    bool is_walked; /* a tracked prefix: its job says how much it has */
+    bool differs;   /* from what is stored */
+};
+
+struct sample {
+    const struct job_caller *caller;
+    void (*done)(void *data, uint32_t hour);
+    void *data;
+    struct job_call call;
+    uint32_t hour;
+    struct arena names;
+    bool is_full;
+    struct entry *entries;
+    size_t count, capacity;
+    size_t known; /* the first so many are in order, and of what there is */
+    size_t at;    /* the next one to be put */
+};
+
+static void sample_end(struct sample *s, bool is_done)
+{
+    struct sample ended = *s;
+    job_call_end(&s->call);
+    arena_done(&s->names);
+    mem_free(s->entries);
+    mem_free(s);
+    ended.done(ended.data, is_done ? ended.hour : 0);
+}
+
+/* True: the sample has ended. */
+static bool has_failed(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    bool fails = op->status != ERRC_OK || s->is_full;
+    if (fails) {
+        sample_end(s, false);
+    }
+    return fails;
+}
+
+/* ---- entries ---- */
+
+static void entry_add(struct sample *s, uint8_t by, struct slice name, struct entry entry)
+{
+    uint8_t *series = arena_alloc(&s->names, name.len + 1);
+    if (series == NULL) {
+        s->is_full = true;
+        return;
+    }
+    series[0] = by;
+    memcpy(series + 1, name.len > 0 ? name.data : series, name.len);
+    if (s->count == s->capacity) {
+        s->capacity = 2 * s->capacity + PAGE_ROWS;
+        s->entries = mem_realloc(s->entries, s->capacity * sizeof(*s->entries));
+    }
+    entry.point.series = slice_of(series, name.len + 1);
+    entry.point.hour = s->hour;
+    s->entries[s->count++] = entry;
+}
+
+static int entry_compare(const void *a, const void *b)
+{
+    return slice_compare(((const struct entry *)a)->point.series, ((const struct entry *)b)->point.series);
+}
+
+/* In order, and those of one series summed up. */
+static void entries_sort(struct sample *s)
+{
+    size_t kept = 0;
+    if (s->count > 0) {
+        qsort(s->entries, s->count, sizeof(*s->entries), entry_compare);
+    }
+    for (const struct entry *entry = s->entries; s->count > 0; s->count--, entry++) {
+        if (kept > 0 && entry_compare(&s->entries[kept - 1], entry) == 0) {
+            s->entries[kept - 1].point.amount.bytes += entry->point.amount.bytes;
+            s->entries[kept - 1].point.amount.objects += entry->point.amount.objects;
+            s->entries[kept - 1].differs |= entry->differs;
+        } else {
+            s->entries[kept++] = *entry;
+        }
+    }
+    s->count = kept;
+}
+
+/* ---- put ---- */
+
+static void points_put(struct sample *s);
+
+static void points_decided(struct meta_op *op)
+{
+    if (job_call_ok(op)) {
+        points_put(op->data);
+    } else {
+        sample_end(op->data, false);
+    }
+}
+
+static void points_put(struct sample *s)
+{
+    struct meta_usage_point *points = mem_alloc(META_USAGE_POINTS_MAX * sizeof(*points));
+    struct meta_command command = { .type = META_CMD_USAGE_PUT, .usage_put.points = points };
+    for (; s->at < s->count && command.usage_put.count < META_USAGE_POINTS_MAX; s->at++) {
+        if (s->entries[s->at].differs) {
+            points[command.usage_put.count++] = s->entries[s->at].point;
+        }
+    }
+    if (command.usage_put.count > 0) {
+        job_call_propose(s->caller, &s->call, &command, points_decided, s);
+    } else {
+        sample_end(s, true);
+    }
+    mem_free(points);
+}
+
+/* ---- what is stored ---- */
+
+/* A series that has ended is put once more when it is 13 months old: that removes it. */
+static void stored_compare(struct sample *s, const struct meta_usage_point *stored)
+{
+    const struct entry wanted = { .point = *stored };
+    struct entry *entry = s->known > 0 ? bsearch(&wanted, s->entries, s->known, sizeof(*s->entries), entry_compare) : NULL;
+    struct meta_amount now = entry != NULL ? entry->point.amount : (struct meta_amount){ 0, 0 };
+    bool differs = now.bytes != stored->amount.bytes || now.objects != stored->amount.objects;
+    if (entry != NULL) {
+        entry->differs = differs && !entry->is_walked;
+    } else if (differs || stored->hour + META_USAGE_HOURS_KEPT <= s->hour) {
+        entry_add(s, stored->series.data[0], slice_skip(stored->series, 1), (struct entry){ .differs = true });
+    }
+}
+
+static void stored_ask(struct sample *s, const struct meta_usage_point *after);
+
+static void stored_answered(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    for (uint32_t i = 0; op->status == ERRC_OK && i < op->usage.count; i++) {
+        if (op->usage.points[i].hour <= s->hour && op->usage.points[i].series.len > 0) {
+            stored_compare(s, &op->usage.points[i]);
+        }
+    }
+    if (has_failed(op)) {
+        return;
+    }
+    if (op->usage.truncated && op->usage.count > 0) {
+        stored_ask(s, &op->usage.points[op->usage.count - 1]);
+    } else {
+        entries_sort(s);
+        points_put(s);
+    }
+}
+
+static void stored_ask(struct sample *s, const struct meta_usage_point *after)
+{
+    const struct meta_query query = { .type = META_QRY_USAGE, .from = s->hour, .marker = after->series, .marker_seq = after->hour };
+    job_call_query(s->caller, &s->call, &query, stored_answered, s);
+}
+
+/* ---- what there is ---- */
+
+static void prefixes_ask(struct sample *s, uint64_t after);
+
+static void prefixes_answered(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    struct job_schedule schedule;
+    for (uint32_t i = 0; op->status == ERRC_OK && i < op->jobs.count; i++) {
+        if (!job_schedule_is_inventory(op->jobs.jobs[i].id) && job_schedule_decode(op->jobs.jobs[i].value, &schedule) == ERRC_OK) {
+            entry_add(s, USAGE_BY_PREFIX, schedule.name, (struct entry){ .is_walked = true });
+        }
+    }
+    if (has_failed(op)) {
+        return;
+    }
+    if (op->jobs.truncated && op->jobs.count > 0) {
+        prefixes_ask(s, op->jobs.jobs[op->jobs.count - 1].id);
+    } else {
+        entries_sort(s);
+        s->known = s->count;
+        stored_ask(s, &(const struct meta_usage_point){ .hour = 0 });
+    }
+}
+
+static void prefixes_ask(struct sample *s, uint64_t after)
+{
+    const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_SCHEDULE, .bucket_id = after, .limit = PAGE_ROWS };
+    job_call_query(s->caller, &s->call, &query, prefixes_answered, s);
+}
+
+static void buckets_ask(struct sample *s, struct slice after);
+
+static void buckets_answered(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    for (uint32_t i = 0; op->status == ERRC_OK && i < op->buckets.count; i++) {
+        const struct meta_bucket *bucket = &op->buckets.buckets[i];
+        const struct entry entry = { .point.amount = { bucket->bytes, bucket->objects },
+                                     .differs = bucket->bytes > 0 || bucket->objects > 0 };
+        entry_add(s, USAGE_BY_BUCKET, bucket->name, entry);
+        entry_add(s, USAGE_BY_ACCOUNT, bucket->owner, entry);
+    }
+    if (has_failed(op)) {
+        return;
+    }
+    if (op->buckets.truncated && op->buckets.count > 0) {
+        buckets_ask(s, op->buckets.buckets[op->buckets.count - 1].name);
+    } else {
+        prefixes_ask(s, 0);
+    }
+}
+
+static void buckets_ask(struct sample *s, struct slice after)
+{
+    const struct meta_query query = { .type = META_QRY_BUCKETS, .marker = after, .limit = PAGE_ROWS };
+    job_call_query(s->caller, &s->call, &query, buckets_answered, s);
+}
+
+/* As for object lock: a point of next year would take the last twelve months with it. */
+static void clock_answered(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    if (has_failed(op)) {
+        return;
+    }
+    struct dec setting = dec_of(op->setting.outcome == META_OK ? op->setting.value : SLICE_EMPTY);
+    uint64_t wall_ms = env_wall_ms(s->caller->env), reached_ms = dec_u64(&setting);
+    bool is_ahead = !setting.failed && wall_ms > reached_ms + META_LOCK_MARGIN_MS;
+    s->hour = (uint32_t)((is_ahead ? reached_ms : wall_ms) / USAGE_HOUR_MS);
+    buckets_ask(s, SLICE_EMPTY);
+}
+
+void usage_sample_begin(const struct job_caller *caller, void (*done)(void *data, uint32_t hour), void *data)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_RULE_CLOCK) };
+    struct sample *s = mem_zalloc(sizeof(*s));
+    *s = (struct sample){ .caller = caller, .done = done, .data = data };
+    arena_init(&s->names, NAMES_BYTES_MAX);
+    job_call_query(caller, &s->call, &query, clock_answered, s);
+}

@@ -1,0 +1,17 @@
+/*
+ * usage_sample - the counters of all buckets, and their sums by account, become the points of this hour; what is gone falls to zero.
+ *
+ *   ASKED (the rules' clock) -> page by page: ASKED (buckets) -> ASKED (tracked prefixes) -> ASKED (what is stored) -> PUT (what differs)
+ *
+ * Nothing is proposed where nothing has changed. A later sample of the same hour takes the place of the earlier one.
+ * Thread: the caller's executor.  Memory: about 200 bytes for each bucket, until done.
+ */
+#ifndef JOBS_INVENTORY_USAGE_SAMPLE_H
+#define JOBS_INVENTORY_USAGE_SAMPLE_H
+
+#include "service/job_call.h"
+
+/* done once, later. hour: of the points; 0: it has failed. */
+void usage_sample_begin(const struct job_caller *caller, void (*done)(void *data, uint32_t hour), void *data);
+
+#endif

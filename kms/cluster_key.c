@@ -1,0 +1,241 @@
+/*
+ *   IDLE -> (until the level is reached) ASKING FOR THE LEVEL -> ASKING FOR THE GENERATION -> IDLE
+ *
+ * A call waits for a look that begins after it came: "too early" is never older than the call that is told so.
+ */
+#include "kms/cluster_key.h"
+
+#include "common/base/digest.h"
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "common/messages/metadata_envelope.h"
+#include "kms/external/key_answer.h"
+#include "kms/locked_memory.h"
+#include "server/server.h"
+
+#define SETTING "cluster-key"
+#define GENERATIONS_READY 120 /* later ones are derived at each use */
+#define LEASE_NS (CLUSTER_KEY_LEASE_MS * UINT64_C(1000000))
+#define ARENA_BYTES 4096
+
+struct secrets {
+    uint8_t root[SHA256_BYTES];
+    uint8_t ready[GENERATIONS_READY][WRAPPING_KEY_BYTES]; /* from generation 1 */
+};
+
+struct cluster_key {
+    struct server *server;
+    struct secrets *secrets;
+    atomic_uint_fast64_t generation, until_ns;
+    atomic_bool is_looking;
+
+    pthread_mutex_t lock;     /* of the next two, and of changes of is_looking */
+    struct key_call *waiting; /* for the next look; linked by `own` */
+    struct waiter *end;
+
+    /* on server->completions */
+    struct task task;
+    struct key_call *served;  /* by this look */
+    bool has_level;
+    uint64_t begun_ns;
+    struct meta_op op;
+    struct arena arena;
+};
+
+static void key_derive(const struct secrets *secrets, uint64_t generation, uint8_t ret_key[WRAPPING_KEY_BYTES])
+{
+    uint8_t number[sizeof(generation)];
+    for (size_t i = 0; i < sizeof(number); i++) {
+        number[i] = (uint8_t)(generation >> (8 * i));
+    }
+    hmac_sha256(slice_of(secrets->root, sizeof(secrets->root)), slice_of(number, sizeof(number)), ret_key);
+}
+
+static void key_give(const struct cluster_key *keys, uint64_t generation, struct key_call *call)
+{
+    if (generation <= GENERATIONS_READY) {
+        memcpy(call->key, keys->secrets->ready[generation - 1], WRAPPING_KEY_BYTES);
+    } else {
+        key_derive(keys->secrets, generation, call->key);
+    }
+    call->status = KEY_OK;
+}
+
+static void made_give(struct cluster_key *keys, struct key_call *call)
+{
+    const uint64_t generation = atomic_load(&keys->generation);
+    key_give(keys, generation, call);
+    enc_uint(&call->made_blob, generation);
+}
+
+/* Of the level as of the generation: 1 where nothing was ever set. */
+static uint64_t number_of(const struct meta_setting_reply *reply)
+{
+    struct dec dec = dec_of(reply->value);
+    const uint64_t number = reply->outcome == META_OK ? dec_uint(&dec) : 0;
+    return number > 0 ? number : 1;
+}
+
+static void look_end(struct cluster_key *keys, const struct kms_fault *fault)
+{
+    for (struct key_call *call = keys->served, *next; call != NULL; call = next) {
+        next = call->own;
+        if (fault->trouble == KMS_FINE) {
+            made_give(keys, call);
+        } else {
+            key_refuse(call, fault);
+        }
+        key_answer_post(call);
+    }
+    (void)pthread_mutex_lock(&keys->lock);
+    const bool again = keys->waiting != NULL;
+    struct waiter *end = again ? NULL : keys->end;
+    atomic_store(&keys->is_looking, again);
+    (void)pthread_mutex_unlock(&keys->lock);
+    if (again) {
+        executor_post(keys->server->completions, &keys->task);
+    } else if (end != NULL) {
+        waiter_wake(end, ERRC_OK);
+    }
+}
+
+static void setting_ask(struct cluster_key *keys);
+
+static void on_setting(struct meta_op *op)
+{
+    struct cluster_key *keys = op->data;
+    struct kms_fault fault = { .trouble = KMS_FINE };
+    const uint64_t number = op->status == ERRC_OK ? number_of(&op->setting) : 0;
+    meta_op_release(op);
+    arena_done(&keys->arena);
+    if (number == 0) {
+        (void)kms_fail(&fault, KMS_UNAVAILABLE, "The metadata service does not answer, which says what key new objects get.");
+    } else if (keys->has_level) {
+        atomic_store(&keys->generation, number);
+        atomic_store(&keys->until_ns, keys->begun_ns + LEASE_NS);
+    } else if (number < META_SEAL_LEVEL) {
+        (void)kms_fail_early(&fault);
+    } else {
+        keys->has_level = true;
+        setting_ask(keys);
+        return;
+    }
+    look_end(keys, &fault);
+}
+
+static void setting_ask(struct cluster_key *keys)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(keys->has_level ? SETTING : META_SETTING_LEVEL) };
+    arena_init(&keys->arena, ARENA_BYTES);
+    meta_op_init(&keys->op, keys->server->completions, &keys->arena, on_setting, keys);
+    meta_query(&keys->server->meta, &keys->op, &query);
+}
+
+static void look_begin(struct task *task)
+{
+    struct cluster_key *keys = container_of(task, struct cluster_key, task);
+    (void)pthread_mutex_lock(&keys->lock);
+    keys->served = keys->waiting;
+    keys->waiting = NULL;
+    (void)pthread_mutex_unlock(&keys->lock);
+    keys->begun_ns = env_now_ns(keys->server->env);
+    setting_ask(keys);
+}
+
+/* call: NULL, or waits for it. */
+static void look_want(struct cluster_key *keys, struct key_call *call)
+{
+    (void)pthread_mutex_lock(&keys->lock);
+    if (call != NULL) {
+        call->own = keys->waiting;
+        keys->waiting = call;
+    }
+    const bool begins = !atomic_exchange(&keys->is_looking, true);
+    (void)pthread_mutex_unlock(&keys->lock);
+    if (begins) {
+        executor_post(keys->server->completions, &keys->task);
+    }
+}
+
+bool cluster_key_make(struct cluster_key *keys, struct key_call *call)
+{
+    const uint64_t now_ns = env_now_ns(keys->server->env);
+    const uint64_t until_ns = atomic_load(&keys->until_ns);
+    if (now_ns >= until_ns) {
+        look_want(keys, call);
+        return false;
+    }
+    if (until_ns - now_ns < LEASE_NS / 2 && !atomic_load(&keys->is_looking)) {
+        look_want(keys, NULL);
+    }
+    made_give(keys, call);
+    return true;
+}
+
+void cluster_key_open(const struct cluster_key *keys, struct key_call *call)
+{
+    struct dec dec = dec_of(call->blob);
+    const uint64_t generation = dec_uint(&dec);
+    if (dec_done(&dec) && generation > 0) {
+        key_give(keys, generation, call);
+    } else {
+        key_refuse(call, &(struct kms_fault){ KMS_DAMAGED, "The object names no generation of the cluster key." });
+    }
+}
+
+struct cluster_key *cluster_key_create(struct server *server)
+{
+    struct cluster_key *keys = mem_zalloc(sizeof(*keys));
+    keys->server = server;
+    keys->task.run = look_begin;
+    keys->secrets = locked_memory_create(sizeof(*keys->secrets));
+    (void)pthread_mutex_init(&keys->lock, NULL);
+    credentials_derive(&server->credentials, "cluster keys", keys->secrets->root, sizeof(keys->secrets->root));
+    for (uint64_t i = 0; i < GENERATIONS_READY; i++) {
+        key_derive(keys->secrets, i + 1, keys->secrets->ready[i]);
+    }
+    return keys;
+}
+
+void cluster_key_destroy(struct cluster_key *keys)
+{
+    struct waiter end;
+    waiter_init(&end);
+    (void)pthread_mutex_lock(&keys->lock);
+    keys->end = &end;
+    const bool is_looking = atomic_load(&keys->is_looking);
+    (void)pthread_mutex_unlock(&keys->lock);
+    if (!is_looking) {
+        waiter_wake(&end, ERRC_OK);
+    }
+    (void)waiter_wait(&end); /* always OK */
+    (void)pthread_mutex_destroy(&keys->lock);
+    locked_memory_destroy(keys->secrets, sizeof(*keys->secrets));
+    mem_free(keys);
+}
+
+enum errc cluster_key_generation(struct server *server, uint64_t *ret_generation, struct error *e)
+{
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
+    arena_init(&arena, ARENA_BYTES);
+    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    if (rc == ERRC_OK) {
+        *ret_generation = number_of(&op.setting);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+enum errc cluster_key_generation_put(struct server *server, uint64_t generation, struct error *e)
+{
+    struct enc value = ENC_INIT;
+    uint8_t outcome = META_OK;
+    enc_uint(&value, generation);
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
+    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    enc_free(&value);
+    return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting was not taken: outcome %u", outcome) : rc;
+}

@@ -1,0 +1,30 @@
+/*
+ * cluster_key - the key that wraps those of SSE-S3 objects, one for each generation (docs/formats/keys.md).
+ *
+ * It is derived from the cluster secret, so that no record can be lost with it. Only the generation for new objects stands in the metadata.
+ * What was read of it counts for CLUSTER_KEY_LEASE_MS and is read again, beside the requests, from half of that time on; an idle process
+ * asks nothing. Thread: any, but for what says so.
+ */
+#ifndef KMS_CLUSTER_KEY_H
+#define KMS_CLUSTER_KEY_H
+
+#include "gateway/keys/key_service.h"
+
+#define CLUSTER_KEY_LEASE_MS 3000
+
+struct cluster_key;
+struct server;
+
+struct cluster_key *cluster_key_create(struct server *server);
+/* Waits for a question that is under way; not on server->completions. Nobody asks any more. */
+void cluster_key_destroy(struct cluster_key *keys);
+
+/* As key_service.ask. */
+bool cluster_key_make(struct cluster_key *keys, struct key_call *call);
+void cluster_key_open(const struct cluster_key *keys, struct key_call *call);
+
+/* Both wait. A new generation is in force everywhere CLUSTER_KEY_LEASE_MS later. */
+MUST_CHECK enum errc cluster_key_generation(struct server *server, uint64_t *ret_generation, struct error *e);
+MUST_CHECK enum errc cluster_key_generation_put(struct server *server, uint64_t generation, struct error *e);
+
+#endif

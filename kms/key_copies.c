@@ -1,0 +1,327 @@
+#include "kms/key_copies.h"
+
+#include "common/base/level.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "common/rpc/rpc_schema.h"
+#include "kms/key_copy_set.h"
+#include "kms/key_restore.h"
+#include "kms/kms_parts.h"
+#include "server/server.h"
+#include "service/json_setting.h"
+
+#define CALL_TIMEOUT_NS  UINT64_C(5000000000)
+#define LOOK_NS          UINT64_C(3000000000)
+#define VERIFY_NS        UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
+#define PAGE_ARENA_BYTES (4u << 20)
+
+struct key_copies {
+    struct kms *kms;
+    struct task task;
+    atomic_bool is_posted;
+    uint64_t look_due_ns;      /* on server->completions */
+    pthread_mutex_t lock;      /* one pass at a time; guards what follows */
+    uint64_t revision, health; /* of the identities and the disks, at the last complete pass */
+    uint64_t verify_due_ns;
+};
+
+struct holder {
+    struct disk_id disk;
+    struct rpc_channel *channel;
+    struct rpc_call call;
+    struct enc head;
+    struct waiter waiter;
+};
+
+struct holders {
+    unsigned count, offline_count;
+    struct holder of[NODE_DISKS_MAX];
+};
+
+/* ---- the disks ---- */
+
+/* Gives. */
+static struct holders *holders_find(struct server *server)
+{
+    struct holders *holders = mem_zalloc(sizeof(*holders));
+    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
+    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+        struct holder *holder = &holders->of[holders->count];
+        holder->disk = disks[i].id;
+        if (disks[i].map_state == META_DISK_REMOVED) {
+            continue;
+        }
+        if (!cluster_map_disk_gone(server->map, holder->disk) &&
+            cluster_map_channel(server->map, holder->disk, &holder->channel) == ERRC_OK && holder->channel != NULL) {
+            holders->count++;
+        } else if (disks[i].map_state != META_DISK_OUT) {
+            holders->offline_count++;
+        }
+    }
+    mem_free(disks);
+    return holders;
+}
+
+static void on_answer(struct rpc_call *call)
+{
+    waiter_wake(&container_of(call, struct holder, call)->waiter, call->status);
+}
+
+static void call_start(struct server *server, struct holder *holder, uint16_t method)
+{
+    holder->call = (struct rpc_call){ .method = method,
+                                      .head = enc_slice(&holder->head),
+                                      .reply_to = server->completions,
+                                      .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS,
+                                      .done = on_answer };
+    waiter_init(&holder->waiter);
+    rpc_call_start(holder->channel, &holder->call);
+}
+
+static void call_release(struct holder *holder)
+{
+    rpc_call_release(&holder->call);
+    enc_free(&holder->head);
+}
+
+/* To all of them at once. Returns whether all have it. */
+static bool copy_put(struct server *server, struct holder *holders, unsigned count, const struct key_copy *copy)
+{
+    bool is_stored = true;
+    for (unsigned i = 0; i < count; i++) {
+        key_copy_put_encode(&holders[i].head, &(struct key_copy_put){ holders[i].disk, *copy });
+        call_start(server, &holders[i], RPC_KEY_COPY_PUT);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (waiter_wait(&holders[i].waiter) != ERRC_OK) {
+            LOG_WARN(log_event("kms_key_not_copied"), log_slice("record", copy->name), log_error_of(&holders[i].call.error));
+            is_stored = false;
+        }
+        call_release(&holders[i]);
+    }
+    return is_stored;
+}
+
+/* Adds the disk's copies to the set. A node of an older release has none. */
+static bool copies_read(struct server *server, struct holder *holder, struct key_copy_set *set)
+{
+    struct key_copy_list request = { .disk = holder->disk };
+    struct key_copy_page page = { .count = 1 };
+    enum errc rc = atomic_load(&server->ready) ? ERRC_OK : ERRC_CANCELED;
+    while (rc == ERRC_OK && page.count > 0) {
+        key_copy_list_encode(&holder->head, &request);
+        call_start(server, holder, RPC_KEY_COPY_LIST);
+        rc = waiter_wait(&holder->waiter);
+        rc = rc == ERRC_OK ? key_copy_page_decode(enc_slice(&holder->call.reply), &page) : rc;
+        for (uint32_t i = 0; rc == ERRC_OK && i < page.count; i++) {
+            key_copy_set_add(set, &page.copies[i]);
+            request.after = key_copy_set_find(set, page.copies[i].name)->name;
+        }
+        call_release(holder);
+    }
+    return rc == ERRC_OK || rc == ERRC_UNSUPPORTED;
+}
+
+void key_copies_write(struct server *server, const struct key_copy *copy)
+{
+    struct error e = ERROR_INIT;
+    unsigned level = 0;
+    if (server->cluster == NULL || (wait_level(&server->meta, server->completions, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
+        return;
+    }
+    struct holders *holders = holders_find(server);
+    (void)copy_put(server, holders->of, holders->count, copy); /* logged; the leader's next pass writes what is missing */
+    mem_free(holders);
+}
+
+/* ---- the metadata ---- */
+
+static enum errc revision_read(struct server *server, uint64_t *ret_revision, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_IDENTITIES) };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, PAGE_ARENA_BYTES);
+    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
+    *ret_revision = dec_uint(&dec);
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+/* `revision` was read before, so a record that changes meanwhile has a copy with a higher one. */
+static enum errc records_read(struct server *server, uint64_t revision, struct key_copy_set *records, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (bool has_more = true; has_more;) {
+        const struct meta_query query = { .type = META_QRY_IDENTITIES,
+                                          .name = records->count > 0 ? records->copies[records->count - 1].name : slice_str(KMS_RECORDS) };
+        struct arena arena;
+        struct meta_op op;
+        arena_init(&arena, PAGE_ARENA_BYTES);
+        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+        has_more = rc == ERRC_OK && op.identities.count > 0;
+        for (uint32_t i = 0; has_more && i < op.identities.count; i++) {
+            const struct meta_identity *row = &op.identities.identities[i];
+            has_more = slice_starts(row->access_key, slice_str(KMS_RECORDS));
+            if (has_more) {
+                key_copy_set_add(records, &(struct key_copy){ row->access_key, revision, row->record });
+            }
+        }
+        meta_op_release(&op);
+        arena_done(&arena);
+    }
+    return rc;
+}
+
+enum errc key_copies_restore_begin(struct server *server, struct error *e)
+{
+    json_t *earlier = json_setting_get(server, SETTING_RESTORED_KEYS, e);
+    if (earlier == NULL) {
+        return e->code;
+    }
+    const bool is_pending = key_restore_is_pending(earlier);
+    json_decref(earlier);
+    if (is_pending) {
+        return ERRC_OK;
+    }
+    uint64_t revision = 0;
+    if (revision_read(server, &revision, e) != ERRC_OK) {
+        return e->code;
+    }
+    json_t *state = json_pack("{s:b,s:b,s:I,s:{}}", "pending", true, "keeps_deletions", true, "revision", (json_int_t)revision, "keys");
+    return json_setting_put(server, SETTING_RESTORED_KEYS, state, e);
+}
+
+/* ---- a pass ---- */
+
+struct pass {
+    struct server *server;
+    struct holders *holders;
+    uint64_t revision;
+    struct key_copy_set records; /* of the metadata */
+    struct key_copy_set newest;  /* of all disks that answered */
+    bool have_all_answered;      /* of the disks in service */
+};
+
+/* A record that the metadata lacks was destroyed, unless it is older than the last restore: that may just have missed it. */
+static void destroyed_add(struct pass *pass, uint64_t restored_revision)
+{
+    for (size_t i = 0; i < pass->newest.count; i++) {
+        const struct key_copy *copy = &pass->newest.copies[i];
+        bool is_destroyed = copy->record.len == 0 || (copy->revision >= restored_revision && copy->revision < pass->revision);
+        if (is_destroyed && key_copy_set_find(&pass->records, copy->name) == NULL) {
+            key_copy_set_add(&pass->records, &(struct key_copy){ .name = copy->name, .revision = pass->revision });
+        }
+    }
+}
+
+static bool disk_update(struct pass *pass, struct holder *holder, uint64_t restored_revision)
+{
+    struct key_copy_set stored = { .count = 0 };
+    bool is_current = copies_read(pass->server, holder, &stored);
+    for (size_t i = 0; is_current && i < pass->records.count; i++) {
+        const struct key_copy *wanted = &pass->records.copies[i];
+        const struct key_copy *copy = key_copy_set_find(&stored, wanted->name);
+        if (copy == NULL || !slice_equal(copy->record, wanted->record) || copy->revision < restored_revision) {
+            is_current = atomic_load(&pass->server->ready) && copy_put(pass->server, holder, 1, wanted);
+        }
+    }
+    key_copy_set_free(&stored);
+    return is_current;
+}
+
+static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *restore, bool is_partial, struct error *e)
+{
+    enum errc rc = records_read(pass->server, pass->revision, &pass->records, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    pass->have_all_answered = true;
+    for (unsigned i = 0; i < pass->holders->count; i++) {
+        pass->have_all_answered &= copies_read(pass->server, &pass->holders->of[i], &pass->newest);
+    }
+    if (key_restore_is_pending(restore)) {
+        bool is_last = (is_partial && pass->holders->count > 0) || (pass->have_all_answered && pass->holders->offline_count == 0);
+        return key_restore_run(copies->kms, restore, &pass->records, &pass->newest, is_last ? &pass->revision : NULL, e);
+    }
+    destroyed_add(pass, kms_number(restore, "revision"));
+    for (unsigned i = 0; i < pass->holders->count && pass->records.count > 0; i++) {
+        pass->have_all_answered &= disk_update(pass, &pass->holders->of[i], kms_number(restore, "revision"));
+    }
+    copies->verify_due_ns = pass->have_all_answered ? env_now_ns(pass->server->env) + VERIFY_NS : 0;
+    return ERRC_OK;
+}
+
+static enum errc pass_if_needed(struct key_copies *copies, bool is_partial, struct error *e)
+{
+    struct server *server = copies->kms->server;
+    struct pass pass = { .server = server };
+    uint64_t health = cluster_map_health(server->map);
+    enum errc rc = revision_read(server, &pass.revision, e);
+    if (rc != ERRC_OK ||
+        (pass.revision == copies->revision && health == copies->health && env_now_ns(server->env) < copies->verify_due_ns)) {
+        return rc;
+    }
+    copies->revision = pass.revision;
+    copies->health = health;
+    copies->verify_due_ns = 0;
+    json_t *restore = json_setting_get(server, SETTING_RESTORED_KEYS, e);
+    if (restore == NULL) {
+        return e->code;
+    }
+    if (key_restore_is_pending(restore) || (voter_level(server->voter) >= LEVEL_RECOVERY && pass.revision > 0)) {
+        pass.holders = holders_find(server);
+        rc = pass_run(copies, &pass, restore, is_partial, e);
+    }
+    key_copy_set_free(&pass.records);
+    key_copy_set_free(&pass.newest);
+    mem_free(pass.holders);
+    json_decref(restore);
+    return rc;
+}
+
+enum errc key_copies_pass(struct key_copies *copies, bool is_partial, struct error *e)
+{
+    (void)pthread_mutex_lock(&copies->lock);
+    enum errc rc = pass_if_needed(copies, is_partial, e);
+    (void)pthread_mutex_unlock(&copies->lock);
+    return rc;
+}
+
+static void on_pass(struct task *task)
+{
+    struct key_copies *copies = container_of(task, struct key_copies, task);
+    struct error e = ERROR_INIT;
+    if (key_copies_pass(copies, false, &e) != ERRC_OK && atomic_load(&copies->kms->server->ready)) {
+        LOG_WARN(log_event("kms_key_not_copied"), log_error_of(&e));
+    }
+    atomic_store(&copies->is_posted, false);
+}
+
+void key_copies_tick(struct key_copies *copies)
+{
+    const struct server *server = copies->kms->server;
+    uint64_t now_ns = env_now_ns(server->env);
+    if (server->cluster != NULL && now_ns >= copies->look_due_ns && !atomic_exchange(&copies->is_posted, true)) {
+        copies->look_due_ns = now_ns + LOOK_NS;
+        kms_store_post(copies->kms->store, &copies->task);
+    }
+}
+
+struct key_copies *key_copies_create(struct kms *kms)
+{
+    struct key_copies *copies = mem_zalloc(sizeof(*copies));
+    copies->kms = kms;
+    copies->task.run = on_pass;
+    (void)pthread_mutex_init(&copies->lock, NULL);
+    return copies;
+}
+
+void key_copies_destroy(struct key_copies *copies)
+{
+    (void)pthread_mutex_destroy(&copies->lock);
+    mem_free(copies);
+}

@@ -1,0 +1,433 @@
+#include "replication/site/site_items.h"
+
+#include "common/base/level.h"
+#include "common/base/mem.h"
+#include "gateway/access/session_revocation.h"
+#include "identity/store/limits_walk.h"
+#include "identity/store/users_change.h"
+#include "identity/store/users_directory.h"
+#include "identity/store/users_read.h"
+#include "identity/store/users_write.h"
+#include "server/server.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PAGE_ROWS 1000
+#define KMS_RECORDS "kms-" /* docs/formats/keys.md */
+#define BLOCK_SETTING_BYTES (sizeof(META_SETTING_BLOCKS) + CANONICAL_ID_BYTES)
+/* The others name targets and remotes of their own site, or have a site write objects of its own. */
+#define KINDS_MIRRORED                                                                                                                     \
+    ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC) |                             \
+     META_DOC_BIT(META_DOC_SNAPSHOT))
+
+/* ---- lists ---- */
+
+void site_items_add(struct site_items *items, struct slice name, struct slice value)
+{
+    struct enc bytes = ENC_INIT;
+    if ((items->count & (items->count - 1)) == 0) {
+        items->all = mem_realloc(items->all, (items->count > 0 ? 2 * items->count : 1) * sizeof(*items->all));
+    }
+    (void)enc_reserve(&bytes, name.len + value.len + 1); /* at once: a block that grows leaves copies of secrets */
+    enc_reset(&bytes);
+    enc_raw(&bytes, name.data, name.len);
+    enc_raw(&bytes, value.data, value.len);
+    items->all[items->count++] = (struct site_item){ .name = slice_of(bytes.data, name.len),
+                                                     .value = slice_of(bytes.data + name.len, value.len) };
+}
+
+static int item_order(const void *x, const void *y)
+{
+    return slice_compare(((const struct site_item *)x)->name, ((const struct site_item *)y)->name);
+}
+
+void site_items_sort(struct site_items *items)
+{
+    if (items->count > 0) {
+        qsort(items->all, items->count, sizeof(*items->all), item_order);
+    }
+}
+
+struct site_item *site_items_find(const struct site_items *items, struct slice name)
+{
+    const struct site_item wanted = { .name = name };
+    return items->count > 0 ? bsearch(&wanted, items->all, items->count, sizeof(wanted), item_order) : NULL;
+}
+
+void site_items_end(struct site_items *items)
+{
+    for (size_t i = 0; i < items->count; i++) {
+        void *bytes = (void *)(uintptr_t)items->all[i].name.data;
+        mem_wipe(bytes, items->all[i].name.len + items->all[i].value.len);
+        mem_free(bytes);
+    }
+    mem_free(items->all);
+    *items = (struct site_items){ .count = 0 };
+}
+
+static struct slice last_name(const struct site_items *items)
+{
+    return items->count > 0 ? items->all[items->count - 1].name : SLICE_EMPTY;
+}
+
+static unsigned refuse(struct error *e, const char *what, struct slice name, const char *why)
+{
+    return identity_fail(e, SITE_ITEM_REFUSED, "%s '%.*s' %s", what, (int)name.len, (const char *)name.data, why);
+}
+
+static unsigned mirror_propose(struct server *server, const struct meta_command *command, struct error *e)
+{
+    uint8_t outcome = META_OK;
+    unsigned status = site_propose(server, *command, true, &outcome, e);
+    return status != 200 || outcome == META_OK ? status : identity_fail(e, SITE_ITEM_REFUSED, "its metadata refuse: outcome %u", outcome);
+}
+
+/* ---- identities ---- */
+
+#define REVOCATIONS_RECORD "revocations/" SESSION_REVOCATIONS_NAME
+
+/* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
+static unsigned identities_read(struct server *server, struct site_items *ret, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    const struct meta_identities_reply *page = &call.op.identities;
+    uint8_t key[SEALED_BOX_KEY_BYTES];
+    unsigned status;
+    bool is_passed = false;
+    identity_record_key(&server->credentials, key);
+    do {
+        const struct slice after = is_passed ? slice_str(REVOCATIONS_RECORD) : last_name(ret);
+        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = after }, e);
+        for (uint32_t i = 0; status == 200 && i < page->count; i++) {
+            struct enc text = ENC_INIT;
+            is_passed = slice_equal_str(page->identities[i].access_key, REVOCATIONS_RECORD);
+            if (is_passed) {
+                continue;
+            }
+            bool opens = sealed_box_open(key, page->identities[i].access_key, page->identities[i].record, &text) == ERRC_OK;
+            site_items_add(ret, page->identities[i].access_key, opens ? enc_slice(&text) : SLICE_EMPTY);
+            if (opens) {
+                mem_wipe(text.data, text.len);
+            }
+            enc_free(&text);
+        }
+    } while (status == 200 && page->count > 0);
+    mem_wipe(key, sizeof(key));
+    job_call_end(&call);
+    return status;
+}
+
+/* *ret_is: the stand-by is at level 9, and its records have terms. */
+static unsigned index_ensure(struct server *server, bool *ret_is, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    unsigned level = 0;
+    uint8_t outcome;
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_is = level >= META_IDENTITY_LEVEL;
+    unsigned status = *ret_is ? site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e) : 200;
+    if (*ret_is && status == 200 && !call.op.identity_find.is_indexed) {
+        status = users_index_build(server, call.op.identity_find.revision, &outcome, e) == ERRC_OK ? 200 : 503;
+    }
+    job_call_end(&call);
+    return status;
+}
+
+static unsigned kms_level_check(struct server *server, struct slice name, struct error *e)
+{
+    unsigned level = 0;
+    if (!slice_starts(name, slice_str(KMS_RECORDS))) {
+        return 200;
+    }
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the stand-by: upgrade all of it");
+}
+
+static unsigned identity_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
+{
+    uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
+    struct enc record = ENC_INIT;
+    struct identity_terms terms;
+    bool is_indexed = false;
+    if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
+        return refuse(e, "the record", name, "cannot be read at the first site: delete it and make it anew");
+    }
+    unsigned status = kms_level_check(server, name, e);
+    status = status == 200 ? index_ensure(server, &is_indexed, e) : status;
+    if (status != 200) {
+        return status;
+    }
+    if (value != NULL) {
+        identity_record_key(&server->credentials, key);
+        env_random(server->env, nonce, sizeof(nonce));
+        sealed_box_close(key, nonce, name, *value, &record);
+        mem_wipe(key, sizeof(key));
+    }
+    const struct meta_command command = users_write_command(server, name, enc_slice(&record), is_indexed ? &terms : NULL);
+    status = mirror_propose(server, &command, e);
+    enc_free(&record);
+    return status;
+}
+
+/* ---- buckets ---- */
+
+static void bucket_encode(struct enc *out, const struct meta_bucket *in)
+{
+    enc_bytes(out, in->owner);
+    enc_uint(out, in->created_ms);
+    enc_u8(out, in->versioning);
+    enc_u8(out, in->lock.enabled);
+    enc_u8(out, in->lock.mode);
+    enc_uint(out, in->lock.days);
+    enc_uint(out, in->lock.years);
+    enc_uint(out, in->lock.event_days);
+    enc_uint(out, in->lock.event_years);
+}
+
+static bool bucket_decode(struct slice bytes, struct meta_bucket *ret)
+{
+    struct dec dec = dec_of(bytes);
+    ret->owner = dec_bytes(&dec);
+    ret->created_ms = dec_uint(&dec);
+    ret->versioning = dec_u8(&dec);
+    ret->lock.enabled = dec_u8(&dec) != 0;
+    ret->lock.mode = dec_u8(&dec);
+    ret->lock.days = dec_uint32(&dec);
+    ret->lock.years = dec_uint32(&dec);
+    ret->lock.event_days = dec_uint32(&dec);
+    ret->lock.event_years = dec_uint32(&dec);
+    return dec_done(&dec) && ret->owner.len == CANONICAL_ID_BYTES && ret->versioning <= META_VERSIONING_SUSPENDED &&
+           ret->lock.mode <= META_LOCK_COMPLIANCE;
+}
+
+static unsigned buckets_read(struct server *server, struct site_items *ret, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    const struct meta_buckets_reply *page = &call.op.buckets;
+    struct enc value = ENC_INIT;
+    unsigned status;
+    do {
+        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKETS, .marker = last_name(ret), .limit = PAGE_ROWS }, e);
+        for (uint32_t i = 0; status == 200 && i < page->count; i++) {
+            enc_reset(&value);
+            bucket_encode(&value, &page->buckets[i]);
+            site_items_add(ret, page->buckets[i].name, enc_slice(&value));
+            ret->all[ret->count - 1].id = page->buckets[i].id;
+            ret->all[ret->count - 1].revision = page->buckets[i].revision;
+        }
+    } while (status == 200 && page->truncated);
+    enc_free(&value);
+    job_call_end(&call);
+    return status;
+}
+
+/* Never with its objects: they may be the last copy of what a first site has forgotten. */
+static unsigned bucket_remove(struct server *server, const struct meta_bucket *bucket, struct error *e)
+{
+    const struct meta_command command = { .type = META_CMD_BUCKET_DELETE, .bucket_delete = { bucket->name, bucket->id } };
+    uint8_t outcome = META_OK;
+    unsigned status = site_propose(server, command, true, &outcome, e);
+    return status != 200 || outcome != META_BUCKET_NOT_EMPTY
+               ? status : identity_fail(e, SITE_ITEM_STAYS, "it still has objects in an earlier bucket '%.*s'", (int)bucket->name.len,
+                                        (const char *)bucket->name.data);
+}
+
+static unsigned bucket_change(struct server *server, const struct meta_bucket *there, const struct meta_bucket *wanted, struct error *e)
+{
+    const struct meta_command versioning = { .type = META_CMD_BUCKET_VERSIONING,
+                                             .bucket_versioning = { there->name, wanted->versioning, there->id } };
+    const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { there->id, wanted->lock } };
+    unsigned status = wanted->versioning != there->versioning ? mirror_propose(server, &versioning, e) : 200;
+    return status == 200 && (wanted->lock.enabled || there->lock.enabled) ? mirror_propose(server, &lock, e) : status;
+}
+
+/* A bucket is the same one while it has the same time of creation. Region and code are this site's own. */
+static unsigned bucket_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
+{
+    struct meta_bucket wanted = { .name = name, .region = slice_str(server->options.region), .class_k = server->class_k,
+                                  .class_m = server->class_m };
+    struct job_call call = { .op.client = NULL };
+    if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
+        return refuse(e, "the bucket", name, "makes no sense");
+    }
+    unsigned status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, e);
+    const struct meta_bucket *there = status == 200 && call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : NULL;
+    if (there != NULL && value != NULL && there->created_ms == wanted.created_ms && slice_equal(there->owner, wanted.owner)) {
+        status = bucket_change(server, there, &wanted, e);
+    } else {
+        status = there != NULL ? bucket_remove(server, there, e) : status;
+        if (status == 200 && value != NULL) {
+            status = mirror_propose(server, &(struct meta_command){ .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = wanted }, e);
+        }
+    }
+    job_call_end(&call);
+    return status;
+}
+
+/* ---- blocks of accounts ---- */
+
+static const char *block_setting(struct slice owner, char ret_name[BLOCK_SETTING_BYTES])
+{
+    (void)snprintf(ret_name, BLOCK_SETTING_BYTES, META_SETTING_BLOCKS "%.*s", (int)owner.len, (const char *)owner.data);
+    return ret_name;
+}
+
+unsigned site_blocks_read(struct server *server, const struct site_items *buckets, struct site_items *ret, struct error *e)
+{
+    struct site_item *owners = mem_zalloc((buckets->count + 1) * sizeof(*owners));
+    struct job_call call = { .op.client = NULL };
+    char name[BLOCK_SETTING_BYTES];
+    unsigned status = 200;
+    *ret = (struct site_items){ .count = 0 };
+    for (size_t i = 0; i < buckets->count; i++) {
+        struct dec dec = dec_of(buckets->all[i].value);
+        owners[i].name = dec_bytes(&dec);
+    }
+    qsort(owners, buckets->count, sizeof(*owners), item_order);
+    for (size_t i = 0; status == 200 && i < buckets->count; i++) {
+        if (i == 0 || !slice_equal(owners[i].name, owners[i - 1].name)) {
+            status = site_setting_ask(server, &call, block_setting(owners[i].name, name), e);
+            site_items_add(ret, owners[i].name, status == 200 ? call.op.setting.value : SLICE_EMPTY);
+        }
+    }
+    job_call_end(&call);
+    mem_free(owners);
+    return status;
+}
+
+static unsigned blocks_read(struct server *server, struct site_items *ret, struct error *e)
+{
+    struct site_items buckets = { .count = 0 };
+    unsigned status = buckets_read(server, &buckets, e);
+    status = status == 200 ? site_blocks_read(server, &buckets, ret, e) : status;
+    site_items_end(&buckets);
+    return status;
+}
+
+/* An account that has no bucket at the first site any more keeps its block. */
+static unsigned block_take(struct server *server, struct slice owner, const struct slice *value, struct error *e)
+{
+    char name[BLOCK_SETTING_BYTES];
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
+                                          .setting_put = { slice_str(block_setting(owner, name)), value != NULL ? *value : SLICE_EMPTY } };
+    return value != NULL ? mirror_propose(server, &command, e) : 200;
+}
+
+/* ---- limits of accounts ---- */
+
+/* Each site counts for itself what is used. */
+static void limits_add(void *items, struct slice account, const struct meta_limits *limits)
+{
+    struct meta_limits unused = *limits;
+    struct enc value = ENC_INIT;
+    memset(unused.used, 0, sizeof(unused.used));
+    meta_limits_encode(&value, &unused);
+    site_items_add(items, account, enc_slice(&value));
+    enc_free(&value);
+}
+
+static unsigned limits_take(struct server *server, struct slice account, const struct slice *value, struct error *e)
+{
+    struct meta_command command = { .type = META_CMD_LIMITS_PUT, .limits_put = { .account = account, .remove = value == NULL } };
+    unsigned level = 0;
+    if (account.len != CANONICAL_ID_BYTES || (value != NULL && !meta_limits_decode(*value, &command.limits_put.limits))) {
+        return refuse(e, "the limits of the account", account, "cannot be read");
+    }
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    if (level < LEVEL_TENANTS) {
+        return server_fail(e, SITE_SCOPE_UNKNOWN, "limits of accounts need format level 11");
+    }
+    return mirror_propose(server, &command, e);
+}
+
+/* ---- documents: the kind's byte and the id are the name ---- */
+
+static void documents_add(const struct meta_documents_reply *page, struct site_items *ret)
+{
+    struct enc name = ENC_INIT;
+    for (uint32_t i = 0; i < page->count; i++) {
+        enc_reset(&name);
+        enc_u8(&name, page->documents[i].kind);
+        enc_raw(&name, page->documents[i].name.data, page->documents[i].name.len);
+        site_items_add(ret, enc_slice(&name), page->documents[i].value);
+    }
+    enc_free(&name);
+}
+
+static unsigned documents_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    const struct meta_documents_reply *page = &call.op.documents;
+    struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = place->bucket_id == 0 ? place->bucket : SLICE_EMPTY,
+                                .bucket_id = place->bucket_id };
+    unsigned status = 200;
+    for (uint32_t left = KINDS_MIRRORED; status == 200 && left != 0;) {
+        query.from = left & -left;
+        status = site_ask(server, &call, &query, e);
+        if (status == 200 && page->outcome != META_OK) {
+            status = refuse(e, "the bucket", place->bucket, "has just been deleted");
+        } else if (status == 200) {
+            documents_add(page, ret);
+            left &= page->bucket.documents & (page->truncated ? UINT32_MAX : ~(uint32_t)query.from);
+            query.marker = (left & query.from) != 0 ? slice_skip(last_name(ret), 1) : SLICE_EMPTY;
+        }
+    }
+    job_call_end(&call);
+    return status;
+}
+
+static unsigned document_take(struct server *server, struct slice bucket, struct slice name, const struct slice *value, struct error *e)
+{
+    struct job_call call = { .op.client = NULL };
+    if (name.data[0] >= META_DOC_COUNT || (KINDS_MIRRORED & META_DOC_BIT(name.data[0])) == 0 || name.len > 1 + META_DOCUMENT_NAME_MAX) {
+        return refuse(e, "a document of the bucket", bucket, "is of a kind that it does not take: upgrade it");
+    }
+    unsigned status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = bucket }, e);
+    if (status == 200 && call.op.buckets.count == 0) {
+        status = refuse(e, "the bucket", bucket, "is not there");
+    } else if (status == 200) {
+        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
+            call.op.buckets.buckets[0].id, { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY }, value == NULL } };
+        status = mirror_propose(server, &command, e);
+    }
+    job_call_end(&call);
+    return status;
+}
+
+/* ---- any ---- */
+
+unsigned site_items_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e)
+{
+    *ret = (struct site_items){ .count = 0 };
+    switch (place->scope) {
+    case SITE_IDENTITIES: return identities_read(server, ret, e);
+    case SITE_BUCKETS: return buckets_read(server, ret, e);
+    case SITE_BLOCKS: return blocks_read(server, ret, e);
+    case SITE_LIMITS:
+        return limits_walk(server, limits_add, ret, e) == ERRC_OK ? 200 : 503;
+    default: return documents_read(server, place, ret, e);
+    }
+}
+
+unsigned site_item_take(struct server *server, const struct site_place *place, struct slice name, const struct slice *value,
+                        struct error *e)
+{
+    if (name.len == 0) {
+        return server_fail(e, 400, "an item has a name");
+    }
+    switch (place->scope) {
+    case SITE_IDENTITIES: return identity_take(server, name, value, e);
+    case SITE_BUCKETS: return bucket_take(server, name, value, e);
+    case SITE_BLOCKS: return block_take(server, name, value, e);
+    case SITE_LIMITS:
+        return limits_take(server, name, value, e);
+    default: return document_take(server, place->bucket, name, value, e);
+    }
+}

@@ -1,0 +1,48 @@
+/*
+ * site_items - all that is mirrored but objects, as lists of names and values which both sites read alike; and how a stand-by takes one.
+ *
+ * Two sites are equal where their lists are. Bytes: docs/formats/sites.md. Thread: any that may block.
+ */
+#ifndef REPLICATION_SITE_SITE_ITEMS_H
+#define REPLICATION_SITE_SITE_ITEMS_H
+
+#include "replication/site/site_state.h"
+
+#define SITE_ITEM_REFUSED 422 /* the status of one item that is not taken: others may be */
+#define SITE_ITEM_STAYS 423   /* a bucket is not removed, for it has objects */
+#define SITE_SCOPE_UNKNOWN 400   /* what a standby answers for a scope of a later level */
+
+enum site_scope {
+    SITE_IDENTITIES, /* the opened records, secret keys and all */
+    SITE_BUCKETS,
+    SITE_BLOCKS,    /* public access blocks of the accounts that have buckets */
+    SITE_DOCUMENTS, /* of one bucket */
+    SITE_LIMITS,    /* of accounts; from level 11 on */
+    SITE_SCOPE_END,
+};
+
+struct site_item {
+    struct slice name, value;
+    uint64_t id, revision; /* of a bucket, at this site */
+};
+struct site_items { struct site_item *all; size_t count; }; /* by name; zeroed: none */
+
+struct site_place {
+    uint8_t scope;         /* enum site_scope */
+    struct slice bucket;   /* of SITE_DOCUMENTS */
+    uint64_t bucket_id;    /* not 0: SITE_ITEM_REFUSED unless it is this one */
+};
+
+/* *ret is to be ended in any case. */
+unsigned site_items_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e);
+unsigned site_blocks_read(struct server *server, const struct site_items *buckets, struct site_items *ret, struct error *e);
+void site_items_add(struct site_items *items, struct slice name, struct slice value); /* copies, to the end */
+void site_items_sort(struct site_items *items);
+struct site_item *site_items_find(const struct site_items *items, struct slice name); /* NULL: none */
+void site_items_end(struct site_items *items);                                        /* wipes the values */
+
+/* At a stand-by. value NULL: it goes. */
+unsigned site_item_take(struct server *server, const struct site_place *place, struct slice name, const struct slice *value,
+                        struct error *e);
+
+#endif

@@ -1,0 +1,130 @@
+/* A configuration without a row sleeps: it was stored before level 5 of the metadata, or has come back from a backup. */
+#include "server/admin/buckets/admin_inventory.h"
+
+#include "gateway/s3/documents/s3_inventory.h"
+#include "gateway/s3/s3_name.h"
+#include "identity/store/users_change.h"
+#include "server/admin/buckets/schedule_rows.h"
+
+#define PAGE_BUCKETS 1000
+#define PAGE_ROWS 1000          /* and the rest of that bucket's */
+#define ARENA_BYTES (16u << 20) /* the longest document, as it is read */
+
+struct listing {
+    struct server *server;
+    struct job_call buckets, rows, documents;
+    json_t *inventories;
+    struct error *e;
+};
+
+/* Of one that would be refused today only the name is told. */
+static json_t *inventory_json(const struct meta_bucket *bucket, const struct meta_document *document, const struct meta_jobs_reply *rows)
+{
+    struct arena arena;
+    struct s3_inventory inventory;
+    struct job_schedule schedule;
+    json_t *json = json_pack("{s:o,s:o,s:n,s:n,s:n}", "bucket", identity_text_json(bucket->name), "id", identity_text_json(document->name),
+                             "format", "frequency", "destination");
+    arena_init(&arena, ARENA_BYTES);
+    if (s3_inventory_read(&arena, document->value, bucket->name, &inventory) == S3_ERROR_NONE) {
+        json_t *place = json_pack("{s:o,s:o}", "bucket", identity_text_json(inventory.bucket), "prefix",
+                                  identity_text_json(inventory.folder));
+        (void)json_object_update_new(json, json_pack("{s:s,s:s,s:o}", "format", inventory.is_parquet ? "Parquet" : "CSV", "frequency",
+                                                     inventory.is_weekly ? "weekly" : "daily", "destination", place));
+    }
+    arena_done(&arena);
+    bool acts = schedule_find(rows, meta_schedule_id(bucket->id, 0), meta_schedule_id(bucket->id, META_SCHEDULE_INVENTORIES),
+                              document->name, &schedule) != NULL;
+    return schedule_json(acts ? &schedule : NULL, json);
+}
+
+/* A page of rows has room for all of one bucket's inventories; one of documents may not. */
+static enum errc bucket_list(struct listing *l, const struct meta_bucket *bucket)
+{
+    const struct meta_query rows = job_schedule_query(bucket->id, 0);
+    const struct meta_documents_reply *page = &l->documents.op.documents;
+    uint8_t after[META_DOCUMENT_NAME_MAX];
+    struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_INVENTORY) };
+    enum errc rc = schedule_ask(l->server, &l->rows, &rows, l->e);
+    for (bool more = rc == ERRC_OK; more;) {
+        rc = schedule_ask(l->server, &l->documents, &query, l->e);
+        for (uint32_t i = 0; rc == ERRC_OK && i < page->count; i++) {
+            (void)json_array_append_new(l->inventories, inventory_json(bucket, &page->documents[i], &l->rows.op.jobs));
+            query.marker = slice_of(memcpy(after, page->documents[i].name.data, page->documents[i].name.len), page->documents[i].name.len);
+        }
+        more = rc == ERRC_OK && page->truncated;
+    }
+    return rc;
+}
+
+static void listing_end(struct listing *l)
+{
+    job_call_end(&l->buckets);
+    job_call_end(&l->rows);
+    job_call_end(&l->documents);
+}
+
+unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
+    const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(query->after != NULL ? query->after : ""),
+                                    .limit = PAGE_BUCKETS };
+    const struct meta_buckets_reply *page = &l.buckets.op.buckets;
+    enum errc rc = schedule_ask(l.server, &l.buckets, &ask, e);
+    uint32_t at = 0;
+    for (; rc == ERRC_OK && at < page->count && json_array_size(l.inventories) < PAGE_ROWS; at++) {
+        rc = (page->buckets[at].documents & META_DOC_BIT(META_DOC_INVENTORY)) != 0 ? bucket_list(&l, &page->buckets[at]) : ERRC_OK;
+    }
+    bool more = at > 0 && (at < page->count || page->truncated);
+    *ret_json = json_pack("{s:o,s:o}", "inventories", l.inventories, "next",
+                          more ? identity_text_json(page->buckets[at - 1].name) : json_null());
+    listing_end(&l);
+    return rc == ERRC_OK ? 200 : 503;
+}
+
+/* Whether the key is FOLDER/TIME/NAME in the inventory's destination. */
+static bool delivers(json_t *inventory, const char *bucket, const char *key)
+{
+    const char *destination, *folder;
+    if (json_unpack(inventory, "{s:{s:s,s:s}}", "destination", "bucket", &destination, "prefix", &folder) != 0) {
+        return false;
+    }
+    if (strcmp(destination, bucket) != 0 || strncmp(key, folder, strlen(folder)) != 0) {
+        return false;
+    }
+    return strchr(key + strlen(folder), '/') == strrchr(key, '/');
+}
+
+static enum errc source_list(struct listing *l, struct slice source)
+{
+    if (!s3_bucket_name_valid(source)) {
+        return ERRC_OK;
+    }
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket = source };
+    const enum errc rc = schedule_ask(l->server, &l->buckets, &query, l->e);
+    if (rc != ERRC_OK || l->buckets.op.buckets.count == 0) {
+        return rc;
+    }
+    return bucket_list(l, &l->buckets.op.buckets.buckets[0]);
+}
+
+unsigned admin_inventory_source_check(const struct admin_query *query, struct error *e)
+{
+    struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
+    const enum errc rc = source_list(&l, slice_str(query->name));
+    bool is_configured = false;
+    for (size_t i = 0; i < json_array_size(l.inventories) && !is_configured; i++) {
+        is_configured = delivers(json_array_get(l.inventories, i), query->bucket, query->key);
+    }
+    json_decref(l.inventories);
+    listing_end(&l);
+    if (rc != ERRC_OK) {
+        return 503;
+    }
+    if (!is_configured) {
+        return identity_fail(e, 409,
+                             "no inventory of the bucket '%.63s' is delivered there. If you do mean that bucket, name it with --bucket",
+                             query->name);
+    }
+    return 200;
+}

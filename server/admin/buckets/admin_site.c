@@ -1,0 +1,168 @@
+#include "server/admin/buckets/admin_site.h"
+
+#include "common/io/log.h"
+#include "identity/store/users_change.h"
+#include "replication/site/site_link.h"
+#include "server/admin/buckets/admin_journal.h"
+#include "server/admin/buckets/limit_verbs.h"
+#include "server/server.h"
+#include "service/json_set.h"
+
+#include <time.h>
+
+#define LEAVE_LOOKS 50 /* then the answer says that it goes on */
+#define LEAVE_PAUSE_NS 100000000
+
+const char *site_role_word(const struct site_state *state, const struct site_report *report)
+{
+    static const char *const words[META_SITE_ROLE_END] = { "none", "first", "stand-by", "promoted", "leaving" };
+    return state->role == META_SITE_FIRST && report->is_replaced ? "replaced" : words[state->role];
+}
+
+static json_t *site_json(struct server *server, const struct site_state *state, const struct site_report *report)
+{
+    uint64_t end_ms = state->role == META_SITE_PROMOTED ? state->since_ms : env_wall_ms(server->env);
+    json_t *json = json_pack("{s:s}", "role", site_role_word(state, report));
+    if (state->role == META_SITE_NONE) {
+        return json;
+    }
+    (void)json_object_set_new(json, "since", identity_time_json(state->since_ms));
+    (void)json_object_set_new(json, "remote", state->remote[0] != '\0' ? identity_text_json(slice_str(state->remote)) : json_null());
+    json_id_set(json, "other_site", state->partner.bytes);
+    (void)json_object_set_new(json, "cursor", identity_time_json(report->cursor_ms));
+    (void)json_object_set_new(json, "cursor_ms", report->cursor_ms != 0 ? json_integer((json_int_t)report->cursor_ms) : json_null());
+    json_int_t lag_s = end_ms > report->cursor_ms ? (json_int_t)((end_ms - report->cursor_ms) / 1000) : 0;
+    (void)json_object_set_new(json, "lag_seconds", report->cursor_ms != 0 ? json_integer(lag_s) : json_null());
+    (void)json_object_set_new(json, "last_contact", identity_time_json(report->told_ms));
+    (void)json_object_set_new(json, "held_by", report->held_by[0] != '\0' ? identity_text_json(slice_str(report->held_by)) : json_null());
+    json_number_set(json, "buckets", report->buckets);
+    json_number_set(json, "pending", report->pending);
+    json_number_set(json, "failed", report->failed);
+    json_number_set(json, "deletes_lost", report->deletes_lost);
+    json_number_set(json, "buckets_left", report->buckets_left);
+    return json;
+}
+
+static unsigned site_show(struct server *server, struct site_state *ret_state, json_t **ret_json, struct error *e)
+{
+    struct site_report report = { .cursor_ms = 0 };
+    unsigned status = site_state_get(server, ret_state, e);
+    status = status == 200 && ret_state->role != META_SITE_NONE ? site_report_get(server, &report, e) : status;
+    *ret_json = status == 200 ? site_json(server, ret_state, &report) : NULL;
+    return status;
+}
+
+unsigned admin_site(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct site_state state;
+    return site_show(query->server, &state, ret_json, e);
+}
+
+json_t *admin_site_json(struct server *server)
+{
+    struct site_state state;
+    json_t *json;
+    if (site_show(server, &state, &json, &(struct error)ERROR_INIT) == 200 && state.role != META_SITE_NONE) {
+        return json;
+    }
+    json_decref(json);
+    return json_null();
+}
+
+unsigned admin_site_writes_check(struct server *server, struct error *e)
+{
+    struct site_state state;
+    unsigned status = site_state_get(server, &state, e);
+    return status == 200 && state.role == META_SITE_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : status;
+}
+
+/* ---- add ---- */
+
+static unsigned partner_join(struct server *server, struct site_state *state, struct error *e)
+{
+    static const atomic_bool never = false;
+    struct site_link link = { .link = NULL };
+    unsigned status = site_link_open(&link, server, state, &never, e);
+    if (status == 200 && site_link_ask(&link, (struct site_message){ .ask = SITE_JOIN }, e) != 200) {
+        status = 409; /* its own status would read as this site's */
+    } else if (status == 200) {
+        struct dec dec = dec_of(link.answer);
+        dec_copy(&dec, state->partner.bytes, sizeof(state->partner.bytes));
+    }
+    site_link_close(&link);
+    return status;
+}
+
+/* The other site first: one that this site then knows nothing of is still empty, and joins again. */
+unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    const char *remote = identity_body_text(query, "remote");
+    struct site_state before, state = { .role = META_SITE_FIRST, .since_ms = env_wall_ms(server->env) };
+    if (remote[0] == '\0' || strlen(remote) >= sizeof(state.remote)) {
+        return server_fail(e, 400, "name the remote that is the other site: see 'cairn remote list'");
+    }
+    memcpy(state.remote, remote, strlen(remote));
+    unsigned status = limit_level_check(server, "sites", META_REPLICATION_LEVEL, e);
+    status = status == 200 ? site_state_get(server, &before, e) : status;
+    if (status == 200 && before.role == META_SITE_STAND_BY) {
+        return server_fail(e, 409, ADMIN_STAND_BY);
+    }
+    if (status == 200 && (before.role == META_SITE_FIRST || before.role == META_SITE_LEAVING)) {
+        return identity_fail(e, 409, "this site is mirrored to '%s', and to one site at most: see 'cairn site status'", before.remote);
+    }
+    status = status == 200 ? partner_join(server, &state, e) : status;
+    if (status == 200) {
+        status = admin_remote_reserve(server, remote, e);
+    }
+    status = status == 200 ? site_state_put(server, &state, true, e) : status;
+    return status == 200 ? admin_site(query, ret_json, e) : status;
+}
+
+/* ---- promote, remove ---- */
+
+/* The report is read again afterwards: from then on no mirror changes it. */
+unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    struct site_state state;
+    struct site_report report;
+    unsigned status = site_state_get(server, &state, e);
+    status = status == 200 ? site_report_get(server, &report, e) : status;
+    if (status != 200 || state.role == META_SITE_PROMOTED) {
+        return status == 200 ? admin_site(query, ret_json, e) : status;
+    }
+    if (state.role != META_SITE_STAND_BY) {
+        return server_fail(e, 409, "this site is no stand-by: give --admin and the keys of the one that is to take over");
+    }
+    if (report.cursor_ms == 0 && !json_is_true(json_object_get(query->body, "force"))) {
+        return server_fail(e, 409, "the first copy has not ended: anything may be missing here. --force promotes it all the same");
+    }
+    state.role = META_SITE_PROMOTED;
+    state.since_ms = env_wall_ms(server->env);
+    status = site_state_put(server, &state, false, e);
+    if (status == 200) {
+        LOG_WARN(log_event("site_promoted"), log_text("note", "it takes writes of clients, and none of the first site"));
+    }
+    return status == 200 ? admin_site(query, ret_json, e) : status;
+}
+
+unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    struct site_state state;
+    unsigned status = site_state_get(server, &state, e);
+    if (status == 200 && (state.role == META_SITE_NONE || state.role == META_SITE_STAND_BY)) {
+        return server_fail(e, 409, state.role == META_SITE_NONE ? "there is no other site"
+                                                                : "this site is a stand-by: 'cairn site promote' ends that");
+    }
+    if (status == 200 && state.role != META_SITE_LEAVING) {
+        state.role = state.role == META_SITE_FIRST ? META_SITE_LEAVING : META_SITE_NONE;
+        status = site_state_put(server, &state, false, e);
+    }
+    for (unsigned looks = 0; status == 200 && state.role == META_SITE_LEAVING && looks < LEAVE_LOOKS; looks++) {
+        (void)nanosleep(&(struct timespec){ .tv_nsec = LEAVE_PAUSE_NS }, NULL);
+        status = site_state_get(server, &state, e);
+    }
+    return status == 200 ? admin_site(query, ret_json, e) : status;
+}

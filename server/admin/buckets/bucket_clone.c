@@ -1,0 +1,104 @@
+#include "server/admin/buckets/bucket_clone.h"
+
+#include "common/base/level.h"
+#include "gateway/access/snapshot_mark.h"
+#include "gateway/request/access/access_check.h"
+#include "identity/store/users_change.h"
+#include "server/server.h"
+
+#define ARENA_BYTES (1u << 20)
+#define COPIED_DOCUMENTS                                                                                                                   \
+    (META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_OPAQUE_ETAGS) |                       \
+     META_DOC_BIT(META_DOC_ENCRYPTION))
+
+/* Below level 11 it stays empty, and the policy alone makes the snapshot read-only. */
+static unsigned mark_make(struct server *server, const struct meta_documents_reply *source, bool read_only, struct enc *mark,
+                          struct error *e)
+{
+    unsigned level = 0;
+    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    const struct bucket_documents documents = access_documents(source);
+    if (level < LEVEL_TENANTS || snapshot_mark_write(source->bucket.name, &documents, read_only, mark)) {
+        return 200;
+    }
+    return identity_fail(e, 409,
+                         "a chain of clones and snapshots is limited to %d: use 'cairn batch copy', or delete the source's policy to drop "
+                         "the denials that it inherited",
+                         SNAPSHOT_SOURCES_MAX);
+}
+
+static unsigned create(struct server *server, const struct meta_documents_reply *source, struct slice name, bool read_only,
+                       uint64_t *ret_id, struct error *e)
+{
+    struct meta_document documents[META_DOC_COUNT];
+    struct meta_command command = { .type = META_CMD_BUCKET_CREATE, .bucket_create.documents = documents };
+    struct enc policy = ENC_INIT, mark = ENC_INIT;
+    struct meta_op op;
+    const unsigned status = mark_make(server, source, read_only, &mark, e);
+    if (status != 200) {
+        enc_free(&mark);
+        return status;
+    }
+    command.bucket_create.bucket = (struct meta_bucket){
+        .name = name, .owner = source->bucket.owner, .region = source->bucket.region, .created_ms = env_wall_ms(server->env),
+        .class_k = source->bucket.class_k, .class_m = source->bucket.class_m,
+    };
+    for (uint32_t i = 0; i < source->count; i++) {
+        if ((META_DOC_BIT(source->documents[i].kind) & COPIED_DOCUMENTS) != 0) {
+            documents[command.bucket_create.document_count++] = source->documents[i];
+        }
+    }
+    if (mark.len > 0) {
+        documents[command.bucket_create.document_count++] = (struct meta_document){ META_DOC_SNAPSHOT, SLICE_EMPTY, enc_slice(&mark) };
+    }
+    if (read_only) {
+        snapshot_policy_write(name, &policy);
+        documents[command.bucket_create.document_count++] = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, enc_slice(&policy) };
+    }
+    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
+    bool made = rc == ERRC_OK && op.result.outcome == META_OK;
+    *ret_id = made ? op.result.value : 0;
+    const bool is_at_limit = rc == ERRC_OK && op.result.outcome == META_QUOTA;
+    meta_op_release(&op);
+    enc_free(&policy);
+    enc_free(&mark);
+    if (is_at_limit) {
+        return server_fail(e, 409, "the account has reached its limit of buckets: see 'cairn account limits'");
+    }
+    return rc != ERRC_OK ? 503 : made ? 200
+           : server_fail(e, 409, "there is a bucket of that name already: 'cairn batch copy' copies into one");
+}
+
+static unsigned user_pass(struct server *server, struct arena *arena, uint64_t source_id, uint64_t id, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_QUOTAS, .bucket_id = source_id };
+    struct meta_op op;
+    uint8_t outcome;
+    enum errc rc = wait_query(&server->meta, server->completions, arena, &op, &query, e);
+    if (rc == ERRC_OK && op.quotas.user.len > 0) {
+        const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { id, op.quotas.user } };
+        rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    }
+    meta_op_release(&op);
+    return rc == ERRC_OK ? 200 : 503;
+}
+
+unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct slice name, bool read_only, uint64_t *ret_id, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
+                                      .bucket_id = source_id,
+                                      .from = COPIED_DOCUMENTS | META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_TAGGING) |
+                                              META_DOC_BIT(META_DOC_SNAPSHOT) };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, ARENA_BYTES);
+    unsigned status = wait_query(&server->meta, server->completions, &arena, &op, &query, e) != ERRC_OK ? 503
+                      : op.documents.outcome != META_OK ? server_fail(e, 404, "the bucket is gone")
+                                                        : create(server, &op.documents, name, read_only, ret_id, e);
+    meta_op_release(&op);
+    status = status == 200 ? user_pass(server, &arena, source_id, *ret_id, e) : status;
+    arena_done(&arena);
+    return status;
+}

@@ -1,0 +1,101 @@
+#include "server/admin/buckets/bucket_rules.h"
+
+#include "identity/store/users_change.h"
+#include "server/server.h"
+#include "service/job_call.h"
+#include "service/json_set.h"
+#include "service/wait.h"
+
+#define ARENA_BYTES (24u << 20) /* the longest document and what is read from it */
+
+/* Its job, if there is one: the answer's first. */
+static enum errc job_ask(struct server *server, uint64_t bucket_id, struct arena *arena, struct meta_op *op,
+                         const struct meta_job **ret_job, struct error *e)
+{
+    const struct meta_query query = job_row_query(META_JOB_LIFECYCLE, bucket_id);
+    enum errc rc = wait_query(&server->meta, server->completions, arena, op, &query, e);
+    *ret_job = job_row_found(op, bucket_id);
+    return rc;
+}
+
+void bucket_rules_read(struct bucket_rules *ret, struct slice document, const struct meta_job *job)
+{
+    ret->act = job != NULL;
+    ret->unreadable = lifecycle_rules_read(&ret->arena, document, &ret->rules) != S3_ERROR_NONE;
+    if (ret->unreadable) {
+        ret->rules = (struct lifecycle_rules){ .count = 0 };
+    }
+    if (job != NULL) {
+        (void)!lifecycle_progress_decode(job->value, &ret->arena, &ret->progress); /* damaged counts are none, as for the planner */
+    }
+}
+
+enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct bucket_rules *ret, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket_id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
+    const struct meta_job *job = NULL;
+    *ret = (struct bucket_rules){ .act = false };
+    arena_init(&ret->arena, ARENA_BYTES);
+    enum errc rc = job_ask(server, bucket_id, &ret->arena, &ret->job, &job, e);
+    if (rc == ERRC_OK) {
+        rc = wait_query(&server->meta, server->completions, &ret->arena, &ret->document, &query, e);
+    }
+    if (rc != ERRC_OK || ret->document.documents.count == 0) {
+        return rc;
+    }
+    bucket_rules_read(ret, ret->document.documents.documents[0].value, job);
+    return ERRC_OK;
+}
+
+void bucket_rules_end(struct bucket_rules *rules)
+{
+    if (rules->job.client != NULL) {
+        meta_op_release(&rules->job);
+    }
+    if (rules->document.client != NULL) {
+        meta_op_release(&rules->document);
+    }
+    arena_done(&rules->arena);
+}
+
+static bool moves_sleep(const struct bucket_rules *rules)
+{
+    return rules->rules.moves && !rules->progress.moves;
+}
+
+/* Rules that were put by this release need no look at their document. */
+bool bucket_rules_sleep(struct server *server, uint64_t bucket_id)
+{
+    struct error e = ERROR_INIT;
+    struct bucket_rules rules = { .act = false };
+    const struct meta_job *job;
+    arena_init(&rules.arena, ARENA_BYTES);
+    bool known = job_ask(server, bucket_id, &rules.arena, &rules.job, &job, &e) == ERRC_OK;
+    bool sleep = known && job == NULL;
+    if (job != NULL && (job->value.len == 0 || job->value.data[0] < META_RULES_MOVE)) {
+        bucket_rules_end(&rules);
+        sleep = bucket_rules_get(server, bucket_id, &rules, &e) == ERRC_OK && moves_sleep(&rules);
+    }
+    bucket_rules_end(&rules);
+    return sleep;
+}
+
+json_t *bucket_rules_json(const struct bucket_rules *rules)
+{
+    static const char *const names[LIFECYCLE_COUNTS] = { "removed", "removed_bytes", "moved", "moved_bytes", "locked", "failed" };
+    const struct lifecycle_progress *progress = &rules->progress;
+    json_t *list = json_array();
+    for (size_t i = 0; i < rules->rules.count; i++) {
+        uint32_t place = rules->rules.rules[i].place;
+        json_t *rule = json_pack("{s:o}", "id", identity_text_json(rules->rules.rules[i].id));
+        for (unsigned count = 0; count < LIFECYCLE_COUNTS; count++) {
+            json_number_set(rule, names[count], place < progress->rule_count ? progress->counts[place][count] : 0);
+        }
+        (void)json_array_append_new(list, rule);
+    }
+    const char *state = rules->unreadable ? "unreadable" : rules->act ? "acting" : "asleep";
+    return json_pack("{s:s,s:b,s:o,s:o,s:o,s:o}", "state", state, "transitions_asleep", moves_sleep(rules), "pass_job",
+                     progress->job != 0 ? json_integer((json_int_t)progress->job) : json_null(), "pass_began",
+                     identity_time_json(progress->began_ms), "pass_ended", identity_time_json(progress->done ? progress->ended_ms : 0),
+                     "rules", list);
+}

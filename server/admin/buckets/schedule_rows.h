@@ -1,0 +1,24 @@
+/*
+ * schedule_rows - what the verbs of inventories and of usage share: a question that is waited for, and a row of kind SCHEDULE as JSON.
+ *
+ * Thread: server->admin_jobs.
+ */
+#ifndef SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H
+#define SERVER_ADMIN_BUCKETS_SCHEDULE_ROWS_H
+
+#include "jobs/job_schedule.h"
+#include "service/job_call.h"
+
+#include <jansson.h>
+
+struct server;
+
+/* The answer is call->op, until the next one, which must not borrow from it, or job_call_end(). */
+MUST_CHECK enum errc schedule_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e);
+/* The row of that name on a page of job_schedule_query(), between two places of a bucket; NULL: there is none. */
+const struct meta_job *schedule_find(const struct meta_jobs_reply *page, uint64_t first_id, uint64_t end_id, struct slice name,
+                                     struct job_schedule *ret_schedule);
+/* Adds state, job and due; NULL: it has no row, and sleeps. Returns json. */
+json_t *schedule_json(const struct job_schedule *schedule, json_t *json);
+
+#endif

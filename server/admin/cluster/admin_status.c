@@ -1,0 +1,296 @@
+/* The numbers of `cairn status` and `cairn disk list`. */
+#include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
+#include "remote/http/service_health.h"
+#include "server/admin/admin_api.h"
+#include "server/admin/buckets/admin_journal.h"
+#include "server/admin/buckets/admin_replication.h"
+#include "server/admin/buckets/admin_site.h"
+#include "server/admin/buckets/quota_rows.h"
+#include "server/admin/cluster/status_advice.h"
+#include "server/admin/cluster/status_facts.h"
+#include "server/admin/security/account_limits.h"
+#include "server/admin/security/admin_kms.h"
+#include "server/admin/security/admin_master_key.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_level.h"
+#include "server/cluster/cluster_stand_in.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/cluster/roles/server_journal.h"
+#include "server/cluster/roles/server_node.h"
+#include "server/cluster/stripe_strength.h"
+#include "server/compat_mode.h"
+#include "server/fsck/disk_logs.h"
+#include "server/server.h"
+#include "service/json_set.h"
+
+#include <stdio.h>
+
+#define STATUS_ARENA_BYTES (4u << 20) /* a limit: a group of the map alone is 1 KiB */
+
+static const char *disk_state_text(uint8_t state)
+{
+    static const char *const texts[] = { "unknown", "online", "full", "fenced", "absent" };
+    return texts[state <= DISK_ABSENT ? state : 0];
+}
+
+static const struct node_disk_status_entry *entry_find(const struct node_disk_status_reply *reply, struct disk_id id)
+{
+    for (uint32_t i = 0; i < reply->count; i++) {
+        if (disk_id_equal(reply->entries[i].disk, id)) {
+            return &reply->entries[i];
+        }
+    }
+    return NULL;
+}
+
+/* What the disk's node said of it. In a cluster its node is the map's: another that has it too is not asked for it. */
+static const struct node_disk_status_entry *entry_of(struct server *server, const struct node_disk_status_reply *reply,
+                                                     struct disk_id id)
+{
+    bool away = server->node == NULL && server_disk_state(server, id) == DISK_ABSENT;
+    return away ? NULL : entry_find(reply, id);
+}
+
+static json_t *disk_json(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
+                         const struct node_disk_status_entry *entry)
+{
+    static const char *const placements[] = { [META_DISK_IN] = "in", [META_DISK_OUT] = "out", [META_DISK_REMOVED] = "removed",
+                                              [META_DISK_DRAINING] = "draining" };
+    const struct meta_node *node = meta_cluster_node(map, disk->node);
+    json_t *json = json_object();
+    json_id_set(json, "id", disk->id.bytes);
+    (void)json_object_set_new(json, "node", node != NULL ? json_stringn((const char *)node->name.data, node->name.len) : json_null());
+    (void)json_object_set_new(json, "path", json_stringn((const char *)disk->path.data, disk->path.len));
+    (void)json_object_set_new(json, "state",
+                              json_string(disk->state == META_DISK_REMOVED ? "removed"
+                                          : entry != NULL                  ? disk_state_text(entry->state)
+                                                                           : "absent"));
+    (void)json_object_set_new(json, "placement", json_string(placements[disk->state]));
+    const struct node_disk_status_entry none = { .scrub_age_ms = UINT64_MAX };
+    entry = entry != NULL ? entry : &none;
+    char waits[STAND_IN_TEXT_BYTES];
+    stand_in_text(server, map, disk, waits);
+    if (disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0) {
+        (void)snprintf(waits, sizeof(waits), "it may lack what the records have on it: a fsck looks for that");
+    }
+    struct slice reason = entry->reason.len != 0 ? entry->reason : slice_str(waits);
+    (void)json_object_set_new(json, "reason", json_stringn((const char *)reason.data, reason.len));
+    json_number_set(json, "total_bytes", entry->total_bytes);
+    json_number_set(json, "free_bytes", entry->free_bytes);
+    json_number_set(json, "used_bytes", entry->used_bytes);
+    json_number_set(json, "dead_bytes", entry->dead_bytes);
+    json_number_set(json, "shards", entry->shard_count);
+    json_number_set(json, "write_queue_bytes", entry->write_queue_bytes);
+    json_number_set(json, "fsyncs", entry->fsync_count);
+    (void)json_object_set_new(json, "scrub_age_seconds",
+                              entry->scrub_age_ms == UINT64_MAX ? json_null()
+                                                                : json_integer((json_int_t)(entry->scrub_age_ms / 1000)));
+    return json;
+}
+
+/* Asks the node and the map, and joins them. status: gets what else the map tells; NULL: nobody asks. */
+static enum errc disks_json(struct server *server, json_t *disks, json_t *status, struct error *e)
+{
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    const struct node_disk_status all = { 0 };
+    struct enc head = ENC_INIT;
+    struct enc heard = ENC_INIT;
+    struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
+    arena_init(&arena, STATUS_ARENA_BYTES);
+    node_disk_status_encode(&head, &all);
+    struct rpc_call call = { .method = RPC_NODE_DISK_STATUS, .head = enc_slice(&head) };
+    enum errc rc = ERRC_OK;
+    if (server->node == NULL) {
+        cluster_disks(server, reply, &heard); /* as the nodes said last */
+    } else {
+        rc = wait_call(node_channel(server->node), server->completions, &call);
+        rc = rc == ERRC_OK ? node_disk_status_reply_decode(enc_slice(&call.reply), reply) : rc;
+    }
+    if (rc != ERRC_OK) {
+        (void)error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
+    } else {
+        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+        for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.disk_count; i++) {
+            const struct meta_disk *disk = &op.cluster.disks[i];
+            if (disk->state != META_DISK_REMOVED) {
+                (void)json_array_append_new(disks, disk_json(server, &op.cluster, disk, entry_of(server, reply, disk->id)));
+            }
+        }
+        if (rc == ERRC_OK && status != NULL) {
+            status_facts_add(server, &op.cluster, reply, status);
+            json_t *clocks = cluster_clocks_json(server, &op.cluster);
+            (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
+            (void)json_object_set_new(status, "links", server->cluster != NULL ? cluster_links_json(server, &op.cluster) : json_null());
+        }
+        meta_op_release(&op);
+    }
+    rpc_call_release(&call);
+    enc_free(&head);
+    enc_free(&heard);
+    mem_free(reply);
+    arena_done(&arena);
+    return rc;
+}
+
+unsigned admin_disks(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    json_t *json = json_object();
+    json_t *disks = json_array();
+    (void)json_object_set_new(json, "disks", disks);
+    *ret_json = json;
+    return disks_json(query->server, disks, NULL, e) == ERRC_OK ? 200 : 503;
+}
+
+json_t *strength_json(const struct strength *strength)
+{
+    json_t *json = json_object();
+    json_number_set(json, "full", strength->stripes_full);
+    json_number_set(json, "smaller_code", strength->stripes_smaller);
+    for (unsigned i = 0; i < CODE_M_MAX; i++) {
+        char name[24];
+        (void)snprintf(name, sizeof(name), "missing_%u", i + 1);
+        if (i < 2 || strength->stripes_missing[i] > 0) {
+            json_number_set(json, name, strength->stripes_missing[i]);
+        }
+    }
+    json_number_set(json, "unreadable", strength->stripes_unreadable);
+    return json;
+}
+
+static json_t *repair_json(struct server *server, const struct strength *strength)
+{
+    struct background_progress progress;
+    background_progress(atomic_load(&server->background), &progress);
+    uint64_t waiting = strength->extents - strength->extents_full;
+    json_t *json = json_object();
+    json_number_set(json, "queued_extents", waiting);
+    json_number_set(json, "rebuilt_extents", progress.rebuilt_extents);
+    json_number_set(json, "rebuilt_bytes", progress.rebuilt_bytes);
+    json_number_set(json, "failed_extents", progress.failed_extents);
+    double rate = progress.extents_per_second;
+    (void)json_object_set_new(json, "eta_seconds",
+                              waiting == 0 ? json_integer(0)
+                              : rate > 0   ? json_integer((json_int_t)((double)waiting / rate) + 1)
+                                           : json_null());
+    return json;
+}
+
+static const char *metadata_refusal(struct server *server)
+{
+    struct voter_status voter;
+    if (server->voter == NULL) {
+        return NULL;
+    }
+    voter_status(server->voter, &voter);
+    if (voter.is_read_only) {
+        return "too few of the directories that hold the metadata can be written";
+    }
+    if (voter.room == VOTER_ROOM_ENOUGH) {
+        return NULL;
+    }
+    return server->cluster != NULL ? "the disks of the metadata voters are full: delete, or add space there"
+                                   : "the disks are full: delete, or add disks";
+}
+
+const char *server_writes_refused(struct server *server)
+{
+    static const struct extent_id any;
+    struct cluster_map_placement placed;
+    unsigned width = (unsigned)server->class_k + server->class_m;
+    switch (cluster_map_place(server->map, any, server->class_k, server->class_m, (uint8_t)width, NULL, 0, &placed)) {
+    case ERRC_OK:
+        return metadata_refusal(server);
+    case ERRC_NO_SPACE:
+        return "the disks are full: delete, or add disks";
+    default:
+        return "too few disks take writes";
+    }
+}
+
+static const char *state_text(const struct strength *strength, uint64_t degraded)
+{
+    return strength->stripes_unreadable > 0 ? "unreadable data" : degraded > 0 ? "degraded" : "ok";
+}
+
+static void status_fill(struct server *server, const struct meta_status *status, const struct strength *strength,
+                        json_t *json)
+{
+    struct voter_status voter;
+    char code[16];
+    voter_status(server->voter, &voter);
+    /* The contract of issue and README: 0 only when every extent is whole and every mirror is current. */
+    uint64_t degraded = strength->stripes - strength->stripes_full + voter.replicas_behind;
+    (void)snprintf(code, sizeof(code), "%u+%u", server->class_k, server->class_m);
+    unsigned doubts = disk_logs_doubts(server->proof.disk_logs, NULL);
+    const char *refused = server_writes_refused(server);
+    (void)json_object_set_new(json, "state", json_string(state_text(strength, degraded + doubts + (refused != NULL ? 1 : 0))));
+    (void)json_object_set_new(json, "writes_refused", refused != NULL ? json_string(refused) : json_null());
+    (void)json_object_set_new(json, "version", json_string(CAIRN_VERSION));
+    json_id_set(json, "cluster_id", server->dirs.cluster.bytes);
+    (void)json_object_set_new(json, "erasure", json_string(code));
+    json_number_set(json, "buckets", status->buckets);
+    json_number_set(json, "objects", status->objects);
+    json_number_set(json, "versions", status->versions);
+    json_number_set(json, "bytes", status->bytes);
+    json_number_set(json, "uploads", status->uploads);
+    json_number_set(json, "extents", strength->extents);
+    json_number_set(json, "stripes", strength->stripes);
+    json_number_set(json, "degraded_stripes", degraded);
+    json_number_set(json, "disks_in_doubt", doubts);
+    (void)json_object_set_new(json, "stripes_by_strength", strength_json(strength));
+    json_number_set(json, "metadata_replicas", voter.replicas_wanted);
+    json_number_set(json, "metadata_replicas_behind", voter.replicas_behind);
+    json_number_set(json, "metadata_index", voter.applied_index);
+    json_number_set(json, "gc_items", status->gc_items);
+    json_number_set(json, "placement_groups", cluster_map_group_count(server->map));
+    (void)json_object_set_new(json, "repair", repair_json(server, strength));
+    (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
+}
+
+unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query ask = { .type = META_QRY_STATUS };
+    json_t *json = json_object();
+    json_t *disks = json_array();
+    *ret_json = json;
+    arena_init(&arena, STATUS_ARENA_BYTES);
+    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
+    struct strength strength;
+    rc = rc == ERRC_OK ? strength_count(server, &strength, e) : rc;
+    if (rc == ERRC_OK) {
+        status_fill(server, &op.service_status, &strength, json);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    (void)json_object_set_new(json, "disks", disks);
+    if (rc == ERRC_OK) {
+        rc = disks_json(server, disks, json, e);
+        (void)json_object_set_new(json, "lifecycle_asleep", lifecycle_asleep_json(server));
+        json_number_set(json, "lifecycle_day_waits_seconds", lifecycle_day_waits_s(server));
+        (void)json_object_set_new(json, "journal", server_journal_json(atomic_load(&server->journal)));
+        (void)json_object_set_new(json, "targets_failing", admin_targets_failing(server));
+        (void)json_object_set_new(json, "key_services_failing", admin_kms_services_failing(server));
+        (void)json_object_set_new(json, "services_failing", service_health_failing());
+        (void)json_object_set_new(json, "replication_troubled", admin_replication_troubled(server));
+        (void)json_object_set_new(json, "site", admin_site_json(server));
+        (void)json_object_set_new(json, "master_key", admin_master_key_json(server));
+    }
+    rc = rc == ERRC_OK ? quota_rows_warnings(server, json, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = account_limits_warnings(server, json, e);
+    }
+    if (rc == ERRC_OK) {
+        bool is_minio = false;
+        rc = compat_mode_read(server, &is_minio, e);
+        (void)json_object_set_new(json, "compat", json_string(is_minio ? "minio" : "aws"));
+    }
+    status_advice_add(json);
+    return rc == ERRC_OK ? 200 : 503;
+}

@@ -1,0 +1,14 @@
+/* quorum_view - what a voter can tell about the quorum without a leader. Thread: any; reads the voter's own state. */
+#ifndef SERVER_ADMIN_CLUSTER_QUORUM_VIEW_H
+#define SERVER_ADMIN_CLUSTER_QUORUM_VIEW_H
+
+#include <jansson.h>
+
+struct server;
+
+/* The answer of `cairn metadata list`. Gives. */
+json_t *quorum_view_json(struct server *server);
+/* Whom this voter is waiting for, and what to do about it. Gives. */
+char *quorum_view_waiting_text(struct server *server);
+
+#endif

@@ -1,0 +1,239 @@
+#include "server/admin/cluster/status_advice.h"
+
+#include "common/base/mem.h"
+#include "common/messages/node_messages.h"
+#include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_hearing.h"
+#include "server/cluster/cluster_limits.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CA_NOTICE_DAYS 365
+#define SHELL_SAFE     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
+
+struct advice {
+    const json_t *status;
+    json_t *problems, *notices;
+    bool is_cluster;
+};
+
+static long long number_of(const json_t *json, const char *name)
+{
+    return json_integer_value(json_object_get(json, name));
+}
+
+static const char *text_of(const json_t *json, const char *name)
+{
+    const char *text = json_string_value(json_object_get(json, name));
+    return text != NULL ? text : "";
+}
+
+static bool flag_of(const json_t *json, const char *name)
+{
+    return json_is_true(json_object_get(json, name));
+}
+
+__attribute__((format(printf, 4, 5))) static void advise(json_t *list, const char *id, const char *command, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *text = json_vsprintf(format, arguments);
+    va_end(arguments);
+    (void)json_array_append_new(list, json_pack("{s:s,s:o,s:s}", "id", id, "text", text, "command", command));
+}
+
+/* The path is quoted for a shell. The caller frees the result. */
+static char *replace_command(const json_t *disk)
+{
+    const char *path = text_of(disk, "path");
+    const char *quote = path[strspn(path, SHELL_SAFE)] != '\0' ? "'" : "";
+    struct enc word = ENC_INIT;
+    for (const char *at = path; *at != '\0'; at++) {
+        const struct slice part = *at == '\'' ? slice_str("'\\''") : slice_of(at, 1);
+        enc_raw(&word, part.data, part.len);
+    }
+    enc_u8(&word, 0);
+    char *command = mem_format("cairn disk replace %s%s%s --for %s", quote, (const char *)word.data, quote, text_of(disk, "id"));
+    enc_free(&word);
+    return command;
+}
+
+static void offline_disk_advise(const struct advice *advice, json_t *list, const json_t *disk)
+{
+    const char *colon = advice->is_cluster ? ":" : "";
+    if (flag_of(disk, "maintenance")) {
+        advise(list, "disk_offline", "cairn node list", "The disk %s:%s is offline for maintenance. Start its node.", text_of(disk, "node"),
+               text_of(disk, "path"));
+        return;
+    }
+    if (json_is_integer(json_object_get(disk, "given_up_in_seconds")) && advice->is_cluster) {
+        advise(list, "disk_offline", "cairn repair run",
+               "The disk %s:%s has been offline for %lld s. Bring it back, or rebuild its data on other disks without waiting %lld s more.",
+               text_of(disk, "node"), text_of(disk, "path"), number_of(disk, "away_seconds"), number_of(disk, "given_up_in_seconds"));
+        return;
+    }
+    char *command = replace_command(disk);
+    advise(list, "disk_offline", command, "The disk %s%s%s is offline. Bring it back, or mount an empty disk there and rebuild it.",
+           text_of(disk, "node"), colon, text_of(disk, "path"));
+    mem_free(command);
+}
+
+static const char *salvage_command(const json_t *status)
+{
+    return flag_of(status, "salvage_is_automatic") ? "cairn metadata salvage --existing-only" : "cairn metadata salvage";
+}
+
+static void redundancy_advise(const struct advice *advice)
+{
+    const json_t *status = advice->status;
+    const json_t *offline = json_object_get(status, "disks_away");
+    const long long unreadable = number_of(json_object_get(status, "stripes_by_strength"), "unreadable");
+    const long long behind = number_of(status, "metadata_replicas_behind");
+    const long long degraded = number_of(status, "degraded_stripes") - behind;
+    if (flag_of(status, "needs_salvage") && (unreadable > 0 || degraded > 0)) {
+        advise(advice->problems, "salvage_first", salvage_command(status),
+               "%lld stripes lack shards, which may have moved. Bring offline disks back first, "
+               "or add --partial if they are gone for good.",
+               degraded);
+        return;
+    }
+    if (unreadable > 0) {
+        advise(advice->problems, "data_unreadable", "cairn fsck",
+               "%lld stripes cannot be read. Bring offline disks back, and replace none. A check lists the affected objects.", unreadable);
+        return;
+    }
+    if (behind > 0 && advice->is_cluster) {
+        advise(advice->problems, "metadata_behind", "cairn metadata list", "%lld metadata voters are offline or behind. Start them.",
+               behind);
+    } else if (behind > 0) {
+        advise(advice->problems, "metadata_behind", "cairn disk list",
+               "%lld copies of the metadata are missing. They are made when a disk with free space is online.", behind);
+    }
+    if (number_of(status, "disks_in_doubt") > 0) {
+        advise(advice->problems, "disks_in_doubt", "cairn fsck", "Some disks may have lost recent writes, and have to be checked.");
+    }
+    if (flag_of(status, "repair_paused")) {
+        advise(degraded > 0 ? advice->problems : advice->notices, "repair_paused", "cairn repair resume", "Repair is paused.");
+    } else if (degraded > 0 && json_array_size(offline) == 0) {
+        advise(advice->problems, "repair_running", "cairn repair status", "%lld stripes are waiting to be rebuilt.", degraded);
+    }
+    for (size_t i = 0; i < json_array_size(offline); i++) {
+        const bool matters = degraded > 0 || json_array_size(advice->problems) > 0;
+        offline_disk_advise(advice, matters ? advice->problems : advice->notices, json_array_get(offline, i));
+    }
+}
+
+static void service_advise(const struct advice *advice)
+{
+    const json_t *status = advice->status;
+    size_t index;
+    json_t *row;
+    if (text_of(status, "writes_refused")[0] != '\0') {
+        advise(advice->problems, "writes_refused", "cairn disk list", "Writes are refused: %s.", text_of(status, "writes_refused"));
+    } else if (text_of(status, "code_unwritable")[0] != '\0') {
+        advise(advice->problems, "class_unwritable", "cairn disk list", "Too few disks accept writes for buckets and classes that use %s.",
+               text_of(status, "code_unwritable"));
+    }
+    if (json_array_size(json_object_get(status, "key_services_failing")) > 0) {
+        advise(advice->problems, "key_service_failing", "cairn kms service list",
+               "A key service is failing. Objects that are encrypted with its keys cannot be read or written.");
+    }
+    json_array_foreach(json_object_get(status, "clocks_off"), index, row)
+    {
+        const long long seconds = llabs(number_of(row, "seconds"));
+        advise(seconds >= CLOCK_USELESS_S ? advice->problems : advice->notices, "clock_off", "timedatectl set-ntp true",
+               "The clocks of %s and the leader differ by %lld s. Correct the one that is wrong, on its machine.", text_of(row, "node"),
+               seconds);
+    }
+    if (advice->is_cluster && number_of(status, "gateways_running") == 0) {
+        advise(number_of(status, "versions") > 0 ? advice->problems : advice->notices, "no_gateway", "cairn node list",
+               "No gateway is running, so no client is served. Start one.");
+    }
+}
+
+static void limits_advise(const struct advice *advice)
+{
+    const json_t *status = advice->status;
+    if (number_of(status, "disks_refused") > 0) {
+        advise(advice->notices, "disk_limit", "cairn disk list", "%lld disks are not used: a cluster can have at most %d disks.",
+               number_of(status, "disks_refused"), CLUSTER_DISKS_MAX);
+    }
+    if (number_of(status, "gateways_running") + number_of(status, "nodes_running") >= CLUSTER_NODES_MAX) {
+        advise(advice->notices, "process_limit", "cairn node list",
+               "The limit of %d running storage nodes and gateways is reached. Further ones are refused.", CLUSTER_NODES_MAX);
+    }
+    if (number_of(status, "processes_joined") >= CLUSTER_JOINED_MAX / 2) {
+        advise(advice->notices, "join_limit", "cairn node list",
+               "%lld processes have joined; from %d on, new gateways are refused. Let gateways keep their --data when they restart.",
+               number_of(status, "processes_joined"), CLUSTER_JOINED_MAX);
+    }
+    if (number_of(status, "voters_full") > 0) {
+        advise(advice->notices, "voter_full", "cairn metadata list",
+               "The disks of %lld metadata voters are full (their logs say metadata_full). Add space there.",
+               number_of(status, "voters_full"));
+    }
+}
+
+static void unknown_process_advise(const struct advice *advice, const json_t *process)
+{
+    const char *address = text_of(process, "address");
+    char *command = mem_format("cairn token create --role %s", text_of(process, "role"));
+    advise(
+        advice->problems, "process_unknown", command,
+        "The %s %s joined after the restored backup. Stop it, delete the file 'identity' in its --data, and start it with a new --token.",
+        text_of(process, "role"), address[0] != '\0' ? address : text_of(process, "id"));
+    mem_free(command);
+}
+
+static void recovery_advise(const struct advice *advice)
+{
+    const json_t *status = advice->status;
+    const json_t *authority = json_object_get(status, "ca");
+    if (!flag_of(status, "recovery_file_exported")) {
+        advise(advice->notices, "recovery_file", "cairn recovery export cairn-recovery.txt",
+               "No recovery file has the current root keys. Export one, and keep it secret and on another machine.");
+    }
+    const json_t *unknown = json_object_get(status, "processes_unknown");
+    for (size_t i = 0; i < json_array_size(unknown); i++) {
+        unknown_process_advise(advice, json_array_get(unknown, i));
+    }
+    if (flag_of(status, "shards_kept")) {
+        advise(advice->notices, "shards_kept", "cairn metadata salvage --existing-only",
+               "Shards that no object refers to are kept since the recovery. The next command counts them. Add --discard to free them "
+               "if no object is missing; otherwise see docs/RECOVERY.md.");
+    }
+    if (flag_of(status, "salvage_is_automatic")) {
+        advise(advice->notices, "needs_salvage", salvage_command(status),
+               "Repair is paused until a salvage has run. It starts by itself once every disk is online or given up.");
+    } else if (flag_of(status, "needs_salvage")) {
+        advise(advice->notices, "needs_salvage", "cairn metadata salvage",
+               "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");
+    }
+    if (flag_of(status, "kms_keys_pending")) {
+        advise(advice->notices, "kms_keys_pending", "cairn node list",
+               "KMS keys that are newer than the restored backup have not been read back yet. Start all storage nodes.");
+    }
+    if (json_array_size(json_object_get(authority, "waiting_for")) > 0) {
+        advise(advice->notices, "ca_rotation", "cairn ca status",
+               "The rotation of the certificate authority is waiting for some processes.");
+    } else if (json_is_object(authority) && number_of(authority, "days_left") < CA_NOTICE_DAYS) {
+        advise(advice->notices, "ca_expiry", "cairn ca rotate", "The certificate authority has %lld days left. Rotate it.",
+               number_of(authority, "days_left"));
+    }
+}
+
+void status_advice_add(json_t *status)
+{
+    const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
+    service_advise(&advice);
+    redundancy_advise(&advice);
+    limits_advise(&advice);
+    recovery_advise(&advice);
+    if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
+        (void)json_object_set_new(status, "state", json_string("degraded"));
+    }
+    (void)json_object_set_new(status, "problems", advice.problems);
+    (void)json_object_set_new(status, "notices", advice.notices);
+}

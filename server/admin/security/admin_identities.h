@@ -1,0 +1,39 @@
+/* admin_identities - admin verbs of roles, accounts, sessions, limits and reports. Thread: server->admin_jobs. */
+#ifndef SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
+#define SERVER_ADMIN_SECURITY_ADMIN_IDENTITIES_H
+
+#include "gateway/access/policy/policy.h"
+#include "identity/store/users_change.h"
+
+/* admin_role.c */
+unsigned admin_roles(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_role_show(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_role_create(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_role_trust(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_role_delete(const struct admin_query *query, json_t **ret_json, struct error *e);
+/* admin_account.c */
+unsigned admin_accounts(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_account_show(const struct admin_query *query, json_t **ret_json, struct error *e);
+/* admin_session.c */
+unsigned admin_session_revoke(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_sessions_revoked(const struct admin_query *query, json_t **ret_json, struct error *e);
+/* admin_key.c */
+unsigned admin_key_show(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_key_change(const struct admin_query *query, json_t **ret_json, struct error *e);
+/* admin_access.c */
+unsigned admin_access_bucket(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_access_unused(const struct admin_query *query, json_t **ret_json, struct error *e);
+unsigned admin_access_broad(const struct admin_query *query, json_t **ret_json, struct error *e);
+
+/* admin_policy.c. 200, or 400: it is no policy of that kind, or names somebody who is not there. */
+unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text);
+/* The policies that the body names as "policy" and "boundary", for a new user or role. */
+unsigned identity_policies_give(struct users_change *change);
+/* admin_account.c. By its owner's name, its number, or root. NULL: there is none. */
+const struct principal *identity_account_named(struct identity_set *set, const char *name);
+/* admin_key.c. Adds "last_used" of a key's or role's term. */
+MUST_CHECK enum errc identity_use_add(struct server *server, struct identity_term term, json_t *json, struct error *e);
+MUST_CHECK enum errc identity_keys_use_add(struct server *server, json_t *keys, struct error *e); /* to each */
+
+#endif

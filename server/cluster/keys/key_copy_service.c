@@ -1,0 +1,62 @@
+#include "server/cluster/keys/key_copy_service.h"
+
+#include "common/base/mem.h"
+#include "common/rpc/rpc_schema.h"
+#include "server/datadir/key_copy_files.h"
+#include "server/server.h"
+#include "storage-node/superblock.h"
+
+/* Gives; NULL: the disk is not in service, and whatever is at its path must not be written. */
+static char *path_of(struct server *server, struct disk_id disk)
+{
+    char *path = NULL;
+    enum disk_state state = node_disk_state(server->node, disk);
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count && path == NULL && (state == DISK_ONLINE || state == DISK_FULL); i++) {
+        if (disk_id_equal(server->dirs.dirs[i].disk, disk)) {
+            path = mem_strdup(server->dirs.dirs[i].path);
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    return path;
+}
+
+/* The node needs a moment to notice that a disk was unmounted or swapped. A file in the new directory would keep it from being used. */
+static bool is_at(struct server *server, const char *dir, struct disk_id disk)
+{
+    struct superblock superblock;
+    return superblock_read(server->env, dir, NULL, &superblock, NULL) == ERRC_OK && disk_id_equal(superblock.disk, disk);
+}
+
+static enum errc answer(struct server *server, struct rpc_call *call)
+{
+    struct key_copy_put put = { .copy.revision = 0 };
+    struct key_copy_list list = { .after.len = 0 };
+    bool is_put = call->method == RPC_KEY_COPY_PUT;
+    if ((is_put ? key_copy_put_decode(call->head, &put) : key_copy_list_decode(call->head, &list)) != ERRC_OK) {
+        return error_set(&call->error, ERRC_CORRUPT, "the request is malformed");
+    }
+    const struct disk_id disk = is_put ? put.disk : list.disk;
+    char *dir = path_of(server, disk);
+    if (dir == NULL || !is_at(server, dir, disk)) {
+        mem_free(dir);
+        return error_set(&call->error, ERRC_UNAVAILABLE, "the disk is not in service");
+    }
+    enum errc rc = is_put ? key_copy_files_put(server->env, dir, &put.copy, &call->error)
+                          : key_copy_files_list(server->env, dir, list.after, &call->reply, &call->error);
+    mem_free(dir);
+    return rc;
+}
+
+static void on_call(struct task *task)
+{
+    struct rpc_call *call = container_of(task, struct rpc_call, task);
+    rpc_call_finish(call, answer(call->service_data, call));
+}
+
+void key_copy_service_call(struct server *server, struct rpc_call *call)
+{
+    call->service_data = server;
+    call->task.run = on_call;
+    executor_post(server->meta_executor, &call->task); /* serial, may block, and otherwise idle in a storage node */
+}

@@ -1,0 +1,247 @@
+#include "server/cluster/roles/server_disks.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "server/cluster/cluster_layout.h"
+#include "server/cluster/cluster_watch.h"
+#include "server/config/environment.h"
+#include "server/server.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define UPLOADS_SPARE_BYTES (64u << 20) /* repair, and cells rounded up */
+#define MAP_ARENA_BYTES (4u << 20)
+#define CLASS_SETTING "class" /* k, m; and a 0 while `cairn server` has not shown the keys that it made */
+
+static enum errc propose(struct server *server, const struct meta_command *command, const char *what, struct error *e)
+{
+    struct meta_op op;
+    enum errc rc = wait_propose(&server->meta, server->completions, &op, command, e);
+    if (rc == ERRC_OK && op.result.outcome != META_OK) {
+        rc = error_set(e, ERRC_CONFLICT, "%s: refused with outcome %u", what, op.result.outcome);
+    }
+    meta_op_release(&op);
+    return rc;
+}
+
+enum errc server_class_record(struct server *server, struct error *e)
+{
+    const uint8_t value[3] = { server->class_k, server->class_m, 0 };
+    size_t len = server->cluster == NULL && server->print_keys ? 3 : 2;
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
+                                          .setting_put = { slice_str(CLASS_SETTING), slice_of(value, len) } };
+    return propose(server, &command, "recording the code", e);
+}
+
+/*
+ * The uploads' budget bounds what waits for disks; a disk's own queue must hold all of it, since in a code with k = 1 every
+ * byte goes to every disk. A smaller queue refused shards of 64 concurrent 16 MiB uploads (96 MiB a disk at 4+2).
+ */
+uint64_t server_uploads_bytes_max(void)
+{
+    return data_config_default().write_budget_bytes + UPLOADS_SPARE_BYTES;
+}
+
+struct node_disk_config server_disk_config(const struct data_dir *dir)
+{
+    return (struct node_disk_config){ .id = dir->disk, .path = dir->path, .options.queue_bytes_max = server_uploads_bytes_max() };
+}
+
+/* The code that an earlier start recorded; *ret_recorded: there is one. *ret_shown: and there are no keys to be shown. */
+static enum errc class_recorded(struct server *server, bool *ret_recorded, bool *ret_shown, uint8_t *ret_k, uint8_t *ret_m,
+                                struct error *e)
+{
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(CLASS_SETTING) };
+    arena_init(&arena, MAP_ARENA_BYTES);
+    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    *ret_recorded = rc == ERRC_OK && op.setting.outcome == META_OK && op.setting.value.len >= 2;
+    *ret_shown = *ret_recorded && op.setting.value.len == 2;
+    *ret_k = *ret_recorded ? op.setting.value.data[0] : 0;
+    *ret_m = *ret_recorded ? op.setting.value.data[1] : 0;
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+enum errc server_class_check(struct server *server, struct error *e)
+{
+    const struct server_options *options = &server->options;
+    unsigned needed = (unsigned)options->erasure_k + options->erasure_m;
+    if (!options->has_erasure || needed <= server->dirs.count) {
+        return ERRC_OK;
+    }
+    bool recorded;
+    bool shown;
+    uint8_t k;
+    uint8_t m;
+    enum errc rc = class_recorded(server, &recorded, &shown, &k, &m, e);
+    if (rc != ERRC_OK || (recorded && k == options->erasure_k && m == options->erasure_m)) {
+        return rc;
+    }
+    return error_set(e, ERRC_INVALID, "--erasure %u+%u needs %u directories, %u are given", options->erasure_k,
+                     options->erasure_m, needed, server->dirs.count);
+}
+
+enum errc server_class_settle(struct server *server, bool *ret_changed, struct error *e)
+{
+    bool recorded;
+    bool shown;
+    uint8_t k;
+    uint8_t m;
+    enum errc rc = class_recorded(server, &recorded, &shown, &k, &m, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const struct server_options *options = &server->options;
+    if (options->has_erasure) {
+        server->class_k = options->erasure_k;
+        server->class_m = options->erasure_m;
+    } else if (recorded) {
+        server->class_k = k;
+        server->class_m = m;
+    } else {
+        server_erasure_default(server->dirs.count, &server->class_k, &server->class_m);
+    }
+    if (!shown && !environment_has_keys()) {
+        server->print_keys = true; /* a first start that did not come to its end has not shown them */
+    }
+    *ret_changed = recorded && (k != server->class_k || m != server->class_m);
+    if (*ret_changed) {
+        LOG_INFO(log_event("erasure_changed"), log_u64("k", server->class_k), log_u64("m", server->class_m),
+                 log_text("note", "holds for new buckets only"));
+    }
+    return shown || *ret_changed ? ERRC_OK : server_class_record(server, e);
+}
+
+void server_dir_formatted(struct server *server, const struct data_dir *dir)
+{
+    if (dir->kind == DATA_DIR_KNOWN && data_dir_is_plain(server->env, dir)) { /* not KNOWN: it could not be */
+        LOG_WARN(log_event("dir_not_mounted"), log_text("path", dir->path),
+                 log_text("note", "a new disk on the file system of the folder above it: is what belongs there mounted?"));
+    }
+}
+
+/* A fenced disk may hang whoever looks at its file system. */
+static bool may_look(const struct server *server, const struct data_dir *dir)
+{
+    return node_disk_state(server->node, dir->disk) != DISK_FENCED;
+}
+
+/* What the directory can hold, by which disks are written to; 0: not known. DIRs of one file system share it. */
+static uint64_t dir_bytes(struct server *server, const struct data_dir *dir)
+{
+    struct env *env = server->env;
+    struct env_space space;
+    struct env_stat own;
+    struct env_stat other;
+    unsigned sharers = 0;
+    if (!may_look(server, dir) || env->vt->space(env, dir->path, &space, NULL) != ERRC_OK ||
+        env->vt->stat_path(env, dir->path, &own, NULL) != ERRC_OK) {
+        return 0;
+    }
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        const struct data_dir *sharer = &server->dirs.dirs[i];
+        if (may_look(server, sharer) && env->vt->stat_path(env, sharer->path, &other, NULL) == ERRC_OK) {
+            sharers += other.device == own.device ? 1 : 0;
+        }
+    }
+    return space.total_bytes / (sharers > 0 ? sharers : 1);
+}
+
+enum errc server_disk_put(struct server *server, const struct data_dir *dir, struct disk_id replaces, struct error *e)
+{
+    const struct meta_command command = {
+        .type = META_CMD_DISK_PUT,
+        .disk_put.disk = { .id = dir->disk, .node = server->node_id, .state = META_DISK_IN,
+                           .bytes = dir_bytes(server, dir), .path = slice_str(dir->path), .replaces = replaces },
+    };
+    return propose(server, &command, "adding a disk", e);
+}
+
+/* The disk that the map has at this DIR's path, and that is in none. NULL: none. */
+static const struct meta_disk *disk_displaced(const struct server *server, const struct meta_cluster_reply *map,
+                                              const struct data_dir *dir)
+{
+    const struct meta_disk *found = NULL;
+    for (uint32_t i = 0; i < map->disk_count; i++) {
+        const struct meta_disk *disk = &map->disks[i];
+        bool here = false;
+        for (unsigned d = 0; d < server->dirs.count; d++) {
+            here = here || disk_id_equal(server->dirs.dirs[d].disk, disk->id);
+        }
+        found = !here && disk->state != META_DISK_REMOVED && slice_equal_str(disk->path, dir->path) ? disk : found;
+    }
+    return found;
+}
+
+static enum errc dir_register(struct server *server, const struct meta_cluster_reply *map, const struct data_dir *dir,
+                              struct error *e)
+{
+    const struct meta_disk *known = meta_cluster_disk(map, dir->disk);
+    if (known != NULL && known->state == META_DISK_REMOVED) {
+        return error_set(e, ERRC_CONFLICT, "'%s' holds a disk that was replaced: empty it to use it again", dir->path);
+    }
+    if (known != NULL) { /* where it is now, and its size: cairn 0.1.0 did not tell that, and file systems grow */
+        bool stays = slice_equal_str(known->path, dir->path);
+        struct meta_disk sized = *known;
+        uint64_t bytes = dir_bytes(server, dir);
+        sized.bytes = bytes > 0 ? bytes : known->bytes;
+        return stays && sized.bytes == known->bytes
+                   ? ERRC_OK
+                   : cluster_disk_path_put(server, &sized, slice_str(dir->path), stays ? NULL : disk_displaced(server, map, dir), e);
+    }
+    if (map->disk_count > 0) {
+        LOG_INFO(log_event("disk_joins"), log_text("path", dir->path));
+    }
+    return server_disk_put(server, dir, (struct disk_id){ { 0 } }, e);
+}
+
+/* Runs `step` on the map as it is now. */
+static enum errc with_map(struct server *server,
+                          enum errc (*step)(struct server *server, const struct meta_cluster_reply *map, struct error *e),
+                          struct error *e)
+{
+    struct arena arena;
+    struct meta_op op;
+    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    arena_init(&arena, MAP_ARENA_BYTES);
+    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    if (rc == ERRC_OK) {
+        rc = step(server, &op.cluster, e);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+static enum errc dirs_register(struct server *server, const struct meta_cluster_reply *map, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK; i++) {
+        if (server->dirs.dirs[i].kind == DATA_DIR_KNOWN) {
+            rc = dir_register(server, map, &server->dirs.dirs[i], e);
+        }
+    }
+    return rc;
+}
+
+static enum errc groups_plan(struct server *server, const struct meta_cluster_reply *map, struct error *e)
+{
+    unsigned changed;
+    return cluster_layout_settle(server, map, &changed, e);
+}
+
+enum errc server_groups_plan(struct server *server, struct error *e)
+{
+    return with_map(server, groups_plan, e);
+}
+
+enum errc server_disks_register(struct server *server, struct error *e)
+{
+    enum errc rc = with_map(server, dirs_register, e);
+    return rc == ERRC_OK ? with_map(server, groups_plan, e) : rc;
+}

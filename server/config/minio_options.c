@@ -1,0 +1,517 @@
+#include "server/config/minio_options.h"
+
+#include "common/base/assert.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "server/config/dir_pattern.h"
+#include "server/config/environment.h"
+#include "server/config/option_kinds.h"
+
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define LISTEN_EVERYWHERE ":9000"
+#define SEPARATORS        " \t\r\n"
+#define SET_DRIVES_MAX    16 /* of a stripe there */
+#define CODE_TEXT_BYTES   24
+
+/* ---- values that mean one of our options ---- */
+
+static bool is_same(const struct option_row *row, const struct server_options *a, const struct server_options *b)
+{
+    if (row->kind == OPTION_ADDRESS) {
+        return strcmp(a->s3_listen.host, b->s3_listen.host) == 0 && a->s3_listen.port == b->s3_listen.port;
+    }
+    if (row->kind == OPTION_DOMAIN) {
+        bool same = a->domain_count == b->domain_count;
+        for (unsigned i = 0; same && i < a->domain_count; i++) {
+            same = strcasecmp(a->domains[i], b->domains[i]) == 0;
+        }
+        return same;
+    }
+    if (row->kind == OPTION_CODE) {
+        return a->erasure_k == b->erasure_k && a->erasure_m == b->erasure_m;
+    }
+    return strcmp(a->region, b->region) == 0 && strcmp(a->encryption, b->encryption) == 0; /* they differ in one at most */
+}
+
+/* `next` is what the options would be with it. Whoever has spoken first wins. */
+static void option_settle(struct server_options *options, const struct server_options *next, const struct option_row *row, const char *name)
+{
+    if (!option_is_given(options, row)) {
+        *options = *next;
+        options->given[row - option_rows] = true;
+    } else if (!is_same(row, options, next)) {
+        char *wins = mem_format("--%s", row->name);
+        LOG_WARN(log_event("setting_contradicted"), log_text("name", name), log_text("wins", wins));
+        mem_free(wins);
+    }
+}
+
+/* One value, or a list with commas. The text is kept: the options point into it. */
+static enum errc value_take(struct server_options *options, const char *option, const char *name, const char *value, struct error *e)
+{
+    const struct option_row *row = option_row_find(options->command, option, strlen(option));
+    char *text = mem_strdup(value);
+    enum errc rc = server_options_keep(options, text, e);
+    struct server_options next = *options;
+    if (row->list_count != 0) {
+        next.domain_count = 0;
+    }
+    for (char *at = text; rc == ERRC_OK && at != NULL;) {
+        char *comma = row->list_count != 0 ? strchr(at, ',') : NULL;
+        if (comma != NULL) {
+            *comma = '\0';
+        }
+        rc = option_apply(row, at, &next, e);
+        at = comma != NULL ? comma + 1 : NULL;
+    }
+    if (rc != ERRC_OK) {
+        return error_wrap(e, "%s", name);
+    }
+    option_settle(options, &next, row, name);
+    return ERRC_OK;
+}
+
+/* ---- addresses ---- */
+
+/* The name before the port is looked up: ADDR:PORT has numbers here. */
+static char *address_numeric(const char *text)
+{
+    struct server_address numeric;
+    const char *colon = strrchr(text, ':');
+    char host[SERVER_HOST_BYTES];
+    struct addrinfo *found = NULL;
+    if (server_address_parse(text, &numeric, NULL) == ERRC_OK || colon == NULL) {
+        return mem_strdup(text);
+    }
+    char *name = mem_strndup(text, (size_t)(colon - text));
+    const struct addrinfo wanted = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM };
+    bool known = getaddrinfo(name, NULL, &wanted, &found) == 0 &&
+                 getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof(host), NULL, 0, NI_NUMERICHOST) == 0;
+    bool v6 = known && strchr(host, ':') != NULL;
+    char *result = known ? mem_format("%s%s%s%s", v6 ? "[" : "", host, v6 ? "]" : "", colon) : mem_strdup(text);
+    if (found != NULL) {
+        freeaddrinfo(found);
+    }
+    mem_free(name);
+    return result;
+}
+
+static enum errc address_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    char *numeric = address_numeric(value);
+    enum errc rc = value_take(options, "s3-listen", name, numeric, e);
+    mem_free(numeric);
+    return rc;
+}
+
+/* Several servers on one machine differ in --address alone: their admin ports differ too. */
+static void admin_port_follow(struct server_options *options)
+{
+    const struct option_row *row = option_row_find(SERVER_ALL, "admin-listen", strlen("admin-listen"));
+    uint16_t port = options->s3_listen.port;
+    if (!option_is_given(options, row) && port != 0 && port != UINT16_MAX) {
+        options->admin_listen.port = (uint16_t)(port + 1);
+    }
+}
+
+static enum errc addresses_take(struct server_options *options, struct error *e)
+{
+    const char *variable = getenv("MINIO_ADDRESS");
+    enum errc rc = ERRC_OK;
+    if (options->minio.address != NULL) {
+        rc = address_take(options, "--address", options->minio.address, e);
+    } else if (variable != NULL && *variable != '\0') {
+        options->minio.address = variable;
+        rc = address_take(options, "MINIO_ADDRESS", variable, e);
+    }
+    if (rc == ERRC_OK && options->minio.address != NULL) {
+        admin_port_follow(options);
+    }
+    return rc;
+}
+
+/* ---- variables ---- */
+
+typedef enum errc (*variable_take)(struct server_options *options, const char *name, const char *value, struct error *e);
+
+static enum errc domain_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    return value_take(options, "domain", name, value, e);
+}
+
+static enum errc region_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    return value_take(options, "region", name, value, e);
+}
+
+static enum errc nothing_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)name, (void)value, (void)e; /* it is read elsewhere, or says nothing to the server there either */
+    return ERRC_OK;
+}
+
+static enum errc url_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    const char *host = strncmp(value, "http://", 7) == 0 ? value + 7 : strncmp(value, "https://", 8) == 0 ? value + 8 : "";
+    size_t len = strcspn(host, "/");
+    if (len == 0 || strcspn(host, "?#@ \"<>") < len || (host[len] == '/' && host[len + 1] != '\0')) {
+        return error_set(e, ERRC_INVALID, "%s: '%s' is not http(s)://HOST[:PORT]", name, value);
+    }
+    options->minio.server_url = value;
+    return ERRC_OK;
+}
+
+static void console_log(const char *name)
+{
+    LOG_WARN(log_event("console_to_come"), log_text("name", name), log_text("note", "Cairn has no console yet: nothing listens there"));
+}
+
+static enum errc browser_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options;
+    if (strcasecmp(value, "on") != 0 && strcasecmp(value, "off") != 0) {
+        return error_set(e, ERRC_INVALID, "%s: '%s' is neither on nor off", name, value);
+    }
+    if (strcasecmp(value, "on") == 0) {
+        console_log(name);
+    }
+    return ERRC_OK;
+}
+
+static enum errc console_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)value, (void)e;
+    console_log(name);
+    return ERRC_OK;
+}
+
+static enum errc metrics_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    if (strcasecmp(value, "public") != 0 && strcasecmp(value, "jwt") != 0) {
+        return error_set(e, ERRC_INVALID, "%s: '%s' is neither jwt nor public", name, value);
+    }
+    options->minio.metrics_are_public = strcasecmp(value, "public") == 0;
+    if (options->minio.metrics_are_public && options->metrics_auth) {
+        LOG_WARN(log_event("setting_contradicted"), log_text("name", name), log_text("wins", "--metrics-auth"));
+        options->minio.metrics_are_public = false;
+    }
+    return ERRC_OK;
+}
+
+/* "EC:M": of the drives of a stripe, 16 at most, M have parity. */
+static enum errc parity_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    char *end = NULL;
+    char code[CODE_TEXT_BYTES];
+    unsigned drives = options->dir_count < SET_DRIVES_MAX ? options->dir_count : SET_DRIVES_MAX;
+    unsigned long parity = strncasecmp(value, "EC:", 3) == 0 ? strtoul(value + 3, &end, 10) : 0;
+    if (end == NULL || end == value + 3 || *end != '\0' || parity >= drives) {
+        return error_set(e, ERRC_INVALID, "%s: '%s' is not EC:M with an M below the number of directories", name, value);
+    }
+    (void)snprintf(code, sizeof(code), "%lu+%lu", drives - parity, parity);
+    return value_take(options, "erasure", name, code, e);
+}
+
+static enum errc encryption_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    const char *word = strcasecmp(value, "on") == 0 ? "on" : strcasecmp(value, "off") == 0 ? "off" : value;
+    return value_take(options, "encryption", name, word, e);
+}
+
+/* Who believes that his data depends on a key that he holds, and is wrong, would find it out too late. No value is repeated: a secret. */
+static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)value;
+    return error_set(e, ERRC_INVALID, "%s: Cairn has a master key of its own and would not use this one. Take the variable away; to keep "
+                     "the key apart from the data, see --master-key-file", name);
+}
+
+/* MinIO's image names this file whether it is there or not. */
+static enum errc master_key_file_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    const bool is_idle =
+        strcmp(value, "kms_master_key") == 0 && access(value, F_OK) != 0 && access("/run/secrets/kms_master_key", F_OK) != 0;
+    return is_idle ? ERRC_OK : master_key_take(options, name, value, e);
+}
+
+/* The other MINIO_KMS_* say how to speak to that server, and nothing without it. */
+static enum errc key_server_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    (void)options, (void)value;
+    return error_set(e, ERRC_INVALID, "%s: Cairn does not speak to KES or MinIO's KMS. Take the MINIO_KMS_* variables of that server away; "
+                     "'cairn kms --help' tells of its own keys, Vault and AWS KMS", name);
+}
+
+/* default_things.c reads it, unless ours is there. */
+static enum errc buckets_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    const char *own = getenv("CAIRN_DEFAULT_BUCKETS");
+    (void)options, (void)e;
+    if (own != NULL && strcmp(own, value) != 0) {
+        LOG_WARN(log_event("setting_contradicted"), log_text("name", name), log_text("wins", "CAIRN_DEFAULT_BUCKETS"));
+    }
+    return ERRC_OK;
+}
+
+struct variable {
+    const char *name;
+    unsigned commands;
+    variable_take take;
+};
+
+/* In the order in which they are taken: of several names for one thing the first wins. */
+static const struct variable variables[] = {
+    { "MINIO_DOMAIN", SERVER_FRONT, domain_take },
+    { "MINIO_SITE_REGION", SERVER_FRONT, region_take },
+    { "MINIO_REGION", SERVER_FRONT, region_take },
+    { "MINIO_REGION_NAME", SERVER_FRONT, region_take },
+    { "MINIO_SERVER_URL", SERVER_FRONT, url_take },
+    { "MINIO_BROWSER", SERVER_ALL, browser_take },
+    { "MINIO_BROWSER_REDIRECT_URL", SERVER_ALL, console_take },
+    { "MINIO_CONSOLE_ADDRESS", SERVER_ALL, console_take },
+    { "MINIO_PROMETHEUS_AUTH_TYPE", SERVER_FRONT, metrics_take },
+    { "MINIO_STORAGE_CLASS_STANDARD", SERVER_ALL, parity_take },
+    { "MINIO_KMS_AUTO_ENCRYPTION", SERVER_FRONT, encryption_take },
+    { "MINIO_KMS_SECRET_KEY", SERVER_FRONT, master_key_take },
+    { "MINIO_KMS_SECRET_KEY_FILE", SERVER_FRONT, master_key_file_take },
+    { "MINIO_KMS_KES_ENDPOINT", SERVER_FRONT, key_server_take },
+    { "MINIO_KMS_SERVER", SERVER_FRONT, key_server_take },
+    { "MINIO_DEFAULT_BUCKETS", SERVER_FRONT, buckets_take },
+    { "MINIO_ADDRESS", SERVER_ALL, nothing_take },
+    { "MINIO_VOLUMES", SERVER_ALL, nothing_take },
+    { "MINIO_CONFIG_ENV_FILE", SERVER_FRONT, nothing_take },
+    { "MINIO_OPTS", SERVER_FRONT, nothing_take }, /* of the service manager, which has put it on the command line */
+    { "MINIO_ROOT_USER", SERVER_FRONT, nothing_take },
+    { "MINIO_ROOT_USER_FILE", SERVER_FRONT, nothing_take },
+    { "MINIO_ROOT_PASSWORD", SERVER_FRONT, nothing_take },
+    { "MINIO_ROOT_PASSWORD_FILE", SERVER_FRONT, nothing_take },
+    { "MINIO_ACCESS_KEY", SERVER_FRONT, nothing_take },
+    { "MINIO_ACCESS_KEY_FILE", SERVER_FRONT, nothing_take },
+    { "MINIO_SECRET_KEY", SERVER_FRONT, nothing_take },
+    { "MINIO_SECRET_KEY_FILE", SERVER_FRONT, nothing_take },
+};
+#define VARIABLE_COUNT (sizeof(variables) / sizeof(variables[0]))
+
+static enum errc variables_take(struct server_options *options, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (size_t i = 0; rc == ERRC_OK && i < VARIABLE_COUNT; i++) {
+        const char *value = getenv(variables[i].name);
+        if ((variables[i].commands & options->command) != 0 && value != NULL && *value != '\0') {
+            rc = variables[i].take(options, variables[i].name, value, e);
+        }
+    }
+    return rc;
+}
+
+static bool is_known(const char *name, size_t len, enum server_command command)
+{
+    for (size_t i = 0; i < VARIABLE_COUNT; i++) {
+        if (strlen(variables[i].name) == len && strncmp(variables[i].name, name, len) == 0) {
+            return (variables[i].commands & command) != 0;
+        }
+    }
+    return false;
+}
+
+/* Every one of them, however many there are: LOG_WARN would leave some out. */
+static void unknown_log(enum server_command command)
+{
+    for (char **at = environ; *at != NULL; at++) {
+        size_t len = strcspn(*at, "=");
+        if (strncmp(*at, "MINIO_", strlen("MINIO_")) == 0 && !is_known(*at, len, command)) {
+            const struct log_field fields[] = { log_event("setting_ignored"),
+                                                log_slice("name", slice_of(*at, len)), /* no value: a secret? */
+                                                log_text("error", "not understood here") };
+            log_write(NULL, LOG_LEVEL_WARN, fields, sizeof(fields) / sizeof(fields[0]));
+        }
+    }
+}
+
+/* ---- directories ---- */
+
+static enum errc volumes_split(char *text, struct server_options *options, struct error *e)
+{
+    const struct option_row *row = option_row_find(SERVER_ALL, "dir", strlen("dir"));
+    enum errc rc = ERRC_OK;
+    for (char *at = text + strspn(text, SEPARATORS); rc == ERRC_OK && *at != '\0';) {
+        char *end = at + strcspn(at, SEPARATORS);
+        char *next = end + strspn(end, SEPARATORS);
+        *end = '\0';
+        rc = option_apply(row, at, options, e);
+        at = next;
+    }
+    return rc == ERRC_OK ? rc : error_wrap(e, "MINIO_VOLUMES");
+}
+
+static bool has_same_dirs(const struct server_options *a, const struct server_options *b)
+{
+    bool same = a->dir_count == b->dir_count;
+    for (unsigned i = 0; same && i < a->dir_count; i++) {
+        same = strcmp(a->dirs[i], b->dirs[i]) == 0;
+    }
+    return same;
+}
+
+/* Where the command line and the file name none. A unit of MinIO's puts the variable on the command line too. */
+static enum errc volumes_take(struct server_options *options, struct error *e)
+{
+    const char *value = getenv("MINIO_VOLUMES");
+    if (value == NULL) {
+        return ERRC_OK;
+    }
+    char *text = mem_strdup(value);
+    enum errc rc = server_options_keep(options, text, e);
+    struct server_options next = *options;
+    next.dir_count = 0;
+    rc = rc == ERRC_OK ? volumes_split(text, &next, e) : rc;
+    if (rc == ERRC_OK && options->dir_count == 0) {
+        *options = next;
+    } else if (rc == ERRC_OK && next.dir_count > 0 && !has_same_dirs(options, &next)) {
+        LOG_WARN(log_event("setting_contradicted"), log_text("name", "MINIO_VOLUMES"), log_text("wins", "DIR"));
+    }
+    return rc;
+}
+
+static bool is_url(const char *dir)
+{
+    return strncmp(dir, "http://", 7) == 0 || strncmp(dir, "https://", 8) == 0;
+}
+
+/* A directory that has such a name stays what it is. */
+static enum errc dirs_expand(struct server_options *options, struct error *e)
+{
+    const char *given[SERVER_DIRS_MAX];
+    unsigned count = options->dir_count;
+    enum errc rc = ERRC_OK;
+    memcpy(given, options->dirs, sizeof(given));
+    options->dir_count = 0;
+    for (unsigned i = 0; rc == ERRC_OK && i < count; i++) {
+        char *made[SERVER_DIRS_MAX];
+        unsigned made_count = 0, room = SERVER_DIRS_MAX - options->dir_count;
+        if (room == 0) {
+            return error_set(e, ERRC_INVALID, "'%s' is one too many: at most %u directories", given[i], SERVER_DIRS_MAX);
+        }
+        if (!dir_pattern_is(given[i]) || access(given[i], F_OK) == 0) {
+            options->dirs[options->dir_count++] = given[i];
+            continue;
+        }
+        rc = dir_pattern_expand(given[i], room, made, &made_count, e);
+        for (unsigned k = 0; k < made_count; k++) {
+            enum errc kept = server_options_keep(options, made[k], NULL);
+            ASSERT(kept == ERRC_OK); /* there is room for SERVER_DIRS_MAX */
+            options->dirs[options->dir_count++] = made[k];
+        }
+    }
+    return rc;
+}
+
+static enum errc dirs_take(struct server_options *options, struct error *e)
+{
+    enum errc rc = volumes_take(options, e);
+    for (unsigned i = 0; rc == ERRC_OK && i < options->dir_count; i++) {
+        if (is_url(options->dirs[i])) {
+            options->minio.names_cluster = true;
+            return error_set(e, ERRC_INVALID, "'%s' names machines: a cluster of Cairn has a process for each role", options->dirs[i]);
+        }
+    }
+    return rc == ERRC_OK ? dirs_expand(options, e) : rc;
+}
+
+/* ---- certificates ---- */
+
+/* As there, https is served where the files are, and http where they are not. */
+static enum errc certificates_take(struct server_options *options, struct error *e)
+{
+    const char *home = getenv("HOME");
+    char *folder =
+        options->minio.certs_dir != NULL ? mem_strdup(options->minio.certs_dir) : mem_format("%s/.minio/certs", home != NULL ? home : "");
+    char *cert = mem_format("%s/public.crt", folder);
+    char *key = mem_format("%s/private.key", folder);
+    bool there = access(cert, F_OK) == 0 && access(key, F_OK) == 0;
+    enum errc rc = server_options_keep(options, cert, e);
+    enum errc kept = server_options_keep(options, key, rc == ERRC_OK ? e : NULL);
+    rc = rc == ERRC_OK ? kept : rc;
+    if (rc == ERRC_OK && there && options->tls_cert == NULL && options->tls_key == NULL) {
+        options->tls_cert = cert;
+        options->tls_key = key;
+    } else if (options->minio.certs_dir != NULL) {
+        LOG_WARN(log_event(there ? "setting_contradicted" : "setting_ignored"), log_text("name", "--certs-dir"),
+                 log_text(there ? "wins" : "error", there ? "--tls-cert" : "it has no public.crt and private.key: http is served"));
+    }
+    mem_free(folder);
+    return rc;
+}
+
+/* ---- all of it ---- */
+
+static bool is_given(const struct server_options *options, const char *option)
+{
+    return option_is_given(options, option_row_find(options->command, option, strlen(option)));
+}
+
+/* Where nothing is said, a start that MinIO would take does what it does there: S3 on every address, signatures for any region. */
+static enum errc defaults_take(struct server_options *options, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    const struct minio_options *minio = &options->minio;
+    bool is_minios = environment_keys_are_minios() || minio->address != NULL || minio->console_address != NULL || minio->certs_dir != NULL;
+    if (!is_minios) {
+        return rc;
+    }
+    if (!is_given(options, "s3-listen")) {
+        rc = value_take(options, "s3-listen", "--address", LISTEN_EVERYWHERE, e);
+        LOG_INFO(log_event("listens_everywhere"), log_text("note", "as MinIO does; --s3-listen 127.0.0.1:9000 serves this machine alone"));
+    }
+    if (!is_given(options, "region") && !is_given(options, "any-region")) {
+        options->any_region = true;
+    }
+    return rc == ERRC_OK ? certificates_take(options, e) : rc;
+}
+
+enum errc minio_options_apply(struct server_options *options, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    if ((options->command & SERVER_FRONT) == 0) {
+        return rc;
+    }
+    if (options->minio.quiet) {
+        log_set_level(LOG_LEVEL_WARN);
+    }
+    if (options->command == SERVER_ALL) {
+        rc = dirs_take(options, e);
+        rc = rc == ERRC_OK ? addresses_take(options, e) : rc;
+        if (options->minio.console_address != NULL) {
+            console_log("--console-address");
+        }
+    }
+    rc = rc == ERRC_OK ? variables_take(options, e) : rc;
+    rc = rc == ERRC_OK && options->command == SERVER_ALL ? defaults_take(options, e) : rc;
+    if (rc == ERRC_OK) {
+        unknown_log(options->command);
+    }
+    return rc;
+}
+
+const char *minio_flag_refused(const char *flag, size_t len)
+{
+    static const char *const flags[][2] = {
+        { "--ftp", "files are not served over FTP" },
+        { "--sftp", "files are not served over SFTP" },
+        { "--json", "the log has lines of key=value" },
+        { "--anonymous", "the log names objects and clients; nothing hides them" },
+    };
+    for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
+        if (strlen(flags[i][0]) == len && strncmp(flags[i][0], flag, len) == 0) {
+            return flags[i][1];
+        }
+    }
+    return NULL;
+}

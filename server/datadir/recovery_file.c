@@ -1,0 +1,193 @@
+#include "server/datadir/recovery_file.h"
+
+#include "common/base/assert.h"
+#include "common/base/crypto/sealed_box.h"
+#include "common/base/hex.h"
+#include "common/base/mem.h"
+#include "common/io/certificate.h"
+#include "secrets/master_key.h"
+#include "server/datadir/authority_bundle.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define BOX_NAME "recovery file"
+
+STATIC_ASSERT(4 * RECOVERY_PEM_BYTES_MAX + 1024 < TEXT_FILE_BYTES_MAX, "the credentials and two texts in hex fit");
+
+static enum errc pem_read(struct env *env, const char *data, const char *name, char ret_pem[RECOVERY_PEM_BYTES_MAX], struct error *e)
+{
+    char *text = NULL;
+    enum errc rc = certificate_file_read(env, data, name, &text, e);
+    if (rc == ERRC_OK && snprintf(ret_pem, RECOVERY_PEM_BYTES_MAX, "%s", text) >= RECOVERY_PEM_BYTES_MAX) {
+        rc = error_set(e, ERRC_INVALID, "'%s/%s' is too long", data, name);
+    }
+    certificate_key_free(text);
+    return rc;
+}
+
+static size_t pem_print(char *text, size_t len, const char *name, const char *pem)
+{
+    len += (size_t)snprintf(text + len, TEXT_FILE_BYTES_MAX - len, "%s=", name);
+    hex_encode((const uint8_t *)pem, strlen(pem), text + len);
+    len += 2 * strlen(pem);
+    text[len] = '\n';
+    return len + 1;
+}
+
+size_t recovery_file_print(const struct recovery_file *in, char text[TEXT_FILE_BYTES_MAX])
+{
+    size_t len = credentials_print(&in->credentials, text);
+    if (in->ca_pem[0] == '\0') {
+        return len;
+    }
+    const char *before_checksum = memrchr(text, '\n', len - 1);
+    len = pem_print(text, (size_t)(before_checksum + 1 - text), "ca", in->ca_pem);
+    return text_file_seal(text, pem_print(text, len, "ca_key", in->ca_key_pem));
+}
+
+static bool pem_parse(const char *text, const char *name, char ret_pem[RECOVERY_PEM_BYTES_MAX])
+{
+    size_t len = 0;
+    const char *hex = text_file_value(text, name, 0, &len);
+    return hex == NULL || (len % 2 == 0 && len / 2 < RECOVERY_PEM_BYTES_MAX && hex_decode(hex, len, (uint8_t *)ret_pem));
+}
+
+static bool authority_is_whole(const struct recovery_file *file)
+{
+    struct authority_bundle bundle;
+    if (file->ca_pem[0] == '\0') {
+        return file->ca_key_pem[0] == '\0';
+    }
+    return authority_bundle_parse(file->ca_pem, &bundle, NULL) == ERRC_OK &&
+           authority_bundle_is_genuine(file->ca_pem, (struct authority_secret){ file->ca_key_pem, &file->credentials });
+}
+
+enum errc recovery_file_authority_read(struct env *env, const char *data, struct recovery_file *file, struct error *e)
+{
+    enum errc rc = pem_read(env, data, "ca.key", file->ca_key_pem, e);
+    if (rc != ERRC_OK) {
+        mem_wipe(file->ca_key_pem, sizeof(file->ca_key_pem));
+        return rc;
+    }
+    if (pem_read(env, data, "ca.pem", file->ca_pem, NULL) == ERRC_OK && file->ca_pem[0] != '\0' && authority_is_whole(file)) {
+        return ERRC_OK;
+    }
+    mem_wipe(file->ca_key_pem, sizeof(file->ca_key_pem));
+    mem_wipe(file->ca_pem, sizeof(file->ca_pem));
+    return error_set(e, ERRC_INVALID, "'%s/ca.pem' cannot be read, or does not match ca.key", data);
+}
+
+static enum errc damaged(const char *name, struct error *e)
+{
+    return error_set(e, ERRC_INVALID, "'%s' is not a recovery file, or it is damaged", name);
+}
+
+enum errc recovery_file_parse(const char *text, const char *name, struct recovery_file *ret, struct error *e)
+{
+    struct error why = ERROR_INIT;
+    memset(ret, 0, sizeof(*ret));
+    if (text_file_check(text, name, 1, &why) != ERRC_OK || credentials_parse(text, name, &ret->credentials, &why) != ERRC_OK ||
+        !pem_parse(text, "ca", ret->ca_pem) || !pem_parse(text, "ca_key", ret->ca_key_pem) || !authority_is_whole(ret)) {
+        mem_wipe(ret, sizeof(*ret));
+        return damaged(name, e);
+    }
+    return ERRC_OK;
+}
+
+/* People keep this file in editors and password managers, which change white space at the ends of lines. `text` has room for len + 2. */
+static void line_ends_normalize(char *text, size_t len)
+{
+    size_t kept = 0;
+    text[len] = '\n';
+    for (size_t at = 0; at <= len; at++) {
+        while (text[at] == '\n' && kept > 0 && isspace((unsigned char)text[kept - 1]) != 0) {
+            kept--;
+        }
+        text[kept++] = text[at];
+    }
+    text[kept] = '\0';
+}
+
+static enum errc normalized_read(struct env *env, const char *path, char ret_text[TEXT_FILE_BYTES_MAX + 2], struct error *e)
+{
+    enum errc rc = text_file_read_unchecked(env, path, ret_text, e);
+    if (rc == ERRC_OK) {
+        line_ends_normalize(ret_text, strlen(ret_text));
+    }
+    return rc;
+}
+
+enum errc recovery_file_read(struct env *env, const char *path, struct credentials *ret, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX + 2];
+    struct error why = ERROR_INIT;
+    enum errc rc = normalized_read(env, path, text, &why);
+    if (rc == ERRC_OK) {
+        rc = text_file_check(text, path, 1, &why);
+    }
+    if (rc == ERRC_OK) {
+        rc = credentials_parse(text, path, ret, &why);
+    }
+    mem_wipe(text, sizeof(text));
+    if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
+        return error_set(e, ERRC_INVALID, "'%s' is no file of 'cairn credentials --export', or it is damaged", path);
+    }
+    return rc == ERRC_OK ? rc : error_set(e, ERRC_INVALID, "%s", why.text);
+}
+
+enum errc recovery_file_load(struct env *env, const char *path, struct recovery_file *ret, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX + 2];
+    struct error why = ERROR_INIT;
+    enum errc rc = normalized_read(env, path, text, &why);
+    if (rc == ERRC_OK) {
+        rc = recovery_file_parse(text, path, ret, e);
+    } else {
+        rc = error_set(e, ERRC_INVALID, "%s", why.text);
+    }
+    mem_wipe(text, sizeof(text));
+    return rc;
+}
+
+enum errc recovery_file_create(const char *path, const struct recovery_file *in, struct error *e)
+{
+    char text[TEXT_FILE_BYTES_MAX];
+    enum errc rc = secret_file_create(path, slice_of(text, recovery_file_print(in, text)), e);
+    mem_wipe(text, sizeof(text));
+    return rc;
+}
+
+char *recovery_file_wrap(struct env *env, const struct recovery_file *in)
+{
+    char text[TEXT_FILE_BYTES_MAX];
+    uint8_t key[SHA256_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
+    struct enc box = ENC_INIT;
+    hmac_sha256(slice_str(in->credentials.secret_key), slice_str(BOX_NAME), key);
+    env_random(env, nonce, sizeof(nonce));
+    sealed_box_close(key, nonce, slice_str(BOX_NAME), slice_of(text, recovery_file_print(in, text)), &box);
+    mem_wipe(text, sizeof(text));
+    mem_wipe(key, sizeof(key));
+    char *hex = mem_alloc(2 * box.len + 1);
+    hex_encode(box.data, box.len, hex);
+    enc_free(&box);
+    return hex;
+}
+
+enum errc recovery_file_unwrap(const char *hex, const char *secret_key, struct recovery_file *ret, struct error *e)
+{
+    uint8_t key[SHA256_BYTES], box[TEXT_FILE_BYTES_MAX];
+    size_t len = strlen(hex) / 2;
+    struct enc plain = ENC_INIT;
+    hmac_sha256(slice_str(secret_key), slice_str(BOX_NAME), key);
+    bool opens = len <= sizeof(box) && hex_decode(hex, 2 * len, box) &&
+                 sealed_box_open(key, slice_str(BOX_NAME), slice_of(box, len), &plain) == ERRC_OK;
+    char *text = opens ? mem_strndup((const char *)plain.data, plain.len) : mem_strdup("");
+    enum errc rc = recovery_file_parse(text, "the server's answer", ret, e);
+    certificate_key_free(text);
+    mem_wipe(plain.data, plain.len);
+    mem_wipe(key, sizeof(key));
+    enc_free(&plain);
+    return rc;
+}

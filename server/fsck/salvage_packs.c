@@ -1,0 +1,226 @@
+/* Salvage of small objects, which share extents: one says itself what stands in it (upkeep/pack_layout.h). */
+#include "server/fsck/salvage_parts.h"
+
+#include "common/base/mem.h"
+#include "gateway/data/object_reader.h"
+#include "server/server.h"
+#include "service/wait.h"
+#include "upkeep/pack_layout.h"
+
+#define PACK_ARENA_BYTES (8u << 20)
+#define SETTING "salvaged"
+
+/* ---- reading ---- */
+
+struct extent_read {
+    struct server *server;
+    struct meta_data_extent whole;
+    struct session_read pin;
+    struct object_reader *reader;
+    struct enc *bytes;
+    struct waiter waiter;
+};
+
+static void read_end(struct extent_read *read, enum errc rc)
+{
+    object_reader_close(read->reader);
+    session_read_end(read->server->session, &read->pin);
+    waiter_wake(&read->waiter, rc);
+}
+
+static void read_pump(void *data)
+{
+    struct extent_read *read = data;
+    for (;;) {
+        struct slice bytes;
+        struct buffer *buffer;
+        enum errc rc = object_reader_next(read->reader, &bytes, &buffer);
+        if (rc == ERRC_WOULD_BLOCK) {
+            return; /* on_ready comes back here */
+        }
+        if (rc != ERRC_OK || bytes.len == 0) {
+            read_end(read, rc);
+            return;
+        }
+        enc_raw(read->bytes, bytes.data, bytes.len);
+        buffer_unref(buffer);
+    }
+}
+
+static void read_begin(void *data)
+{
+    struct extent_read *read = data;
+    struct server *server = read->server;
+    session_read_begin(server->session, &read->pin);
+    const struct object_reader_params params = {
+        .executor = server->completions, .length = read->whole.length, .session = read->pin.session, .index = read->pin.index,
+        .extent_count = 1, .extents = &read->whole, .extents_until = read->whole.length, .on_ready = read_pump, .data = read,
+    };
+    read->reader = object_reader_open(&server->store, &params);
+    read_pump(read);
+}
+
+enum errc salvage_bytes_read(struct salvage_walk *walk, const struct meta_data_extent *reference, struct enc *ret_bytes)
+{
+    struct extent_read read = { .server = walk->server, .whole = *reference, .bytes = ret_bytes };
+    waiter_init(&read.waiter);
+    wait_run(walk->server->completions, read_begin, &read);
+    return waiter_wait(&read.waiter);
+}
+
+/* Objects come back in the order of their times, not in that of extents: the last ones are kept. */
+static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct slice *ret_bytes)
+{
+    struct salvage_pack *pack = &walk->packs[extent % SALVAGE_PACKS_KEPT];
+    enum errc rc = ERRC_OK;
+    if (pack->extent != extent || pack->bytes.len == 0) {
+        const struct extent *from = &walk->extents[extent].extent;
+        pack->extent = extent;
+        enc_reset(&pack->bytes);
+        rc = salvage_bytes_read(walk, &(struct meta_data_extent){ .extent = *from, .length = from->logical_bytes }, &pack->bytes);
+    }
+    if (rc != ERRC_OK) {
+        enc_reset(&pack->bytes);
+    }
+    *ret_bytes = enc_slice(&pack->bytes);
+    return rc;
+}
+
+static enum errc pack_get(struct salvage_walk *walk, size_t extent, struct arena *arena, struct meta_objects_pack *ret_pack,
+                          struct meta_object_put **ret_records)
+{
+    struct slice bytes;
+    *ret_records = arena_zalloc(arena, PACKED_OBJECTS_MAX * sizeof(**ret_records));
+    enum errc rc = *ret_records != NULL ? pack_bytes_get(walk, extent, &bytes) : ERRC_LIMIT;
+    return rc == ERRC_OK ? pack_read(bytes, arena, ret_pack, *ret_records) : rc;
+}
+
+/* ---- what is in them ---- */
+
+/* The extent that the older state names was emptied since, and freed. */
+static enum errc object_unpack(struct salvage_walk *walk, uint64_t bucket, const struct meta_packed *object,
+                               const struct meta_data_extent *from)
+{
+    struct meta_packed there = *object;
+    struct meta_op op;
+    there.offset = (uint32_t)from->offset;
+    const struct meta_command command = {
+        .type = META_CMD_OBJECTS_UNPACK,
+        .objects_pack = { .bucket_id = bucket, .extent.id = from->extent.id, .count = 1, .objects = &there },
+    };
+    enum errc rc = wait_propose(&walk->server->meta, walk->server->completions, &op, &command, walk->e);
+    if (rc == ERRC_OK && op.result.outcome == META_OK) {
+        atomic_fetch_add(&walk->salvage->counts.objects, 1);
+        atomic_fetch_add(&walk->salvage->counts.bytes, object->length);
+    }
+    meta_op_release(&op);
+    return rc;
+}
+
+static enum errc object_look(struct salvage_walk *walk, const struct salvage_object *found, uint64_t bucket,
+                             const struct meta_packed *object, uint64_t nonce)
+{
+    const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = bucket, .key = object->key, .has_version = true,
+                                      .version = { .seq = object->seq, .nonce = nonce }, .want_data = true,
+                                      .range_length = object->length };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, SALVAGE_ARENA_BYTES);
+    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    const struct meta_object_reply *reply = &op.object;
+    if (rc == ERRC_OK && reply->outcome != META_OK) {
+        salvage_object_add(walk, found);
+    } else if (rc == ERRC_OK && reply->extent_count == 1 && reply->extents[0].extent.packed > 0) {
+        rc = object_unpack(walk, bucket, object, &reply->extents[0]);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+bool salvage_is_pack(const struct salvage_extent *found)
+{
+    return found->extent.code.k > 0 && found->key.len == 0 && found->footer.len == 0 && !found->part;
+}
+
+enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent)
+{
+    struct salvage_extent *found = &walk->extents[extent];
+    const struct meta_bucket bucket = { .class_k = found->extent.code.k, .class_m = found->extent.code.m }; /* it is only read */
+    struct meta_objects_pack pack;
+    struct meta_object_put *records;
+    struct arena arena;
+    if (found->session < walk->salvaged) {
+        return ERRC_OK;
+    }
+    arena_init(&arena, PACK_ARENA_BYTES);
+    enum errc rc = salvage_place(walk, found, &bucket) ? pack_get(walk, extent, &arena, &pack, &records) : ERRC_CORRUPT;
+    if (rc != ERRC_OK) {
+        atomic_fetch_add(rc == ERRC_CORRUPT ? &walk->salvage->counts.lone_extents : &walk->salvage->counts.disks_away, 1);
+        arena_done(&arena);
+        return ERRC_OK;
+    }
+    for (uint32_t i = 0; rc == ERRC_OK && i < pack.count; i++) {
+        const struct meta_row *row = &records[i].row;
+        const struct salvage_object object = { .first = extent, .count = 1, .record = i, .mtime_ms = row->mtime_ms,
+                                               .seq = pack.objects[i].seq };
+        rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server ends")
+                                   : object_look(walk, &object, pack.bucket_id, &pack.objects[i], row->nonce);
+    }
+    arena_done(&arena);
+    return rc;
+}
+
+enum errc salvage_pack_adopt(struct salvage_walk *walk, const struct salvage_object *object)
+{
+    struct meta_objects_pack pack;
+    struct meta_object_put *records;
+    struct arena arena;
+    arena_init(&arena, PACK_ARENA_BYTES);
+    enum errc rc = pack_get(walk, object->first, &arena, &pack, &records);
+    if (rc == ERRC_OK) {
+        struct meta_command command = { .object_put = records[object->record] };
+        command.object_put.body.data_kind = META_DATA_INLINE;
+        command.object_put.body.inline_bytes = pack.objects[object->record].bytes;
+        rc = salvage_adopt(walk, &command, object->seq);
+    } else { /* it could be read a moment ago */
+        atomic_fetch_add(&walk->salvage->counts.disks_away, 1);
+        rc = ERRC_OK;
+    }
+    arena_done(&arena);
+    return rc;
+}
+
+/* ---- once ---- */
+
+enum errc salvage_packs_begin(struct salvage_walk *walk)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, SALVAGE_ARENA_BYTES);
+    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    if (rc == ERRC_OK && op.setting.outcome == META_OK) {
+        struct dec dec = dec_of(op.setting.value);
+        walk->salvaged = dec_uint(&dec);
+    }
+    meta_op_release(&op);
+    arena_done(&arena);
+    return rc;
+}
+
+enum errc salvage_packs_end(struct salvage_walk *walk)
+{
+    struct enc value = ENC_INIT;
+    struct meta_op op;
+    const struct salvage_counts *counts = &walk->salvage->counts;
+    if (atomic_load(&counts->disks_away) > 0 || atomic_load(&counts->held) > 0 || walk->open_session <= walk->salvaged) {
+        return ERRC_OK;
+    }
+    enc_uint(&value, walk->open_session);
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
+    enum errc rc = wait_propose(&walk->server->meta, walk->server->completions, &op, &command, walk->e);
+    meta_op_release(&op);
+    enc_free(&value);
+    return rc;
+}

@@ -1,0 +1,154 @@
+/* Salvage records shards where they are: it finds a placement group for them, and adds the disks that the group lacks. */
+#include "common/rpc/rpc_schema.h"
+#include "gateway/data/object_writer.h"
+#include "server/fsck/salvage_parts.h"
+#include "server/server.h"
+
+#define WIDEN_ATTEMPTS 5 /* the leader may be planning groups for nodes that have just joined */
+
+struct meta_group *salvage_group(const struct salvage_walk *walk, uint32_t id)
+{
+    for (uint32_t i = 0; i < walk->map.group_count; i++) {
+        if (walk->map.groups[i].id == id) {
+            return &walk->map.groups[i];
+        }
+    }
+    return NULL;
+}
+
+/* The shards that stand on disks of this group: *ret_extent gets their positions, the others are missing. */
+static unsigned group_try(const struct salvage_walk *walk, const struct salvage_shard *found, uint32_t count,
+                          const struct meta_group *group, struct extent *ret_extent)
+{
+    unsigned shards = (unsigned)ret_extent->code.k + ret_extent->code.m;
+    uint64_t taken = 0;
+    ret_extent->group = group->id;
+    ret_extent->missing = (uint32_t)((UINT64_C(1) << shards) - 1);
+    for (uint32_t s = 0; s < count; s++) {
+        const struct salvage_shard *shard = &found[s];
+        for (unsigned p = 0; p < group->disk_count && shard->index < shards; p++) {
+            if (disk_id_equal(group->disks[p], walk->disks[shard->disk].id) && (taken >> p & 1) == 0 &&
+                (ret_extent->missing >> shard->index & 1) != 0) {
+                ret_extent->position[shard->index] = (uint8_t)p;
+                ret_extent->missing &= ~(UINT32_C(1) << shard->index);
+                taken |= UINT64_C(1) << p;
+            }
+        }
+    }
+    unsigned free_place = 0;
+    for (unsigned i = 0; i < shards; i++) { /* where repair will put what is missing */
+        while ((ret_extent->missing >> i & 1) != 0 && free_place < group->disk_count && (taken >> free_place & 1) != 0) {
+            free_place++;
+        }
+        if ((ret_extent->missing >> i & 1) != 0) {
+            if (free_place == group->disk_count) {
+                return 0;
+            }
+            ret_extent->position[i] = (uint8_t)free_place++;
+        }
+    }
+    return shards - (unsigned)__builtin_popcount(ret_extent->missing);
+}
+
+static unsigned position_of(const struct meta_group *group, struct disk_id disk)
+{
+    for (unsigned i = 0; i < group->disk_count; i++) {
+        if (disk_id_equal(group->disks[i], disk)) {
+            return i;
+        }
+    }
+    return GROUP_DISKS_MAX;
+}
+
+static void disk_append(struct meta_group *group, struct disk_id disk)
+{
+    if (position_of(group, disk) == GROUP_DISKS_MAX && group->disk_count < GROUP_DISKS_MAX) {
+        group->disks[group->disk_count++] = disk;
+    }
+}
+
+static void on_map(void *data, enum errc status)
+{
+    waiter_wake(data, status);
+}
+
+/* The disks become spares, which moves nothing. A group without a class has no spares. False: the metadata did not take it. */
+static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shards, uint32_t count)
+{
+    struct server *server = walk->server;
+    for (unsigned attempt = 0; attempt < WIDEN_ATTEMPTS; attempt++) {
+        const struct meta_group *group = salvage_group(walk, id);
+        struct meta_command command = { .type = META_CMD_GROUP_PUT, .group_put.group = *group };
+        for (uint32_t i = 0; i < count && group->class_k > 0; i++) {
+            disk_append(&command.group_put.group, walk->disks[shards[i].disk].id);
+        }
+        if (command.group_put.group.disk_count == group->disk_count) {
+            return true;
+        }
+        struct error e = ERROR_INIT;
+        struct waiter waiter;
+        uint8_t outcome = META_OK; /* the map shows whether it was taken */
+        if (wait_outcome(&server->meta, server->completions, &command, &outcome, &e) != ERRC_OK || salvage_map_take(walk, &e) != ERRC_OK) {
+            return false;
+        }
+        waiter_init(&waiter);
+        cluster_map_refresh(server->map, on_map, &waiter);
+        if (waiter_wait(&waiter) != ERRC_OK) {
+            return false;
+        }
+    }
+    return false;
+}
+
+unsigned salvage_group_position(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shard)
+{
+    return group_widen(walk, id, shard, 1) ? position_of(salvage_group(walk, id), walk->disks[shard->disk].id) : GROUP_DISKS_MAX;
+}
+
+bool salvage_group_enter(struct salvage_walk *walk, const struct salvage_shard *shards, uint32_t count, struct extent *extent)
+{
+    if (group_widen(walk, extent->group, shards, count) &&
+        group_try(walk, shards, count, salvage_group(walk, extent->group), extent) >= extent->code.k) {
+        return true;
+    }
+    atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* so nothing is discarded */
+    return false;
+}
+
+/* The class of the group, or of the bucket where the group has none. Small ones are whole copies. */
+static void class_take(const struct salvage_walk *walk, const struct meta_group *group, const struct meta_bucket *bucket,
+                       struct extent *extent)
+{
+    bool classed = group->class_k > 0;
+    extent->class_m = classed ? group->class_m : bucket->class_m;
+    extent->class_k =
+        object_writer_k(&walk->server->store, extent->logical_bytes, classed ? group->class_k : bucket->class_k, extent->class_m);
+}
+
+bool salvage_place(struct salvage_walk *walk, struct salvage_extent *found, const struct meta_bucket *bucket)
+{
+    struct salvage_shard *shards = &walk->shards[found->first];
+    if (found->extent.code.k == 0 || !salvage_code_choose(walk, RPC_NODE_SHARD_STAT, shards, &found->count, &found->extent.code)) {
+        return false;
+    }
+    const struct extent_code code = found->extent.code;
+    struct extent best = found->extent;
+    unsigned best_rank = 0;
+    for (uint32_t i = 0; i < walk->map.group_count; i++) {
+        const struct meta_group *group = &walk->map.groups[i];
+        if (group->class_k > 0 && (code.k > group->class_k || code.m > group->class_m)) {
+            continue;
+        }
+        struct extent placed = found->extent;
+        const unsigned here = group_try(walk, shards, found->count, group, &placed);
+        class_take(walk, group, bucket, &placed);
+        const unsigned rank = 2 * here + (placed.class_k == code.k && placed.class_m == code.m ? 2 : 1);
+        if (rank > best_rank && (group->class_k > 0 || here >= code.k)) {
+            best_rank = rank;
+            best = placed;
+        }
+    }
+    found->extent = best;
+    found->extent.epoch = 1;
+    return best_rank > 0 && salvage_group_enter(walk, shards, found->count, &found->extent);
+}

@@ -1,0 +1,111 @@
+#include "server/metrics/process_metrics.h"
+
+#include "gateway/s3/metric_text.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LINE_BYTES 1024
+
+static time_t started_s;
+
+/* Noted once: worked out from the uptime it would differ from scrape to scrape, and look like restarts. */
+__attribute__((constructor)) static void start_note(void)
+{
+    started_s = time(NULL);
+}
+
+static void single(struct enc *out, const char *name, const char *type, const char *help, double value)
+{
+    metric_text_family(out, name, type, help);
+    enc_format(out, "%s %.15g\n", name, value);
+}
+
+/* The first line of the file that begins so, without its end. */
+static bool line_read(const char *path, const char *begin, char ret_line[LINE_BYTES])
+{
+    FILE *file = fopen(path, "re");
+    bool found = false;
+    if (file == NULL) {
+        return false;
+    }
+    while (!found && fgets(ret_line, LINE_BYTES, file) != NULL) {
+        ret_line[strcspn(ret_line, "\n")] = '\0';
+        found = slice_starts(slice_str(ret_line), slice_str(begin));
+    }
+    (void)fclose(file); /* only read */
+    return found;
+}
+
+/* The first two numbers of the file; 0 for what is none. */
+static bool pair_read(const char *path, double ret_pair[2])
+{
+    char line[LINE_BYTES], *rest;
+    if (!line_read(path, "", line)) {
+        return false;
+    }
+    ret_pair[0] = (double)strtoull(line, &rest, 10);
+    ret_pair[1] = (double)strtoull(rest, NULL, 10);
+    return true;
+}
+
+static void memory_write(struct enc *out)
+{
+    double pages[2], page_bytes = (double)sysconf(_SC_PAGESIZE);
+    if (pair_read("/proc/self/statm", pages)) {
+        single(out, "process_virtual_memory_bytes", "gauge", "Address space of this process.", pages[0] * page_bytes);
+        single(out, "process_resident_memory_bytes", "gauge", "Its memory that is in RAM.", pages[1] * page_bytes);
+    }
+}
+
+static void files_write(struct enc *out)
+{
+    struct rlimit limit;
+    DIR *dir = opendir("/proc/self/fd");
+    if (dir != NULL) {
+        unsigned count = 0;
+        for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+            count += entry->d_name[0] != '.';
+        }
+        (void)closedir(dir); /* only read */
+        single(out, "process_open_fds", "gauge", "Open files and sockets.", count - 1); /* all but the one of this walk */
+    }
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        single(out, "process_max_fds", "gauge", "How many it may have.", (double)limit.rlim_cur);
+    }
+}
+
+/* Those that it may run on, or fewer by the quota of its cgroup (version 2): a container's limit, systemd's CPUQuota. */
+static double cores_count(void)
+{
+    static const char unified[] = "0::";
+    cpu_set_t set;
+    char line[LINE_BYTES], path[PATH_MAX];
+    double quota[2]; /* so much time in each period of so much; "max" reads as 0 */
+    double cores = sched_getaffinity(0, sizeof(set), &set) == 0 ? CPU_COUNT(&set) : (double)sysconf(_SC_NPROCESSORS_ONLN);
+    if (!line_read("/proc/self/cgroup", unified, line)) {
+        return cores;
+    }
+    (void)snprintf(path, sizeof(path), "/sys/fs/cgroup%s/cpu.max", line + strlen(unified));
+    bool is_less = pair_read(path, quota) && quota[0] > 0 && quota[0] < cores * quota[1];
+    return is_less ? quota[0] / quota[1] : cores;
+}
+
+void process_metrics_write(struct enc *out)
+{
+    struct timespec used;
+    if (clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) == 0) {
+        single(out, "process_cpu_seconds_total", "counter", "Time on processors, of all threads, in user space and kernel.",
+               (double)used.tv_sec + (double)used.tv_nsec / 1e9);
+    }
+    single(out, "process_start_time_seconds", "gauge", "When this process began, seconds since 1970.", (double)started_s);
+    memory_write(out);
+    files_write(out);
+    single(out, "cairn_process_cores", "gauge", "Cores that this process may use.", cores_count());
+}

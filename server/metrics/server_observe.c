@@ -1,0 +1,323 @@
+/* What /metrics and `cairn status` say of the composition: disks, metadata, repair; S3 counters are the gateway's. */
+#include "common/base/buffer.h"
+#include "common/base/mem.h"
+#include "identity/store/users_directory.h"
+#include "kms/kms.h"
+#include "replication/site/site_watch.h"
+#include "server/admin/admin_api.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/cluster_clock.h"
+#include "server/cluster/cluster_greeting.h"
+#include "server/cluster/roles/server_background.h"
+#include "server/cluster/roles/server_jobs.h"
+#include "server/cluster/roles/server_journal.h"
+#include "server/cluster/roles/server_logs.h"
+#include "server/cluster/roles/server_node.h"
+#include "server/fsck/disk_logs.h"
+#include "server/fsck/fsck.h"
+#include "server/metrics/name_watch.h"
+#include "server/metrics/process_metrics.h"
+#include "server/metrics/quota_watch.h"
+#include "server/server.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+static void family(struct enc *text, const char *name, const char *type, const char *help)
+{
+    enc_format(text, "# HELP %s %s\n", name, help);
+    enc_format(text, "# TYPE %s %s\n", name, type);
+}
+
+static void single(struct enc *text, const char *name, const char *type, const char *help, uint64_t value)
+{
+    family(text, name, type, help);
+    enc_format(text, "%s %llu\n", name, (unsigned long long)value);
+}
+
+struct disk_gauge {
+    const char *name, *type, *help;
+    size_t offset; /* of the uint64_t in struct node_disk_status_entry */
+};
+
+static const struct disk_gauge disk_gauges[] = {
+#define GAUGE(name, type, field, help) { "cairn_disk_" name, type, help, offsetof(struct node_disk_status_entry, field) }
+    GAUGE("total_bytes", "gauge", total_bytes, "Size of the file system."),
+    GAUGE("free_bytes", "gauge", free_bytes, "Free in the file system."),
+    GAUGE("used_bytes", "gauge", used_bytes, "Live bytes in segments."),
+    GAUGE("dead_bytes", "gauge", dead_bytes, "Freed bytes that compaction has not given back yet."),
+    GAUGE("shards", "gauge", shard_count, "Shards on the disk."),
+    GAUGE("write_queue_bytes", "gauge", write_queue_bytes, "Bytes that wait for their sync."),
+    GAUGE("fsyncs_total", "counter", fsync_count, "Syncs since the start."),
+#undef GAUGE
+};
+
+static void disk_gauges_write(const struct server_poll_view *view, struct enc *text)
+{
+    char id[ID_HEX_BYTES];
+    for (size_t g = 0; g < sizeof(disk_gauges) / sizeof(disk_gauges[0]); g++) {
+        const struct disk_gauge *gauge = &disk_gauges[g];
+        family(text, gauge->name, gauge->type, gauge->help);
+        for (uint32_t i = 0; i < view->disk_count; i++) {
+            uint64_t value;
+            memcpy(&value, (const char *)&view->disks[i] + gauge->offset, sizeof(value));
+            id_hex(view->disks[i].disk.bytes, id);
+            enc_format(text, "%s{disk=\"%s\"} %llu\n", gauge->name, id, (unsigned long long)value);
+        }
+    }
+    family(text, "cairn_disk_scrub_age_seconds", "gauge",
+           "Since the last complete scrub pass; absent before the first.");
+    for (uint32_t i = 0; i < view->disk_count; i++) {
+        id_hex(view->disks[i].disk.bytes, id);
+        if (view->disks[i].scrub_age_ms != UINT64_MAX) {
+            enc_format(text, "cairn_disk_scrub_age_seconds{disk=\"%s\"} %llu\n", id,
+                       (unsigned long long)(view->disks[i].scrub_age_ms / 1000));
+        }
+    }
+}
+
+/* The states are of this moment; a disk of the map that is not here counts too. */
+static void disks_write(struct server *server, const struct server_poll_view *view, struct enc *text)
+{
+    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
+    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
+    char id[ID_HEX_BYTES];
+    for (int writable = 0; writable < 2; writable++) {
+        const char *name = writable ? "cairn_disk_writable" : "cairn_disk_up";
+        family(text, name, "gauge", writable ? "1 while the disk takes writes." : "1 while the disk takes reads.");
+        for (unsigned i = 0; i < count; i++) {
+            enum disk_state state = server_disk_state(server, disks[i].id);
+            if (disks[i].map_state != META_DISK_REMOVED) {
+                id_hex(disks[i].id.bytes, id);
+                enc_format(text, "%s{disk=\"%s\"} %d\n", name, id, state == DISK_ONLINE || (!writable && state == DISK_FULL));
+            }
+        }
+    }
+    mem_free(disks);
+    disk_gauges_write(view, text);
+}
+
+static void metadata_write(struct server *server, struct enc *text)
+{
+    struct voter_status status;
+    voter_status(server->voter, &status);
+    single(text, "cairn_metadata_leader", "gauge", "1 while this voter leads.", status.leading ? 1 : 0);
+    single(text, "cairn_raft_term", "gauge", "Current raft term.", status.term);
+    single(text, "cairn_raft_commit_index", "gauge", "Highest committed log index.", status.commit_index);
+    single(text, "cairn_raft_applied_index", "gauge", "Highest applied log index.", status.applied_index);
+    single(text, "cairn_raft_log_bytes", "gauge", "Bytes of log behind the last checkpoint.", status.log_bytes);
+    single(text, "cairn_metadata_follower_reads_total", "counter", "Queries that this voter has answered for the leader.",
+           status.follower_reads);
+    single(text, "cairn_metadata_read_indexes_total", "counter", "Questions to the leader for those queries.", status.read_indexes);
+    single(text, "cairn_metadata_replicas", "gauge", "Metadata mirrors wanted.", status.replicas_wanted);
+    single(text, "cairn_metadata_replicas_behind", "gauge", "Metadata mirrors and, at the leader, other voters that are not current.",
+           status.replicas_behind);
+    struct kv_sizes sizes;
+    voter_sizes(server->voter, &sizes);
+    single(text, "cairn_metadata_store_bytes", "gauge", "Files of the metadata state.", sizes.disk_bytes);
+    single(text, "cairn_metadata_compaction_pending_bytes", "gauge", "What compactions of the metadata state have yet to rewrite.",
+           sizes.compact_bytes);
+    single(text, "cairn_metadata_flushed_files", "gauge", "Tables of the metadata state that are merged with nothing yet.",
+           sizes.flushed_files);
+}
+
+/* As the metadata state counts them: stripes on disks that are away but may come back count as whole here;
+ * `cairn status` looks at every extent. */
+static void stored_write(const struct server_poll_view *view, struct enc *text)
+{
+    const struct meta_status *meta = &view->meta;
+    if (!view->has_meta) {
+        return;
+    }
+    single(text, "cairn_buckets", "gauge", "Buckets.", meta->buckets);
+    single(text, "cairn_objects", "gauge", "Current objects.", meta->objects);
+    single(text, "cairn_object_bytes", "gauge", "Bytes of all versions.", meta->bytes);
+    single(text, "cairn_uploads", "gauge", "Multipart uploads under way.", meta->uploads);
+    single(text, "cairn_extents", "gauge", "Extents.", meta->extents);
+    single(text, "cairn_stripes", "gauge", "Stripes.", meta->stripes);
+    single(text, "cairn_stripes_to_repair", "gauge",
+           "Stripes with a shard marked missing or in a smaller code than their class.", meta->stripes_degraded);
+    single(text, "cairn_extents_unreadable", "gauge", "Extents with more shards marked missing than their code makes up for.",
+           meta->extents_unreadable);
+    single(text, "cairn_repair_queue_extents", "gauge", "Extents that wait for repair.",
+           meta->extents - meta->extents_full);
+    single(text, "cairn_gc_queue_items", "gauge", "Deleted extents and objects that wait to be freed.", meta->gc_items);
+    single(text, "cairn_sessions_open", "gauge", "Writing sessions.", meta->sessions_open);
+}
+
+static void data_write(struct server *server, struct enc *text)
+{
+    struct background_progress progress = { 0 };
+    struct server_background *background = atomic_load(&server->background);
+    if (background != NULL) {
+        background_progress(background, &progress);
+    }
+    single(text, "cairn_buffers_bytes", "gauge", "Payload buffers in use.", buffer_live_bytes());
+    single(text, "cairn_upload_budget_used_bytes", "gauge", "Of the memory budget of all uploads.",
+           data_budget_used(&server->store.write_budget));
+    single(text, "cairn_download_budget_used_bytes", "gauge", "Of the memory budget of all downloads.",
+           data_budget_used(&server->store.read_budget) + data_budget_used(&server->store.small_read_budget));
+    single(text, "cairn_reads_decoded_total", "counter", "Stripes that were read with the help of parity.",
+           atomic_load(&server->store.reads_decoded));
+    single(text, "cairn_reads_hedged_total", "counter", "Reads that asked parity because a shard was slow.",
+           atomic_load(&server->store.reads_hedged));
+    single(text, "cairn_extents_degraded_written_total", "counter",
+           "Extents written with a shard missing or in a smaller code.", atomic_load(&server->store.extents_degraded));
+    single(text, "cairn_repair_extents_rebuilt_total", "counter", "Extents repaired.", progress.rebuilt_extents);
+    single(text, "cairn_repair_rebuilt_bytes_total", "counter", "Bytes of shards written by repair.",
+           progress.rebuilt_bytes);
+    single(text, "cairn_repair_extents_failed_total", "counter", "Repairs that failed and are tried again.",
+           progress.failed_extents);
+    single(text, "cairn_repair_checks_total", "counter", "Times that repair was due at the leader, including while it is paused.",
+           progress.repair_checks);
+    single(text, "cairn_gc_extents_freed_total", "counter", "Deleted extents whose shards were freed.",
+           progress.freed_extents);
+    single(text, "cairn_sweep_shards_freed_total", "counter", "Orphaned shards of ended sessions that were freed.",
+           progress.swept_shards);
+    single(text, "cairn_objects_packed_total", "counter", "Small objects that left the metadata for extents that they share.",
+           progress.packed_objects);
+    single(text, "cairn_objects_unpacked_total", "counter", "Small objects taken out of extents that have lost half of theirs.",
+           progress.unpacked_objects);
+}
+
+/* Of the last complete run of this process: the voter that led then. */
+static void fsck_write(struct server *server, struct enc *text)
+{
+    uint64_t age_s, findings;
+    bool known = server->proof.fsck != NULL && fsck_last(server->proof.fsck, &age_s, &findings);
+    family(text, "cairn_fsck_age_seconds", "gauge", "Since metadata and shards were checked against each other; absent before.");
+    if (known) {
+        enc_format(text, "cairn_fsck_age_seconds %llu\n", (unsigned long long)age_s);
+    }
+    family(text, "cairn_fsck_findings", "gauge", "What that check found; absent before the first.");
+    if (known) {
+        enc_format(text, "cairn_fsck_findings %llu\n", (unsigned long long)findings);
+    }
+}
+
+/* This process's own view of the cluster, which may lag behind the leader's. */
+static void cluster_write(struct server *server, struct enc *text)
+{
+    struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
+    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    unsigned absent = 0;
+    for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
+        absent += disks[i].map_state != META_DISK_REMOVED && disks[i].state == DISK_ABSENT ? 1 : 0;
+    }
+    mem_free(disks);
+    single(text, "cairn_map_revision", "gauge", "Revision of the cluster map that this process uses.", cluster_map_revision(server->map));
+    single(text, "cairn_map_disks_absent", "gauge", "Disks of that map that this process considers absent.", absent);
+    single(text, "cairn_map_checks_total", "counter", "Times that the leader has compared the map with the nodes' reports.",
+           atomic_load(&server->cluster->topology.checks));
+    single(text, "cairn_metadata_follower_failures_total", "counter", "Reads of this process that a follower did not answer.",
+           metadata_client_follower_failures(&server->meta));
+}
+
+static void front_write(struct server *server, struct enc *text)
+{
+    struct http_front_stats stats;
+    if (server->s3.front == NULL) {
+        return;
+    }
+    http_front_stats(server->s3.front, &stats);
+    single(text, "cairn_http_connections", "gauge", "Open connections on the S3 port.", stats.connections_open);
+    single(text, "cairn_http_connections_accepted_total", "counter", "Connections accepted.",
+           stats.connections_accepted);
+    single(text, "cairn_http_connections_refused_total", "counter", "Connections over the limit.",
+           stats.connections_refused);
+    single(text, "cairn_http_bad_requests_total", "counter", "Requests refused by the HTTP parser.",
+           stats.bad_requests);
+    single(text, "cairn_http_timeouts_total", "counter", "Head, body and write deadlines that passed.", stats.timeouts);
+}
+
+static void process_write(struct server *server, struct enc *text)
+{
+    char id[ID_HEX_BYTES];
+    id_hex(server->dirs.cluster.bytes, id);
+    family(text, "cairn_process_info", "gauge", "1, with the role of this process and the id of its store.");
+    enc_format(text, "cairn_process_info{role=\"%s\",cluster_id=\"%s\"} 1\n", server_command_name(server->options.command), id);
+    process_metrics_write(text);
+}
+
+static void price_write(double price, struct enc *text)
+{
+    if (price > 0) {
+        family(text, "cairn_cost_per_gib_month", "gauge", "What a GiB costs for 730 hours: --cost-per-gib-month.");
+        enc_format(text, "cairn_cost_per_gib_month %.15g\n", price);
+    }
+}
+
+static void identities_write(struct users_directory *directory, struct enc *text)
+{
+    const struct users_directory_stats stats = users_directory_stats(directory);
+    single(text, "cairn_identities_held", "gauge", "Records of identities and sessions in this process's memory.", stats.count);
+    single(text, "cairn_identities_held_bytes", "gauge", "What they take. Beyond 192 MiB they are forgotten, and read again.", stats.bytes);
+}
+
+void server_metrics_write(struct server *server, bool for_root, struct enc *text)
+{
+    bool names = for_root || server->options.metrics_names;
+    struct server_poll_view *view = mem_zalloc(sizeof(*view));
+    background_view(atomic_load(&server->background), view);
+    family(text, "cairn_build_info", "gauge", "Version of the program.");
+    enc_format(text, "cairn_build_info{version=\"%s\"} 1\n", CAIRN_VERSION);
+    single(text, "cairn_ready", "gauge", "1 while requests are served.",
+           server_ready(server) && !cluster_clock_is_useless(server) && !cluster_greeting_says_removed(server) ? 1 : 0);
+    process_write(server, text);
+    if (server->s3.gateway != NULL) {
+        gateway_metrics_write(server->s3.gateway, text);
+    }
+    if (server->identities != NULL) {
+        identities_write(server->identities, text);
+    }
+    if (server->s3.gateway != NULL && names) {
+        gateway_metrics_write_named(server->s3.gateway, text);
+    }
+    front_write(server, text);
+    if (server->voter != NULL) {
+        disks_write(server, view, text);
+        metadata_write(server, text);
+        stored_write(view, text);
+        fsck_write(server, text);
+        single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded each disk's log position.",
+               disk_logs_checks(server->proof.disk_logs));
+        single(text, "cairn_writes_refused", "gauge", "1 while a new object would find no place.", server_writes_refused(server) != NULL);
+        name_watch_write(server->admin.names, names, text);
+        price_write(names ? server->options.cost_per_gib_month : 0, text);
+        quota_watch_write(server->admin.quotas, names, text);
+        site_watch_write(server->admin.site, text);
+    }
+    if (server->cluster != NULL) {
+        single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",
+               (uint64_t)atomic_load(&server->cluster->certificate_end_s));
+        single(text, "cairn_ca_expiry_seconds", "gauge", "When the cluster's certificate authority expires, seconds since 1970.",
+               (uint64_t)atomic_load(&server->cluster->authority.not_after_s));
+    }
+    if (server->cluster != NULL && atomic_load(&server->ready) && server->map != NULL) {
+        cluster_write(server, text);
+    }
+    server_jobs_metrics_write(atomic_load(&server->jobs), text);
+    kms_metrics_write(server, text);
+    server_journal_metrics_write(atomic_load(&server->journal), text);
+    server_logs_metrics_write(server->logs, text);
+    data_write(server, text);
+    mem_free(view);
+}
+
+json_t *server_mirrors_json(struct server *server)
+{
+    struct voter_status status;
+    json_t *json = json_array();
+    voter_status(server->voter, &status);
+    for (unsigned i = 0; i < status.mirror_count; i++) {
+        const struct voter_mirror_status *mirror = &status.mirrors[i];
+        json_t *item = json_object();
+        (void)json_object_set_new(item, "path", json_string(mirror->path));
+        (void)json_object_set_new(item, "state", json_string(mirror->state));
+        (void)json_object_set_new(item, "active", json_boolean(mirror->active));
+        (void)json_array_append_new(json, item);
+    }
+    return json;
+}

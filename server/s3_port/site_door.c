@@ -1,0 +1,249 @@
+#include "server/s3_port/site_door.h"
+
+#include "common/base/digest.h"
+#include "common/base/list.h"
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "gateway/s3/s3_uri.h"
+#include "replication/site/site_message.h"
+#include "server/admin/admin_gate.h"
+#include "server/admin/admin_task.h"
+#include "server/admin/buckets/limit_verbs.h"
+#include "server/server.h"
+
+#include <stdlib.h>
+
+#define TARGET "/" SITE_PATH "?" SITE_FROM "="
+
+struct site_door {
+    struct server *server;
+    struct http_handler behind;
+};
+
+/* loop -> admin_jobs -> loop */
+struct site_job {
+    struct admin_task task;
+    unsigned status;
+    struct error e;
+    struct enc box;
+    char *summary; /* for the audit record */
+};
+
+static bool is_same(struct cluster_id x, struct cluster_id y)
+{
+    return memcmp(x.bytes, y.bytes, sizeof(x.bytes)) == 0;
+}
+
+/* ---- becoming a stand-by ---- */
+
+static unsigned emptiness_check(struct server *server, struct error *e)
+{
+    unsigned status = 200;
+    for (uint8_t scope = SITE_IDENTITIES; status == 200 && scope <= SITE_BUCKETS; scope++) {
+        struct site_items items;
+        status = site_items_read(server, &(struct site_place){ .scope = scope }, &items, e);
+        if (status == 200 && items.count > 0) {
+            status = server_fail(e, 409, scope == SITE_BUCKETS ? "it has buckets: a stand-by begins empty"
+                                                               : "it has users, groups or policies, or keys: a stand-by begins empty");
+        }
+        site_items_end(&items);
+    }
+    return status;
+}
+
+/* Once it is one its clients make nothing more: then a second look holds. */
+static unsigned join(struct server *server, const struct site_state *before, struct cluster_id first, struct error *e)
+{
+    const struct site_state state = { .role = META_SITE_STAND_BY, .partner = first, .since_ms = env_wall_ms(server->env) };
+    struct error later = ERROR_INIT;
+    if (before->role == META_SITE_FIRST || before->role == META_SITE_LEAVING) {
+        return server_fail(e, 409, "it has a stand-by of its own: 'cairn site remove' there first");
+    }
+    if (before->role == META_SITE_STAND_BY && !is_same(before->partner, first)) {
+        return server_fail(e, 409, "it is the stand-by of another site");
+    }
+    unsigned status = limit_level_check(server, "sites", META_REPLICATION_LEVEL, e);
+    status = status == 200 ? emptiness_check(server, e) : status;
+    status = status == 200 ? site_state_put(server, &state, true, e) : status;
+    if (status != 200) {
+        return status;
+    }
+    status = emptiness_check(server, e);
+    if (status == 200) {
+        LOG_INFO(log_event("site_stands_by"));
+    } else if (site_state_put(server, before, false, &later) != 200) {
+        LOG_ERROR(log_event("site_join_not_undone"), log_text("error", later.text), log_text("note", "run 'cairn site promote --force'"));
+    }
+    return status;
+}
+
+/* ---- being one ---- */
+
+static unsigned index_write(struct server *server, const struct site_place *place, struct enc *ret_answer, struct error *e)
+{
+    struct site_items items;
+    uint8_t hash[SHA256_BYTES];
+    unsigned status = site_items_read(server, place, &items, e);
+    for (size_t i = 0; status == 200 && i < items.count; i++) {
+        sha256_once(items.all[i].value.data, items.all[i].value.len, hash);
+        meta_pairs_append(ret_answer, items.all[i].name, slice_of(hash, sizeof(hash)));
+    }
+    site_items_end(&items);
+    return status;
+}
+
+static unsigned report_take(struct server *server, struct slice value, struct error *e)
+{
+    struct site_report report;
+    if (!site_report_decode(value, &report)) {
+        return server_fail(e, 400, "it cannot read the report: upgrade it");
+    }
+    report.told_ms = env_wall_ms(server->env);
+    return site_report_put(server, &report, true, e);
+}
+
+static unsigned message_answer(struct server *server, const struct site_message *message, struct enc *ret_answer, struct error *e)
+{
+    struct site_state state;
+    struct site_beat beat;
+    unsigned status = site_state_get(server, &state, e);
+    status = status == 200 ? site_beat_get(server, &beat, e) : status;
+    if (status != 200 || message->ask == SITE_JOIN) {
+        enc_raw(ret_answer, server->credentials.cluster.bytes, sizeof(server->credentials.cluster.bytes));
+        status = status == 200 ? join(server, &state, message->from, e) : status;
+        return status == 200 ? site_beat_put(server, &beat, message->beat, e) : status;
+    }
+    if (!is_same(message->to, server->credentials.cluster)) {
+        return server_fail(e, 409, "it is another store than the one that was added: mend the remote, or 'cairn site remove' and add it");
+    }
+    if (state.role != META_SITE_STAND_BY || !is_same(state.partner, message->from)) {
+        return server_fail(e, SITE_REPLACED, "it has been promoted"); /* nothing else ends a stand-by */
+    }
+    if (beat.count != message->beat && beat.count != message->beat + 1) {
+        return server_fail(e, 409, beat.count > message->beat
+                                       ? "it is ahead of this site, which was restored or rebuilt: promote it, or 'cairn site remove'"
+                                       : "it was restored or rebuilt, and lacks what it had: begin with an empty stand-by");
+    }
+    switch (message->ask) {
+    case SITE_CHECK: return 200;
+    case SITE_INDEX: return index_write(server, &message->place, ret_answer, e);
+    case SITE_TELL:
+        status = site_beat_put(server, &beat, message->beat + 1, e);
+        return status == 200 ? report_take(server, message->value, e) : status;
+    default: return site_item_take(server, &message->place, message->name, message->ask == SITE_PUT ? &message->value : NULL, e);
+    }
+}
+
+/* ---- requests ---- */
+
+static void job_reply(struct admin_task *task)
+{
+    struct site_job *job = container_of(task, struct site_job, task);
+    if (job->status == 200) {
+        admin_call_reply(job->task.call, 200, "application/octet-stream", enc_slice(&job->box));
+    } else {
+        admin_call_fail(job->task.call, job->status, job->e.text);
+    }
+    enc_free(&job->box);
+    free(job->summary);
+    mem_free(job);
+}
+
+/* An item's name may be binary. */
+static json_t *name_json(struct slice name)
+{
+    struct enc text = ENC_INIT;
+    s3_uri_encode(&text, name, true);
+    json_t *json = json_stringn(text.len > 0 ? (const char *)text.data : "", text.len);
+    enc_free(&text);
+    return json;
+}
+
+/* The record never has an item's value, which may be a secret. */
+static void change_describe(struct site_job *job, const struct site_message *message)
+{
+    static const char *const changes[SITE_ASK_END] = { [SITE_JOIN] = "join", [SITE_PUT] = "put", [SITE_REMOVE] = "remove" };
+    ASSERT(message->ask < SITE_ASK_END);
+    if (changes[message->ask] == NULL) {
+        job->task.needs_no_record = true;
+        return;
+    }
+    json_t *json = json_pack("{s:s,s:o,s:o}", "change", changes[message->ask], "name", name_json(message->name), "bucket",
+                             name_json(message->place.bucket));
+    job->summary = json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER);
+    job->task.change.body = slice_str(job->summary != NULL ? job->summary : "");
+    json_decref(json);
+}
+
+static unsigned job_run(struct admin_task *task)
+{
+    struct site_job *job = container_of(task, struct site_job, task);
+    struct server *server = job->task.server;
+    const struct slice body = job->task.call->request.body;
+    struct enc text = ENC_INIT, answer = ENC_INIT;
+    struct site_message message;
+    if (site_message_open(server->credentials.secret_key, body, &text, &message)) {
+        job->status = message_answer(server, &message, &answer, &job->e);
+        change_describe(job, &message);
+    } else {
+        job->status = server_fail(&job->e, 400, "it cannot read the message");
+    }
+    if (job->status == 200) {
+        site_answer_seal(server->env, server->credentials.secret_key, body, enc_slice(&answer), &job->box);
+    }
+    site_text_end(&text);
+    enc_free(&answer);
+    return job->status;
+}
+
+static void on_call(struct server *server, struct admin_call *call, struct admin_caller *caller)
+{
+    char own[ID_HEX_BYTES];
+    id_hex(server->credentials.cluster.bytes, own);
+    if (caller->status == 503) {
+        admin_call_fail(call, caller->status, caller->refusal);
+    } else if (caller->status != 200) {
+        admin_call_fail(call, 403, "these are not its root keys, or the clocks differ: 'cairn remote add --replace' gives others");
+    } else if (slice_equal_str(slice_skip(call->http->target, strlen(TARGET)), own)) { /* here: admin_jobs may be who is asking */
+        admin_call_fail(call, 409, "it is this site itself, or was made of a copy of it");
+    } else {
+        struct site_job *job = mem_zalloc(sizeof(*job));
+        *job = (struct site_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },
+                                  .e = ERROR_INIT };
+        admin_task_start(&job->task);
+    }
+}
+
+static void on_request(void *data, struct http_request *http)
+{
+    struct site_door *door = data;
+    if (http->target.len > 1 && http->target.data[1] == TARGET[1] && slice_starts(http->target, slice_str(TARGET)) &&
+        slice_equal_str(http->method, "POST")) {
+        admin_gate_enter(door->server, http, (struct admin_need){ .action = MAY_ROOT_ONLY }, on_call);
+    } else {
+        door->behind.on_request(door->behind.data, http);
+    }
+}
+
+static void on_bad_request(void *data, enum http_bad_kind kind, const char *peer, struct arena *arena, struct http_bad_reply *bad)
+{
+    const struct http_handler *behind = &((struct site_door *)data)->behind;
+    behind->on_bad_request(behind->data, kind, peer, arena, bad);
+}
+
+struct site_door *site_door_create(struct server *server, struct http_handler behind)
+{
+    struct site_door *door = mem_alloc(sizeof(*door));
+    *door = (struct site_door){ server, behind };
+    return door;
+}
+
+void site_door_destroy(struct site_door *door)
+{
+    mem_free(door);
+}
+
+struct http_handler site_door_handler(struct site_door *door)
+{
+    return (struct http_handler){ .on_request = on_request, .on_bad_request = on_bad_request, .data = door };
+}

@@ -1,0 +1,137 @@
+#include "tools/cli/admin_http.h"
+
+#include "common/base/codec.h"
+#include "common/base/mem.h"
+#include "gateway/s3/s3_uri.h"
+#include "remote/http/http_client.h"
+#include "tools/cli/terminal.h"
+
+#include <string.h>
+
+#define ANSWER_BYTES_MAX (64u << 20)
+#define REQUEST_MS_MAX   300000
+#define CONNECT_MS_MAX   10000
+#define HEALTH_MS_MAX    3000
+
+/* The server's own words where it gave some: {"error": "..."} or an S3 error's Message. */
+static enum errc answer_fail(long status, const struct enc *answer, struct error *e)
+{
+    json_t *raw = json_loadb((const char *)answer->data, answer->len, 0, NULL);
+    json_t *json = terminal_escaped(raw); /* the message may quote a user's text */
+    json_decref(raw);
+    const char *text = json_string_value(json_object_get(json, "error"));
+    enum errc rc;
+    if (text != NULL && json_is_true(json_object_get(json, "starting"))) { /* nothing was done, and another voter may be ready */
+        rc = error_set(e, ERRC_WOULD_BLOCK, "%s", text);
+    } else if (text != NULL) {
+        rc = error_set(e, status == 403 ? ERRC_DENIED : status == 404 ? ERRC_NOT_FOUND : status == 410 ? ERRC_CONFLICT : ERRC_IO,
+                       "%s", text);
+    } else if (status == 403) {
+        rc = error_set(e, ERRC_DENIED, "the server refused the keys (status 403)");
+    } else if (status == 404) {
+        rc = error_set(e, ERRC_UNSUPPORTED, "this process does not answer that: of a cluster --admin has to name voters, and gateways for "
+                       "'cairn trace' and 'cairn top' only. Or it is of an earlier release: upgrade every process");
+    } else {
+        rc = error_set(e, ERRC_IO, "the server answered with status %ld", status);
+    }
+    json_decref(json);
+    return rc;
+}
+
+static enum errc call_judge(const struct http_call *call, const char *admin, struct error *e)
+{
+    if (call->outcome != HTTP_CALL_ANSWERED) { /* without a connection it can go to another address, and is not done twice */
+        return error_set(e, call->was_connected ? ERRC_IO : ERRC_UNAVAILABLE,
+                         "cannot ask %s: %s (is the server running, and is this its admin port?)", admin, call->problem);
+    }
+    return call->status / 100 == 2 ? ERRC_OK : answer_fail(call->status, &call->answer, e);
+}
+
+static enum errc request_text(const struct admin_options *options, const char *admin, const char *method, const char *target,
+                              const char *body, struct enc *answer, struct error *e)
+{
+    const struct aws_keys keys = { "us-east-1", options->access_key, options->secret_key, options->session_token };
+    char *url = mem_format("%s%s", admin, target);
+    struct http_call call = { .method = method,
+                              .url = url,
+                              .body = slice_str(body != NULL ? body : ""),
+                              .expects_continue = true,
+                              .keys = &keys,
+                              .service = "s3",
+                              .deadline_ns =
+                                  http_deadline_ns(options->timeout_s > 0 ? options->timeout_s * UINT64_C(1000) : REQUEST_MS_MAX),
+                              .connect_ms = CONNECT_MS_MAX,
+                              .answer_bytes_max = ANSWER_BYTES_MAX };
+    http_call_run_once(&(struct http_route){ .ca_file = options->ca_file }, &call);
+    const enum errc rc = call_judge(&call, admin, e);
+    enc_raw(answer, call.answer.data, call.answer.len);
+    http_call_end(&call);
+    mem_free(url);
+    return rc;
+}
+
+static enum errc request_one(const struct admin_options *options, const char *admin, const char *method,
+                             const char *target, const char *body, json_t **ret_json, struct error *e)
+{
+    struct enc answer = ENC_INIT;
+    enum errc rc = request_text(options, admin, method, target, body, &answer, e);
+    json_error_t where;
+    json_t *json = rc == ERRC_OK ? json_loadb((const char *)answer.data, answer.len, JSON_ALLOW_NUL, &where) : NULL;
+    if (rc == ERRC_OK && json == NULL) {
+        rc = error_set(e, ERRC_CORRUPT, "%s answered with something else than JSON: is it an admin port?", admin);
+    }
+    *ret_json = json;
+    enc_free(&answer);
+    return rc;
+}
+
+char *admin_escape(const char *text)
+{
+    struct enc escaped = ENC_INIT;
+    s3_uri_encode(&escaped, slice_str(text), false);
+    enc_u8(&escaped, 0);
+    return (char *)escaped.data;
+}
+
+enum errc admin_fetch(const struct admin_options *options, const char *target, struct enc *ret_answer, struct error *e)
+{
+    return request_text(options, options->admins[0], "GET", target, NULL, ret_answer, e);
+}
+
+/* A process that hangs, or whose machine does, takes connections all the same: a verb would wait for it for minutes. */
+static bool answers(const struct admin_options *options, const char *admin)
+{
+    char *url = mem_format("%s/healthz", admin);
+    struct http_call call = {
+        .method = "GET", .url = url, .deadline_ns = http_deadline_ns(HEALTH_MS_MAX), .answer_bytes_max = ANSWER_BYTES_MAX
+    };
+    http_call_run_once(&(struct http_route){ .ca_file = options->ca_file }, &call);
+    http_call_end(&call);
+    mem_free(url);
+    return call.outcome != HTTP_CALL_TIMED_OUT;
+}
+
+/* Each address that is not silent, then, where there is no other, those that are: on a busy machine all may be. */
+enum errc admin_request(const struct admin_options *options, const char *method, const char *target, const char *body,
+                        json_t **ret_json, struct error *e)
+{
+    struct error last = ERROR_INIT;
+    enum errc rc = ERRC_UNAVAILABLE;
+    struct error waiting = ERROR_INIT; /* says more than a refused connection to another voter */
+    bool silent[ADMIN_ADDRESSES_MAX] = { false };
+    for (unsigned i = 0; i < 2 * options->admin_count && rc == ERRC_UNAVAILABLE; i++) {
+        unsigned at = i % options->admin_count;
+        if (i < options->admin_count) {
+            silent[at] = options->admin_count > 1 && !answers(options, options->admins[at]);
+        }
+        if (silent[at] == (i >= options->admin_count)) {
+            error_clear(&last);
+            rc = request_one(options, options->admins[at], method, target, body, ret_json, &last);
+        }
+        if (rc == ERRC_WOULD_BLOCK) {
+            waiting = last;
+            rc = ERRC_UNAVAILABLE;
+        }
+    }
+    return rc == ERRC_OK ? rc : error_set(e, rc, "%s", rc == ERRC_UNAVAILABLE && waiting.code != ERRC_OK ? waiting.text : last.text);
+}

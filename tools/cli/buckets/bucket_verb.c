@@ -1,0 +1,246 @@
+/* `cairn bucket` */
+#include "tools/cli/admin.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_pages.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/buckets/batch_verb.h"
+#include "tools/cli/buckets/limit_format.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *yes_of(const json_t *json, const char *name)
+{
+    const json_t *value = json_object_get(json, name);
+    return value == NULL ? "-" : json_is_true(value) ? "yes" : "no";
+}
+
+/* ---- list ---- */
+
+static void row_print(const json_t *bucket)
+{
+    char amount[FORMAT_AMOUNT_BYTES];
+    (void)printf("%-24s  %-6s  %12lld  %12s  %-10s  %-4s  %-6s  %-16s  %s\n", format_text(bucket, "created"), format_text(bucket, "erasure"),
+                 format_number(bucket, "objects"), format_bytes(format_number(bucket, "bytes"), amount), format_text(bucket, "versioning"),
+                 yes_of(bucket, "object_lock"), yes_of(bucket, "public"), format_text(bucket, "owner"), format_text(bucket, "name"));
+}
+
+static int list(const struct admin_options *options)
+{
+    char header[160];
+    (void)snprintf(header, sizeof(header), "%-24s  %-6s  %12s  %12s  %-10s  %-4s  %-6s  %-16s  %s", "CREATED", "CODE", "OBJECTS", "SIZE",
+                   "VERSIONING", "LOCK", "PUBLIC", "OWNER", "NAME");
+    const struct admin_pages pages = { "/admin/v1/buckets?", "buckets", header, NULL, row_print, NULL };
+    return admin_pages_print(options, &pages);
+}
+
+/* ---- show ---- */
+
+/* Names of the members that are true; "-" for none. */
+static void flags_print(const char *label, const json_t *json, const char *const *names, size_t count)
+{
+    const char *between = "";
+    (void)printf("%-20s  ", label);
+    for (size_t i = 0; i < count; i++) {
+        if (json_is_true(json_object_get(json, names[i]))) {
+            (void)printf("%s%s", between, names[i]);
+            between = ", ";
+        }
+    }
+    (void)printf("%s\n", *between == '\0' ? "-" : "");
+}
+
+static void pairs_print(const char *label, const json_t *pairs, const char *first, const char *between, const char *second)
+{
+    size_t index;
+    json_t *pair;
+    (void)printf("%-20s  ", label);
+    json_array_foreach(pairs, index, pair) {
+        (void)printf("%s%s%s%s", index > 0 ? ", " : "", format_text(pair, first), between, format_text(pair, second));
+    }
+    (void)printf("%s\n", json_array_size(pairs) == 0 ? "-" : "");
+}
+
+/* " for 3 days"; nothing where there is no period. */
+static void period_print(const char *before, const json_t *period)
+{
+    bool in_years = format_number(period, "years") > 0;
+    long long count = format_number(period, in_years ? "years" : "days");
+    if (count > 0) {
+        (void)printf("%s%lld %s", before, count, in_years ? "years" : "days");
+    }
+}
+
+static void lock_print(const json_t *bucket)
+{
+    const json_t *retention = json_object_get(bucket, "default_retention");
+    (void)printf("%-20s  %s", "object lock", yes_of(bucket, "object_lock"));
+    if (json_is_object(retention)) {
+        (void)printf(", new versions %s", format_text(retention, "mode"));
+        period_print(" for ", retention);
+        period_print(", with an event hold until its release and for ", json_object_get(bucket, "default_event_hold"));
+    }
+    (void)putchar('\n');
+}
+
+static void defaults_print(const json_t *bucket)
+{
+    const char *defaults = json_string_value(json_object_get(bucket, "bucket_defaults"));
+    (void)printf("\nNew buckets: %s\n",
+                 defaults == NULL                ? "as --bucket-defaults of the gateway that makes them says (classic unless given)."
+                 : strcmp(defaults, "aws") == 0 ? "aws (no ACLs, SSE-S3, all public access and SSE-C blocked)."
+                                                 : "classic (private, with ACLs that may be changed).");
+}
+
+static void encryption_print(const json_t *bucket)
+{
+    const json_t *own = json_object_get(bucket, "default_encryption"), *server = json_object_get(bucket, "server_encrypts");
+    const char *algorithm = format_text(own, "algorithm"), *key = json_string_value(json_object_get(own, "kms_key"));
+    (void)printf("%-20s  ", "encryption");
+    if (strncmp(algorithm, "aws:kms", strlen("aws:kms")) == 0) {
+        (void)printf("%s with %s%s", algorithm, key != NULL ? key : "the account's default key",
+                     format_flag(own, "bucket_key") ? ", through a bucket key" : "");
+    } else if (strcmp(algorithm, "none") == 0) {
+        (void)printf("%s", json_is_true(server)    ? "AES256, the server's default"
+                           : json_is_false(server) ? "only of uploads that ask for it"
+                                                   : "as --encryption and --bucket-defaults of each gateway say");
+    } else {
+        (void)printf("%s", algorithm);
+    }
+    (void)printf("%s\n", format_flag(own, "block_customer_keys") ? "; customers' keys (SSE-C) are blocked" : "");
+}
+
+static void rules_print(const json_t *lifecycle)
+{
+    size_t index;
+    json_t *rule;
+    char amount[FORMAT_AMOUNT_BYTES];
+    if (!json_is_object(lifecycle)) {
+        return;
+    }
+    if (strcmp(format_text(lifecycle, "state"), "unreadable") == 0) {
+        (void)printf("%-20s  unreadable: nothing acts on them until they are stored again\n", "lifecycle rules");
+        return;
+    }
+    bool sleep = strcmp(format_text(lifecycle, "state"), "asleep") == 0;
+    bool has_run = json_is_string(json_object_get(lifecycle, "pass_began"));
+    (void)printf("%-20s  %s%s\n", "lifecycle rules",
+                 sleep ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' wakes them"
+                       : has_run ? "acting, last pass began " : "acting, no pass yet",
+                 sleep || !has_run ? "" : format_text(lifecycle, "pass_began"));
+    if (!sleep && format_flag(lifecycle, "transitions_asleep")) {
+        (void)printf("%-20s  their transitions sleep: 'cairn lifecycle start' wakes them\n", "");
+    }
+    json_array_foreach(json_object_get(lifecycle, "rules"), index, rule) {
+        (void)printf("  %-18s  removed %lld (%s)", format_text(rule, "id"), format_number(rule, "removed"),
+                     format_bytes(format_number(rule, "removed_bytes"), amount));
+        (void)printf(", moved %lld (%s), %lld locked", format_number(rule, "moved"), format_bytes(format_number(rule, "moved_bytes"), amount),
+                     format_number(rule, "locked"));
+        if (format_number(rule, "failed") > 0) {
+            (void)printf(", %lld failed: 'cairn job show %lld' says why", format_number(rule, "failed"), format_number(lifecycle, "pass_job"));
+        }
+        (void)printf("\n");
+    }
+}
+
+static void format_bucket(const json_t *json)
+{
+    static const char *const blocks[] = { "block_public_acls", "ignore_public_acls", "block_public_policy", "restrict_public_buckets" };
+    static const char *const documents[] = { "encryption", "lifecycle", "cors", "website" };
+    static const char *const rows[][2] = { { "bucket", "name" }, { "owner", "owner" }, { "owner's canonical id", "owner_id" },
+                                           { "created", "created" }, { "code", "erasure" }, { "storage class", "default_storage_class" },
+                                           { "ETags", "etag" }, { "versioning", "versioning" } };
+    char amount[FORMAT_AMOUNT_BYTES];
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        (void)printf("%-20s  %s\n", rows[i][0], format_text(json, rows[i][1]));
+    }
+    (void)printf("%-20s  %lld, %s\n", "objects", format_number(json, "objects"), format_bytes(format_number(json, "bytes"), amount));
+    format_quota_lines("quotas", 20, json_object_get(json, "quotas"));
+    (void)printf("%-20s  %s\n", "counts for the user", format_text(json, "quota_user"));
+    lock_print(json);
+    encryption_print(json);
+    (void)printf("%-20s  %s\n", "public", yes_of(json, "public"));
+    (void)printf("%-20s  %s\n", "policy", format_text(json, "policy"));
+    (void)printf("%-20s  %s\n", "object ownership", format_text(json, "ownership"));
+    pairs_print("grants", json_object_get(json, "grants"), "grantee", " ", "permission");
+    flags_print("public access block", json_object_get(json, "public_access_block"), blocks, sizeof(blocks) / sizeof(blocks[0]));
+    flags_print("  of the account", json_object_get(json, "account_public_access_block"), blocks, sizeof(blocks) / sizeof(blocks[0]));
+    flags_print("configurations", json, documents, sizeof(documents) / sizeof(documents[0]));
+    rules_print(json_object_get(json, "lifecycle_rules"));
+    pairs_print("tags", json_object_get(json, "tags"), "key", "=", "value");
+    defaults_print(json);
+}
+
+/* ---- class, etag ---- */
+
+static void format_class(const json_t *json)
+{
+    (void)printf("What is written into '%s' without a storage class is %s from now on; what is there stays as it is.\n",
+                 format_text(json, "bucket"), format_text(json, "erasure"));
+}
+
+static void format_etag(const json_t *json)
+{
+    bool is_md5 = strcmp(format_text(json, "etag"), "md5") == 0;
+    (void)printf("What is uploaded into '%s' from now on has %s; what is there stays as it is.\n", format_text(json, "bucket"),
+                 is_md5 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
+}
+
+int admin_bucket_run(int argc, char **argv)
+{
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    struct clone_options clone = { .waits = false };
+    const struct admin_own_option own[] = { { "--at", &clone.at, NULL }, { "--report", &clone.report, NULL },
+                                            { "--rate", &clone.rate, NULL }, { "--wait", NULL, &clone.waits }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf(
+            "Usage: cairn bucket list [OPTION]...\n"
+            "   or: cairn bucket show BUCKET [OPTION]...\n"
+            "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
+            "   or: cairn bucket etag BUCKET md5|opaque [OPTION]...\n"
+            "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
+            "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
+            "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
+            "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
+            "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
+            "       ('cairn class list'; STANDARD: the code of new buckets)\n"
+            "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their\n"
+            "       CPU time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
+            "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
+            "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'.\n"
+            "       Reads that are denied in BUCKET are denied in NEW, until DeleteBucketPolicy is called on NEW\n"
+            "snapshot  a read-only clone, named BUCKET-DATE-TIME unless NEW is given\n%s",
+            admin_common_help);
+        return 0;
+    }
+    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
+    bool is_snapshot = strcmp(verb, "snapshot") == 0;
+    if (((is_snapshot || strcmp(verb, "clone") == 0) && options.argument_count == 3) || (is_snapshot && options.argument_count == 2)) {
+        return batch_clone(&options, &clone);
+    }
+    if (clone.at != NULL || clone.report != NULL || clone.rate != NULL || clone.waits) {
+        return admin_usage_fail("usage: cairn bucket clone BUCKET NEW | snapshot BUCKET [NEW]: "
+                                "only these take --at, --wait, --report and --rate");
+    }
+    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
+        return list(&options);
+    }
+    if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
+        return admin_show_print(&options, "/admin/v1/buckets/show", format_bucket);
+    }
+    if (strcmp(verb, "class") == 0 && options.argument_count == 3) {
+        return admin_post_print(&options, "/admin/v1/buckets/class",
+                                json_pack("{s:s,s:s}", "bucket", options.arguments[1], "class", options.arguments[2]), format_class);
+    }
+    if (strcmp(verb, "etag") == 0 && options.argument_count == 3) {
+        return admin_post_print(&options, "/admin/v1/buckets/etag",
+                                json_pack("{s:s,s:s}", "bucket", options.arguments[1], "etag", options.arguments[2]), format_etag);
+    }
+    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS | etag BUCKET md5|opaque | clone BUCKET NEW | "
+                            "snapshot BUCKET [NEW]");
+}

@@ -1,0 +1,225 @@
+/* `cairn job` */
+#include "tools/cli/buckets/job_verb.h"
+
+#include "common/base/mem.h"
+#include "tools/cli/admin.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_pages.h"
+#include "tools/cli/admin_run.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define POLL_US 250000
+#define AWAY_POLLS 240 /* a minute: another voter leads long before */
+
+static const char *text_or(const json_t *json, const char *name, const char *otherwise)
+{
+    const char *text = json_string_value(json_object_get(json, name));
+    return text != NULL ? text : otherwise;
+}
+
+static void place_print(const json_t *place)
+{
+    (void)printf("s3://%s/%s\n", format_text(place, "bucket"), text_or(place, "prefix", ""));
+}
+
+static void row_print(const json_t *job)
+{
+    char eta[FORMAT_AMOUNT_BYTES];
+    bool has_eta = json_is_integer(json_object_get(job, "eta_seconds"));
+    (void)printf("%6lld  %-15s  %-9s  %10lld  %10lld  %8lld  %-11s  %s", format_number(job, "id"), format_text(job, "kind"),
+                 format_text(job, "state"), format_number(job, "seen"), format_number(job, "done"), format_number(job, "failed"),
+                 format_duration(has_eta ? format_number(job, "eta_seconds") : -1, eta), format_flag(job, "dry_run") ? "(dry run) " : "");
+    place_print(json_object_get(job, "source"));
+}
+
+/* ---- show ---- */
+
+static void label_print(const char *label)
+{
+    (void)printf("%-10s  ", label);
+}
+
+static void places_print(const json_t *job)
+{
+    static const char *const rows[][2] = { { "from", "source" }, { "to", "target" }, { "report", "report" } };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (json_is_object(json_object_get(job, rows[i][1]))) {
+            label_print(rows[i][0]);
+            place_print(json_object_get(job, rows[i][1]));
+        }
+    }
+}
+
+static void progress_print(FILE *out, const json_t *job)
+{
+    char amount[FORMAT_AMOUNT_BYTES];
+    (void)fprintf(out, "%lld", format_number(job, "seen"));
+    if (json_is_integer(json_object_get(job, "eta_seconds"))) {
+        (void)fprintf(out, " of about %lld, %s left", format_number(job, "total"), format_duration(format_number(job, "eta_seconds"), amount));
+    }
+    (void)fprintf(out, ", %lld a second", format_number(job, "rows_per_second"));
+}
+
+static void failures_print(const json_t *job)
+{
+    const char *reason, *between = ": ";
+    json_t *count;
+    label_print("failed");
+    (void)printf("%lld", format_number(job, "failed"));
+    json_object_foreach(json_object_get(job, "failures"), reason, count) {
+        (void)printf("%s%lld %s", between, (long long)json_integer_value(count), reason);
+        between = ", ";
+    }
+    (void)printf("\n");
+}
+
+static void encryption_print(const json_t *wanted)
+{
+    const char *mode = text_or(wanted, "mode", NULL), *key = text_or(wanted, "key", NULL);
+    if (mode != NULL) {
+        label_print("to");
+        (void)printf("%s%s%s%s\n", strcmp(mode, "keep") == 0 ? "the newest of each one's own key" : mode, key != NULL ? ", key " : "",
+                     key != NULL ? key : "", format_flag(wanted, "bucket_key") ? ", with a bucket key" : "");
+    }
+}
+
+static void advice_print(const json_t *job)
+{
+    const json_t *failures = json_object_get(job, "failures");
+    if (json_object_get(failures, "plain") != NULL) {
+        (void)printf("%-10s  %s\n", "plain",
+                     format_flag(json_object_get(job, "encryption"), "seal")
+                         ? "older versions cannot be sealed: delete them ('cairn batch delete' takes these lines of a --report)"
+                         : "these are not sealed, and have no key to wrap: --seal writes current versions once more, sealed");
+    }
+    if (json_object_get(failures, "no_key") != NULL) {
+        (void)printf("%-10s  a key is disabled or gone: see 'cairn kms key list', and job_key_refused in the log\n", "no_key");
+    }
+}
+
+static void ranges_print(const json_t *job)
+{
+    size_t index;
+    json_t *range;
+    bool runs = strcmp(format_text(job, "state"), "running") == 0;
+    json_array_foreach(json_object_get(job, "ranges"), index, range) {
+        label_print(index == 0 ? "ranges" : "");
+        (void)printf("%-16s  %10lld  %s\n", format_flag(range, "done") ? "done" : text_or(range, "worker", runs ? "waits for a gateway" : "-"),
+                     format_number(range, "seen"), text_or(range, "at", ""));
+    }
+}
+
+static void job_print(const json_t *job)
+{
+    size_t index;
+    json_t *line;
+    char amount[FORMAT_AMOUNT_BYTES];
+    bool is_dry = format_flag(job, "dry_run");
+    label_print("job");
+    (void)printf("%lld: %s%s\n", format_number(job, "id"), format_text(job, "kind"), is_dry ? ", a dry run that changes nothing" : "");
+    label_print("state");
+    (void)printf("%s%s%s\n", format_text(job, "state"), json_is_string(json_object_get(job, "why")) ? ": " : "", text_or(job, "why", ""));
+    places_print(job);
+    encryption_print(json_object_get(job, "encryption"));
+    (void)printf("%-10s  %s\n%-10s  %s\n", "began", format_text(job, "began"), "ended", format_text(job, "ended"));
+    label_print("looked at");
+    progress_print(stdout, job);
+    (void)printf("\n%-10s  %lld (%s)\n", is_dry ? "would do" : "done", format_number(job, "done"), format_bytes(format_number(job, "bytes"), amount));
+    if (format_number(job, "changed") > 0) {
+        (void)printf("%-10s  %lld that changed after the job began\n", "left alone", format_number(job, "changed"));
+    }
+    if (format_number(job, "customer_key") > 0) {
+        (void)printf("%-10s  %lld of SSE-C: only their clients have the keys\n", "left alone", format_number(job, "customer_key"));
+    }
+    if (format_number(job, "as_is") > 0) {
+        (void)printf("%-10s  %lld of those done are not encrypted as their bucket's default says: see 'cairn batch reencrypt'\n", "as is",
+                     format_number(job, "as_is"));
+    }
+    failures_print(job);
+    advice_print(job);
+    ranges_print(job);
+    json_array_foreach(json_object_get(job, "samples"), index, line) {
+        (void)printf("%-10s  %s\n", index == 0 ? "the first" : "", json_string_value(line));
+    }
+}
+
+/* ---- wait ---- */
+
+/* A server that restarts, or a cluster that chooses a leader, is waited for. */
+int job_wait(const struct admin_options *options, long long id)
+{
+    char *target = mem_format("/admin/v1/jobs/show?name=%lld", id);
+    bool shows = isatty(STDERR_FILENO) && !options->json, seen = false;
+    json_t *job = NULL;
+    int status = admin_keys_check(options);
+    for (unsigned away = 0; status == 0 && !json_is_string(json_object_get(job, "ended"));) {
+        struct error e = ERROR_INIT;
+        (void)usleep(seen ? POLL_US : 0);
+        json_decref(job);
+        job = NULL;
+        away = admin_request(options, "GET", target, NULL, &job, &e) == ERRC_OK ? 0 : away + 1;
+        status = away > 0 && (!seen || e.code == ERRC_NOT_FOUND || away == AWAY_POLLS) ? admin_fail(&e) : 0;
+        seen = true;
+        if (shows && job != NULL) {
+            (void)fprintf(stderr, "\r\033[Kjob %lld %s: looked at ", id, format_text(job, "state"));
+            progress_print(stderr, job);
+        }
+    }
+    mem_free(target);
+    (void)fputs(shows ? "\r\033[K" : "", stderr);
+    if (status != 0) {
+        return status;
+    }
+    bool is_good = strcmp(format_text(job, "state"), "done") == 0 && format_number(job, "failed") == 0;
+    (void)admin_answer_print(options, job, job_print);
+    return is_good ? 0 : EXIT_FAILED;
+}
+
+static void state_print(const json_t *job)
+{
+    (void)printf("Job %lld is %s.\n", format_number(job, "id"), format_text(job, "state"));
+}
+
+int admin_job_run(int argc, char **argv)
+{
+    static const struct admin_pages jobs = { "/admin/v1/jobs?", "jobs",
+                                             "   JOB  KIND             STATE       LOOKED AT        DONE    FAILED  LEFT         OF",
+                                             "There are no jobs.", row_print, NULL };
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("Usage: cairn job list [OPTION]...\n"
+                     "   or: cairn job show|pause|resume|cancel|wait JOB [OPTION]...\n"
+                     "Jobs are long work: passes of lifecycle rules, inventories, and what 'cairn batch' begins. They go on after a restart.\n"
+                     "list    those that run, then those that ended in the last 30 days\n"
+                     "show    how far one is, who works on it, what failed and why\n"
+                     "pause   nothing more is changed from now on, until 'resume'\n"
+                     "cancel  it ends now; what is done stays done\n"
+                     "wait    until it has ended; exit status 0 if it is done and nothing failed\n%s", admin_common_help);
+        return 0;
+    }
+    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
+    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
+        return admin_pages_print(&options, &jobs);
+    }
+    char *end = NULL;
+    long long id = options.argument_count == 2 ? strtoll(options.arguments[1], &end, 10) : 0;
+    if (id > 0 && *end == '\0' && strcmp(verb, "show") == 0) {
+        return admin_show_print(&options, "/admin/v1/jobs/show", job_print);
+    }
+    if (id > 0 && *end == '\0' && strcmp(verb, "wait") == 0) {
+        return job_wait(&options, id);
+    }
+    if (id > 0 && *end == '\0' && (strcmp(verb, "pause") == 0 || strcmp(verb, "resume") == 0 || strcmp(verb, "cancel") == 0)) {
+        return admin_post_print(&options, "/admin/v1/jobs/state", json_pack("{s:I,s:s}", "id", id, "action", verb), state_print);
+    }
+    return admin_usage_fail("usage: cairn job list | show JOB | pause JOB | resume JOB | cancel JOB | wait JOB; "
+                            "JOB is a number of the list");
+}

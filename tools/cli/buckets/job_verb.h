@@ -1,0 +1,12 @@
+/*
+ * job_verb - `cairn job`, and what verbs that begin a job need of it.
+ */
+#ifndef TOOLS_CLI_BUCKETS_JOB_VERB_H
+#define TOOLS_CLI_BUCKETS_JOB_VERB_H
+
+#include "tools/cli/admin_http.h"
+
+/* Until the job has ended, with its progress on a terminal; then prints it. Exit status 0: it is done, and no row has failed. */
+int job_wait(const struct admin_options *options, long long id);
+
+#endif

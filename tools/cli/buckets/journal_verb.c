@@ -1,0 +1,107 @@
+#include "tools/cli/buckets/journal_verb.h"
+
+#include "common/base/duration.h"
+#include "common/base/mem.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SECONDS_MAX (UINT64_C(3650) * 86400)
+
+static const char help[] =
+    "Usage: cairn journal [list [BUCKET]] [OPTION]...\n"
+    "   or: cairn journal limit [--size SIZE] [--age TIME] [OPTION]...\n"
+    "A bucket's changes are recorded while it has a reader: a target of its events, a feed of 'cairn changes', or an 'mc watch'. Each\n"
+    "change is kept until all of them have had it, within two limits. Beyond these the oldest go. docs/CHANGES.md says what follows.\n"
+    "list   the readers, with what waits for each and what it has lost\n"
+    "limit  for each bucket: SIZE as 512MiB, 10GB (at first 1GiB); TIME as 12h, 30d (at first 7d)\n";
+
+void format_journal_status(const json_t *status)
+{
+    const json_t *journal = json_object_get(status, "journal");
+    char amount[FORMAT_AMOUNT_BYTES];
+    size_t index;
+    json_t *target;
+    if (format_number(journal, "readers") > 0) {
+        (void)printf("Journal       %lld readers, %lld changes wait", format_number(journal, "readers"), format_number(journal, "waiting"));
+        if (format_number(journal, "waiting") > 0) {
+            (void)printf(", the oldest for %s", format_duration(format_number(journal, "oldest_seconds"), amount));
+        }
+        if (format_number(journal, "dropped") > 0) {
+            (void)printf("; %lld were DROPPED unread: see 'cairn journal'", format_number(journal, "dropped"));
+        }
+        (void)putchar('\n');
+    }
+    json_array_foreach(json_object_get(status, "targets_failing"), index, target) {
+        (void)printf("Target        %s fails since %s: %s\n", format_text(target, "name"), format_text(target, "failing_since"),
+                     format_text(target, "error"));
+    }
+}
+
+static void format_limits(const json_t *json)
+{
+    char size[FORMAT_AMOUNT_BYTES], age[FORMAT_AMOUNT_BYTES];
+    (void)printf("Each bucket keeps changes for its readers up to %s and %s.\n", format_bytes(format_number(json, "keep_bytes"), size),
+                 format_duration(format_number(json, "keep_seconds"), age));
+}
+
+static void format_readers(const json_t *json)
+{
+    size_t index;
+    json_t *row;
+    (void)printf(json_array_size(json_object_get(json, "readers")) > 0
+                     ? "BUCKET               KIND    READER                  WAITING   DROPPED        KEPT  OLDEST\n"
+                     : "There are no readers.\n");
+    json_array_foreach(json_object_get(json, "readers"), index, row) {
+        char size[FORMAT_AMOUNT_BYTES];
+        (void)printf("%-20s %-7s %-20s %10lld %9lld  %10s  %s%s\n", format_text(row, "bucket"), format_text(row, "kind"), format_text(row, "name"),
+                     format_number(row, "waiting"), format_number(row, "dropped"), format_bytes(format_number(row, "journal_bytes"), size),
+                     format_text(row, "oldest"), format_flag(row, "closed") ? "  (by earlier rules)" : "");
+    }
+    format_limits(json);
+}
+
+int journal_list_print(const struct admin_options *options, const char *path, void (*format)(const json_t *json))
+{
+    char *bucket = admin_escape(options->argument_count == 2 ? options->arguments[1] : "");
+    char *target = mem_format("%s%s%s", path, bucket[0] != '\0' ? "?bucket=" : "", bucket);
+    int status = admin_request_print(options, "GET", target, NULL, format);
+    mem_free(target);
+    mem_free(bucket);
+    return status;
+}
+
+static int limit_run(const struct admin_options *options, const char *size, const char *age)
+{
+    uint64_t bytes = 0, seconds = age != NULL ? duration_seconds(age, SECONDS_MAX) : 0;
+    if ((size == NULL && age == NULL) || (size != NULL && !amount_text_read_size(size, &bytes)) || (age != NULL && seconds == 0)) {
+        return admin_usage_fail("name a limit: --size as 512MiB, --age as 12h or 30d (ten years at most)");
+    }
+    return admin_post_print(options, "/admin/v1/journal/limits",
+                            json_pack("{s:o*,s:o*}", "keep_bytes", size != NULL ? json_integer((json_int_t)bytes) : NULL,
+                                      "keep_seconds", age != NULL ? json_integer((json_int_t)seconds) : NULL), format_limits);
+}
+
+int admin_journal_run(int argc, char **argv)
+{
+    const char *size = NULL, *age = NULL;
+    const struct admin_own_option own[] = { { "--size", &size, NULL }, { "--age", &age, NULL }, { NULL, NULL, NULL } };
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("%s%s", help, admin_common_help);
+        return 0;
+    }
+    const char *verb = options.argument_count > 0 ? options.arguments[0] : "list";
+    if (strcmp(verb, "limit") == 0 && options.argument_count == 1) {
+        return limit_run(&options, size, age);
+    }
+    return strcmp(verb, "list") == 0 && options.argument_count <= 2 && size == NULL && age == NULL
+               ? journal_list_print(&options, "/admin/v1/journal", format_readers)
+               : admin_usage_fail("usage: cairn journal list [BUCKET]; limit [--size SIZE] [--age TIME]");
+}

@@ -1,0 +1,117 @@
+#include "tools/cli/buckets/site_verb.h"
+
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char site_help[] =
+    "Usage: cairn site add REMOTE [OPTION]...\n"
+    "   or: cairn site status|remove [OPTION]...\n"
+    "   or: cairn site promote [--force] [OPTION]...\n"
+    "A second Cairn that stands by with all buckets, objects, users and policies of this one (docs/SITES.md).\n"
+    "add      at the first site. REMOTE is an empty Cairn, with its root keys: see 'cairn remote add'\n"
+    "status   at either: the cursor, a time before which all that was acknowledged is at the stand-by\n"
+    "promote  at the stand-by: it takes writes of clients from now on, and nothing more from the first site. There is no undo\n"
+    "remove   at the first site: ends the mirror; the stand-by keeps what it has. At a promoted one: forgets the first\n\n"
+    "  --force              promote although the first copy has not ended\n";
+
+static bool role_is(const json_t *site, const char *role)
+{
+    return strcmp(format_text(site, "role"), role) == 0;
+}
+
+static bool has_cursor(const json_t *site)
+{
+    return json_is_string(json_object_get(site, "cursor"));
+}
+
+static void format_role(const json_t *site)
+{
+    const char *remote = format_text(site, "remote");
+    if (role_is(site, "first")) {
+        (void)printf("This is the first site; %s stands by.\n", remote);
+    } else if (role_is(site, "replaced")) {
+        (void)printf("This site is REPLACED: %s has been promoted. Nothing that is written here gets there.\n", remote);
+    } else if (role_is(site, "leaving")) {
+        (void)printf("The mirror to %s is being ended.\n", remote);
+    } else if (role_is(site, "stand-by")) {
+        (void)printf("This site is a stand-by: it serves reads.\n");
+    } else if (role_is(site, "promoted")) {
+        (void)printf("This site was promoted at %s: it takes writes.\n", format_text(site, "since"));
+    } else {
+        (void)printf("There is no other site.\n");
+    }
+}
+
+static void format_site(const json_t *site)
+{
+    char lag[FORMAT_AMOUNT_BYTES];
+    format_role(site);
+    if (role_is(site, "none")) {
+        return;
+    }
+    if (has_cursor(site)) {
+        (void)printf("  Cursor     %s, %s %s: all that the first site acknowledged before is %s\n", format_text(site, "cursor"),
+                     format_duration(format_number(site, "lag_seconds"), lag), role_is(site, "promoted") ? "earlier" : "ago",
+                     json_is_string(json_object_get(site, "remote")) ? "there" : "here");
+    } else {
+        (void)printf("  Cursor     none: the first copy has not ended\n");
+    }
+    if (json_is_string(json_object_get(site, "held_by"))) {
+        (void)printf("  Held by    %s\n", format_text(site, "held_by"));
+    }
+    (void)printf("  Contact    %s\n  Mirrored   %lld buckets; %lld objects wait, %lld have failed\n", format_text(site, "last_contact"),
+                 format_number(site, "buckets"), format_number(site, "pending"), format_number(site, "failed"));
+    if (format_number(site, "deletes_lost") + format_number(site, "buckets_left") > 0) {
+        (void)printf("  Left over  up to %lld deleted versions and %lld deleted buckets stay at the stand-by\n",
+                     format_number(site, "deletes_lost"), format_number(site, "buckets_left"));
+    }
+}
+
+static void format_promoted(const json_t *site)
+{
+    format_site(site);
+    (void)printf("Send clients here. Lifecycle rules and inventories sleep: see 'cairn lifecycle list' and docs/SITES.md.\n");
+}
+
+void format_site_status(const json_t *status)
+{
+    char lag[FORMAT_AMOUNT_BYTES];
+    const json_t *site = json_object_get(status, "site");
+    bool is_held = json_is_string(json_object_get(site, "held_by"));
+    if (json_is_object(site) && !role_is(site, "promoted")) {
+        (void)printf("Site          %s, %s%s%s%s\n", format_text(site, "role"),
+                     has_cursor(site) ? format_duration(format_number(site, "lag_seconds"), lag) : "no cursor yet",
+                     has_cursor(site) ? " since the cursor" : "", is_held ? ": " : "", is_held ? format_text(site, "held_by") : "");
+    }
+}
+
+int admin_site_run(int argc, char **argv)
+{
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("%s%s", site_help, admin_common_help);
+        return 0;
+    }
+    const char *verb = options.argument_count > 0 && !options.dry_run ? options.arguments[0] : "";
+    unsigned count = options.force && strcmp(verb, "promote") != 0 ? 0 : options.argument_count;
+    if (strcmp(verb, "add") == 0 && count == 2) {
+        return admin_post_print(&options, "/admin/v1/site", admin_body_text(json_object(), "remote", options.arguments[1]), format_site);
+    }
+    if (strcmp(verb, "status") == 0 && count == 1) {
+        return admin_request_print(&options, "GET", "/admin/v1/site", NULL, format_site);
+    }
+    if (strcmp(verb, "promote") == 0 && count == 1) {
+        return admin_post_print(&options, "/admin/v1/site/promote", json_pack("{s:b}", "force", options.force), format_promoted);
+    }
+    if (strcmp(verb, "remove") == 0 && count == 1) {
+        return admin_post_print(&options, "/admin/v1/site/remove", json_object(), format_role);
+    }
+    return admin_usage_fail("usage: cairn site add REMOTE; status; promote [--force]; remove");
+}

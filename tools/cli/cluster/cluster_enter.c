@@ -1,0 +1,206 @@
+/*
+ * `cairn cluster enter`: before a process starts, gets it a token if it needs one, or makes the cluster.
+ *
+ * A second cluster beside one that is only out of reach would be the worst that can come of it. So silence never founds one: the
+ * founder does when every other voter has said, by its beacon, that it belongs to none.
+ */
+#include "common/base/env.h"
+#include "common/base/mem.h"
+#include "common/base/role.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/beacon.h"
+#include "tools/cli/cluster/cluster_verb.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define EMPTY_LINE "cairn: this voter belongs to no cluster\n"
+#define TOKEN_MINUTES (24 * 60) /* its process may have to wait for its image, or for a voter */
+#define ENDS_SOON_S 3600        /* a certificate that may not last until its process has started */
+
+static const char help[] =
+    "Usage: cairn cluster enter --role ROLE --data DIR --token-file FILE [OPTION]... [DISK]... [-- INIT-OPTION...]\n"
+    "Prepare the start of a process of a cluster. If DIR has not joined, or its certificate has ended, wait for a voter\n"
+    "and write a token to FILE. If its node was removed, rename DIR and each DISK to NAME.removed-ID first.\n"
+    "For a storage node, CAIRN_STORAGE_KEY_FILE can replace the keys: see cairn-cluster(1).\n"
+    "  --role ROLE          metadata, storage-node or gateway\n"
+    "  --beacon ADDR:PORT   of a voter: say there, while it waits, that it belongs to no cluster\n"
+    "  --name NAME          of this process\n"
+    "  --founder NAME       the voter of this name runs 'cairn cluster init INIT-OPTION...' when all others say so\n"
+    "  --others HOST:PORT,...  their beacons\n";
+
+struct entry {
+    struct admin_options options;
+    const char *role, *data, *token_file, *name, *founder, *others;
+    struct beacon beacon;
+    int init_argc;
+    char **init_argv;
+};
+
+static enum errc set_aside(const char *folder, struct node_id node, struct error *e)
+{
+    char id[ID_HEX_BYTES];
+    size_t len = strlen(folder);
+    while (len > 1 && folder[len - 1] == '/') {
+        len--;
+    }
+    id_hex(node.bytes, id);
+    char *aside = mem_format("%.*s.removed-%.8s", (int)len, folder, id);
+    enum errc rc = ERRC_OK;
+    if (rename(folder, aside) == 0) {
+        (void)fprintf(stderr, "its node was removed from the cluster: '%s' is '%s' now, and may be deleted\n", folder, aside);
+    } else if (errno != ENOENT) {
+        rc = error_set_sys(e, errno, "its node was removed from the cluster, and '%s' cannot be renamed: empty it", folder);
+    }
+    mem_free(aside);
+    return rc;
+}
+
+/* Asked once: when all start together no voter answers, and none would if this waited. */
+static bool is_removed(const struct entry *entry, struct node_id node)
+{
+    json_t *nodes = NULL;
+    struct error ignored = ERROR_INIT;
+    bool removed = cluster_request(&entry->options, "GET", "/admin/v1/nodes", NULL, &nodes, &ignored) == ERRC_OK &&
+                   cluster_is(cluster_node_find(nodes, node), "state", "removed");
+    json_decref(nodes);
+    return removed;
+}
+
+/* --data goes last: while it is there, a run that was cut short is taken up again. */
+static enum errc all_set_aside(const struct entry *entry, struct node_id node, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    for (unsigned i = 1; i < entry->options.argument_count && rc == ERRC_OK; i++) {
+        rc = set_aside(entry->options.arguments[i], node, e);
+    }
+    return rc == ERRC_OK ? set_aside(entry->data, node, e) : rc;
+}
+
+static enum errc token_write(const struct entry *entry, const json_t *answer, struct error *e)
+{
+    char *folder = mem_strdup(entry->token_file);
+    char *name = mem_strdup(entry->token_file);
+    enum errc rc = certificate_file_write(env_real(), dirname(folder), basename(name), format_text(answer, "token"), e);
+    mem_free(folder);
+    mem_free(name);
+    return rc;
+}
+
+static enum errc others_check(const char *others, struct error *e)
+{
+    for (const char *at = others; at != NULL && *at != '\0';) {
+        char address[ADMIN_TEXT_BYTES];
+        size_t len = strcspn(at, ",");
+        (void)snprintf(address, sizeof(address), "%.*s", (int)len, at);
+        if (!beacon_says(address, EMPTY_LINE)) {
+            return error_set(e, ERRC_UNAVAILABLE, "no voter answers, and no cluster is made until %s says that it has none", address);
+        }
+        at += len + (at[len] == ',' ? 1 : 0);
+    }
+    return ERRC_OK;
+}
+
+/* Returns only if that cannot be begun. */
+static enum errc found(const struct entry *entry, struct error *e)
+{
+    static char program[] = "cairn", command[] = "cluster", verb[] = "init";
+    char **argv = mem_zalloc(((size_t)entry->init_argc + 4) * sizeof(*argv));
+    argv[0] = program;
+    argv[1] = command;
+    argv[2] = verb;
+    for (int i = 0; i < entry->init_argc; i++) {
+        argv[3 + i] = entry->init_argv[i];
+    }
+    (void)execv("/proc/self/exe", argv);
+    enum errc rc = error_set_sys(e, errno, "'cairn cluster init' cannot be run");
+    mem_free(argv);
+    return rc;
+}
+
+static enum errc token_await(struct entry *entry, struct error *e)
+{
+    bool founds = entry->founder != NULL && strcmp(entry->founder, entry->name) == 0;
+    enum errc rc = beacon_set(&entry->beacon, true, e);
+    while (rc == ERRC_OK) {
+        struct error why = ERROR_INIT;
+        json_t *answer = NULL;
+        json_t *body = json_pack("{s:s,s:i}", "role", entry->role, "expires_minutes", TOKEN_MINUTES);
+        enum errc asked = cluster_post(&entry->options, "/admin/v1/tokens", body, &answer, &why);
+        if (asked == ERRC_OK) {
+            rc = token_write(entry, answer, e);
+            json_decref(answer);
+            cluster_say(rc == ERRC_OK ? "it has a token to join with" : "its token cannot be written");
+            return rc;
+        }
+        if (asked == ERRC_DENIED && cluster_has_storage_key(&entry->options)) {
+            return error_set(e, asked, "%s: do the voters have the same CAIRN_STORAGE_KEY_FILE?", why.text);
+        }
+        if (asked == ERRC_DENIED) {
+            return error_set(e, asked, "%s: are these the root keys of that cluster?", why.text);
+        }
+        if (asked == ERRC_UNAVAILABLE && founds) {
+            error_clear(&why);
+            if (others_check(entry->others, &why) == ERRC_OK) {
+                return found(entry, e);
+            }
+        }
+        cluster_say(why.text);
+        beacon_wait(&entry->beacon, 1);
+    }
+    return rc;
+}
+
+static enum errc enter(struct entry *entry, enum cluster_role role, struct error *e)
+{
+    struct certificate_identity self;
+    enum errc rc = cluster_self_read(entry->data, &self, e);
+    if (rc == ERRC_OK && role != ROLE_GATEWAY && is_removed(entry, self.node)) {
+        rc = all_set_aside(entry, self.node, e);
+        return rc == ERRC_OK ? token_await(entry, e) : rc;
+    }
+    /* a voter issues its own */
+    bool ends = rc == ERRC_OK && role != ROLE_METADATA && self.not_after_s < (int64_t)(env_wall_ms(env_real()) / 1000) + ENDS_SOON_S;
+    if (rc == ERRC_NOT_FOUND || ends) {
+        error_clear(e);
+        return token_await(entry, e);
+    }
+    if (rc == ERRC_OK) {
+        cluster_say("it has joined before");
+    }
+    return rc;
+}
+
+int cluster_enter_run(int argc, char **argv)
+{
+    struct entry entry = { .beacon = { .line = EMPTY_LINE, .fd = -1 } };
+    const struct admin_own_option own[] = {
+        { "--role", &entry.role, NULL },       { "--data", &entry.data, NULL },     { "--token-file", &entry.token_file, NULL },
+        { "--name", &entry.name, NULL },       { "--others", &entry.others, NULL }, { "--beacon", &entry.beacon.address, NULL },
+        { "--founder", &entry.founder, NULL }, { NULL, NULL, NULL },
+    };
+    struct error e = ERROR_INIT;
+    enum cluster_role role = ROLE_NONE;
+    int own_argc = 1;
+    while (own_argc < argc && strcmp(argv[own_argc], "--") != 0) {
+        own_argc++;
+    }
+    entry.init_argc = own_argc < argc ? argc - own_argc - 1 : 0;
+    entry.init_argv = argv + argc - entry.init_argc;
+    int status = cluster_verb_begin(own_argc, argv, own, help, &entry.options);
+    if (status >= 0) {
+        return status;
+    }
+    if (entry.role == NULL || !cluster_role_from_name(slice_str(entry.role), &role) || role == ROLE_ADMIN || entry.data == NULL ||
+        entry.token_file == NULL || entry.options.json) {
+        return admin_usage_fail("usage: cairn cluster enter --role metadata|storage-node|gateway --data DIR --token-file FILE; no --json");
+    }
+    if (entry.founder != NULL && (role != ROLE_METADATA || entry.name == NULL || entry.others == NULL || entry.init_argc == 0)) {
+        return admin_usage_fail("--founder is for voters, with --name, --others (empty: there are none), and the options of "
+                                "'cairn cluster init' behind --");
+    }
+    return enter(&entry, role, &e) == ERRC_OK ? 0 : admin_fail(&e);
+}

@@ -1,0 +1,147 @@
+#include "tools/cli/cluster/salvage_verb.h"
+
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+
+#include <string.h>
+#include <time.h>
+
+static void finding_text_print(const json_t *json, const char *name)
+{
+    const json_t *text = json_object_get(json, name);
+    format_key(json_string_value(text), json_string_length(text));
+}
+
+static void format_findings(const json_t *json)
+{
+    const json_t *findings = json_object_get(json, "findings");
+    const char *id;
+    json_t *outcome;
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        (void)printf("Object      s3://%s/", format_text(finding, "bucket"));
+        finding_text_print(finding, "key");
+        (void)printf(": %s%s", format_text(finding, "reason"),
+                     json_is_string(json_object_get(finding, "kept_as")) ? "\n              kept as " : "");
+        finding_text_print(finding, "kept_as");
+        (void)printf("\n");
+    }
+    if (json_array_size(findings) > 0) {
+        (void)printf("            The leader's log has the complete list, as salvage_finding.\n");
+    }
+    json_object_foreach(json_object_get(json, "kms_keys"), id, outcome)
+    {
+        (void)printf("KMS key     %s %s\n", id, json_string_value(outcome));
+    }
+}
+
+static void format_salvage(const json_t *json)
+{
+    format_findings(json);
+    (void)printf("Found       %lld extents in %lld shards that no object refers to\n", format_number(json, "extents"),
+                 format_number(json, "shards"));
+    (void)printf("Relocated   %lld extents whose shards had moved since the backup\n", format_number(json, "extents_relocated"));
+    (void)printf("Back        %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
+    (void)printf("Not back    %lld objects (%lld are kept under another name, %lld cannot be read),\n"
+                 "            %lld extents of objects that are not whole, %lld of multipart uploads\n",
+                 format_number(json, "objects_refused") + format_number(json, "objects_displaced") +
+                     format_number(json, "objects_unreadable"),
+                 format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"), format_number(json, "lone_extents"),
+                 format_number(json, "part_extents"));
+    if (format_number(json, "objects_set_aside") > 0) {
+        (void)printf("            Those under another name are private to root, and have no object lock.\n");
+    }
+    (void)printf("No shards   record these changes after the backup, so they are lost: most objects up to 8 KiB, copies, clones,\n"
+                 "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/RECOVERY.md.\n");
+    const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
+    if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
+        (void)printf(
+            "WARNING     %lld extents have too few shards. If a storage node joined after the backup, start it and run this again\n"
+            "            before --discard, which would destroy objects that need its shards.\n",
+            incomplete);
+    }
+    if (format_number(json, "objects_held") > 0) {
+        (void)printf("Held back   %lld objects, by an object lock or a process of an older version: run it again without these\n",
+                     format_number(json, "objects_held"));
+    }
+    if (format_number(json, "disks_away") > 0) {
+        (void)printf("Not seen    %lld disks\n", format_number(json, "disks_away"));
+    }
+    if (json_is_true(json_object_get(json, "discard"))) {
+        (void)printf("Discarded   the rest of %lld sessions\n", format_number(json, "sessions_discarded"));
+    }
+}
+
+static bool is_running(const json_t *json)
+{
+    const char *state = json_string_value(json_object_get(json, "state"));
+    return state != NULL && strcmp(state, "running") == 0;
+}
+
+static enum errc run_await(const struct admin_options *options, json_t **json, struct error *e)
+{
+    const struct timespec pause = { .tv_nsec = 300000000 };
+    long long run = format_number(*json, "run");
+    enum errc rc = ERRC_OK;
+    while (rc == ERRC_OK && is_running(*json)) {
+        (void)nanosleep(&pause, NULL);
+        json_decref(*json);
+        *json = NULL;
+        rc = admin_request(options, "GET", "/admin/v1/metadata/salvage", NULL, json, e);
+        if (rc == ERRC_OK && format_number(*json, "run") != run) {
+            rc = error_set(e, ERRC_IO, "the voter that ran it was started anew, or another one leads: run it again");
+        }
+    }
+    const char *failed = json_string_value(json_object_get(*json, "error"));
+    return rc == ERRC_OK && failed != NULL ? error_set(e, ERRC_IO, "%s", failed) : rc;
+}
+
+/* A run that the leader began by itself does not have the operator's options, so this waits for its end. */
+static enum errc run_begin(const struct admin_options *options, json_t **ret_json, struct error *e)
+{
+    const struct timespec pause = { .tv_sec = 1 };
+    char body[96];
+    (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s,\"existing_only\":%s}", options->partial ? "true" : "false",
+                   options->discard ? "true" : "false", options->existing_only ? "true" : "false");
+    for (;;) {
+        const enum errc rc = admin_request(options, "POST", "/admin/v1/metadata/salvage", body, ret_json, e);
+        if (rc != ERRC_OK || !json_is_true(json_object_get(*ret_json, "automatic"))) {
+            return rc;
+        }
+        json_decref(*ret_json);
+        *ret_json = NULL;
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+/* An older voter would ignore --existing-only, and adopt objects. */
+static enum errc existing_only_check(const struct admin_options *options, struct error *e)
+{
+    json_t *json = NULL;
+    enum errc rc = admin_request(options, "GET", "/admin/v1/metadata/salvage", NULL, &json, e);
+    if (rc == ERRC_OK && json_object_get(json, "existing_only") == NULL) {
+        rc = error_set(e, ERRC_UNSUPPORTED, "the leading voter does not know --existing-only: upgrade it");
+    }
+    json_decref(json);
+    return rc;
+}
+
+int salvage_run(const struct admin_options *options)
+{
+    struct error e = ERROR_INIT;
+    json_t *json = NULL;
+    int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    if (options->existing_only && existing_only_check(options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    enum errc rc = run_begin(options, &json, &e);
+    rc = rc == ERRC_OK ? run_await(options, &json, &e) : rc;
+    if (rc != ERRC_OK) {
+        json_decref(json);
+        return admin_fail(&e);
+    }
+    return admin_answer_print(options, json, format_salvage);
+}

@@ -1,0 +1,183 @@
+/* `cairn status`: once, or until all is whole. */
+#include "common/base/duration.h"
+#include "tools/cli/admin.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/cluster/cluster_verb.h"
+#include "tools/cli/terminal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define POLL_S 1
+#define SPREAD_POLL_S 3 /* each look walks all extents */
+#define WAIT_S_MAX (365 * 86400)
+
+static unsigned disks_out(const json_t *json)
+{
+    unsigned out = 0;
+    size_t index;
+    json_t *disk;
+    json_array_foreach(json_object_get(json, "disks"), index, disk) {
+        const char *state = json_string_value(json_object_get(disk, "state"));
+        out += state == NULL || (strcmp(state, "online") != 0 && strcmp(state, "full") != 0) ? 1 : 0;
+    }
+    return out;
+}
+
+/* Scripts wait for the disks before they start the gateways, so that problem is not waited for. */
+static const char *awaited_problem(const json_t *json)
+{
+    size_t index;
+    json_t *problem;
+    json_array_foreach(json_object_get(json, "problems"), index, problem)
+    {
+        if (strcmp(format_text(problem, "id"), "no_gateway") != 0) {
+            return format_text(problem, "text");
+        }
+    }
+    return "";
+}
+
+/* A command can be pasted: it names the server and the credentials as this one did. */
+static void advice_print(const struct admin_options *options, const char *label, const json_t *list)
+{
+    size_t index;
+    json_t *advice;
+    json_array_foreach(list, index, advice)
+    {
+        const char *command = format_text(advice, "command");
+        (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
+        if (strncmp(command, "cairn ", strlen("cairn ")) == 0) {
+            admin_options_print_connection(options);
+        }
+        (void)printf("\n");
+    }
+}
+
+static int status_print(const struct admin_options *options, json_t *json)
+{
+    const int status = admin_answer_print(options, json_incref(json), format_status);
+    if (!options->json) {
+        json_t *shown = terminal_escaped(json);
+        advice_print(options, "Notice", json_object_get(shown, "notices"));
+        advice_print(options, "Problem", json_object_get(shown, "problems"));
+        json_decref(shown);
+    }
+    json_decref(json);
+    return status;
+}
+
+static int status_show(const struct admin_options *options)
+{
+    struct error e = ERROR_INIT;
+    json_t *json = NULL;
+    const int status = admin_keys_check(options);
+    if (status != 0) {
+        return status;
+    }
+    if (admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "cairn: %s\n", e.text);
+        return EXIT_FAILED;
+    }
+    return status_print(options, json);
+}
+
+/* What is waited for, in words; empty: nothing. */
+static void lack_text(const json_t *json, char *text, size_t size)
+{
+    long long degraded = format_number(json, "degraded_stripes");
+    unsigned out = disks_out(json);
+    if (format_number(json, "placement_groups") == 0) {
+        (void)snprintf(text, size, "there are too few disks to write to");
+    } else if (json_is_string(json_object_get(json, "writes_refused"))) {
+        (void)snprintf(text, size, "writes are refused: %s", format_text(json, "writes_refused"));
+    } else if (format_number(json, "disks_in_doubt") > 0) {
+        (void)snprintf(text, size, "%lld disks may lack what the records have on them: a fsck looks for that",
+                       format_number(json, "disks_in_doubt"));
+    } else if (degraded > 0 || out > 0) {
+        (void)snprintf(text, size, "%lld stripes are degraded, %u disks are out of service", degraded, out);
+    } else {
+        (void)snprintf(text, size, "%s", awaited_problem(json));
+    }
+}
+
+static int status_await(const struct admin_options *options, time_t seconds, bool wants_spread)
+{
+    struct timespec now;
+    bool terminal = isatty(STDERR_FILENO) == 1;
+    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* there is that clock */
+    time_t until = now.tv_sec + seconds;
+    for (;;) {
+        char lack[2 * ADMIN_TEXT_BYTES];
+        struct timespec poll = { .tv_sec = POLL_S };
+        struct error e = ERROR_INIT;
+        json_t *json = NULL;
+        enum errc rc = admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e);
+        if (rc == ERRC_DENIED || rc == ERRC_INVALID) {
+            return admin_fail(&e);
+        }
+        if (rc == ERRC_OK) {
+            json_t *shown = terminal_escaped(json);
+            lack_text(shown, lack, sizeof(lack));
+            json_decref(shown);
+        } else { /* voters that start anew answer in a while */
+            (void)snprintf(lack, sizeof(lack), "%s", e.text);
+        }
+        if (lack[0] == '\0' && wants_spread && cluster_spread_check(options, &e) != ERRC_OK) {
+            (void)snprintf(lack, sizeof(lack), "%s", e.text);
+            poll.tv_sec = SPREAD_POLL_S;
+        }
+        if (terminal) {
+            (void)fprintf(stderr, "\r\033[K%s", lack);
+        }
+        if (lack[0] == '\0') {
+            return status_print(options, json);
+        }
+        json_decref(json);
+        (void)clock_gettime(CLOCK_MONOTONIC, &now);
+        if (now.tv_sec >= until) {
+            (void)fprintf(stderr, "%scairn: not whole in that time: %s\n", terminal ? "\r\033[K" : "", lack);
+            return EXIT_FAILED;
+        }
+        (void)nanosleep(&poll, NULL); /* woken early: it is asked a little sooner */
+    }
+}
+
+int admin_status_run(int argc, char **argv)
+{
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    bool wants_spread = false;
+    const struct admin_own_option own[] = { { "--spread", NULL, &wants_spread }, { NULL, NULL, NULL } };
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("Usage: cairn status [--wait TIME [--spread]] [OPTION]...\nShow what a running server stores: objects, strength of the "
+                     "stripes, repair, disks, metadata.\n"
+                     "  --wait TIME        return when nothing is degraded and every disk is in service; fail after TIME, as 90s,\n"
+                     "                     10m, 2h\n"
+                     "  --spread           and when no stripe is crowded: before the next node of a cluster is stopped\n%s",
+                     admin_common_help);
+        return 0;
+    }
+    if (options.argument_count != 0) {
+        return admin_usage_fail("status takes no argument");
+    }
+    if (options.wait == NULL && wants_spread) {
+        return admin_usage_fail("--spread goes with --wait; 'cairn durability' counts crowded stripes");
+    }
+    if (options.wait == NULL) {
+        return status_show(&options);
+    }
+    time_t seconds = (time_t)duration_seconds(options.wait, WAIT_S_MAX);
+    if (seconds == 0) {
+        return admin_usage_fail("--wait wants a time, as 90s, 10m or 2h");
+    }
+    int status = admin_keys_check(&options);
+    return status != 0 ? status : status_await(&options, seconds, wants_spread);
+}

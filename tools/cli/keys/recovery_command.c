@@ -1,0 +1,81 @@
+/* `cairn recovery` */
+#include "common/base/mem.h"
+#include "secrets/master_key.h"
+#include "server/datadir/recovery_file.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/cluster/cluster_verb.h"
+#include "tools/cli/keys/key_verbs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char help[] =
+    "Usage: cairn recovery export|check FILE [OPTION]...\n"
+    "The recovery file holds the secrets that no backup contains. It is needed when all voters are lost, or too many key shares.\n"
+    "It stays valid when encryption keys or the certificate authority are rotated. Export it again after changing the root keys,\n"
+    "since a restore brings back those in the file. Both commands require the root keys.\n"
+    "export  write it to FILE, which must not exist. Whoever has this file and the disks can read all data\n"
+    "check   verify that FILE is intact and belongs to this store. The file itself is not sent\n";
+
+static void format_checked(const json_t *json)
+{
+    (void)printf("'%s' is a valid recovery file of cluster %s.\n"
+                 "It is not encrypted. Keep it in a safe place, off these machines and apart from the backups.\n",
+                 format_text(json, "file"), format_text(json, "cluster_id"));
+    if (json_is_false(json_object_get(json, "has_current_root_keys"))) {
+        (void)printf("It holds earlier root keys, and a restore would bring them back. Export a new one.\n");
+    }
+}
+
+static enum errc file_export(const struct admin_options *options, const char *path, struct error *e)
+{
+    struct recovery_file file;
+    json_t *answer = NULL;
+    enum errc rc = cluster_post(options, "/admin/v1/recovery/export", json_object(), &answer, e);
+    rc = rc == ERRC_OK ? recovery_file_unwrap(format_text(answer, "file"), options->secret_key, &file, e) : rc;
+    rc = rc == ERRC_OK ? recovery_file_create(path, &file, e) : rc;
+    mem_wipe(&file, sizeof(file));
+    json_decref(answer);
+    return rc;
+}
+
+static enum errc file_check(const struct admin_options *options, const char *path, json_t **ret_answer, struct error *e)
+{
+    struct recovery_file file;
+    char proof[MASTER_KEY_ID_TEXT_BYTES];
+    enum errc rc = recovery_file_load(env_real(), path, &file, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    recovery_proof(&file.credentials, proof);
+    json_t *body = json_pack("{s:s,s:b,s:I}", "proof", proof, "has_ca", file.ca_pem[0] != '\0', "generation",
+                             (json_int_t)file.credentials.generation);
+    mem_wipe(&file, sizeof(file));
+    return cluster_post(options, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK ? ERRC_OK
+                                                                                             : error_wrap(e, "checking '%s'", path);
+}
+
+int recovery_command_run(int argc, char **argv)
+{
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    int status = cluster_verb_begin(argc, argv, (const struct admin_own_option[]){ { NULL, NULL, NULL } }, help, &options);
+    if (status >= 0) {
+        return status;
+    }
+    const char *action = options.argument_count == 2 ? options.arguments[0] : "";
+    bool exports = strcmp(action, "export") == 0;
+    if (!exports && strcmp(action, "check") != 0) {
+        return admin_usage_fail("usage: cairn recovery export FILE | check FILE");
+    }
+    /* An export is checked too: `cairn status` stops asking only for a file that was read back from the disk. */
+    const char *path = options.arguments[1];
+    json_t *answer = NULL;
+    if ((exports && file_export(&options, path, &e) != ERRC_OK) || file_check(&options, path, &answer, &e) != ERRC_OK) {
+        (void)fprintf(stderr, "cairn: %s\n", e.text);
+        return EXIT_FAILED;
+    }
+    (void)json_object_set_new(answer, "file", json_string(path));
+    return admin_answer_print(&options, answer, format_checked);
+}

@@ -1,0 +1,322 @@
+/* `cairn audit find`: the records of audit files that match, by their time. */
+#include "common/base/gzip.h"
+#include "common/base/mem.h"
+#include "common/base/safe_text.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/buckets/journal_verb.h"
+#include "tools/cli/terminal.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PIECE_BYTES (64u << 10)
+#define LINE_BYTES_MAX (1u << 20)
+#define FOUND_MAX 100000
+
+static const char help[] =
+    "Usage: cairn audit find [--key KEY] [--bucket NAME] [--user NAME] [--operation TEXT] [--since TIME] [--until TIME] [--refused]\n"
+    "                        [OPTION]... [FILE]...\n"
+    "Say who did what: print the audit records that match all that is given, the oldest first (docs/AUDIT.md).\n\n"
+    "A FILE is one of --audit-file, plain or gzipped; '-' is the standard input. Without any: the file that CAIRN_AUDIT_FILE names, else\n"
+    "that of the server at --admin, with its rotated ones. Each gateway of a cluster has its own: name them all.\n\n"
+    "  --key KEY          of this object\n"
+    "  --bucket NAME      in this bucket\n"
+    "  --user NAME        by this user or access key; 'root', 'anonymous'\n"
+    "  --operation TEXT   whose operation has this in its name, in any case: delete, PutObject\n"
+    "  --since TIME       from this time on, in UTC: 2026-11-23, 2026-11-23T03:20\n"
+    "  --until TIME       before this time\n"
+    "  --refused          that failed or were not allowed\n";
+
+struct search {
+    struct admin_options options;
+    const char *key, *bucket, *user, *operation, *since, *until;
+    bool refused;
+    char *key_text;       /* as a line of the file spells it; NULL: any line may match */
+    struct enc safe_key_text; /* the same with unsafe characters escaped: files of earlier releases have them raw */
+    struct enc line;      /* its beginning, of the piece before */
+    json_t **found;
+    size_t count;
+    unsigned long long unread, lost;
+};
+
+static bool has(const json_t *record, const char *name, const char *wanted)
+{
+    const char *text = json_string_value(json_object_get(record, name));
+    return wanted == NULL || (text != NULL && strcmp(text, wanted) == 0);
+}
+
+/* "alice" of arn:aws:iam::000000000000:user/alice, "root" of ...:root. */
+static const char *who_of(const json_t *record)
+{
+    const char *principal = format_text(record, "principal"), *slash = strchr(principal, '/'), *colon = strrchr(principal, ':');
+    return slash != NULL ? slash + 1 : colon != NULL ? colon + 1 : principal;
+}
+
+static bool is_in_time(const struct search *search, const json_t *record)
+{
+    const char *time = format_text(record, "time");
+    return (search->since == NULL || strncmp(time, search->since, strcspn(search->since, "Z")) >= 0) &&
+           (search->until == NULL || strncmp(time, search->until, strcspn(search->until, "Z")) < 0);
+}
+
+static bool matches(const struct search *search, const json_t *record)
+{
+    return has(record, "key", search->key) && has(record, "bucket", search->bucket) && is_in_time(search, record) &&
+           (has(record, "access_key", search->user) || strcmp(who_of(record), search->user) == 0) &&
+           (search->operation == NULL || strcasestr(format_text(record, "operation"), search->operation) != NULL) &&
+           (!search->refused || format_number(record, "status") >= 400 || json_object_get(record, "error") != NULL);
+}
+
+static bool holds(struct slice line, const char *text)
+{
+    return memmem(line.data, line.len, text, strlen(text)) != NULL;
+}
+
+static void line_take(struct search *search, struct slice line)
+{
+    if (line.len == 0 ||
+        (search->key_text != NULL && line.data[0] == '{' && line.data[line.len - 1] == '}' && !holds(line, search->key_text) &&
+         !holds(line, (const char *)search->safe_key_text.data) && !holds(line, "\"kind\":\"lost\""))) {
+        return;
+    }
+    json_t *record = json_loadb((const char *)line.data, line.len, JSON_ALLOW_NUL, NULL);
+    if (json_object_get(record, "kind") == NULL) {
+        search->unread++;
+    } else if (has(record, "kind", "lost")) {
+        search->lost += (unsigned long long)format_number(record, "count");
+    } else if (matches(search, record) && search->count++ < FOUND_MAX) {
+        search->found[search->count - 1] = json_incref(record);
+    }
+    json_decref(record);
+}
+
+static bool piece_take(void *data, struct slice piece)
+{
+    struct search *search = data;
+    while (piece.len > 0) {
+        const uint8_t *end = memchr(piece.data, '\n', piece.len);
+        size_t len = end != NULL ? (size_t)(end - piece.data) : piece.len;
+        enc_raw(&search->line, piece.data, search->line.len < LINE_BYTES_MAX ? len : 0);
+        piece = slice_skip(piece, end != NULL ? len + 1 : len);
+        if (end != NULL) {
+            line_take(search, enc_slice(&search->line));
+            enc_reset(&search->line);
+        }
+    }
+    return true;
+}
+
+static enum errc packed_read(struct search *search, int fd, const char *path, struct error *e)
+{
+    struct stat info;
+    void *bytes = fstat(fd, &info) == 0 ? mmap(NULL, (size_t)info.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+    if (bytes == MAP_FAILED) {
+        return error_set_sys(e, errno, "read '%s'", path);
+    }
+    bool is_whole = gzip_unpack(slice_of(bytes, (size_t)info.st_size), piece_take, search);
+    (void)munmap(bytes, (size_t)info.st_size);
+    return is_whole ? ERRC_OK : error_set(e, ERRC_CORRUPT, "'%s' is damaged or cut off", path);
+}
+
+static enum errc file_read(struct search *search, const char *path, struct error *e)
+{
+    static uint8_t piece[PIECE_BYTES];
+    int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return error_set_sys(e, errno, "open '%s'", path);
+    }
+    enum errc rc = ERRC_OK;
+    ssize_t n = 0;
+    if (pread(fd, piece, 2, 0) == 2 && piece[0] == 0x1f && piece[1] == 0x8b) {
+        rc = packed_read(search, fd, path, e);
+    } else {
+        while ((n = read(fd, piece, sizeof(piece))) > 0) {
+            (void)piece_take(search, slice_of(piece, (size_t)n));
+        }
+    }
+    rc = n < 0 ? error_set_sys(e, errno, "read '%s'", path) : rc;
+    (void)piece_take(search, slice_str("\n"));
+    (void)close(fd);
+    return rc;
+}
+
+/* FILE, FILE.1, FILE.2.gz, FILE-20261123. */
+static enum errc rotated_read(struct search *search, const char *path, struct error *e)
+{
+    glob_t names = { .gl_pathc = 0 };
+    char *pattern = mem_format("%s[.-][0-9]*", path);
+    (void)glob(pattern, 0, NULL, &names); /* there may be none */
+    enum errc rc = names.gl_pathc > 0 && access(path, F_OK) != 0 ? ERRC_OK : file_read(search, path, e);
+    for (size_t i = 0; rc == ERRC_OK && i < names.gl_pathc; i++) {
+        rc = file_read(search, names.gl_pathv[i], e);
+    }
+    globfree(&names);
+    mem_free(pattern);
+    return rc;
+}
+
+static enum errc files_read(struct search *search, struct error *e)
+{
+    const struct admin_options *options = &search->options;
+    const char *path = getenv("CAIRN_AUDIT_FILE");
+    json_t *answer = NULL;
+    enum errc rc = ERRC_OK;
+    if (options->argument_count > 1) {
+        for (unsigned i = 1; rc == ERRC_OK && i < options->argument_count; i++) {
+            rc = file_read(search, options->arguments[i], e);
+        }
+        return rc;
+    }
+    if (path == NULL && (rc = admin_request(options, "GET", "/admin/v1/config", NULL, &answer, e)) == ERRC_OK) {
+        path = json_string_value(json_object_get(answer, "audit_file"));
+    }
+    if (rc == ERRC_OK) {
+        rc = path != NULL ? rotated_read(search, path, e)
+                          : error_set(e, ERRC_INVALID, "this process writes no audit file: start it with --audit-file, or name the files");
+    }
+    json_decref(answer);
+    return rc;
+}
+
+/* ---- what was found ---- */
+
+static int by_time(const void *a, const void *b)
+{
+    const json_t *first = *(json_t *const *)a, *second = *(json_t *const *)b;
+    int order = strcmp(format_text(first, "time"), format_text(second, "time"));
+    return order != 0 ? order : strverscmp(format_text(first, "id"), format_text(second, "id"));
+}
+
+static void field_print(const char *before, const json_t *json, const char *name)
+{
+    const json_t *text = json_object_get(json, name);
+    if (json_is_string(text)) {
+        (void)fputs(before, stdout);
+        format_key(json_string_value(text), json_string_length(text));
+    }
+}
+
+static void record_print(const json_t *record)
+{
+    const json_t *decision = json_object_get(record, "decision");
+    (void)printf("%s  %-12s %-15s %3lld  %s%s", format_text(record, "time"), who_of(record), format_text(record, "address"),
+                 format_number(record, "status"), format_text(record, "operation"), has(record, "kind", "source") ? " from" : "");
+    field_print(" ", record, "bucket");
+    field_print("/", record, "key");
+    field_print(format_flag(record, "delete_marker") ? "  delete marker " : "  version ", record, "version_id");
+    field_print(" ", record, "query");
+    field_print(" ", record, "body");
+    field_print("  ", record, "error");
+    if (decision != NULL && !has(decision, "by", "root")) {
+        (void)printf("  (%s", has(decision, "effect", "Allow") ? "allowed" : "denied");
+        field_print(" by ", has(decision, "by", "rule") ? NULL : decision, "by");
+        field_print(" ", decision, "policy");
+        if (format_number(decision, "statement") > 0) {
+            (void)printf(", statement %lld", format_number(decision, "statement"));
+        }
+        field_print(" ", decision, "sid");
+        field_print(": ", decision, "reason");
+        (void)putchar(')');
+    }
+    (void)putchar('\n');
+}
+
+static void found_print(struct search *search)
+{
+    qsort(search->found, search->count, sizeof(search->found[0]), by_time);
+    for (size_t i = 0; i < search->count; i++) {
+        if (i > 0 && json_equal(search->found[i], search->found[i - 1])) { /* a repeat after a failure */
+            continue;
+        }
+        if (search->options.json) {
+            terminal_json_print(search->found[i], stdout, JSON_COMPACT);
+            (void)putchar('\n');
+        } else {
+            terminal_format(search->found[i], record_print);
+        }
+    }
+    if (search->count == 0) {
+        (void)fprintf(stderr, "cairn: no record matches\n");
+    }
+    if (search->lost > 0) {
+        (void)fprintf(stderr, "cairn: these files say that %llu records were lost\n", search->lost);
+    }
+    if (search->unread > 0) {
+        (void)fprintf(stderr, "cairn: lines that are no audit records: %llu\n", search->unread);
+    }
+}
+
+static int search_run(struct search *search)
+{
+    struct error e = ERROR_INIT;
+    json_t *key = search->key != NULL ? json_string(search->key) : NULL;
+    search->key_text = json_dumps(key, JSON_ENCODE_ANY);
+    if (search->key_text != NULL) {
+        safe_text_json(&search->safe_key_text, slice_str(search->key_text));
+        enc_u8(&search->safe_key_text, 0);
+    }
+    search->found = mem_zalloc(FOUND_MAX * sizeof(search->found[0]));
+    enum errc rc = files_read(search, &e);
+    if (rc == ERRC_OK && search->count > FOUND_MAX) {
+        rc = error_set(&e, ERRC_LIMIT, "%zu records match, and %d are shown at most: narrow it with --since or --until", search->count,
+                       FOUND_MAX);
+    }
+    if (rc == ERRC_OK) {
+        found_print(search);
+    }
+    for (size_t i = 0; i < search->count && i < FOUND_MAX; i++) {
+        json_decref(search->found[i]);
+    }
+    mem_free(search->found);
+    enc_free(&search->line);
+    enc_free(&search->safe_key_text);
+    free(search->key_text);
+    json_decref(key);
+    return rc == ERRC_OK ? 0 : admin_fail(&e);
+}
+
+/* The day, and as much of the time as one likes. */
+static bool time_valid(const char *text)
+{
+    static const char form[] = "0000-00-00T00:00:00.000";
+    size_t len = text != NULL ? strcspn(text, "Z") : 0;
+    bool is_valid = text != NULL && len >= strlen("0000-00-00") && len < sizeof(form) && strlen(text) <= len + 1;
+    for (size_t i = 0; is_valid && i < len; i++) {
+        is_valid = form[i] == '0' ? isdigit((unsigned char)text[i]) != 0 : text[i] == form[i];
+    }
+    return text == NULL || is_valid;
+}
+
+int admin_audit_run(int argc, char **argv)
+{
+    struct search search = { .key = NULL };
+    const struct admin_own_option own[] = {
+        { "--key", &search.key, NULL }, { "--bucket", &search.bucket, NULL }, { "--user", &search.user, NULL },
+        { "--operation", &search.operation, NULL }, { "--since", &search.since, NULL },
+        { "--until", &search.until, NULL }, { "--refused", NULL, &search.refused }, { NULL, NULL, NULL },
+    };
+    struct error e = ERROR_INIT;
+    if (admin_options_parse_own(argc, argv, own, &search.options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (search.options.help) {
+        (void)printf("%s%s", help, admin_common_help);
+        return 0;
+    }
+    if (search.options.argument_count == 0 || strcmp(search.options.arguments[0], "find") != 0) {
+        return admin_usage_fail("usage: cairn audit find [--key KEY] [--bucket NAME] [--user NAME] ... [FILE]...");
+    }
+    if (!time_valid(search.since) || !time_valid(search.until)) {
+        return admin_usage_fail("a time is in UTC, as 2026-11-23 or 2026-11-23T03:20:00Z");
+    }
+    return search_run(&search);
+}

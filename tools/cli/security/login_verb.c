@@ -1,0 +1,268 @@
+/* `cairn login`: changes the word of an identity provider for temporary keys. */
+#include "common/base/mem.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/security/idp_verb.h"
+#include "tools/cli/security/login_keys.h"
+#include "tools/cli/security/login_oidc.h"
+#include "tools/cli/terminal.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define ENDPOINT_USUAL "http://127.0.0.1:9000"
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@-"
+
+static const char help[] =
+    "Usage: cairn login [--device | --ldap USER | --token-file FILE | --cert FILE] [OPTION]...\n"
+    "Get temporary keys from an identity provider, and print them for a shell:  eval \"$(cairn login)\"\n"
+    "Without a way named, you log in with the browser ($BROWSER) at the provider that the server tells (docs/FEDERATION.md).\n\n"
+    "  --endpoint URL         the S3 port (default $AWS_ENDPOINT_URL, else " ENDPOINT_USUAL ")\n"
+    "  --provider NAME        which one, where there are several\n"
+    "  --device               log in on another device, with a code\n"
+    "  --ldap USER            with a password: typed, or the first line of standard input\n"
+    "  --token-file FILE      with a token that you have\n"
+    "  --cert FILE            with a client certificate; --key FILE has its key\n"
+    "  --role ARN             be this role (not with --ldap or --cert)\n"
+    "  --duration SECONDS     how long the keys last (default 3600)\n"
+    "  --issuer URL           with --client-id ID, and maybe --scopes 'A B': instead of what the server tells.\n"
+    "                         With them, a client's secret is taken from $CAIRN_CLIENT_SECRET\n"
+    "  --port N               of 127.0.0.1, that the browser comes back to (default any)\n"
+    "  --ca FILE              trust these certificate authorities\n"
+    "  --aws-profile NAME     write the keys to this profile of ~/.aws/credentials\n"
+    "  --json                 print them as JSON\n"
+    "  --credential-process   the same for credential_process of ~/.aws/config; keeps them in ~/.cache/cairn while they last\n"
+    "  --help                 print this text\n";
+
+struct login {
+    const char *endpoint, *provider, *user, *token_file, *role, *duration, *port, *profile;
+    bool is_process;
+    struct login_tls tls;
+    struct login_oidc oidc;
+};
+
+/* Frees the form. An error document becomes the error. */
+static enum errc sts_ask(const struct login *login, const char *action, struct enc *form, char **ret_answer, struct error *e)
+{
+    login_form_add(form, "Action", action);
+    login_form_add(form, "Version", "2011-06-15");
+    enum errc rc = login_http(&login->tls, login->endpoint, form, ret_answer, e);
+    mem_wipe(form->data, form->len);
+    enc_free(form);
+    if (rc == ERRC_OK && strstr(*ret_answer, "<ResponseMetadata>") == NULL) {
+        char *message = login_element(*ret_answer, "Message");
+        rc = message != NULL ? error_set(e, ERRC_DENIED, "%s", message)
+                             : error_set(e, ERRC_UNAVAILABLE, "%.160s does not answer as an S3 port does: see --endpoint", login->endpoint);
+        mem_free(message);
+    }
+    return rc;
+}
+
+/* Its first line; gives. */
+static enum errc line_read(FILE *file, const char *name, char **ret_line, struct error *e)
+{
+    char *line = NULL;
+    size_t capacity = 0;
+    const bool ok = file != NULL && getline(&line, &capacity, file) > 0;
+    if (ok) {
+        *ret_line = mem_strndup(line, strcspn(line, "\r\n"));
+    }
+    free(line);
+    return ok ? ERRC_OK : error_set(e, ERRC_NOT_FOUND, "%s cannot be read, or is empty", name);
+}
+
+static enum errc password_read(const struct login *login, char **ret_password, struct error *e)
+{
+    if (!isatty(STDIN_FILENO)) {
+        return line_read(stdin, "the password on standard input", ret_password, e);
+    }
+    char *prompt = mem_format("Password of %s: ", login->user);
+    const char *typed = getpass(prompt);
+    *ret_password = mem_strdup(typed != NULL ? typed : "");
+    mem_free(prompt);
+    return ERRC_OK;
+}
+
+static enum errc told_token(const struct login *login, const char *answer, char **ret_token, struct error *e)
+{
+    const char *first = strstr(answer, "<Provider>");
+    if (first == NULL) {
+        return error_set(e, ERRC_NOT_FOUND,
+                         "the server tells no such provider to log in at: its operator sets login-client ('cairn idp set'), "
+                         "or you give --issuer and --client-id, or --ldap USER");
+    }
+    if (strstr(first + 1, "<Provider>") != NULL) {
+        struct enc names = ENC_INIT;
+        for (const char *at = first; at != NULL; at = strstr(at + 1, "<Provider>")) {
+            char *name = login_element(at, "Name");
+            enc_format(&names, " %s", name != NULL ? name : "");
+            mem_free(name);
+        }
+        (void)error_set(e, ERRC_INVALID, "--provider is one of:%.*s", (int)names.len, (const char *)names.data);
+        enc_free(&names);
+        return ERRC_INVALID;
+    }
+    char *issuer = login_element(first, "Issuer"), *client_id = login_element(first, "ClientId"), *scopes = login_element(first, "Scopes");
+    struct login_oidc oidc = login->oidc;
+    oidc.issuer = issuer != NULL ? issuer : "";
+    oidc.client_id = client_id;
+    oidc.scopes = oidc.scopes != NULL ? oidc.scopes : scopes;
+    const enum errc rc = login_oidc_token(&oidc, ret_token, e);
+    mem_free(issuer);
+    mem_free(client_id);
+    mem_free(scopes);
+    return rc;
+}
+
+static enum errc token_get(const struct login *login, char **ret_token, struct error *e)
+{
+    struct enc form = ENC_INIT;
+    char *answer = NULL;
+    if (login->token_file != NULL) {
+        FILE *file = fopen(login->token_file, "re");
+        const enum errc rc = line_read(file, login->token_file, ret_token, e);
+        if (file != NULL) {
+            (void)fclose(file); /* read only */
+        }
+        return rc;
+    }
+    if (login->oidc.issuer != NULL) {
+        struct login_oidc oidc = login->oidc;
+        oidc.scopes = oidc.scopes != NULL ? oidc.scopes : "openid profile email";
+        return login_oidc_token(&oidc, ret_token, e);
+    }
+    login_form_add(&form, "ProviderId", login->provider);
+    enum errc rc = sts_ask(login, "ListLoginProviders", &form, &answer, e);
+    rc = rc == ERRC_OK ? told_token(login, answer, ret_token, e) : rc;
+    mem_free(answer);
+    return rc;
+}
+
+static enum errc keys_get(const struct login *login, json_t **ret_keys, struct error *e)
+{
+    const bool is_web = login->user == NULL && login->tls.cert_file == NULL;
+    const char *me = getenv("USER");
+    struct enc form = ENC_INIT;
+    char *proof = NULL, *answer = NULL;
+    enum errc rc = is_web ? token_get(login, &proof, e) : login->user != NULL ? password_read(login, &proof, e) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    login_form_add(&form, is_web ? "WebIdentityToken" : "LDAPPassword", proof);
+    login_form_add(&form, "LDAPUsername", login->user);
+    login_form_add(&form, "ProviderId", is_web ? NULL : login->provider);
+    login_form_add(&form, "DurationSeconds", login->duration);
+    login_form_add(&form, "RoleArn", login->role);
+    login_form_add(&form, "RoleSessionName",
+                   login->role == NULL                                                       ? NULL
+                   : me != NULL && strlen(me) > 1 && me[strspn(me, NAME_CHARACTERS)] == '\0' ? me
+                                                                                             : "cairn-login");
+    rc = sts_ask(login,
+                 is_web                ? "AssumeRoleWithWebIdentity"
+                 : login->user != NULL ? "AssumeRoleWithLDAPIdentity"
+                                       : "AssumeRoleWithCertificate",
+                 &form, &answer, e);
+    if (rc == ERRC_OK && (*ret_keys = login_keys_of(answer)) == NULL) {
+        rc = error_set(e, ERRC_CORRUPT, "the server's answer has no keys");
+    }
+    char *arn = rc == ERRC_OK ? login_element(answer, "Arn") : NULL;
+    if (arn != NULL) {
+        char *shown = terminal_text(arn, strlen(arn));
+        (void)fprintf(login->oidc.person, "You are %s until %s.\n", shown, format_text(*ret_keys, "Expiration"));
+        mem_free(shown);
+    }
+    mem_free(arn);
+    mem_free(answer);
+    mem_free(proof);
+    return rc;
+}
+
+static enum errc keys_give(const struct login *login, const char *command, bool as_json, struct error *e)
+{
+    json_t *keys = login->is_process ? login_keys_recall(command) : NULL;
+    const bool are_new = keys == NULL;
+    enum errc rc = are_new ? keys_get(login, &keys, e) : ERRC_OK;
+    if (rc == ERRC_OK && are_new && login->is_process) {
+        login_keys_remember(keys, command);
+    }
+    if (rc == ERRC_OK && login->profile != NULL) {
+        rc = login_keys_profile_write(keys, login->profile, e);
+    } else if (rc == ERRC_OK && (as_json || login->is_process)) {
+        terminal_json_print(keys, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+        (void)putchar('\n');
+    } else if (rc == ERRC_OK) {
+        login_keys_export(keys, login->endpoint);
+    }
+    json_decref(keys);
+    return rc;
+}
+
+/* NULL: nothing. */
+static const char *words_wrong(const struct login *login, const struct admin_options *options)
+{
+    const bool is_web = login->user == NULL && login->tls.cert_file == NULL;
+    if (options->argument_count > 0 ||
+        login->oidc.by_device + (login->user != NULL) + (login->token_file != NULL) + (login->tls.cert_file != NULL) > 1) {
+        return "usage: cairn login [--device | --ldap USER | --token-file FILE | --cert FILE] [OPTION]...";
+    }
+    if ((login->oidc.issuer == NULL) != (login->oidc.client_id == NULL) ||
+        (!is_web && (login->role != NULL || login->oidc.issuer != NULL))) {
+        return "--issuer and --client-id go together; neither they nor --role go with --ldap or --cert";
+    }
+    if (is_web && login->token_file == NULL && login->oidc.client_secret != NULL && login->oidc.issuer == NULL) {
+        return "CAIRN_CLIENT_SECRET goes only to an issuer that you name: --issuer URL --client-id ID";
+    }
+    if (login->port != NULL && (login->port[strspn(login->port, "0123456789")] != '\0' || strtoul(login->port, NULL, 10) > UINT16_MAX)) {
+        return "--port is a number up to 65535";
+    }
+    if (login->profile != NULL && (login->profile[strspn(login->profile, NAME_CHARACTERS)] != '\0' || login->is_process || options->json)) {
+        return "--aws-profile is a name of letters, digits and _+=,.@- and goes with neither --json nor --credential-process";
+    }
+    return NULL;
+}
+
+int login_run(int argc, char **argv)
+{
+    struct login login = { .oidc.client_secret = getenv("CAIRN_CLIENT_SECRET") };
+    const struct admin_own_option own[] = {
+        { "--endpoint", &login.endpoint, NULL },       { "--provider", &login.provider, NULL },
+        { "--device", NULL, &login.oidc.by_device },   { "--ldap", &login.user, NULL },
+        { "--token-file", &login.token_file, NULL },   { "--cert", &login.tls.cert_file, NULL },
+        { "--key", &login.tls.key_file, NULL },        { "--role", &login.role, NULL },
+        { "--duration", &login.duration, NULL },       { "--issuer", &login.oidc.issuer, NULL },
+        { "--client-id", &login.oidc.client_id, NULL }, { "--scopes", &login.oidc.scopes, NULL },
+        { "--port", &login.port, NULL },               { "--aws-profile", &login.profile, NULL },
+        { "--credential-process", NULL, &login.is_process }, { NULL, NULL, NULL },
+    };
+    struct admin_options options;
+    struct error e = ERROR_INIT;
+    struct enc command = ENC_INIT;
+    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
+    if (options.help) {
+        (void)printf("%s", help);
+        return 0;
+    }
+    if (words_wrong(&login, &options) != NULL) {
+        return admin_usage_fail(words_wrong(&login, &options));
+    }
+    FILE *terminal = login.is_process ? fopen("/dev/tty", "we") : NULL; /* SDKs swallow standard error */
+    login.endpoint = login.endpoint != NULL               ? login.endpoint
+                     : getenv("AWS_ENDPOINT_URL") != NULL ? getenv("AWS_ENDPOINT_URL")
+                                                          : ENDPOINT_USUAL;
+    login.tls.ca_file = login.oidc.tls.ca_file = options.ca_file;
+    login.oidc.port = login.port != NULL ? (uint16_t)strtoul(login.port, NULL, 10) : 0;
+    login.oidc.person = terminal != NULL ? terminal : stderr;
+    for (int i = 0; i < argc; i++) {
+        enc_format(&command, "%s\n", i > 0 ? argv[i] : login.endpoint);
+    }
+    enc_u8(&command, 0);
+    const enum errc rc = keys_give(&login, (const char *)command.data, options.json, &e);
+    enc_free(&command);
+    if (terminal != NULL) {
+        (void)fclose(terminal);
+    }
+    return rc == ERRC_OK ? 0 : admin_fail(&e);
+}

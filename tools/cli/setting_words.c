@@ -1,0 +1,47 @@
+#include "tools/cli/setting_words.h"
+
+#include "common/base/mem.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FILE_BYTES_MAX (64u << 10)
+
+/* Without the end of its last line. */
+static enum errc file_read(const char *path, json_t **ret_text, struct error *e)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (file == NULL) {
+        return error_set_sys(e, errno, "'%s' (a value that begins with @ names a file)", path);
+    }
+    char *text = mem_alloc(FILE_BYTES_MAX + 1);
+    size_t len = fread(text, 1, FILE_BYTES_MAX + 1, file);
+    const bool fits = len <= FILE_BYTES_MAX;
+    (void)fclose(file); /* read only */
+    while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r')) {
+        len--;
+    }
+    *ret_text = fits && len > 0 ? json_stringn(text, len) : NULL;
+    mem_wipe(text, len);
+    mem_free(text);
+    return *ret_text != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is no text of 1 byte to %u KiB", path, FILE_BYTES_MAX >> 10);
+}
+
+enum errc setting_words_read(const struct admin_options *options, unsigned first, json_t *settings, struct error *e)
+{
+    for (unsigned i = first; i < options->argument_count; i++) {
+        const char *word = options->arguments[i], *equals = strchr(word, '=');
+        json_t *value = NULL;
+        if (equals == NULL || json_object_getn(settings, word, (size_t)(equals - word)) != NULL) {
+            return error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE, or that setting is given twice", i + 1);
+        }
+        if (equals[1] == '@' && file_read(equals + 2, &value, e) != ERRC_OK) {
+            return e->code;
+        }
+        if (json_object_setn_new(settings, word, (size_t)(equals - word), value != NULL ? value : json_string(equals + 1)) != 0) {
+            return error_set(e, ERRC_INVALID, "argument %u is not UTF-8", i + 1);
+        }
+    }
+    return ERRC_OK;
+}

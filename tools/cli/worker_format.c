@@ -1,0 +1,41 @@
+#include "tools/cli/worker_format.h"
+
+#include "tools/cli/admin_format.h"
+
+#include <stdio.h>
+
+static bool has_worked(const json_t *worker)
+{
+    return format_number(worker, "extents_under_way") + format_number(worker, "done_extents") + format_number(worker, "failed_extents") > 0;
+}
+
+static void format_worker(const json_t *worker)
+{
+    char amount[FORMAT_AMOUNT_BYTES];
+    (void)printf("  %-13s %-12s  %lld under way; done %lld extents, %s; %lld attempts failed\n", format_text(worker, "name"),
+                 format_text(worker, "role"), format_number(worker, "extents_under_way"), format_number(worker, "done_extents"),
+                 format_bytes(format_number(worker, "done_bytes"), amount), format_number(worker, "failed_extents"));
+}
+
+void format_workers(const json_t *json)
+{
+    const json_t *workers = json_object_get(json, "workers");
+    size_t index;
+    json_t *worker;
+    long long ready = 0;
+    long long slots = 0;
+    json_array_foreach(workers, index, worker)
+    {
+        ready += format_number(worker, "takes_extents") > 0;
+        slots += format_number(worker, "takes_extents");
+    }
+    if (json_array_size(workers) > 0) {
+        (void)printf("Workers       %lld, for %lld extents at a time\n", ready, slots);
+    }
+    json_array_foreach(workers, index, worker)
+    {
+        if (has_worked(worker)) {
+            format_worker(worker);
+        }
+    }
+}
