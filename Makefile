@@ -31,7 +31,7 @@ cluster: install build ## install, build, start a cluster on loopback: 3 voters,
 test: ## install, build, run the linters and the quick tier of tests (about seven minutes on two cores, the first time)
 	@exec tests/run.sh quick
 
-test-full: ## install, build, run every test (hours), or some parts of them: PART="core servers" (docs/TESTING.md)
+test-full: ## install, build, run every test (hours), or some parts of them: PART="core servers" (docs/internals/testing.md)
 	@exec tests/run.sh $(PART)
 
 lint: ## clang-tidy, ruff, mypy and shellcheck on the files that are new since the release 97b3db3
@@ -137,21 +137,21 @@ lake-test: ## PyIceberg and Spark write tables with temporary keys that are limi
 planted: ## which defects, put in on purpose, the tests find, and how; fails if one is found by nothing (long)
 	@tests/sim/run_planted.sh
 
-bench: build ## measure, and write docs/PERFORMANCE.md
+bench: build ## measure, and write docs/concepts/performance.md
 	@tools/bench/run_bench.py
 
-bench-growth: build ## one bucket at 10 thousand to 10 million objects: the sections "Growth" and "Cost of a PUT" of docs/PERFORMANCE.md (half an hour)
+bench-growth: build ## one bucket at 10 thousand to 10 million objects: the sections "Growth" and "Cost of a PUT" of docs/concepts/performance.md (half an hour)
 	@tools/bench/growth.py
 	@tools/bench/put_cost.py
 	@tools/bench/journal_cost.py
 
-bench-peers: ## Cairn beside other servers and the hardware, into docs/PERFORMANCE.md (about 40 minutes)
+bench-peers: ## Cairn beside other servers and the hardware, into docs/concepts/performance.md (about 40 minutes)
 	@tools/install.sh build bench
 	@tools/build.sh release cairn bench_limits bench_echo
 	@tools/bench/bench_peers.py
 	@tools/bench/cluster_peers.py
 
-bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/PERFORMANCE.md (3 minutes)
+bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/concepts/performance.md (3 minutes)
 	@tools/bench/tail.py
 
 bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
@@ -163,13 +163,13 @@ bench-repair: build ## a single server's rebuild beside its write rate, on a moc
 bench-tenants: build ## one tenant's latency beside another's costliest requests, and the memory of 20,000 half-sent bodies
 	@tests/tenants/bench.py
 
-bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/PERFORMANCE.md (10 minutes)
+bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/concepts/performance.md (10 minutes)
 	@tools/bench/jobs.py
 
-bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO: the section "Encryption" of docs/PERFORMANCE.md (5 minutes)
+bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO: the section "Encryption" of docs/concepts/performance.md (5 minutes)
 	@tools/bench/encryption.py
 
-bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it: the section "Measured" of docs/SCALING.md (13 minutes)
+bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it: the section "Measured" of docs/concepts/scaling.md (13 minutes)
 	@tools/bench/scaling.py
 
 deb: build ## a Debian package in build/deb

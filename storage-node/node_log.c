@@ -18,7 +18,7 @@
 #define COPY_BYTES_MAX (16u << 10)    /* shorter payloads are copied rather than made a part of their own */
 #define ZERO_AHEAD_BYTES (1u << 20)   /* blocks turned from preallocated to written at once, */
 #define ZERO_AHEAD_FRAME_MAX (64u << 10) /* while frames are this short: README.md "Measured" */
-#define LARGE_FRAME_MIN (128u << 10)  /* past the page cache from here on: docs/DECISIONS.md, "Large frames" */
+#define LARGE_FRAME_MIN (128u << 10)  /* past the page cache from here on: docs/internals/decisions.md, "Large frames" */
 #define DIRECT_BYTES (1u << 20)       /* of a large frame, written at once */
 STATIC_ASSERT(ZERO_AHEAD_FRAME_MAX < LARGE_FRAME_MIN, "no zeros are written behind a large frame");
 #define NAME_SLOTS 4096               /* at least twice the names of a frame */

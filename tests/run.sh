@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs and builds what tests need, and runs them with pytest. The last line counts them all. See docs/TESTING.md.
+# Installs and builds what tests need, and runs them with pytest. The last line counts them all. See docs/internals/testing.md.
 #
 #   tests/run.sh TIER...             quick, ci, parts of the full tier, or "full" for every part; one after the other
 #   tests/run.sh --suites NAME...    suites of tests/suites.toml, side by side

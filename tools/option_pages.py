@@ -4,7 +4,7 @@
     tools/option_pages.py           writes them
     tools/option_pages.py --check   fails when they are not up to date (tools/check/check_option_pages.py)
 
-In the manual and docs/CONFIGURATION.md it stands between two marks; in deploy/debian/cairn.ini it is each section up to the next
+In the manual and docs/reference/configuration.md it stands between two marks; in deploy/debian/cairn.ini it is each section up to the next
 empty line, since marks would be read by everybody who edits /etc/cairn/cairn.ini.
 """
 import os
@@ -160,7 +160,7 @@ def main() -> None:
         "docs/man/cairn-server.1": lambda page: between_marks(page, manual, manual_options(rows, ("server",))),
         "docs/man/cairn-cluster.1": lambda page: between_marks(page, manual, manual_options(rows, CLUSTER)),
         "docs/man/cairn-config.5": lambda page: between_marks(page, manual, manual_keys(rows)),
-        "docs/CONFIGURATION.md": lambda page: between_marks(page, markdown, table(rows)),
+        "docs/reference/configuration.md": lambda page: between_marks(page, markdown, table(rows)),
         "deploy/debian/cairn.ini": lambda page: example_file(page, rows),
     }
     stale = []

@@ -15,7 +15,7 @@
 
 #define REBUILD_WINDOW_FIRST    4
 #define REBUILD_WINDOW_MAX      16                   /* shards that are read or written on one disk at a time */
-#define REBUILD_WINDOW_SERVING  3                    /* the same while clients are served: docs/SCALING.md, "Repair" */
+#define REBUILD_WINDOW_SERVING  3                    /* the same while clients are served: docs/concepts/scaling.md, "Repair" */
 #define REBUILD_NODE_SHARDS_MAX 48                   /* on all disks of a node */
 #define REBUILD_LOAD_IDS_MAX    (2 * NODE_DISKS_MAX) /* those beyond share the count of another one */
 

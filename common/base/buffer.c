@@ -21,7 +21,7 @@ STATIC_ASSERT(REGION_BLOCKS_MAX <= 64, "a region's blocks are the bits of a word
 
 /*
  * Blocks of one size in huge pages: a disk that reads or writes one by O_DIRECT gets it in one piece. In scattered pages of 4 KiB it took a
- * quarter as much in a second (docs/DECISIONS.md, "Buffers in huge pages"). Everything is guarded by `lock`.
+ * quarter as much in a second (docs/internals/decisions.md, "Buffers in huge pages"). Everything is guarded by `lock`.
  */
 struct region {
     struct list place;        /* in `regions` of its class while blocks are free; in `spare` while all are */

@@ -16,7 +16,7 @@ BYTES_A_LINE = 32
 
 def rules_text() -> str:
     """A string of JSON is one of YAML."""
-    lines = ["# Written by `cairn support dashboards`, which replaces it: see MONITORING.md.",
+    lines = ["# Written by `cairn support dashboards`, which replaces it: see docs/operate/monitoring.md.",
              "groups:", "  - name: cairn-signals", "    rules:"]
     for name, query in SIGNALS.items():
         lines += [f"      - record: {name}", f"        expr: {json.dumps(query)}"]

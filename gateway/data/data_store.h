@@ -29,7 +29,7 @@ struct data_config {
     bool verify_encode;           /* decode a random k-subset after each encode and compare (erasure/README.md) */
 };
 
-/* Sensible values for every field (docs/CONFIGURATION.md). */
+/* Sensible values for every field (docs/reference/configuration.md). */
 struct data_config data_config_default(void);
 
 /* A shard was found lost (NOT_FOUND on a disk in service) or corrupt while reading; called on the reader's executor. */

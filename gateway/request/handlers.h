@@ -4,7 +4,7 @@
  * The program that composes the roles creates one gateway and gives gateway_handler() to the HTTP
  * front; every request then passes parse, route, authentication (one choke point, before anything
  * else looks at it), bucket check, and the handler of its operation. Life of a PUT and a GET:
- * gateway/README.md. Behaviour by operation: docs/S3.md.
+ * gateway/README.md. Behaviour by operation: docs/reference/s3.md.
  *
  * Thread: one gateway is shared by all loops; state that may not be shared is kept by loop index.
  * Memory: borrows what the config points to until gateway_destroy().
@@ -63,7 +63,7 @@ struct gateway_config {
     bool (*identities_are_current)(void *identities_data); /* no: accounts.refresh() first. NULL: they do not change */
     struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
-    struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/EDGE.md) */
+    struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/features/caching.md) */
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */
     bool any_region;

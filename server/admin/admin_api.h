@@ -3,7 +3,7 @@
  *
  * /healthz, /readyz and /metrics answer on the loop at once. The signed verbs below /admin/v1/ may ask disks and
  * metadata and wait for them: each request becomes a job on an executor of its own that may block, and is
- * answered back on the loop. Names and shapes: docs/ADMIN-API.md.
+ * answered back on the loop. Names and shapes: docs/reference/admin-api.md.
  * Thread: handlers on the admin loop, jobs on server->admin_jobs.
  */
 #ifndef SERVER_ADMIN_ADMIN_API_H

@@ -1,6 +1,6 @@
 /*
  * server_options - what `cairn server` and the roles of a cluster are told by their command lines and their configuration file.
- * Which options there are stands in option_rows.c; each is a key of the file too (docs/CONFIGURATION.md).
+ * Which options there are stands in option_rows.c; each is a key of the file too (docs/reference/configuration.md).
  */
 #ifndef SERVER_CONFIG_SERVER_OPTIONS_H
 #define SERVER_CONFIG_SERVER_OPTIONS_H

@@ -29,7 +29,7 @@ static const struct command_text texts[] = {
       "                            root credentials; generated and printed once at the first\n"
       "                            start where absent; different from the stored ones: rotated\n"
       "  MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_DOMAIN and others\n"
-      "                            as for MinIO, whose options above work too (docs/FROM-MINIO.md)\n\n"
+      "                            as for MinIO, whose options above work too (docs/start/from-minio.md)\n\n"
       "Signals: SIGTERM, SIGINT finish the requests under way, then exit 0; SIGHUP reloads TLS files.\n" },
     { SERVER_CLUSTER_INIT, "cluster init",
       "Usage: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]...\n"

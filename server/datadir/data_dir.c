@@ -123,7 +123,7 @@ static enum errc dir_inspect(struct env *env, struct data_dir *dir, struct error
     if (rc != ERRC_OK && dir_is_minios(env, dir)) {
         return error_set(e, ERRC_INVALID,
                          "'%s' holds data of MinIO (it has .minio.sys) and stays as it is: start with empty directories, and copy; "
-                         "docs/FROM-MINIO.md says how",
+                         "docs/start/from-minio.md says how",
                          dir->path);
     }
     if (rc == ERRC_NOT_FOUND) {

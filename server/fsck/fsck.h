@@ -27,7 +27,7 @@ void fsck_destroy(struct fsck *fsck);
 bool fsck_start(struct fsck *fsck);
 /* Of the last complete run of this process: its age and what it found. False: there was none. Any thread. */
 bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings);
-/* Names: docs/ADMIN-API.md, "fsck". Gives. */
+/* Names: docs/reference/admin-api.md, "fsck". Gives. */
 json_t *fsck_answer(struct fsck *fsck);
 
 #endif

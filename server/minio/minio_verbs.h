@@ -1,5 +1,5 @@
 /*
- * minio_verbs - the calls of MinIO's admin API, each said in verbs of Cairn's (docs/ADMIN-API.md).
+ * minio_verbs - the calls of MinIO's admin API, each said in verbs of Cairn's (docs/reference/admin-api.md).
  *
  * MinIO's users share one account: here they are users of root's account, who may do what their policies say. Their name is their
  * access key.

@@ -25,7 +25,7 @@ from waiting import until
 
 ODD_KEYS = "plain", "a b+c%d", "ü/日本?#&=,", "a/../b", "a//b", "a/b", "x" * 1000
 EVENTS = "ObjectCreated:*", "ObjectRemoved:*", "LifecycleExpiration:*", "ObjectAcl:Put", "ObjectTagging:*"
-STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/EDGE.md
+STALE_S = {Varnish: 1, Nginx: 0, Haproxy: 2}  # docs/features/caching.md
 
 
 def target(site, name):

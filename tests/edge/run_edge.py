@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/EDGE.md).
+"""The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/features/caching.md).
 
     tests/edge/run_edge.py [--list | CASE...]
 """

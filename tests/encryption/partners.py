@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sealed objects at other stores (docs/REPLICATION.md, docs/SITES.md): two real servers.
+"""Sealed objects at other stores (docs/features/replication.md, docs/features/sites.md): two real servers.
 
     tests/encryption/partners.py [CASE...]
 

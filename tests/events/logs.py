@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Access logs and the audit (docs/AUDIT.md) with real processes.
+"""Access logs and the audit (docs/features/audit.md) with real processes.
 
     tests/events/logs.py [CASE...]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Calls to other services (docs/OUTBOUND.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
+"""Calls to other services (docs/operate/outbound.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
 
     tests/events/outbound.py [CASE...]
 """

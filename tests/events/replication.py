@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Replication (docs/REPLICATION.md) between real servers, and to a real MinIO, which comes from conda-forge.
+"""Replication (docs/features/replication.md) between real servers, and to a real MinIO, which comes from conda-forge.
 
     tests/events/replication.py [CASE...]
 

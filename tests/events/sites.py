@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A first site and its stand-by (docs/SITES.md): real servers, and a real cluster on either side.
+"""A first site and its stand-by (docs/features/sites.md): real servers, and a real cluster on either side.
 
     tests/events/sites.py [CASE...]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""GETs that pass through functions (docs/TRANSFORMS.md), with real processes, boto3 and functions that misbehave.
+"""GETs that pass through functions (docs/features/transforms.md), with real processes, boto3 and functions that misbehave.
 
     tests/events/transforms.py [CASE...]
 
@@ -182,7 +182,7 @@ def listens(port):
 
 
 def the_manuals_function_serves_boto3(world):
-    with open(os.path.join(ROOT, "docs", "TRANSFORMS.md"), encoding="utf-8") as page:
+    with open(os.path.join(ROOT, "docs", "features", "transforms.md"), encoding="utf-8") as page:
         source, naming = re.findall(r"```python\n(.*?)```", page.read(), re.DOTALL)
     up, _ = begin(world)
     port, plain, named = free_port(), client(up), client(up)

@@ -70,7 +70,7 @@ class Team:
 
 
 def manual_yaml():
-    with open(os.path.join(ROOT, "docs", "COSI.md"), encoding="utf-8") as f:
+    with open(os.path.join(ROOT, "docs", "operate", "cosi.md"), encoding="utf-8") as f:
         return re.findall(r"```yaml\n(.*?)```", f.read(), re.DOTALL)
 
 

@@ -35,7 +35,7 @@ def is_refused(world, words, option):
 def every_documented_option_is_accepted(world):
     known = commands(world)
     helps = {command: world.run(command, "--help").stdout for command in known}
-    pages = [path.read_text() for path in [TESTS.parent / "README.md", *TESTS.parent.glob("docs/*.md")]]
+    pages = [path.read_text() for path in [TESTS.parent / "README.md", *TESTS.parent.glob("docs/**/*.md")]]
     pairs = {pair for text in [*helps.values(), *pages] for pair in uses(text, known)}
     for command, text in helps.items():
         with_subcommand = {option for words, option in pairs if words[0] == command}

@@ -10,7 +10,7 @@ def feed(world, bucket, query, method="POST"):
 
 
 @case("ReadBucketChanges", "a reader gets what changed since it was made, until it acknowledges that", "Choice",
-      differs="Cairn's own: docs/CHANGES.md")
+      differs="Cairn's own: docs/features/change-feed.md")
 def read(world):
     bucket = world.bucket()
     answered(feed(world, bucket, ""), 200)
@@ -20,7 +20,8 @@ def read(world):
     equal(json.loads(feed(world, bucket, f"&ack={pages[0]['cursor']}").body)["changes"], [], "after the acknowledgement")
 
 
-@case("DeleteBucketChangesReader", "204; of one that is not there 404 NoSuchReader", "Choice", differs="Cairn's own: docs/CHANGES.md")
+@case("DeleteBucketChangesReader", "204; of one that is not there 404 NoSuchReader", "Choice",
+      differs="Cairn's own: docs/features/change-feed.md")
 def remove(world):
     bucket = world.bucket()
     answered(feed(world, bucket, ""), 200)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Who comes from MinIO changes the name of the program: its command line, its variables, its paths for health and metrics, its buckets and
-users of the first start; and the afternoon of docs/FROM-MINIO.md, typed.
+users of the first start; and the afternoon of docs/start/from-minio.md, typed.
 
     tests/server/from_minio.py [CASE...]
 
@@ -25,7 +25,7 @@ from minio_sealed import seal, unseal
 from ports import free_ports
 from waiting import PATIENCE_SECONDS, until
 
-PAGE = os.path.join(ROOT, "docs", "FROM-MINIO.md")
+PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
 TYPED_S = 300
 API = "/minio/admin/v3/"
 SEALED = ("add-user", "add-service-account", "update-service-account", "idp/builtin/policy/attach", "idp/builtin/policy/detach")
@@ -107,7 +107,7 @@ def data_of_minio_is_left_alone(world):
     dirs = world.dirs(2)
     os.makedirs(os.path.join(dirs[1], ".minio.sys", "buckets"))
     os.makedirs(os.path.join(dirs[1], "disk"))  # a bucket that is called like our superblock
-    world.refused(dirs, [dirs[1], "MinIO", "docs/FROM-MINIO.md"])
+    world.refused(dirs, [dirs[1], "MinIO", "docs/start/from-minio.md"])
     equal(sorted(listing(dirs[1])), [".minio.sys", ".minio.sys/buckets", "disk"], "files")
 
 

@@ -210,8 +210,8 @@ def simulations_agree_with_requests(world):
 
 
 def paths_of_the_admin_api():
-    """Every signed path that docs/ADMIN-API.md names."""
-    with open(os.path.join(ROOT, "docs", "ADMIN-API.md"), encoding="utf-8") as file:
+    """Every signed path that docs/reference/admin-api.md names."""
+    with open(os.path.join(ROOT, "docs", "reference", "admin-api.md"), encoding="utf-8") as file:
         found = re.findall(r"^\| `(GET|POST) (/admin/v1/[a-z/-]+)", file.read(), re.M)
     true(len(found) > 30, f"paths: {found}")
     return found

@@ -104,7 +104,7 @@ def each_alert_has_its_runbook(world):
     anchors = re.findall(r"runbook: OPERATIONS.md#(\S+)", read(folder, "cairn-rules.yml"))
     for alert, anchor in zip(alert_names(folder), anchors, strict=True):
         true(f"`{alert}`" in sections.get(anchor, ""), f"docs/OPERATIONS.md has no section #{anchor} that names {alert}")
-        has(read(ROOT, "docs", "MONITORING.md"), f"`{alert}`", "docs/MONITORING.md")
+        has(read(ROOT, "docs", "operate", "monitoring.md"), f"`{alert}`", "docs/operate/monitoring.md")
     pages = "".join(read(ROOT, "docs", page) for page in os.listdir(os.path.join(ROOT, "docs")) if page.endswith(".md"))
     equal(set(re.findall(r"`(Cairn[A-Z]\w+)`", pages)) - set(alert_names(folder)), set(), "alerts of the pages that no rule has")
 

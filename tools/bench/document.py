@@ -1,4 +1,4 @@
-"""docs/PERFORMANCE.md: a head and sections, each written by one tool, or by hand. A tool replaces its own and leaves the rest. What is too
+"""docs/concepts/performance.md: a head and sections, each written by one tool, or by hand. A tool replaces its own and leaves the rest. What is too
 long for it goes to pages in docs/performance, each of which belongs to one tool.
 """
 import datetime
@@ -9,7 +9,7 @@ import re
 import subprocess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PERFORMANCE = os.path.join(ROOT, "docs", "PERFORMANCE.md")
+PERFORMANCE = os.path.join(ROOT, "docs", "concepts", "performance.md")
 
 
 def replace(lines, path=PERFORMANCE):

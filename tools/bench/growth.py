@@ -6,7 +6,7 @@
 Each size has a server of its own, on N directories (default 6) below DIR (default ./build/growth), and a bucket of ten folders.
 They are written and listed; the server is killed and started again; then nine of the ten folders are deleted, the first ones, as
 clients do it: a page is listed and goes into one DeleteObjects. Pages have 1,000 keys. Writes docs/performance/growth.md and growth.svg
-there, and the section "Growth" of docs/PERFORMANCE.md; --dry: prints only.
+there, and the section "Growth" of docs/concepts/performance.md; --dry: prints only.
 """
 import argparse
 import concurrent.futures

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure a release build on this machine: writes the head of docs/PERFORMANCE.md, and with costs and commands docs/performance/server.md.
+"""Measure a release build on this machine: writes the head of docs/concepts/performance.md, and with costs and commands docs/performance/server.md.
 
     tools/bench/run_bench.py [--quick] [--disks N] [--data DIR] [--output FILE]
 

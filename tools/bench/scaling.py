@@ -6,8 +6,8 @@
 Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load. Client and
 cluster share the processors, so rates say nothing here: what is counted is the CPU time of each thread. That of packing and freeing small
 objects, which comes later, is in it; what idle processes use, and the scrub, are not. Writes the costs to docs/performance/scaling.md,
-and what follows from them to the section "Measured" of docs/SCALING.md, whose other sections quote it: look them over. --dry: prints
-only.
+and what follows from them to the section "Measured" of docs/concepts/scaling.md, whose other sections quote it: look them over.
+--dry: prints only.
 """
 import argparse
 import collections
@@ -27,7 +27,7 @@ from scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape  #
 from server import read_metric  # noqa: E402
 from usage import thread_seconds  # noqa: E402
 
-SCALING = os.path.join(ROOT, "docs", "SCALING.md")
+SCALING = os.path.join(ROOT, "docs", "concepts", "scaling.md")
 DISKS = 6
 IDLE_SECONDS = 3
 SETTLE_SECONDS = 60

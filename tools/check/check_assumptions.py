@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""docs/ASSUMPTIONS.md: each test that it names is there, and the versions that it was read in are those that are installed. Another
+"""docs/internals/assumptions.md: each test that it names is there, and the versions that it was read in are those that are installed. Another
 version is no failure: it is said, and somebody has to look."""
 import re
 import subprocess
 
 import tree
 
-PAGE = "docs/ASSUMPTIONS.md"
+PAGE = "docs/internals/assumptions.md"
 HEADING = re.compile(r"^## .*: (\S+) (\d[\w.]*)$", re.M)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual, docs/CONFIGURATION.md and the example cairn.ini say of options what the program's own table says."""
+"""The manual, docs/reference/configuration.md and the example cairn.ini say of options what the program's own table says."""
 import os
 import subprocess
 import sys

@@ -15,7 +15,7 @@ FOLDERS = {"/".join(name.split("/")[:depth]) for name in FILES for depth in rang
 KNOWN = {*FILES, *FOLDERS, *(os.path.splitext(name)[0] for name in FILES)}  # "gateway/s3/documents/s3_cors" means the .c and the .h
 NAMES = {os.path.basename(name) for name in FILES}
 DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|LICENSE")  # refers to nothing
-SURFACE = "docs/S3-SURFACE.md"
+SURFACE = "docs/internals/s3-surface.md"
 # A data directory and the admin port have a metadata/ too; docs/index.html is a key in the tests of websites.
 ELSEWHERE = re.compile(r"metadata/[\w/-]+|kms/key/status|docs/\w+(?:\.html)?")
 PLACEHOLDER = re.compile(r"NAME|AREA|COMMIT")

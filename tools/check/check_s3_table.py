@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/S3.md says what the wire tests say, and each operation that is answered has one; docs/S3-SURFACE.md marks the others."""
+"""docs/reference/s3.md says what the wire tests say, and each operation that is answered has one; docs/internals/s3-surface.md marks the others."""
 import os
 import subprocess
 import sys

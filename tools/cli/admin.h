@@ -1,6 +1,6 @@
 /*
  * admin - the admin verbs of the command line. Each talks to a running server's admin port with signed
- * requests, prints for people or with --json for programs (names: docs/ADMIN-API.md), and returns 0 only
+ * requests, prints for people or with --json for programs (names: docs/reference/admin-api.md), and returns 0 only
  * when what was asked is done, 1 when it failed, 2 for a command line that cannot be right.
  */
 #ifndef TOOLS_CLI_ADMIN_H

@@ -3,7 +3,8 @@
  *
  *   aead_begin -> aead_update ... -> aead_seal_end or aead_open_end
  *
- * OpenSSL does it, but for AES on processors with VAES and AVX-512, where intel-ipsec-mb is four times as fast (docs/DECISIONS.md).
+ * OpenSSL does it, but for AES on processors with VAES and AVX-512, where intel-ipsec-mb is four times as fast
+ * (docs/internals/decisions.md).
  * Thread: an aead has one owner.  Memory: aead_free() wipes the key.
  */
 #ifndef COMMON_BASE_CRYPTO_AEAD_H

@@ -2,7 +2,7 @@
  * md5_lanes - MD5 (RFC 1321) of several streams at once, one in each lane of a vector register.
  *
  * A step of MD5 waits for the one before it, so one stream can't use more of a core than it does; others can, beside it. Of the whole
- * core's 600 MiB/s a single stream has all; 8 streams have 2,700 to 3,500 together with AVX2 (docs/DECISIONS.md).
+ * core's 600 MiB/s a single stream has all; 8 streams have 2,700 to 3,500 together with AVX2 (docs/internals/decisions.md).
  * Only for ETag and Content-MD5: it promises nothing about security.
  * Thread: a stream has one owner.  Memory: none.
  */

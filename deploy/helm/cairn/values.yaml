@@ -1,4 +1,4 @@
-# The manual: docs/KUBERNETES.md. "Fixed": `helm upgrade` refuses another value than the release was installed with.
+# The manual: docs/operate/kubernetes.md. "Fixed": `helm upgrade` refuses another value than the release was installed with.
 
 # single: one pod with one volume, and no redundancy but the volume's own. cluster: voters, storage nodes and gateways. Fixed.
 mode: single
@@ -21,7 +21,7 @@ rootKeys:
 region: us-east-1
 
 # mode: single. Every role also takes nodeSelector, tolerations, priorityClassName and podAnnotations, and as `options` any key of
-# docs/CONFIGURATION.md that the chart does not set itself: {bucket-defaults: aws}.
+# docs/reference/configuration.md that the chart does not set itself: {bucket-defaults: aws}.
 single:
   volume: {size: 50Gi, storageClass: ""}    # fixed, like every volume
   resources:
@@ -87,7 +87,7 @@ policies: {}              # read-logs: {Version: "2012-10-17", Statement: [...]}
 users: {}                 # ann: {policies: [readwrite], quota: {size: 1TB}}; keys are in the Secret NAME-user-ann, or in existingSecret
 buckets: {}               # logs: {owner: ann, versioning: true, quota: {size: 100GB}}
 
-# Buckets and keys by BucketClaim and BucketAccess: docs/COSI.md. It also takes nodeSelector, tolerations and priorityClassName.
+# Buckets and keys by BucketClaim and BucketAccess: docs/operate/cosi.md. It also takes nodeSelector, tolerations and priorityClassName.
 cosi:
   enabled: false
   driverName: cosi.cairn  # what classes name, and the mark on its buckets: keep it once there are claims

@@ -296,7 +296,7 @@ static uint32_t shards_displaced(struct machine *m, const struct extent *extent,
 }
 
 /* A new extent may lack displaced shards, as it may lack others: one more than are needed must be left
- * (docs/ARCHITECTURE.md, "The contract"), or all of a code without parity. */
+ * (docs/internals/architecture.md, "The contract"), or all of a code without parity. */
 static bool enough_left(const struct extent *extent)
 {
     unsigned left = (unsigned)extent->code.k + extent->code.m - (unsigned)__builtin_popcount(extent->missing);

@@ -1,5 +1,6 @@
 /*
- * admin_journal - the verbs of journals, of their feed, of the targets of events and of remotes (docs/ADMIN-API.md), and what they share.
+ * admin_journal - the verbs of journals, of their feed, of the targets of events and of remotes (docs/reference/admin-api.md), and what
+ * they share.
  *
  * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
  */

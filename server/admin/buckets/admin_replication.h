@@ -1,5 +1,5 @@
 /*
- * admin_replication - how far each destination of each bucket is, and `resync` (docs/ADMIN-API.md). Remotes: admin_journal.h.
+ * admin_replication - how far each destination of each bucket is, and `resync` (docs/reference/admin-api.md). Remotes: admin_journal.h.
  *
  * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
  */

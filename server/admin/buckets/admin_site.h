@@ -1,5 +1,5 @@
 /*
- * admin_site - the verbs of `cairn site` (docs/ADMIN-API.md). They change roles; the work is site_watch.h's.
+ * admin_site - the verbs of `cairn site` (docs/reference/admin-api.md). They change roles; the work is site_watch.h's.
  *
  * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
  */

@@ -1,4 +1,4 @@
-/* admin_usage - admin verbs of usage over time (docs/ADMIN-API.md, "Inventories and usage"). Thread: server->admin_jobs. */
+/* admin_usage - admin verbs of usage over time (docs/reference/admin-api.md, "Inventories and usage"). Thread: server->admin_jobs. */
 #ifndef SERVER_ADMIN_BUCKETS_ADMIN_USAGE_H
 #define SERVER_ADMIN_BUCKETS_ADMIN_USAGE_H
 

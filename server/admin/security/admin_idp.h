@@ -1,4 +1,4 @@
-/* admin_idp - the verbs of identity providers, and of the policies that their users and groups have (docs/ADMIN-API.md). */
+/* admin_idp - the verbs of identity providers, and of the policies that their users and groups have (docs/reference/admin-api.md). */
 #ifndef SERVER_ADMIN_SECURITY_ADMIN_IDP_H
 #define SERVER_ADMIN_SECURITY_ADMIN_IDP_H
 

@@ -20,7 +20,7 @@ static const char help[] =
     "Usage: cairn changes BUCKET --reader NAME [--since SEQUENCE|TIME|oldest] [--follow] [OPTION]...\n"
     "   or: cairn changes BUCKET --reader NAME --remove [OPTION]...\n"
     "Print what has changed in a bucket since this reader last looked, in order, and remember how far it has come. A new reader begins\n"
-    "now, and the bucket keeps changes for it from then on ('cairn journal'). With --json each line is an object (docs/CHANGES.md).\n\n"
+    "now, and the bucket keeps changes for it from then on ('cairn journal'). With --json each line is an object (docs/features/change-feed.md).\n\n"
     "  --reader NAME      whose place it is\n"
     "  --since WHEN       begin at this sequence or time (2026-11-23T03:20:00Z, 2026-11-23), if changes that old are kept\n"
     "  --follow           go on until interrupted, also while the server is away\n"

@@ -9,7 +9,7 @@
 
 static const char help[] =
     "Usage: cairn inventory list [OPTION]...\n"
-    "The inventory configurations of all buckets, which any S3 client puts (docs/INVENTORY.md), and the newest job of each.\n"
+    "The inventory configurations of all buckets, which any S3 client puts (docs/features/inventory.md), and the newest job of each.\n"
     "  new       its first job begins within a minute\n"
     "  failed    'cairn job show JOB' says why; it is tried again the next day, or when it is put again\n"
     "  disabled  IsEnabled is false\n"

@@ -14,7 +14,7 @@ static const char help[] =
     "Usage: cairn journal [list [BUCKET]] [OPTION]...\n"
     "   or: cairn journal limit [--size SIZE] [--age TIME] [OPTION]...\n"
     "A bucket's changes are recorded while it has a reader: a target of its events, a feed of 'cairn changes', or an 'mc watch'. Each\n"
-    "change is kept until all of them have had it, within two limits. Beyond these the oldest go. docs/CHANGES.md says what follows.\n"
+    "change is kept until all of them have had it, within two limits. Beyond these the oldest go. docs/features/change-feed.md says what follows.\n"
     "list   the readers, with what waits for each and what it has lost\n"
     "limit  for each bucket: SIZE as 512MiB, 10GB (at first 1GiB); TIME as 12h, 30d (at first 7d)\n";
 

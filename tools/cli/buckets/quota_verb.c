@@ -17,7 +17,7 @@ static const char help[] =
     "   or: cairn quota show | remove bucket|account|user NAME [OPTION]...\n"
     "   or: cairn quota list | assign BUCKET USER | unassign BUCKET [OPTION]...\n"
     "How much may be stored. A write that would pass a limit is refused with 403 QuotaExceeded; reads and deletes go on. A soft limit\n"
-    "only warns: in 'cairn status', the log and /metrics. docs/QUOTAS.md is a walk-through.\n"
+    "only warns: in 'cairn status', the log and /metrics. docs/features/quotas.md is a walk-through.\n"
     "  bucket   what it holds: all versions, and the parts of unfinished uploads\n"
     "  account  all buckets that it owns; NAME is root, or the user whose account it is\n"
     "  user     the buckets that he has made, or that were assigned to him\n"

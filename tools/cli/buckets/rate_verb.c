@@ -13,7 +13,7 @@ static const char help[] =
     "   or: cairn rate remove account|key NAME [OPTION]...\n"
     "   or: cairn rate list [OPTION]...\n"
     "How much somebody may ask for in a second, at all gateways together. Requests beyond it get 503 SlowDown with Retry-After; uploads\n"
-    "and downloads are slowed to it, and refused likewise when too many wait. docs/QUOTAS.md says exactly what holds.\n"
+    "and downloads are slowed to it, and refused likewise when too many wait. docs/features/quotas.md says exactly what holds.\n"
     "  account  what all its users sign; NAME is root, or the user whose account it is\n"
     "  key      what is signed with this access key\n"
     "set  N as 500, 20k; SIZE as 512KiB, 10MB; 'none' takes a limit away. Limits that are not named stay\n";

@@ -13,7 +13,7 @@ static const char remote_help[] =
     "   or: cairn remote list [OPTION]...\n"
     "   or: cairn remote test|remove NAME [OPTION]...\n"
     "   or: cairn remote share NAME BUCKET [--accounts A,B] [OPTION]...\n"
-    "Other S3 services that buckets replicate to: a Cairn, a MinIO, AWS. A rule names one in its destination (docs/REPLICATION.md).\n"
+    "Other S3 services that buckets replicate to: a Cairn, a MinIO, AWS. A rule names one in its destination (docs/features/replication.md).\n"
     "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other keys or settings\n"
     "test    has a gateway try its address and keys\n"
     "share   show or set the accounts that may replicate into its BUCKET. Otherwise that is the first account whose rule names it\n"
@@ -32,7 +32,7 @@ static const char remote_help[] =
 static const char replication_help[] =
     "Usage: cairn replication status [BUCKET] [OPTION]...\n"
     "   or: cairn replication resync BUCKET [--remote NAME] [--failed] [OPTION]...\n"
-    "Copies of buckets elsewhere. Rules are put as in S3, by PutBucketReplication (docs/REPLICATION.md).\n"
+    "Copies of buckets elsewhere. Rules are put as in S3, by PutBucketReplication (docs/features/replication.md).\n"
     "status  of each destination: what waits in objects, bytes and seconds; failures by reason\n"
     "resync  offers it every version that the rules name, old ones too; what it has is not sent again\n\n"
     "  --remote NAME        only the destinations there\n"

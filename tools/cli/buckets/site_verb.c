@@ -10,7 +10,7 @@ static const char site_help[] =
     "Usage: cairn site add REMOTE [OPTION]...\n"
     "   or: cairn site status|remove [OPTION]...\n"
     "   or: cairn site promote [--force] [OPTION]...\n"
-    "A second Cairn that stands by with all buckets, objects, users and policies of this one (docs/SITES.md).\n"
+    "A second Cairn that stands by with all buckets, objects, users and policies of this one (docs/features/sites.md).\n"
     "add      at the first site. REMOTE is an empty Cairn, with its root keys: see 'cairn remote add'\n"
     "status   at either: the cursor, a time before which all that was acknowledged is at the stand-by\n"
     "promote  at the stand-by: it takes writes of clients from now on, and nothing more from the first site. There is no undo\n"
@@ -73,7 +73,7 @@ static void format_site(const json_t *site)
 static void format_promoted(const json_t *site)
 {
     format_site(site);
-    (void)printf("Send clients here. Lifecycle rules and inventories sleep: see 'cairn lifecycle list' and docs/SITES.md.\n");
+    (void)printf("Send clients here. Lifecycle rules and inventories sleep: see 'cairn lifecycle list' and docs/features/sites.md.\n");
 }
 
 void format_site_status(const json_t *status)

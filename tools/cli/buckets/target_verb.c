@@ -20,7 +20,7 @@ static const char help[] =
     "   or: cairn target list [OPTION]...\n"
     "   or: cairn target test|remove NAME [OPTION]...\n"
     "   or: cairn target skip NAME BUCKET [OPTION]...\n"
-    "Places that events of buckets go to. A bucket names one by its ARN in its notification configuration (docs/EVENTS.md).\n"
+    "Places that events of buckets go to. A bucket names one by its ARN in its notification configuration (docs/features/events.md).\n"
     "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other settings\n"
     "test    has a gateway send it a test message\n"
     "skip    goes on without the event or test message of that bucket which it keeps refusing\n"
@@ -37,7 +37,7 @@ static const char help[] =
     "  redis       redis://HOST:PORT[/DATABASE]      stream max-length user password\n"
     "  postgresql  postgresql://HOST:PORT/DATABASE   table user password sslmode ca-file\n"
     "  mqtt        mqtt[s]://HOST:PORT/TOPIC         user password ca-file\n"
-    "  purge       http[s]://HOST:PORT               also=URL,... authorization ca-file proxy parallel (caches: docs/EDGE.md)\n"
+    "  purge       http[s]://HOST:PORT               also=URL,... authorization ca-file proxy parallel (caches: docs/features/caching.md)\n"
     "  each                                          format=aws|minio|cloudevents timeout=SECONDS\n"
     "Files whose setting ends in -file are read where the gateways run.\n\n" ACCOUNTS_OPTION_HELP;
 

@@ -15,7 +15,7 @@ static const char help[] =
     "   or: cairn transform bind|unbind NAME BUCKET[/PREFIX] [OPTION]...\n"
     "   or: cairn transform list [OPTION]...\n"
     "   or: cairn transform remove NAME [OPTION]...\n"
-    "Functions that a GET passes through: the object is POSTed to the URL, and the client gets the answer (docs/TRANSFORMS.md).\n"
+    "Functions that a GET passes through: the object is POSTed to the URL, and the client gets the answer (docs/features/transforms.md).\n"
     "add     clients ask for it with ?transform=NAME. Settings: secret, authorization, ca-file, proxy; SETTING=@FILE takes one from a "
     "file.\n"
     "        --replace gives one that there is another URL, other settings and limits, and keeps its paths\n"

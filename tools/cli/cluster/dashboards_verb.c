@@ -50,7 +50,7 @@ static void written_print(const char *folder)
         (void)printf("%s/%s\n", folder, file->name);
     }
     (void)fflush(stdout);
-    (void)fprintf(stderr, "\nGive Prometheus what cairn-prometheus.example.yml has, and import the *.json into Grafana: docs/MONITORING.md.\n");
+    (void)fprintf(stderr, "\nGive Prometheus what cairn-prometheus.example.yml has, and import the *.json into Grafana: docs/operate/monitoring.md.\n");
 }
 
 int dashboards_verb_run(const struct admin_options *options)

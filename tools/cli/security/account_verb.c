@@ -131,7 +131,7 @@ static const char account_help[] =
     "Tenants: each has its own buckets, users, roles and policies, and sees no other's. ACCOUNT is a name or a number.\n"
     "create   make an account and its administrator, the user NAME with aws/AdministratorAccess, whose secret key is shown once.\n"
     "         What he makes through IAM is called NUMBER/NAME in 'cairn user', 'role', 'group' and 'policy'\n"
-    "limits   show or change how many of these it may have (docs/QUOTAS.md). N is a number, such as 500 or 20k, or 'none'\n"
+    "limits   show or change how many of these it may have (docs/features/quotas.md). N is a number, such as 500 or 20k, or 'none'\n"
     "suspend  refuse all of its keys and sessions, and close its buckets to everybody except root. Nothing is deleted\n"
     "resume   undo that\n"
     "delete   once nobody else is in it; one that has buckets only with --force: then they are root's to look after\n";

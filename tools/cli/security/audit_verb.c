@@ -25,7 +25,7 @@
 static const char help[] =
     "Usage: cairn audit find [--key KEY] [--bucket NAME] [--user NAME] [--operation TEXT] [--since TIME] [--until TIME] [--refused]\n"
     "                        [OPTION]... [FILE]...\n"
-    "Say who did what: print the audit records that match all that is given, the oldest first (docs/AUDIT.md).\n\n"
+    "Say who did what: print the audit records that match all that is given, the oldest first (docs/features/audit.md).\n\n"
     "A FILE is one of --audit-file, plain or gzipped; '-' is the standard input. Without any: the file that CAIRN_AUDIT_FILE names, else\n"
     "that of the server at --admin, with its rotated ones. Each gateway of a cluster has its own: name them all.\n\n"
     "  --key KEY          of this object\n"

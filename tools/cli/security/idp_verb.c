@@ -20,7 +20,7 @@ static const char help[] =
     "   or: cairn idp show|disable|enable|remove NAME [OPTION]...\n"
     "   or: cairn idp test NAME [--user NAME] [OPTION]...\n"
     "   or: cairn idp attach|detach NAME POLICY... --user WHO | --group WHO [OPTION]...\n"
-    "Identity providers: on their word people and programs get temporary keys (docs/FEDERATION.md).\n"
+    "Identity providers: on their word people and programs get temporary keys (docs/features/federation.md).\n"
     "add      it need not be there yet. SETTING=@FILE takes the value from a file\n"
     "set      changes settings; one without a value has its default again\n"
     "test     asks it now, from the process at --admin; with --user it shows what a directory says of him\n"

@@ -17,7 +17,7 @@
 static const char help[] =
     "Usage: cairn login [--device | --ldap USER | --token-file FILE | --cert FILE] [OPTION]...\n"
     "Get temporary keys from an identity provider, and print them for a shell:  eval \"$(cairn login)\"\n"
-    "Without a way named, you log in with the browser ($BROWSER) at the provider that the server tells (docs/FEDERATION.md).\n\n"
+    "Without a way named, you log in with the browser ($BROWSER) at the provider that the server tells (docs/features/federation.md).\n\n"
     "  --endpoint URL         the S3 port (default $AWS_ENDPOINT_URL, else " ENDPOINT_USUAL ")\n"
     "  --provider NAME        which one, where there are several\n"
     "  --device               log in on another device, with a code\n"

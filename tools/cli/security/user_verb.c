@@ -88,7 +88,7 @@ static const char user_help[] =
     "Usage: cairn user create NAME [--display-name TEXT] [--email ADDRESS] [--policy POLICY] [--account root|USER]\n"
     "                         [--boundary POLICY] [--access-key KEY [--secret-key-file FILE]] [--expires 90d] [OPTION]...\n"
     "   or: cairn user list | show NAME | disable NAME | enable NAME | delete NAME [--force] [OPTION]...\n"
-    "Those who use S3 with keys of their own. docs/IDENTITIES.md is a walk-through.\n"
+    "Those who use S3 with keys of their own. docs/features/users.md is a walk-through.\n"
     "create   make a user with an access key, whose secret is shown once. A user may do nothing until a policy allows it.\n"
     "         --account  join the account of another user, or root's, and share its buckets as far as policies allow\n"
     "         --boundary  whatever policies he gets, he may do nothing beyond this one\n"

@@ -1,4 +1,4 @@
-/* top_picture - what happened between two samples, as `cairn top --json` prints it (docs/ADMIN-API.md, "top"). Pure. */
+/* top_picture - what happened between two samples, as `cairn top --json` prints it (docs/reference/admin-api.md, "top"). Pure. */
 #ifndef TOOLS_CLI_TOP_TOP_PICTURE_H
 #define TOOLS_CLI_TOP_TOP_PICTURE_H
 

@@ -74,7 +74,7 @@
 {{- $before := dig "data" "fixed" "{}" (lookup "v1" "ConfigMap" .Release.Namespace $name) | fromJson }}
 {{- range $key, $now := include "cairn.fixed" . | fromJson }}
 {{- if and (hasKey $before $key) (ne (get $before $key) $now) }}
-{{- fail (printf "%s is %q in this release and cannot become %q: give it again; docs/KUBERNETES.md, \"What is fixed\", has other ways." $key (get $before $key) $now) }}
+{{- fail (printf "%s is %q in this release and cannot become %q: give it again; docs/operate/kubernetes.md, \"What is fixed\", has other ways." $key (get $before $key) $now) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -15,7 +15,7 @@ spec:
     - port: admin
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: {{ . }}}
-        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/MONITORING.md
+        - {action: replace, targetLabel: cairn, replacement: "{{ $.Release.Namespace }}/{{ $name }}"} # docs/operate/monitoring.md
       {{- if and (include "cairn.tlsSecret" $) (or (ne . "voter") $.Values.tls.voters) }}
       scheme: https
       tlsConfig:
