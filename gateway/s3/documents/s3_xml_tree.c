@@ -5,6 +5,7 @@
 
 #include <libxml/parser.h>
 #include <libxml/parserInternals.h>
+#include <pthread.h>
 
 #define XML_NAMES 64 /* power of two */
 #define XML_SCHEMA_INSTANCE "http://www.w3.org/2001/XMLSchema-instance"
@@ -286,6 +287,8 @@ static enum s3_error xml_parse(struct xml_run *run, struct slice body)
     sax.getEntity = on_entity;
     sax.reference = on_reference;
     sax.serror = on_error;
+    static pthread_once_t library_once = PTHREAD_ONCE_INIT; /* libxml2 initializes itself on first use, which is not thread-safe */
+    (void)pthread_once(&library_once, xmlInitParser);
     run->parser = xmlCreatePushParserCtxt(&sax, run, NULL, 0, NULL);
     if (run->parser == NULL) {
         return s3_fail(run->err, S3_ERROR_INTERNAL_ERROR, NULL);
