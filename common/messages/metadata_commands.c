@@ -541,49 +541,70 @@ static bool has_document(const struct meta_command *in, enum meta_document_kind 
     return has;
 }
 
-static bool says_level_4(const struct meta_command *in)
+static bool job_step_has_duty(const struct meta_command *in)
 {
-    switch (in->type) {
-    case META_CMD_BUCKET_CREATE: return lock_is_newer(&in->bucket_create.bucket.lock);
-    case META_CMD_BUCKET_LOCK: return lock_is_newer(&in->bucket_lock.lock);
-    case META_CMD_VERSION_SET: return in->version_set.attributes.event_hold != META_HOLD_UNSET;
-    case META_CMD_UPLOAD_CREATE: return in->upload_create.attributes.event_hold != META_HOLD_UNSET;
-    case META_CMD_OBJECT_PUT:
-    case META_CMD_OBJECT_ADOPT:
-    case META_CMD_VERSION_ADOPT: return in->object_put.attributes.event_hold != META_HOLD_UNSET;
-    default: return false;
+    for (uint32_t i = 0; i < in->job_step.count; i++) {
+        if (in->job_step.changes[i].job.kind == META_JOB_DUTY) {
+            return true;
+        }
     }
+    return false;
 }
 
-static bool says_level_7(const struct meta_command *in)
-{
-    bool says = has_document(in, META_DOC_NOTIFICATION) || has_document(in, META_DOC_JOURNAL) || has_document(in, META_DOC_LOGGING) ||
-                (in->type == META_CMD_JOB_PUT && in->job_put.job.kind == META_JOB_DUTY);
-    for (uint32_t i = 0; in->type == META_CMD_JOB_STEP && i < in->job_step.count; i++) {
-        says = says || in->job_step.changes[i].job.kind == META_JOB_DUTY;
+#define COMMAND_TEST(name, condition)                                                                                                      \
+    static bool name(const struct meta_command *in)                                                                                        \
+    {                                                                                                                                      \
+        return (condition);                                                                                                                \
     }
-    return says;
-}
+COMMAND_TEST(new_bucket_has_event_lock, lock_is_newer(&in->bucket_create.bucket.lock))
+COMMAND_TEST(bucket_has_event_lock, lock_is_newer(&in->bucket_lock.lock))
+COMMAND_TEST(version_has_event_hold, in->version_set.attributes.event_hold != META_HOLD_UNSET)
+COMMAND_TEST(upload_has_event_hold, in->upload_create.attributes.event_hold != META_HOLD_UNSET)
+COMMAND_TEST(object_has_event_hold, in->object_put.attributes.event_hold != META_HOLD_UNSET)
+COMMAND_TEST(job_is_duty, in->job_put.job.kind == META_JOB_DUTY)
+COMMAND_TEST(upload_is_encrypted, meta_is_envelope(in->upload_create.user_metadata))
+COMMAND_TEST(object_is_encrypted, meta_is_envelope(in->object_put.body.user_metadata))
 
-/* Parts and moves need an upload or a version that has an envelope already. */
-static bool says_level_10(const struct meta_command *in)
-{
-    switch (in->type) {
-    case META_CMD_UPLOAD_CREATE: return meta_is_envelope(in->upload_create.user_metadata);
-    case META_CMD_OBJECT_PUT:
-    case META_CMD_OBJECT_ADOPT:
-    case META_CMD_VERSION_ADOPT: return meta_is_envelope(in->object_put.body.user_metadata);
-    default: return false;
-    }
-}
+/* Parts and moves need no row: they require an upload or a version that is encrypted already. */
+static const struct {
+    bool (*applies)(const struct meta_command *in);
+    uint16_t level_bit;
+} value_levels[COMMANDS_END][2] = {
+    [META_CMD_BUCKET_CREATE] = { { new_bucket_has_event_lock, META_COMMAND_LEVEL_4 } },
+    [META_CMD_BUCKET_LOCK] = { { bucket_has_event_lock, META_COMMAND_LEVEL_4 } },
+    [META_CMD_VERSION_SET] = { { version_has_event_hold, META_COMMAND_LEVEL_4 } },
+    [META_CMD_UPLOAD_CREATE] = { { upload_has_event_hold, META_COMMAND_LEVEL_4 }, { upload_is_encrypted, META_COMMAND_LEVEL_10 } },
+    [META_CMD_OBJECT_PUT] = { { object_has_event_hold, META_COMMAND_LEVEL_4 }, { object_is_encrypted, META_COMMAND_LEVEL_10 } },
+    [META_CMD_OBJECT_ADOPT] = { { object_has_event_hold, META_COMMAND_LEVEL_4 }, { object_is_encrypted, META_COMMAND_LEVEL_10 } },
+    [META_CMD_VERSION_ADOPT] = { { object_has_event_hold, META_COMMAND_LEVEL_4 }, { object_is_encrypted, META_COMMAND_LEVEL_10 } },
+    [META_CMD_JOB_PUT] = { { job_is_duty, META_COMMAND_LEVEL_7 } },
+    [META_CMD_JOB_STEP] = { { job_step_has_duty, META_COMMAND_LEVEL_7 } },
+};
+
+static const struct {
+    enum meta_document_kind kind;
+    uint16_t level_bit;
+} document_levels[] = {
+    { META_DOC_DEFAULT_CLASS, META_COMMAND_LEVEL_4 }, { META_DOC_OPAQUE_ETAGS, META_COMMAND_LEVEL_6 },
+    { META_DOC_NOTIFICATION, META_COMMAND_LEVEL_7 },  { META_DOC_JOURNAL, META_COMMAND_LEVEL_7 },
+    { META_DOC_LOGGING, META_COMMAND_LEVEL_7 },       { META_DOC_ABAC, META_COMMAND_LEVEL_9 },
+};
 
 /* META_COMMAND_LEVEL_..., META_COMMAND_ORIGIN, META_COMMAND_REPLICA */
 static uint16_t level_bits(const struct meta_command *in)
 {
-    return (says_level_4(in) || has_document(in, META_DOC_DEFAULT_CLASS) ? META_COMMAND_LEVEL_4 : 0) |
-           (has_document(in, META_DOC_OPAQUE_ETAGS) ? META_COMMAND_LEVEL_6 : 0) | (says_level_7(in) ? META_COMMAND_LEVEL_7 : 0) |
-           (has_document(in, META_DOC_ABAC) ? META_COMMAND_LEVEL_9 : 0) | (says_level_10(in) ? META_COMMAND_LEVEL_10 : 0) |
-           (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
+    unsigned bits = (in->origin.given ? META_COMMAND_ORIGIN : 0) | (in->replica.given ? META_COMMAND_REPLICA : 0);
+    for (size_t i = 0; i < sizeof(value_levels[0]) / sizeof(value_levels[0][0]); i++) {
+        if (value_levels[in->type][i].applies != NULL && value_levels[in->type][i].applies(in)) {
+            bits |= value_levels[in->type][i].level_bit;
+        }
+    }
+    for (size_t i = 0; i < sizeof(document_levels) / sizeof(document_levels[0]); i++) {
+        if (has_document(in, document_levels[i].kind)) {
+            bits |= document_levels[i].level_bit;
+        }
+    }
+    return (uint16_t)bits;
 }
 
 /* ---- fields that were added to a command from level 11 on ---- */
