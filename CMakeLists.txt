@@ -57,7 +57,8 @@ cairn_module(cairn_gateway_data FOLDERS gateway/data LINK cairn_erasure cairn_rp
 cairn_module(cairn_keys FOLDERS gateway/keys LINK cairn_gateway_data cairn_access cairn_s3 PkgConfig::JANSSON)
 cairn_module(cairn_handlers FOLDERS gateway/handlers gateway/request gateway/request/access gateway/request/object gateway/events gateway/transform
              LINK cairn_http cairn_keys cairn_gateway_data cairn_auth cairn_s3)
-cairn_module(cairn_service FOLDERS service LINK cairn_handlers)
+cairn_module(cairn_secrets FOLDERS secrets LINK cairn_base)
+cairn_module(cairn_service FOLDERS service LINK cairn_handlers cairn_secrets)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
 cairn_module(cairn_jobs FOLDERS jobs jobs/inventory jobs/lifecycle LINK cairn_service PkgConfig::JANSSON)
 cairn_module(cairn_http_client FOLDERS remote/http LINK cairn_io cairn_auth PkgConfig::JANSSON PkgConfig::CURL)
@@ -68,11 +69,13 @@ cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster t
              LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_apply FOLDERS tools/cli/apply LINK cairn_tools PkgConfig::YAML)
 cairn_module(cairn_top FOLDERS tools/cli/top LINK cairn_tools PkgConfig::NCURSES)
+cairn_module(cairn_identity FOLDERS identity/store identity/federation identity/iam LINK cairn_service cairn_remote)
+cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
+cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_journal)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/security
                                   server/minio server/s3_port server/start
-                                  secrets identity/store identity/federation identity/iam kms kms/external replication/bucket replication/site
-             LINK cairn_handlers cairn_upkeep cairn_jobs cairn_functions cairn_journal cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
+             LINK cairn_replication cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 
 # What `cairn support dashboards` writes.

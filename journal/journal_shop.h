@@ -43,7 +43,7 @@ struct journal_shop {
     uint64_t origin;                     /* gateway_config.origin */
     mirror_check *mirror_check;
     author_find *author_find;
-    void *mirror_data; /* of both: the server */
+    struct service_context *process; /* the data of both */
     struct journal_metrics metrics;
 };
 

@@ -11,7 +11,7 @@
 #include "common/messages/metadata_envelope.h"
 #include "kms/external/key_answer.h"
 #include "kms/locked_memory.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define SETTING "cluster-key"
 #define GENERATIONS_READY 120 /* later ones are derived at each use */
@@ -24,7 +24,7 @@ struct secrets {
 };
 
 struct cluster_key {
-    struct server *server;
+    struct service_context *process;
     struct secrets *secrets;
     atomic_uint_fast64_t generation, until_ns;
     atomic_bool is_looking;
@@ -33,7 +33,7 @@ struct cluster_key {
     struct key_call *waiting; /* for the next look; linked by `own` */
     struct waiter *end;
 
-    /* on server->completions */
+    /* on process->completions */
     struct task task;
     struct key_call *served;  /* by this look */
     bool has_level;
@@ -93,7 +93,7 @@ static void look_end(struct cluster_key *keys, const struct kms_fault *fault)
     atomic_store(&keys->is_looking, again);
     (void)pthread_mutex_unlock(&keys->lock);
     if (again) {
-        executor_post(keys->server->completions, &keys->task);
+        executor_post(keys->process->completions, &keys->task);
     } else if (end != NULL) {
         waiter_wake(end, ERRC_OK);
     }
@@ -127,8 +127,8 @@ static void setting_ask(struct cluster_key *keys)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(keys->has_level ? SETTING : META_SETTING_LEVEL) };
     arena_init(&keys->arena, ARENA_BYTES);
-    meta_op_init(&keys->op, keys->server->completions, &keys->arena, on_setting, keys);
-    meta_query(&keys->server->meta, &keys->op, &query);
+    meta_op_init(&keys->op, keys->process->completions, &keys->arena, on_setting, keys);
+    meta_query(keys->process->meta, &keys->op, &query);
 }
 
 static void look_begin(struct task *task)
@@ -138,7 +138,7 @@ static void look_begin(struct task *task)
     keys->served = keys->waiting;
     keys->waiting = NULL;
     (void)pthread_mutex_unlock(&keys->lock);
-    keys->begun_ns = env_now_ns(keys->server->env);
+    keys->begun_ns = env_now_ns(keys->process->env);
     setting_ask(keys);
 }
 
@@ -153,13 +153,13 @@ static void look_want(struct cluster_key *keys, struct key_call *call)
     const bool begins = !atomic_exchange(&keys->is_looking, true);
     (void)pthread_mutex_unlock(&keys->lock);
     if (begins) {
-        executor_post(keys->server->completions, &keys->task);
+        executor_post(keys->process->completions, &keys->task);
     }
 }
 
 bool cluster_key_make(struct cluster_key *keys, struct key_call *call)
 {
-    const uint64_t now_ns = env_now_ns(keys->server->env);
+    const uint64_t now_ns = env_now_ns(keys->process->env);
     const uint64_t until_ns = atomic_load(&keys->until_ns);
     if (now_ns >= until_ns) {
         look_want(keys, call);
@@ -183,14 +183,14 @@ void cluster_key_open(const struct cluster_key *keys, struct key_call *call)
     }
 }
 
-struct cluster_key *cluster_key_create(struct server *server)
+struct cluster_key *cluster_key_create(struct service_context *process)
 {
     struct cluster_key *keys = mem_zalloc(sizeof(*keys));
-    keys->server = server;
+    keys->process = process;
     keys->task.run = look_begin;
     keys->secrets = locked_memory_create(sizeof(*keys->secrets));
     (void)pthread_mutex_init(&keys->lock, NULL);
-    credentials_derive(&server->credentials, "cluster keys", keys->secrets->root, sizeof(keys->secrets->root));
+    credentials_derive(process->credentials, "cluster keys", keys->secrets->root, sizeof(keys->secrets->root));
     for (uint64_t i = 0; i < GENERATIONS_READY; i++) {
         key_derive(keys->secrets, i + 1, keys->secrets->ready[i]);
     }
@@ -214,13 +214,13 @@ void cluster_key_destroy(struct cluster_key *keys)
     mem_free(keys);
 }
 
-enum errc cluster_key_generation(struct server *server, uint64_t *ret_generation, struct error *e)
+enum errc cluster_key_generation(struct service_context *process, uint64_t *ret_generation, struct error *e)
 {
     struct arena arena;
     struct meta_op op;
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
     arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
     if (rc == ERRC_OK) {
         *ret_generation = number_of(&op.setting);
     }
@@ -229,13 +229,13 @@ enum errc cluster_key_generation(struct server *server, uint64_t *ret_generation
     return rc;
 }
 
-enum errc cluster_key_generation_put(struct server *server, uint64_t generation, struct error *e)
+enum errc cluster_key_generation_put(struct service_context *process, uint64_t generation, struct error *e)
 {
     struct enc value = ENC_INIT;
     uint8_t outcome = META_OK;
     enc_uint(&value, generation);
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
-    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, e);
     enc_free(&value);
     return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting was not taken: outcome %u", outcome) : rc;
 }

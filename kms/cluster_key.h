@@ -13,10 +13,10 @@
 #define CLUSTER_KEY_LEASE_MS 3000
 
 struct cluster_key;
-struct server;
+struct service_context;
 
-struct cluster_key *cluster_key_create(struct server *server);
-/* Waits for a question that is under way; not on server->completions. Nobody asks any more. */
+struct cluster_key *cluster_key_create(struct service_context *process);
+/* Waits for a question that is under way; not on process->completions. Nobody asks any more. */
 void cluster_key_destroy(struct cluster_key *keys);
 
 /* As key_service.ask. */
@@ -24,7 +24,7 @@ bool cluster_key_make(struct cluster_key *keys, struct key_call *call);
 void cluster_key_open(const struct cluster_key *keys, struct key_call *call);
 
 /* Both wait. A new generation is in force everywhere CLUSTER_KEY_LEASE_MS later. */
-MUST_CHECK enum errc cluster_key_generation(struct server *server, uint64_t *ret_generation, struct error *e);
-MUST_CHECK enum errc cluster_key_generation_put(struct server *server, uint64_t generation, struct error *e);
+MUST_CHECK enum errc cluster_key_generation(struct service_context *process, uint64_t *ret_generation, struct error *e);
+MUST_CHECK enum errc cluster_key_generation_put(struct service_context *process, uint64_t generation, struct error *e);
 
 #endif

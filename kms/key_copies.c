@@ -3,12 +3,14 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "common/messages/node_messages.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/cluster_map.h"
 #include "kms/key_copy_set.h"
 #include "kms/key_restore.h"
 #include "kms/kms_parts.h"
-#include "server/server.h"
 #include "service/json_setting.h"
+#include "service/service_context.h"
 
 #define CALL_TIMEOUT_NS  UINT64_C(5000000000)
 #define LOOK_NS          UINT64_C(3000000000)
@@ -19,7 +21,7 @@ struct key_copies {
     struct kms *kms;
     struct task task;
     atomic_bool is_posted;
-    uint64_t look_due_ns;      /* on server->completions */
+    uint64_t look_due_ns;      /* on process->completions */
     pthread_mutex_t lock;      /* one pass at a time; guards what follows */
     uint64_t revision, health; /* of the identities and the disks, at the last complete pass */
     uint64_t verify_due_ns;
@@ -41,19 +43,19 @@ struct holders {
 /* ---- the disks ---- */
 
 /* Gives. */
-static struct holders *holders_find(struct server *server)
+static struct holders *holders_find(struct service_context *process)
 {
     struct holders *holders = mem_zalloc(sizeof(*holders));
     struct cluster_map_disk *disks = mem_zalloc(NODE_DISKS_MAX * sizeof(*disks));
-    unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
+    unsigned count = cluster_map_disks(process->map, disks, NODE_DISKS_MAX);
     for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
         struct holder *holder = &holders->of[holders->count];
         holder->disk = disks[i].id;
         if (disks[i].map_state == META_DISK_REMOVED) {
             continue;
         }
-        if (!cluster_map_disk_gone(server->map, holder->disk) &&
-            cluster_map_channel(server->map, holder->disk, &holder->channel) == ERRC_OK && holder->channel != NULL) {
+        if (!cluster_map_disk_gone(process->map, holder->disk) &&
+            cluster_map_channel(process->map, holder->disk, &holder->channel) == ERRC_OK && holder->channel != NULL) {
             holders->count++;
         } else if (disks[i].map_state != META_DISK_OUT) {
             holders->offline_count++;
@@ -68,12 +70,12 @@ static void on_answer(struct rpc_call *call)
     waiter_wake(&container_of(call, struct holder, call)->waiter, call->status);
 }
 
-static void call_start(struct server *server, struct holder *holder, uint16_t method)
+static void call_start(struct service_context *process, struct holder *holder, uint16_t method)
 {
     holder->call = (struct rpc_call){ .method = method,
                                       .head = enc_slice(&holder->head),
-                                      .reply_to = server->completions,
-                                      .deadline_ns = env_now_ns(server->env) + CALL_TIMEOUT_NS,
+                                      .reply_to = process->completions,
+                                      .deadline_ns = env_now_ns(process->env) + CALL_TIMEOUT_NS,
                                       .done = on_answer };
     waiter_init(&holder->waiter);
     rpc_call_start(holder->channel, &holder->call);
@@ -86,12 +88,12 @@ static void call_release(struct holder *holder)
 }
 
 /* To all of them at once. Returns whether all have it. */
-static bool copy_put(struct server *server, struct holder *holders, unsigned count, const struct key_copy *copy)
+static bool copy_put(struct service_context *process, struct holder *holders, unsigned count, const struct key_copy *copy)
 {
     bool is_stored = true;
     for (unsigned i = 0; i < count; i++) {
         key_copy_put_encode(&holders[i].head, &(struct key_copy_put){ holders[i].disk, *copy });
-        call_start(server, &holders[i], RPC_KEY_COPY_PUT);
+        call_start(process, &holders[i], RPC_KEY_COPY_PUT);
     }
     for (unsigned i = 0; i < count; i++) {
         if (waiter_wait(&holders[i].waiter) != ERRC_OK) {
@@ -104,14 +106,14 @@ static bool copy_put(struct server *server, struct holder *holders, unsigned cou
 }
 
 /* Adds the disk's copies to the set. A node of an older release has none. */
-static bool copies_read(struct server *server, struct holder *holder, struct key_copy_set *set)
+static bool copies_read(struct service_context *process, struct holder *holder, struct key_copy_set *set)
 {
     struct key_copy_list request = { .disk = holder->disk };
     struct key_copy_page page = { .count = 1 };
-    enum errc rc = atomic_load(&server->ready) ? ERRC_OK : ERRC_CANCELED;
+    enum errc rc = atomic_load(&process->ready) ? ERRC_OK : ERRC_CANCELED;
     while (rc == ERRC_OK && page.count > 0) {
         key_copy_list_encode(&holder->head, &request);
-        call_start(server, holder, RPC_KEY_COPY_LIST);
+        call_start(process, holder, RPC_KEY_COPY_LIST);
         rc = waiter_wait(&holder->waiter);
         rc = rc == ERRC_OK ? key_copy_page_decode(enc_slice(&holder->call.reply), &page) : rc;
         for (uint32_t i = 0; rc == ERRC_OK && i < page.count; i++) {
@@ -123,27 +125,27 @@ static bool copies_read(struct server *server, struct holder *holder, struct key
     return rc == ERRC_OK || rc == ERRC_UNSUPPORTED;
 }
 
-void key_copies_write(struct server *server, const struct key_copy *copy)
+void key_copies_write(struct service_context *process, const struct key_copy *copy)
 {
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (server->cluster == NULL || (wait_level(&server->meta, server->completions, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
+    if (!process->is_cluster || (wait_level(process->meta, process->completions, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
         return;
     }
-    struct holders *holders = holders_find(server);
-    (void)copy_put(server, holders->of, holders->count, copy); /* logged; the leader's next pass writes what is missing */
+    struct holders *holders = holders_find(process);
+    (void)copy_put(process, holders->of, holders->count, copy); /* logged; the leader's next pass writes what is missing */
     mem_free(holders);
 }
 
 /* ---- the metadata ---- */
 
-static enum errc revision_read(struct server *server, uint64_t *ret_revision, struct error *e)
+static enum errc revision_read(struct service_context *process, uint64_t *ret_revision, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_IDENTITIES) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
     struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
     *ret_revision = dec_uint(&dec);
     meta_op_release(&op);
@@ -152,7 +154,7 @@ static enum errc revision_read(struct server *server, uint64_t *ret_revision, st
 }
 
 /* `revision` was read before, so a record that changes meanwhile has a copy with a higher one. */
-static enum errc records_read(struct server *server, uint64_t revision, struct key_copy_set *records, struct error *e)
+static enum errc records_read(struct service_context *process, uint64_t revision, struct key_copy_set *records, struct error *e)
 {
     enum errc rc = ERRC_OK;
     for (bool has_more = true; has_more;) {
@@ -161,7 +163,7 @@ static enum errc records_read(struct server *server, uint64_t revision, struct k
         struct arena arena;
         struct meta_op op;
         arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+        rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
         has_more = rc == ERRC_OK && op.identities.count > 0;
         for (uint32_t i = 0; has_more && i < op.identities.count; i++) {
             const struct meta_identity *row = &op.identities.identities[i];
@@ -176,9 +178,9 @@ static enum errc records_read(struct server *server, uint64_t revision, struct k
     return rc;
 }
 
-enum errc key_copies_restore_begin(struct server *server, struct error *e)
+enum errc key_copies_restore_begin(struct service_context *process, struct error *e)
 {
-    json_t *earlier = json_setting_get(server, SETTING_RESTORED_KEYS, e);
+    json_t *earlier = json_setting_get(process, SETTING_RESTORED_KEYS, e);
     if (earlier == NULL) {
         return e->code;
     }
@@ -188,17 +190,17 @@ enum errc key_copies_restore_begin(struct server *server, struct error *e)
         return ERRC_OK;
     }
     uint64_t revision = 0;
-    if (revision_read(server, &revision, e) != ERRC_OK) {
+    if (revision_read(process, &revision, e) != ERRC_OK) {
         return e->code;
     }
     json_t *state = json_pack("{s:b,s:b,s:I,s:{}}", "pending", true, "keeps_deletions", true, "revision", (json_int_t)revision, "keys");
-    return json_setting_put(server, SETTING_RESTORED_KEYS, state, e);
+    return json_setting_put(process, SETTING_RESTORED_KEYS, state, e);
 }
 
 /* ---- a pass ---- */
 
 struct pass {
-    struct server *server;
+    struct service_context *process;
     struct holders *holders;
     uint64_t revision;
     struct key_copy_set records; /* of the metadata */
@@ -221,12 +223,12 @@ static void destroyed_add(struct pass *pass, uint64_t restored_revision)
 static bool disk_update(struct pass *pass, struct holder *holder, uint64_t restored_revision)
 {
     struct key_copy_set stored = { .count = 0 };
-    bool is_current = copies_read(pass->server, holder, &stored);
+    bool is_current = copies_read(pass->process, holder, &stored);
     for (size_t i = 0; is_current && i < pass->records.count; i++) {
         const struct key_copy *wanted = &pass->records.copies[i];
         const struct key_copy *copy = key_copy_set_find(&stored, wanted->name);
         if (copy == NULL || !slice_equal(copy->record, wanted->record) || copy->revision < restored_revision) {
-            is_current = atomic_load(&pass->server->ready) && copy_put(pass->server, holder, 1, wanted);
+            is_current = atomic_load(&pass->process->ready) && copy_put(pass->process, holder, 1, wanted);
         }
     }
     key_copy_set_free(&stored);
@@ -235,13 +237,13 @@ static bool disk_update(struct pass *pass, struct holder *holder, uint64_t resto
 
 static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *restore, bool is_partial, struct error *e)
 {
-    enum errc rc = records_read(pass->server, pass->revision, &pass->records, e);
+    enum errc rc = records_read(pass->process, pass->revision, &pass->records, e);
     if (rc != ERRC_OK) {
         return rc;
     }
     pass->have_all_answered = true;
     for (unsigned i = 0; i < pass->holders->count; i++) {
-        pass->have_all_answered &= copies_read(pass->server, &pass->holders->of[i], &pass->newest);
+        pass->have_all_answered &= copies_read(pass->process, &pass->holders->of[i], &pass->newest);
     }
     if (key_restore_is_pending(restore)) {
         bool is_last = (is_partial && pass->holders->count > 0) || (pass->have_all_answered && pass->holders->offline_count == 0);
@@ -251,29 +253,29 @@ static enum errc pass_run(struct key_copies *copies, struct pass *pass, json_t *
     for (unsigned i = 0; i < pass->holders->count && pass->records.count > 0; i++) {
         pass->have_all_answered &= disk_update(pass, &pass->holders->of[i], kms_number(restore, "revision"));
     }
-    copies->verify_due_ns = pass->have_all_answered ? env_now_ns(pass->server->env) + VERIFY_NS : 0;
+    copies->verify_due_ns = pass->have_all_answered ? env_now_ns(pass->process->env) + VERIFY_NS : 0;
     return ERRC_OK;
 }
 
 static enum errc pass_if_needed(struct key_copies *copies, bool is_partial, struct error *e)
 {
-    struct server *server = copies->kms->server;
-    struct pass pass = { .server = server };
-    uint64_t health = cluster_map_health(server->map);
-    enum errc rc = revision_read(server, &pass.revision, e);
+    struct service_context *process = copies->kms->process;
+    struct pass pass = { .process = process };
+    uint64_t health = cluster_map_health(process->map);
+    enum errc rc = revision_read(process, &pass.revision, e);
     if (rc != ERRC_OK ||
-        (pass.revision == copies->revision && health == copies->health && env_now_ns(server->env) < copies->verify_due_ns)) {
+        (pass.revision == copies->revision && health == copies->health && env_now_ns(process->env) < copies->verify_due_ns)) {
         return rc;
     }
     copies->revision = pass.revision;
     copies->health = health;
     copies->verify_due_ns = 0;
-    json_t *restore = json_setting_get(server, SETTING_RESTORED_KEYS, e);
+    json_t *restore = json_setting_get(process, SETTING_RESTORED_KEYS, e);
     if (restore == NULL) {
         return e->code;
     }
-    if (key_restore_is_pending(restore) || (voter_level(server->voter) >= LEVEL_RECOVERY && pass.revision > 0)) {
-        pass.holders = holders_find(server);
+    if (key_restore_is_pending(restore) || (process->hooks->level(process) >= LEVEL_RECOVERY && pass.revision > 0)) {
+        pass.holders = holders_find(process);
         rc = pass_run(copies, &pass, restore, is_partial, e);
     }
     key_copy_set_free(&pass.records);
@@ -295,7 +297,7 @@ static void on_pass(struct task *task)
 {
     struct key_copies *copies = container_of(task, struct key_copies, task);
     struct error e = ERROR_INIT;
-    if (key_copies_pass(copies, false, &e) != ERRC_OK && atomic_load(&copies->kms->server->ready)) {
+    if (key_copies_pass(copies, false, &e) != ERRC_OK && atomic_load(&copies->kms->process->ready)) {
         LOG_WARN(log_event("kms_key_not_copied"), log_error_of(&e));
     }
     atomic_store(&copies->is_posted, false);
@@ -303,9 +305,9 @@ static void on_pass(struct task *task)
 
 void key_copies_tick(struct key_copies *copies)
 {
-    const struct server *server = copies->kms->server;
-    uint64_t now_ns = env_now_ns(server->env);
-    if (server->cluster != NULL && now_ns >= copies->look_due_ns && !atomic_exchange(&copies->is_posted, true)) {
+    const struct service_context *process = copies->kms->process;
+    uint64_t now_ns = env_now_ns(process->env);
+    if (process->is_cluster && now_ns >= copies->look_due_ns && !atomic_exchange(&copies->is_posted, true)) {
         copies->look_due_ns = now_ns + LOOK_NS;
         kms_store_post(copies->kms->store, &copies->task);
     }

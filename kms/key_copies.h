@@ -15,16 +15,16 @@
 
 struct key_copies;
 struct kms;
-struct server;
+struct service_context;
 
 struct key_copies *key_copies_create(struct kms *kms);
 void key_copies_destroy(struct key_copies *copies); /* the store's threads have ended */
 /* Step 2. */
-void key_copies_write(struct server *server, const struct key_copy *copy);
-/* On the leader, every second, on server->completions: begins a pass if one may be needed. */
+void key_copies_write(struct service_context *process, const struct key_copy *copy);
+/* On the leader, every second, on process->completions: begins a pass if one may be needed. */
 void key_copies_tick(struct key_copies *copies);
 /* For `cairn metadata recover`, before the identities' revision jumps: the next passes read back the copies that are newer. */
-MUST_CHECK enum errc key_copies_restore_begin(struct server *server, struct error *e);
+MUST_CHECK enum errc key_copies_restore_begin(struct service_context *process, struct error *e);
 /* A pass, now. is_partial: a restore stops waiting for the disks that do not answer. */
 MUST_CHECK enum errc key_copies_pass(struct key_copies *copies, bool is_partial, struct error *e);
 

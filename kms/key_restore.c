@@ -4,9 +4,9 @@
 #include "common/io/log.h"
 #include "kms/external/service_http.h"
 #include "kms/kms_parts.h"
-#include "server/server.h"
 #include "service/json_set.h"
 #include "service/json_setting.h"
+#include "service/service_context.h"
 
 #define REPORTED_KEYS_MAX 1000 /* the log names all of them */
 
@@ -22,13 +22,13 @@ bool key_restore_is_pending(const json_t *state)
     return json_is_true(json_object_get(state, "pending"));
 }
 
-bool key_restore_permits_changes(struct server *server, struct kms_fault *fault)
+bool key_restore_permits_changes(struct service_context *process, struct kms_fault *fault)
 {
-    if (server->cluster == NULL) {
+    if (!process->is_cluster) {
         return true;
     }
     struct error e = ERROR_INIT;
-    json_t *state = json_setting_get(server, SETTING_RESTORED_KEYS, &e);
+    json_t *state = json_setting_get(process, SETTING_RESTORED_KEYS, &e);
     if (state == NULL) {
         return kms_fail(fault, KMS_UNAVAILABLE, "The metadata service does not answer: %s", e.text);
     }
@@ -117,7 +117,7 @@ enum errc key_restore_run(struct kms *kms, json_t *state, const struct key_copy_
         json_number_set(state, "revision", *final_revision);
     }
     if (rc == ERRC_OK && json_equal(before, state) == 0) {
-        rc = json_setting_put(kms->server, SETTING_RESTORED_KEYS, json_incref(state), e);
+        rc = json_setting_put(kms->process, SETTING_RESTORED_KEYS, json_incref(state), e);
     }
     json_decref(before);
     return rc;

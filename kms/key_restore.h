@@ -16,11 +16,11 @@
 #include <jansson.h>
 
 struct kms;
-struct server;
+struct service_context;
 
 bool key_restore_is_pending(const json_t *state);
 /* False, with the fault: records may not be changed now. */
-bool key_restore_permits_changes(struct server *server, struct kms_fault *fault);
+bool key_restore_permits_changes(struct service_context *process, struct kms_fault *fault);
 /* final_revision: the identities' current revision, if this run ends the restore; otherwise NULL. */
 MUST_CHECK enum errc key_restore_run(struct kms *kms, json_t *state, const struct key_copy_set *records, const struct key_copy_set *copies,
                                      const uint64_t *final_revision, struct error *e);

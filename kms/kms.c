@@ -16,7 +16,7 @@
 #include "kms/kms_keeper.h"
 #include "kms/kms_rights.h"
 #include "kms/kms_use.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define WAITING_MAX 8192
 #define WAIT_NS UINT64_C(10000000000) /* for a thread: all of them wait for metadata that are away */
@@ -92,7 +92,7 @@ static bool job_use_allowed(struct s3_job *job)
         return true;
     }
     if (makes) {
-        env_random(job->use.kms->server->env, call->key, sizeof(call->key));
+        env_random(job->use.kms->process->env, call->key, sizeof(call->key));
         job->use.plain = slice_of(call->key, sizeof(call->key));
     }
     return kms_use_start(&job->use);
@@ -132,7 +132,7 @@ static void job_run(struct task *task)
 {
     struct s3_job *job = container_of(task, struct s3_job, task);
     struct kms *kms = job->use.kms;
-    const bool is_found = env_now_ns(kms->server->env) - job->begun_ns < WAIT_NS
+    const bool is_found = env_now_ns(kms->process->env) - job->begun_ns < WAIT_NS
                               ? kms_find(kms, &job->search, KMS_LEASED, &job->use.found, &job->fault) == KMS_GOT
                               : kms_fail(&job->fault, KMS_UNAVAILABLE, "The metadata service, which has the keys, does not answer.");
     (void)atomic_fetch_sub(&kms->waiting, 1);
@@ -159,7 +159,7 @@ static bool job_start(struct kms *kms, struct s3_job *job)
         (void)atomic_fetch_sub(&kms->waiting, 1);
         return !kms_fail(&job->fault, KMS_UNAVAILABLE, "Too many wait for the metadata service, which has the keys.");
     }
-    job->begun_ns = env_now_ns(kms->server->env);
+    job->begun_ns = env_now_ns(kms->process->env);
     kms_store_post(kms->store, &job->task);
     return false;
 }
@@ -191,41 +191,40 @@ static bool kms_ask(struct key_service *service, struct key_call *call)
 
 /* ---- life ---- */
 
-struct kms *kms_of(const struct server *server)
+struct kms *kms_of(const struct service_context *process)
 {
-    return server->store.keys != NULL ? container_of(server->store.keys, struct kms, service) : NULL;
+    return process->kms;
 }
 
-void kms_start(struct server *server)
+struct key_service *kms_start(struct service_context *process, const struct kms_options *options)
 {
     struct kms *kms = mem_zalloc(sizeof(*kms));
-    const struct server_options *options = &server->options;
-    const char *defaults = server_bucket_defaults(options);
-    kms->service = (struct key_service){ .ask = kms_ask, .seals_all = strcmp(options->encryption, "on") == 0,
-                                         .seals_by_default = defaults != NULL && strcmp(defaults, "aws") == 0 };
-    kms->server = server;
-    kms->region = options->region != NULL ? options->region : REGION_OF_VOTERS;
-    kms->day_ms = options->lifecycle_day_s > 0 ? options->lifecycle_day_s * UINT64_C(1000) : DAY_MS;
-    kms->cluster_key = cluster_key_create(server);
-    kms->store = kms_store_create(server);
+    kms->service =
+        (struct key_service){ .ask = kms_ask, .seals_all = options->encrypts_all, .seals_by_default = options->encrypts_by_default };
+    kms->process = process;
+    kms->region = process->region != NULL ? process->region : REGION_OF_VOTERS;
+    kms->day_ms = options->day_s > 0 ? options->day_s * UINT64_C(1000) : DAY_MS;
+    kms->cluster_key = cluster_key_create(process);
+    kms->store = kms_store_create(process);
     kms->index = kms_index_create(kms);
-    kms->links = service_links_create(server);
+    kms->links = service_links_create(process, options->key_cache_s);
     kms->copies = key_copies_create(kms);
-    kms->costly_lane = fair_lane_create(server->env, &costly_lane);
+    kms->costly_lane = fair_lane_create(process->env, &costly_lane);
     kms->keeper = kms_keeper_start(kms);
-    server->store.keys = &kms->service;
+    process->kms = kms;
+    return &kms->service;
 }
 
-void kms_hurry(struct server *server)
+void kms_hurry(struct service_context *process)
 {
-    if (kms_of(server) != NULL) {
-        service_links_hurry(kms_of(server)->links);
+    if (kms_of(process) != NULL) {
+        service_links_hurry(kms_of(process)->links);
     }
 }
 
-void kms_stop(struct server *server)
+void kms_stop(struct service_context *process)
 {
-    struct kms *kms = kms_of(server);
+    struct kms *kms = kms_of(process);
     if (kms == NULL) {
         return;
     }
@@ -238,16 +237,16 @@ void kms_stop(struct server *server)
     key_copies_destroy(kms->copies);
     kms_store_destroy(kms->store);
     cluster_key_destroy(kms->cluster_key);
-    server->store.keys = NULL;
+    process->kms = NULL;
     mem_free(kms);
 }
 
-void kms_metrics_write(const struct server *server, struct enc *out)
+void kms_metrics_write(const struct service_context *process, struct enc *out)
 {
-    if (kms_of(server) != NULL) {
-        service_links_metrics_write(kms_of(server)->links, out);
+    if (kms_of(process) != NULL) {
+        service_links_metrics_write(kms_of(process)->links, out);
         metric_text_family(out, "cairn_key_records_listed_total", "counter",
                            "KMS records that this process has read to list or count them.");
-        enc_format(out, "cairn_key_records_listed_total %llu\n", (unsigned long long)kms_store_listed_count(kms_of(server)->store));
+        enc_format(out, "cairn_key_records_listed_total %llu\n", (unsigned long long)kms_store_listed_count(kms_of(process)->store));
     }
 }

@@ -1,7 +1,7 @@
 /* The actions of aliases. Each needs the right on the alias, by the caller's own policies, and on each key that it touches. */
 #include "kms/kms_index.h"
 #include "kms/kms_request.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 
@@ -48,7 +48,7 @@ static bool alias_decide(struct kms_change *change)
 {
     const struct alias_edit *edit = change->data;
     struct kms_request *request = edit->request;
-    const json_int_t now_ms = (json_int_t)env_wall_ms(request->kms->server->env);
+    const json_int_t now_ms = (json_int_t)env_wall_ms(request->kms->process->env);
     char arn[ARN_BYTES];
     if ((change->before != NULL) == (edit->step == ALIAS_CREATE)) {
         return edit->step == ALIAS_CREATE ? kms_fail(change->fault, KMS_EXISTS, "An alias with the name %s already exists.", edit->alias)

@@ -2,7 +2,7 @@
 #include "kms/external/service_http.h"
 #include "kms/kms_key.h"
 #include "kms/kms_request.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdlib.h>
 
@@ -114,7 +114,7 @@ static bool encrypt_run(struct kms_request *request)
 
 static bool random_make(struct kms_request *request, uint32_t bytes)
 {
-    env_random(request->kms->server->env, enc_reserve(&request->plain, bytes), bytes);
+    env_random(request->kms->process->env, enc_reserve(&request->plain, bytes), bytes);
     return true;
 }
 

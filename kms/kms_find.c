@@ -111,7 +111,7 @@ static bool owner_number(struct kms *kms, struct slice owner, char ret_number[AC
 {
     struct identity_set *set = NULL;
     struct error e = ERROR_INIT;
-    enum errc rc = users_view_open(kms->server, &set, &e);
+    enum errc rc = users_view_open(kms->process, &set, &e);
     const struct principal *found = rc == ERRC_OK ? identity_account(set, ACCOUNT_BY_CANONICAL_ID, owner) : NULL;
     if (found != NULL) {
         memcpy(ret_number, found->account.number.data, ACCOUNT_NUMBER_BYTES);

@@ -3,8 +3,8 @@
 #include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "server/server.h"
 #include "service/json_setting.h"
+#include "service/service_context.h"
 
 struct kms_index {
     struct kms *kms;
@@ -33,17 +33,17 @@ static bool record_add(void *data, struct kms_record *record)
 
 static bool build_finish(struct kms_index *index)
 {
-    struct server *server = index->kms->server;
+    struct service_context *process = index->kms->process;
     struct build build = { .index = index };
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (wait_level(&server->meta, server->completions, &level, &e) != ERRC_OK || level < LEVEL_TENANTS) {
+    if (wait_level(process->meta, process->completions, &level, &e) != ERRC_OK || level < LEVEL_TENANTS) {
         return false;
     }
     if (!kms_store_walk(index->kms->store, KMS_RECORDS, NULL, record_add, &build, &build.fault) || build.is_cut_short) {
         return false;
     }
-    return json_setting_put(server, SETTING_KMS_INDEX, json_pack("{s:b}", "complete", true), &e) == ERRC_OK;
+    return json_setting_put(process, SETTING_KMS_INDEX, json_pack("{s:b}", "complete", true), &e) == ERRC_OK;
 }
 
 /* After a failure walks are slower but still right, and the next one starts the task again. */
@@ -58,7 +58,7 @@ static void build_run(struct task *task)
 static bool is_complete(struct kms_index *index)
 {
     struct error e = ERROR_INIT;
-    json_t *setting = json_setting_get(index->kms->server, SETTING_KMS_INDEX, &e);
+    json_t *setting = json_setting_get(index->kms->process, SETTING_KMS_INDEX, &e);
     const bool complete = json_is_true(json_object_get(setting, "complete"));
     if (setting != NULL && !complete && !atomic_exchange(&index->is_building, true)) {
         kms_store_post(index->kms->store, &index->build);

@@ -4,7 +4,7 @@
 #include "common/io/log.h"
 #include "kms/key_copies.h"
 #include "kms/kms_key.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 
@@ -15,8 +15,8 @@
 
 struct kms_keeper {
     struct kms *kms;
-    struct timer timer;            /* on server->completions */
-    struct task round;             /* on server->admin_jobs */
+    struct timer timer; /* on process->completions */
+    struct task round;  /* on process->admin_jobs */
     atomic_bool is_in_round;
     atomic_uint_fast64_t next_ns;
 };
@@ -37,7 +37,7 @@ bool kms_rule_clock(struct kms *kms, uint64_t *ret_ms, struct kms_fault *fault)
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(&kms->server->meta, kms->server->completions, &arena, &op, &query, &e);
+    const enum errc rc = wait_query(kms->process->meta, kms->process->completions, &arena, &op, &query, &e);
     struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
     *ret_ms = dec_u64(&dec);
     meta_op_release(&op);
@@ -146,7 +146,7 @@ static void round_run(struct task *task)
 {
     struct kms_keeper *keeper = container_of(task, struct kms_keeper, round);
     struct kms *kms = keeper->kms;
-    struct round round = { .kms = kms, .wall_ms = env_wall_ms(kms->server->env), .aliases = json_object() };
+    struct round round = { .kms = kms, .wall_ms = env_wall_ms(kms->process->env), .aliases = json_object() };
     bool ok = kms_rule_clock(kms, &round.guarded_ms, &round.fault);
     round.guarded_ms += META_LOCK_MARGIN_MS; /* it is saved only now and then */
     ok = ok && walk(&round, KMS_RECORDS);
@@ -155,7 +155,7 @@ static void round_run(struct task *task)
     }
     json_decref(round.aliases);
     const uint64_t rest_ms = !ok ? ROUND_AGAIN_MS : kms->day_ms < ROUND_MS ? kms->day_ms / 2 : ROUND_MS;
-    atomic_store(&keeper->next_ns, env_now_ns(kms->server->env) + rest_ms * 1000000);
+    atomic_store(&keeper->next_ns, env_now_ns(kms->process->env) + rest_ms * 1000000);
     atomic_store(&keeper->is_in_round, false);
 }
 
@@ -164,31 +164,31 @@ static void round_run(struct task *task)
 static void tick(struct task *task)
 {
     struct kms_keeper *keeper = container_of(task, struct kms_keeper, timer.task);
-    struct server *server = keeper->kms->server;
-    const bool leads = server->voter != NULL && atomic_load(&server->ready) && voter_leads(server->voter);
+    struct service_context *process = keeper->kms->process;
+    const bool leads = process->has_voter && atomic_load(&process->ready) && process->hooks->leads(process);
     service_links_tick(keeper->kms->links, leads);
     if (leads) {
         key_copies_tick(keeper->kms->copies);
     }
     if (!leads) {
         atomic_store(&keeper->next_ns, 0);
-    } else if (!server->jobs_ended && !atomic_load(&keeper->is_in_round) && env_now_ns(server->env) >= atomic_load(&keeper->next_ns)) {
+    } else if (!process->jobs_ended && !atomic_load(&keeper->is_in_round) && env_now_ns(process->env) >= atomic_load(&keeper->next_ns)) {
         atomic_store(&keeper->is_in_round, true);
-        executor_post(server->admin_jobs, &keeper->round);
+        executor_post(process->admin_jobs, &keeper->round);
     }
-    timer_start(server->completions, &keeper->timer, TICK_MS);
+    timer_start(process->completions, &keeper->timer, TICK_MS);
 }
 
 static void start_there(void *data)
 {
     struct kms_keeper *keeper = data;
-    timer_start(keeper->kms->server->completions, &keeper->timer, TICK_MS);
+    timer_start(keeper->kms->process->completions, &keeper->timer, TICK_MS);
 }
 
 static void stop_there(void *data)
 {
     struct kms_keeper *keeper = data;
-    timer_stop(keeper->kms->server->completions, &keeper->timer);
+    timer_stop(keeper->kms->process->completions, &keeper->timer);
 }
 
 struct kms_keeper *kms_keeper_start(struct kms *kms)
@@ -197,12 +197,12 @@ struct kms_keeper *kms_keeper_start(struct kms *kms)
     keeper->kms = kms;
     keeper->timer.task.run = tick;
     keeper->round.run = round_run;
-    wait_run(kms->server->completions, start_there, keeper);
+    wait_run(kms->process->completions, start_there, keeper);
     return keeper;
 }
 
 void kms_keeper_stop(struct kms_keeper *keeper)
 {
-    wait_run(keeper->kms->server->completions, stop_there, keeper);
+    wait_run(keeper->kms->process->completions, stop_there, keeper);
     mem_free(keeper);
 }

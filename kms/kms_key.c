@@ -3,7 +3,7 @@
 #include "common/base/digest.h"
 #include "common/base/hex.h"
 #include "kms/external/service_http.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 
@@ -27,7 +27,7 @@ static void material_add(struct kms *kms, struct enc *secret)
     if (secret->len > 0) {
         memcpy(room, secret->data, secret->len);
     }
-    env_random(kms->server->env, room + secret->len, KMS_MATERIAL_BYTES);
+    env_random(kms->process->env, room + secret->len, KMS_MATERIAL_BYTES);
     secret_enc_free(secret);
     *secret = longer;
 }
@@ -35,18 +35,17 @@ static void material_add(struct kms *kms, struct enc *secret)
 void kms_key_begin(struct kms *kms, struct kms_change *change, const char *account, const char *region)
 {
     const char *id = change->name + strlen(KMS_KEY_RECORDS);
-    (void)json_object_update_new(change->json,
-                                 json_pack("{s:s,s:o,s:s,s:I,s:s,s:o,s:{},s:[]}", "id", id, "arn",
-                                           json_sprintf("arn:aws:kms:%s:%s:key/%s", region, account, id), "account", account, "created",
-                                           (json_int_t)env_wall_ms(kms->server->env), "state", KEY_STATE_ENABLED, "policy",
-                                           json_sprintf(policy_of_account, account), "tags", "rotations"));
+    (void)json_object_update_new(change->json, json_pack("{s:s,s:o,s:s,s:I,s:s,s:o,s:{},s:[]}", "id", id, "arn",
+                                                         json_sprintf("arn:aws:kms:%s:%s:key/%s", region, account, id), "account", account,
+                                                         "created", (json_int_t)env_wall_ms(kms->process->env), "state", KEY_STATE_ENABLED,
+                                                         "policy", json_sprintf(policy_of_account, account), "tags", "rotations"));
     material_add(kms, &change->secret);
     change->only_adds = true;
 }
 
 bool kms_key_rotate(struct kms *kms, struct kms_change *change, bool is_automatic)
 {
-    const json_int_t now_ms = (json_int_t)env_wall_ms(kms->server->env);
+    const json_int_t now_ms = (json_int_t)env_wall_ms(kms->process->env);
     if (kms_key_versions(change->before) >= KMS_VERSIONS_MAX) {
         return kms_fail(change->fault, KMS_TOO_MANY, "The key has %d versions: make a new one.", KMS_VERSIONS_MAX);
     }
@@ -72,7 +71,7 @@ static bool default_decide(struct kms_change *change)
         kms_key_begin(key->kms, change, key->account, key->kms->region);
         char purpose[sizeof("default key ") + ACCOUNT_NUMBER_BYTES];
         (void)snprintf(purpose, sizeof(purpose), "default key %s", key->account);
-        credentials_derive(&key->kms->server->credentials, purpose, change->secret.data, KMS_MATERIAL_BYTES);
+        credentials_derive(key->kms->process->credentials, purpose, change->secret.data, KMS_MATERIAL_BYTES);
         (void)json_object_update_new(change->json,
                                      json_pack("{s:b,s:s,s:o,s:i,s:O}", "default", true, "description",
                                                "For objects that ask for SSE-KMS and name no key", "policy",

@@ -6,7 +6,7 @@
 #include "kms/kms_keeper.h"
 #include "kms/kms_key.h"
 #include "kms/kms_request.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdlib.h>
 
@@ -81,7 +81,7 @@ static bool pins_set(struct kms_request *request, json_t *key, const struct poli
     struct identity_set *set;
     struct enc pins = ENC_INIT;
     struct error e = ERROR_INIT;
-    enum errc rc = users_view_open(request->kms->server, &set, &e);
+    enum errc rc = users_view_open(request->kms->process, &set, &e);
     if (rc == ERRC_OK) {
         policy_pins_write(policy, identity_holder_of, set, &pins);
         rc = users_view_status(set, &e);
@@ -166,7 +166,7 @@ static bool create_run(struct kms_request *request)
     char name[KMS_RECORD_NAME_BYTES];
     uint8_t id[KMS_ID_BYTES];
     bool is_multi = false;
-    kms_id_make(request->kms->server->env, id);
+    kms_id_make(request->kms->process->env, id);
     kms_key_record_name(id, name);
     struct kms_change change = { .name = name, .decide = create_decide, .data = request, .fault = &request->fault };
     return request_word(request, "KeyUsage", "ENCRYPT_DECRYPT") && request_word(request, "KeySpec", "SYMMETRIC_DEFAULT") &&
@@ -370,7 +370,7 @@ static bool cancel_run(struct kms_request *request)
 /* A clock that is behind must not shorten the wait. */
 static bool schedule_edit(struct kms_request *request, struct kms_change *change)
 {
-    const uint64_t wall_ms = env_wall_ms(request->kms->server->env);
+    const uint64_t wall_ms = env_wall_ms(request->kms->process->env);
     uint64_t reached_ms = 0;
     uint32_t days = DELETION_DAYS_MAX;
     if (!request_number(request, "PendingWindowInDays", DELETION_DAYS_MIN, DELETION_DAYS_MAX, &days) ||
@@ -402,7 +402,7 @@ static bool rotation_edit(struct kms_request *request, struct kms_change *change
 {
     uint32_t days = strcmp(request->action->name, "EnableKeyRotation") == 0 ? ROTATION_DAYS : 0;
     if (kms_number(change->json, "rotation_days") == 0) {
-        number_set(change->json, "rotation_from", env_wall_ms(request->kms->server->env));
+        number_set(change->json, "rotation_from", env_wall_ms(request->kms->process->env));
     }
     const bool ok = request_number(request, "RotationPeriodInDays", ROTATION_DAYS_MIN, ROTATION_DAYS_MAX, &days);
     number_set(change->json, "rotation_days", days);

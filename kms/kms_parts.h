@@ -7,7 +7,7 @@
 
 struct kms {
     struct key_service service;
-    struct server *server;
+    struct service_context *process;
     const char *region;
     uint64_t day_ms;
     struct cluster_key *cluster_key;
@@ -20,6 +20,6 @@ struct kms {
     atomic_uint waiting; /* calls of S3 that wait for a record */
 };
 
-struct kms *kms_of(const struct server *server); /* NULL in a storage node */
+struct kms *kms_of(const struct service_context *process); /* NULL in a storage node */
 
 #endif

@@ -4,7 +4,7 @@
 #include "gateway/access/key_access.h"
 #include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_time.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <inttypes.h>
 
@@ -64,7 +64,7 @@ static const char *text_of(struct facts *facts, struct slice key)
     static const char *const fixed[][2] = { { "kms:KeySpec", "SYMMETRIC_DEFAULT" }, { "kms:EncryptionAlgorithm", "SYMMETRIC_DEFAULT" },
                                             { "kms:KeyUsage", "ENCRYPT_DECRYPT" }, { "kms:KeyOrigin", "AWS_KMS" }, { "kms:MultiRegion", "false" } };
     const struct kms_asker *asker = facts->asker;
-    const uint64_t now_ms = env_wall_ms(facts->kms->server->env);
+    const uint64_t now_ms = env_wall_ms(facts->kms->process->env);
     char iso[S3_TIME_ISO_BYTES];
     for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++) {
         if (s3_name_equal(key, fixed[i][0])) {

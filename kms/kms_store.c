@@ -11,8 +11,8 @@
 #include "kms/key_copies.h"
 #include "kms/key_restore.h"
 #include "kms/locked_memory.h"
-#include "server/server.h"
 #include "service/admin_query.h"
+#include "service/service_context.h"
 
 #define LEASE_NS (KMS_LEASE_MS * UINT64_C(1000000))
 #define LEASE_MARGIN_MS 100 /* clocks do not run quite alike */
@@ -29,7 +29,7 @@ struct known {
 };
 
 struct kms_store {
-    struct server *server;
+    struct service_context *process;
     uint8_t *key; /* of records, in locked memory */
     struct task renewal;
     atomic_bool renews;
@@ -114,7 +114,7 @@ static void reading_keep(struct kms_store *store, const struct identity_term *te
 }
 
 /* Deleting an account changes the revision of the identities, so the answer can be kept as long as the record. */
-static bool key_account_read(struct server *server, struct kms_record *key, struct kms_fault *fault)
+static bool key_account_read(struct service_context *process, struct kms_record *key, struct kms_fault *fault)
 {
     const char *account = kms_text(key->json, "account");
     if (strcmp(account, ACCOUNT_ROOT) == 0) {
@@ -128,7 +128,7 @@ static bool key_account_read(struct server *server, struct kms_record *key, stru
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
+    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
     key->is_orphaned = rc == ERRC_OK && op.identity_find.found.count == 0;
     meta_op_release(&op);
     arena_done(&arena);
@@ -138,15 +138,15 @@ static bool key_account_read(struct server *server, struct kms_record *key, stru
 /* Without an index there is none of ours: the first write builds it. */
 static bool record_read(struct kms_store *store, const char *name, struct reading *ret, struct kms_fault *fault)
 {
-    struct server *server = store->server;
+    struct service_context *process = store->process;
     const struct identity_term term = term_of(name != NULL ? name : "");
     const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&term, name != NULL ? sizeof(term) : 0) };
-    const uint64_t begun_ns = env_now_ns(server->env);
+    const uint64_t begun_ns = env_now_ns(process->env);
     struct error e = ERROR_INIT;
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
+    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
     bool ok = rc == ERRC_OK || (rc == ERRC_FORMAT ? kms_fail_early(fault) : metadata_fail(fault, &e));
     *ret = (struct reading){ .revision = ok ? op.identity_find.revision : 0, .is_indexed = ok && op.identity_find.is_indexed };
     if (ok && name != NULL && op.identity_find.found.count > 0) {
@@ -154,7 +154,7 @@ static bool record_read(struct kms_store *store, const char *name, struct readin
         ok = ret->record != NULL || kms_fail(fault, KMS_UNAVAILABLE, "The record %s cannot be read.", name);
     }
     if (ret->record != NULL && slice_starts(slice_str(ret->record->name), slice_str(KMS_KEY_RECORDS)) &&
-        !key_account_read(server, ret->record, fault)) {
+        !key_account_read(process, ret->record, fault)) {
         kms_record_unref(ret->record);
         ret->record = NULL;
         ok = false;
@@ -179,7 +179,7 @@ static void renewal_run(struct task *task)
 static bool known_get(struct kms_store *store, const char *name, struct kms_record **ret_record)
 {
     const struct identity_term term = term_of(name);
-    const uint64_t now_ns = env_now_ns(store->server->env);
+    const uint64_t now_ns = env_now_ns(store->process->env);
     (void)pthread_mutex_lock(&store->lock);
     const struct known *known = now_ns < store->until_ns ? *known_place(store, &term) : NULL;
     const bool is_late = known != NULL && store->until_ns - now_ns < LEASE_NS / 2;
@@ -216,7 +216,7 @@ bool kms_store_walk(struct kms_store *store, const char *prefix, const char *aft
 bool kms_store_walk_term(struct kms_store *store, const struct identity_term *term, const char *prefix, const char *after,
                          bool (*visit)(void *data, struct kms_record *record), void *data, struct kms_fault *fault)
 {
-    struct server *server = store->server;
+    struct service_context *process = store->process;
     struct error e = ERROR_INIT;
     struct enc last = ENC_INIT;
     enum errc rc = ERRC_OK;
@@ -231,7 +231,7 @@ bool kms_store_walk_term(struct kms_store *store, const struct identity_term *te
         struct arena arena;
         struct meta_op op;
         arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
+        rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
         goes_on = rc == ERRC_OK && op.identities.count > 0;
         (void)atomic_fetch_add(&store->listed_count, goes_on ? op.identities.count : 0);
         for (uint32_t i = 0; goes_on && i < op.identities.count; i++) {
@@ -264,7 +264,7 @@ bool kms_store_level_check(struct kms_store *store, struct kms_fault *fault)
 {
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (wait_level(&store->server->meta, store->server->completions, &level, &e) != ERRC_OK) {
+    if (wait_level(store->process->meta, store->process->completions, &level, &e) != ERRC_OK) {
         return metadata_fail(fault, &e);
     }
     return level >= META_SEAL_LEVEL || kms_fail_early(fault);
@@ -282,8 +282,8 @@ static bool outcome_take(uint8_t outcome, bool *ret_again, struct kms_fault *fau
 
 static bool record_write(struct kms_store *store, struct kms_change *change, uint64_t revision, bool *ret_again)
 {
-    struct server *server = store->server;
-    const uint64_t begun_ns = env_now_ns(server->env);
+    struct service_context *process = store->process;
+    const uint64_t begun_ns = env_now_ns(process->env);
     struct identity_terms terms;
     struct error e = ERROR_INIT;
     struct enc box = ENC_INIT;
@@ -291,25 +291,25 @@ static bool record_write(struct kms_store *store, struct kms_change *change, uin
     if (!change->remove) {
         kms_record_seal(store->key, change->name, change->json, enc_slice(&change->secret), &box);
     }
-    struct meta_command command = users_write_command(server, slice_str(change->name), enc_slice(&box), &terms);
+    struct meta_command command = users_write_command(process, slice_str(change->name), enc_slice(&box), &terms);
     command.identity_set.check = true;
     command.identity_set.revision = revision;
-    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, &e);
+    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, &e);
     if (rc == ERRC_OK && outcome == META_OK) {
         reading_keep(store, NULL, &(struct reading){ .revision = revision + 1 }, begun_ns);
     }
     if (rc == ERRC_OK && outcome == META_OK && !change->is_restore) {
-        key_copies_write(server, &(struct key_copy){ slice_str(change->name), revision + 1, enc_slice(&box) });
+        key_copies_write(process, &(struct key_copy){ slice_str(change->name), revision + 1, enc_slice(&box) });
     }
     enc_free(&box);
     return rc == ERRC_OK ? outcome_take(outcome, ret_again, change->fault) : metadata_fail(change->fault, &e);
 }
 
-static bool index_build(struct server *server, uint64_t revision, bool *ret_again, struct kms_fault *fault)
+static bool index_build(struct service_context *process, uint64_t revision, bool *ret_again, struct kms_fault *fault)
 {
     struct error e = ERROR_INIT;
     uint8_t outcome = META_OK;
-    if (key_use_begin(server, &e) != ERRC_OK || users_index_build(server, revision, &outcome, &e) != ERRC_OK) {
+    if (key_use_begin(process, &e) != ERRC_OK || users_index_build(process, revision, &outcome, &e) != ERRC_OK) {
         return metadata_fail(fault, &e);
     }
     return outcome_take(outcome == META_OK ? META_STALE : outcome, ret_again, fault);
@@ -323,7 +323,7 @@ static bool attempt(struct kms_store *store, struct kms_change *change, bool *re
         return false;
     }
     if (!reading.is_indexed) {
-        return index_build(store->server, reading.revision, ret_again, change->fault);
+        return index_build(store->process, reading.revision, ret_again, change->fault);
     }
     change->before = reading.record;
     change->json = reading.record != NULL ? json_deep_copy(reading.record->json) : json_object();
@@ -340,20 +340,20 @@ static bool attempt(struct kms_store *store, struct kms_change *change, bool *re
 
 bool kms_change_make(struct kms_store *store, struct kms_change *change)
 {
-    struct server *server = store->server;
-    bool ok = kms_store_level_check(store, change->fault) && (change->is_restore || key_restore_permits_changes(server, change->fault));
+    struct service_context *process = store->process;
+    bool ok = kms_store_level_check(store, change->fault) && (change->is_restore || key_restore_permits_changes(process, change->fault));
     bool again = true;
     for (unsigned i = 0; ok && again && i < ATTEMPTS_MAX; i++) {
-        (void)pthread_mutex_lock(&server->identities_lock);
+        (void)pthread_mutex_lock(&process->identities_lock);
         ok = attempt(store, change, &again);
-        (void)pthread_mutex_unlock(&server->identities_lock);
+        (void)pthread_mutex_unlock(&process->identities_lock);
     }
     /* Also where nothing was written: who has made it so may still be waiting. */
-    change->wait_ms = ok && server->cluster != NULL && !change->only_adds ? KMS_LEASE_MS + LEASE_MARGIN_MS : 0;
+    change->wait_ms = ok && process->is_cluster && !change->only_adds ? KMS_LEASE_MS + LEASE_MARGIN_MS : 0;
     return ok && (!again || kms_fail(change->fault, KMS_UNAVAILABLE, "Others change keys or users all the time: try again."));
 }
 
-static bool terms_write(struct server *server, const char *name, bool *ret_again, struct kms_fault *fault)
+static bool terms_write(struct service_context *process, const char *name, bool *ret_again, struct kms_fault *fault)
 {
     const struct identity_term term = term_of(name);
     const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&term, sizeof(term)) };
@@ -362,9 +362,9 @@ static bool terms_write(struct server *server, const char *name, bool *ret_again
     struct meta_op op;
     uint8_t outcome = META_OK;
     arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &e);
+    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
     if (rc == ERRC_OK && op.identity_find.found.count > 0) {
-        rc = users_record_index(server, &op.identity_find.found.identities[0], op.identity_find.revision, &outcome, &e);
+        rc = users_record_index(process, &op.identity_find.found.identities[0], op.identity_find.revision, &outcome, &e);
     }
     meta_op_release(&op);
     arena_done(&arena);
@@ -375,7 +375,7 @@ bool kms_store_terms_renew(struct kms_store *store, const char *name, struct kms
 {
     bool again = true;
     for (unsigned i = 0; again && i < ATTEMPTS_MAX; i++) {
-        if (!terms_write(store->server, name, &again, fault)) {
+        if (!terms_write(store->process, name, &again, fault)) {
             return false;
         }
     }
@@ -386,20 +386,20 @@ bool kms_store_terms_renew(struct kms_store *store, const char *name, struct kms
 
 void kms_store_post(struct kms_store *store, struct task *task)
 {
-    struct env *env = store->server->env;
+    struct env *env = store->process->env;
     (void)pthread_mutex_lock(&store->lock);
     struct executor *threads = store->threads = store->threads != NULL ? store->threads : env->vt->executor_create(env, "keys", THREADS);
     (void)pthread_mutex_unlock(&store->lock);
     executor_post(threads, task);
 }
 
-struct kms_store *kms_store_create(struct server *server)
+struct kms_store *kms_store_create(struct service_context *process)
 {
     struct kms_store *store = mem_zalloc(sizeof(*store));
-    store->server = server;
+    store->process = process;
     store->key = locked_memory_create(SEALED_BOX_KEY_BYTES);
     store->renewal.run = renewal_run;
-    identity_record_key(&server->credentials, store->key);
+    identity_record_key(process->credentials, store->key);
     (void)pthread_mutex_init(&store->lock, NULL);
     return store;
 }

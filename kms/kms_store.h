@@ -3,7 +3,7 @@
  *
  * What it knows counts for KMS_LEASE_MS from the begin of the last look at the identities' revision, and is forgotten when that has
  * changed: who waits so long after a change knows that no process goes by what was before. It looks only while somebody asks. Thread: any
- * that may wait, which server->completions may not; with KMS_KNOWN any.
+ * that may wait, which process->completions may not; with KMS_KNOWN any.
  */
 #ifndef KMS_KMS_STORE_H
 #define KMS_KMS_STORE_H
@@ -14,7 +14,7 @@
 #define KMS_LEASE_MS 1000
 
 struct kms_store;
-struct server;
+struct service_context;
 
 enum kms_how {
     KMS_KNOWN,  /* from memory, or not at all */
@@ -24,7 +24,7 @@ enum kms_how {
 
 enum kms_got { KMS_GOT, KMS_FAILED, KMS_MUST_WAIT };
 
-struct kms_store *kms_store_create(struct server *server);
+struct kms_store *kms_store_create(struct service_context *process);
 void kms_store_drain(struct kms_store *store);   /* runs what was posted; nobody asks any more */
 void kms_store_destroy(struct kms_store *store); /* no record is left */
 void kms_store_post(struct kms_store *store, struct task *task); /* to a thread that may wait. From any */

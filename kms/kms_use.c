@@ -3,7 +3,7 @@
 #include "common/base/mem.h"
 #include "kms/external/service_http.h"
 #include "kms/kms_key.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 bool kms_key_usable(const json_t *key, struct kms_fault *fault)
 {
@@ -31,7 +31,7 @@ static void finish(struct kms_use *use)
     secret_enc_free(&all);
     if (use->plain.len > 0) {
         use->blob.remote = enc_slice(&use->ask.made);
-        env_random(use->kms->server->env, random, sizeof(random));
+        env_random(use->kms->process->env, random, sizeof(random));
         kms_blob_seal(&use->blob, &keys, random, use->context, use->plain, &use->output);
     } else if (!kms_blob_open(&use->blob, &keys, use->context, &use->output)) {
         (void)damage_tell(use);

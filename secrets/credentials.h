@@ -47,8 +47,4 @@ MUST_CHECK enum errc credentials_parse(const char *text, const char *name, struc
 /* A key of the cluster for one purpose. */
 void credentials_derive(const struct credentials *credentials, const char *purpose, uint8_t *ret_key, size_t len);
 
-/* Keys that the environment has (environment.h), into `credentials`: taken at the first start, rotated to later. INVALID: one without the
- * other. */
-MUST_CHECK enum errc credentials_from_environment(struct credentials *credentials, bool *ret_changed, struct error *e);
-
 #endif

@@ -6,12 +6,12 @@
 
 static enum errc mode_store(struct server *server, bool is_minio, struct error *e)
 {
-    return json_setting_put(server, SETTING_COMPAT, json_pack("{s:b}", "minio", is_minio), e);
+    return json_setting_put(&server->context, SETTING_COMPAT, json_pack("{s:b}", "minio", is_minio), e);
 }
 
 enum errc compat_mode_read(struct server *server, bool *ret_is_minio, struct error *e)
 {
-    json_t *setting = json_setting_get(server, SETTING_COMPAT, e);
+    json_t *setting = json_setting_get(&server->context, SETTING_COMPAT, e);
     if (setting == NULL) {
         return e->code;
     }
@@ -27,14 +27,14 @@ enum errc compat_mode_initialize(struct server *server, struct error *e)
 
 enum errc compat_mode_start(struct server *server, struct error *e)
 {
-    const enum errc rc = compat_mode_read(server, &server->answers_as_minio, e);
+    const enum errc rc = compat_mode_read(server, &server->context.answers_as_minio, e);
     if (rc != ERRC_OK || server->options.compat == NULL) {
         return rc;
     }
     const bool wants_minio = strcmp(server->options.compat, "minio") == 0;
-    if (wants_minio == server->answers_as_minio) {
+    if (wants_minio == server->context.answers_as_minio) {
         return ERRC_OK;
     }
-    server->answers_as_minio = wants_minio;
+    server->context.answers_as_minio = wants_minio;
     return mode_store(server, wants_minio, e);
 }

@@ -10,7 +10,7 @@ struct server;
 
 /* For a store that has just been made: chooses MinIO's answers if its root keys have MinIO's names. */
 MUST_CHECK enum errc compat_mode_initialize(struct server *server, struct error *e);
-/* Stores --compat if it is given, and sets server->answers_as_minio. */
+/* Stores --compat if it is given, and sets server->context.answers_as_minio. */
 MUST_CHECK enum errc compat_mode_start(struct server *server, struct error *e);
 MUST_CHECK enum errc compat_mode_read(struct server *server, bool *ret_is_minio, struct error *e);
 

@@ -6,12 +6,6 @@
 #include "server/server.h"
 #include "service/wait.h"
 
-unsigned server_fail(struct error *e, unsigned status, const char *text)
-{
-    (void)error_set(e, status == 404 ? ERRC_NOT_FOUND : ERRC_INVALID, "%s", text);
-    return status;
-}
-
 struct block_cipher *server_version_cipher(const struct server *server)
 {
     uint8_t key[GATEWAY_VERSION_KEY_BYTES];
@@ -29,7 +23,7 @@ uint64_t server_origin(const struct server *server)
 bool server_ready(struct server *server)
 {
     bool alone = server->cluster == NULL && server->voter != NULL;
-    return atomic_load(&server->ready) && (!alone || voter_answers(server->voter));
+    return atomic_load(&server->context.ready) && (!alone || voter_answers(server->voter));
 }
 
 /* On the voter's executor, or on the main thread during start-up. */

@@ -11,6 +11,7 @@
 #define SERVER_SERVER_H
 
 #include "common/base/crypto/block_cipher.h"
+#include "common/base/list.h"
 #include "common/http/http_front.h"
 #include "common/http/http_tls.h"
 #include "gateway/auth/auth_request.h"
@@ -20,7 +21,7 @@
 #include "secrets/credentials.h"
 #include "server/config/server_options.h"
 #include "server/datadir/data_dir.h"
-#include "service/wait.h"
+#include "service/service_context.h"
 #include "storage-node/node.h"
 
 #include <jansson.h>
@@ -34,7 +35,6 @@ struct fair_lane;
 struct key_keeper;
 struct minio_door;
 struct query_door;
-struct users_directory;
 
 /* The S3 port. */
 struct server_s3 {
@@ -94,6 +94,7 @@ struct dirs_look {
 };
 
 struct server {
+    struct service_context context; /* what features see of it */
     struct env *env;
     struct server_options options;
     pthread_mutex_t dirs_lock;         /* paths and ids of dirs, once requests are served */
@@ -101,10 +102,8 @@ struct server {
     struct credentials credentials;
     struct key_keeper *keeper;         /* how they rest (cluster/key_keeper.h) */
     bool first_start;                  /* no DIR was known: a new data set */
-    bool answers_as_minio;             /* compat_mode.h; fixed before requests are served */
     bool failed;                       /* the start did not succeed */
     bool print_keys;                   /* they were generated just now */
-    uint8_t class_k, class_m;          /* of new buckets */
     struct node_id node_id;            /* of this process's node, from the cluster id: one node only */
 
     struct executor *meta_executor;    /* serial: the voter */
@@ -112,7 +111,6 @@ struct server {
     struct executor *completions;      /* serial: done of waited calls, background workers */
     struct executor *admin_jobs;       /* serial, may block */
     struct dirs_look look;             /* dir_change.c */
-    bool jobs_ended;                   /* completions: nothing more is posted to admin_jobs */
 
     struct cluster *cluster;           /* NULL in `cairn server`, which is alone (cluster.h) */
     struct voter *voter;               /* NULL where this process has no such role, like node and gateway */
@@ -127,18 +125,17 @@ struct server {
     _Atomic(struct server_journal *) journal;       /* server_journal.h */
     struct server_logs *logs;                       /* server_logs.h; NULL in a storage node */
 
-    struct principal *root;            /* whose keys `credentials` has */
-    struct users_directory *identities; /* of a gateway */
-    pthread_mutex_t identities_lock;   /* changes of this process take turns: each would make the others begin again */
     struct http_tls *tls;
     struct server_s3 s3;               /* start/s3_start.c; of a gateway */
     struct server_admin admin;         /* start/admin_start.c */
     struct server_proof proof;         /* likewise; of a voter */
-    atomic_bool ready;
 };
 
-/* Sets the error's text and returns the HTTP status, for admin verbs. */
-unsigned server_fail(struct error *e, unsigned status, const char *text);
+static inline struct server *server_of(struct service_context *process)
+{
+    return container_of(process, struct server, context);
+}
+
 /* Asks for the map and waits for it. */
 MUST_CHECK enum errc server_map_await(struct server *server, struct error *e);
 /* For the log: voter's events. */

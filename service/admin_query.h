@@ -15,9 +15,21 @@ struct server;
 
 struct admin_query {
     struct server *server;
-    /* decoded query parameters or NULL; owned by the job */
-    char *bucket, *key, *version_id, *after, *status, *index, *name, *offset, *days, *by, *since, *until, *every;
+    struct service_context *process; /* the part of it that features use */
+    json_t *params;                  /* the decoded query parameters, which need not be UTF-8, or NULL; owned by the job */
     json_t *body;                    /* the parsed request body or NULL; owned by the job */
 };
+
+/* NULL: the request does not have it. */
+static inline const char *admin_param(const struct admin_query *query, const char *name)
+{
+    return json_string_value(json_object_get(query->params, name));
+}
+
+static inline const char *admin_param_or(const struct admin_query *query, const char *name, const char *fallback)
+{
+    const char *value = admin_param(query, name);
+    return value != NULL ? value : fallback;
+}
 
 #endif

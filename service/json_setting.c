@@ -1,20 +1,20 @@
 #include "service/json_setting.h"
 
 #include "common/base/assert.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdlib.h>
 
 #define ARENA_BYTES 4096
 
-json_t *json_setting_get(struct server *server, const char *name, struct error *e)
+json_t *json_setting_get(struct service_context *process, const char *name, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
     struct arena arena;
     struct meta_op op;
     json_t *value = NULL;
     arena_init(&arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
     if (rc == ERRC_OK && op.setting.outcome == META_OK) {
         value = json_loadb((const char *)op.setting.value.data, op.setting.value.len, 0, NULL);
     }
@@ -23,13 +23,13 @@ json_t *json_setting_get(struct server *server, const char *name, struct error *
     return rc == ERRC_OK && value == NULL ? json_object() : value;
 }
 
-enum errc json_setting_put(struct server *server, const char *name, json_t *value, struct error *e)
+enum errc json_setting_put(struct service_context *process, const char *name, json_t *value, struct error *e)
 {
     char *text = json_dumps(value, JSON_COMPACT);
     ASSERT(text != NULL);
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), slice_str(text) } };
     uint8_t outcome = META_OK;
-    enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, e);
     free(text);
     json_decref(value);
     return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting '%s' was refused: outcome %u", name, outcome)

@@ -13,11 +13,11 @@
 #define SETTING_KMS_INDEX     "kms-index"     /* every KMS key and alias has the term of its account */
 #define SETTING_COMPAT        "compat"        /* compat_mode.h */
 
-struct server;
+struct service_context;
 
 /* Gives an object, which is empty if the setting does not exist; NULL with `e` set: the metadata service does not answer. */
-json_t *json_setting_get(struct server *server, const char *name, struct error *e);
+json_t *json_setting_get(struct service_context *process, const char *name, struct error *e);
 /* Takes the value. */
-MUST_CHECK enum errc json_setting_put(struct server *server, const char *name, json_t *value, struct error *e);
+MUST_CHECK enum errc json_setting_put(struct service_context *process, const char *name, json_t *value, struct error *e);
 
 #endif

@@ -1,10 +1,10 @@
+/* PutObject, CreateMultipartUpload, UploadPart and ReplicateAttributes with S3_SEALED_HEADER: another Cairn sends an encrypted version. */
 /*
  *   (a part: its upload) (class) (the cluster's key, which says that the level is reached) (quotas) ASKED -> READING -> COMMITTING
  *
  * Who is no mirror brings SSE-C alone: its wrap opens with no key of this store, and its references are to bytes that he has sent. What he
  * can have put into the envelope is checked where it is opened (request_seal_unpack).
  */
-#include "gateway/handlers/replica_sealed.h"
 
 #include "common/base/mem.h"
 #include "gateway/handlers/parcel_body.h"
@@ -15,6 +15,7 @@
 #include "gateway/request/object/replica_request.h"
 #include "gateway/request/object/upload_target.h"
 #include "gateway/request/object/write_class.h"
+#include "gateway/request/operations.h"
 
 struct sealed_state {
     struct parcel_body body; /* first: it finds itself as r->state */

@@ -8,7 +8,6 @@
 #include "gateway/request/dispatch.h"
 
 #include "common/base/assert.h"
-#include "gateway/handlers/replica_sealed.h"
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/access/cors.h"
 #include "gateway/request/access/request_authenticate.h"

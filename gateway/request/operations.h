@@ -68,4 +68,7 @@ request_step resource_tags_remove;
 /* A caller without s3:ListAllMyBuckets is shown the buckets that it may list, as on MinIO. */
 bool bucket_list_is_filtered(const struct request *r);
 
+/* For a request with S3_SEALED_HEADER (replica_sealed.c); NULL for any other. */
+const struct handler *replica_sealed_handler(const struct s3_request *request);
+
 #endif

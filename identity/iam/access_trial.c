@@ -5,13 +5,13 @@
 #include "gateway/access/policy/policy_names.h"
 #include "gateway/request/access/access_check.h"
 #include "identity/store/users_change.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define ARENA_BYTES (4u << 20)
 
-void access_trial_begin(struct access_trial *trial, struct server *server, struct error *e)
+void access_trial_begin(struct access_trial *trial, struct service_context *process, struct error *e)
 {
-    *trial = (struct access_trial){ .server = server, .e = e, .question.accepts_charge = true };
+    *trial = (struct access_trial){ .process = process, .e = e, .question.accepts_charge = true };
     arena_init(&trial->arena, ARENA_BYTES);
 }
 
@@ -55,7 +55,7 @@ static struct meta_op *ask(struct access_trial *trial, const struct meta_query *
 {
     ASSERT(trial->op_count < ACCESS_TRIAL_OPS_MAX);
     struct meta_op *op = &trial->ops[trial->op_count++];
-    return wait_query(&trial->server->meta, trial->server->completions, &trial->arena, op, query, trial->e) == ERRC_OK ? op : NULL;
+    return wait_query(trial->process->meta, trial->process->completions, &trial->arena, op, query, trial->e) == ERRC_OK ? op : NULL;
 }
 
 static unsigned bucket_find(struct access_trial *trial)

@@ -14,10 +14,10 @@
 #define ACCESS_TRIAL_OPS_MAX 3 /* bucket, object, account */
 #define ACCESS_TRIAL_ARN_PREFIX "arn:aws:s3:::"
 
-struct server;
+struct service_context;
 
 struct access_trial {
-    struct server *server;
+    struct service_context *process;
     struct error *e;
     struct arena arena;
     struct access_question question; /* the caller sets principal, value, data and ground */
@@ -31,7 +31,7 @@ struct access_trial {
     unsigned op_count;
 };
 
-void access_trial_begin(struct access_trial *trial, struct server *server, struct error *e);
+void access_trial_begin(struct access_trial *trial, struct service_context *process, struct error *e);
 /* resource: BUCKET/KEY, or its ARN. Both are borrowed. 400: S3 has no such action, or no such name. */
 unsigned access_trial_subject(struct access_trial *trial, const char *resource, const char *action);
 /* Once. 404: there is no such bucket; 503. *ret_why: as of access_decide(). */

@@ -2,7 +2,7 @@
  * bucket_walk - every bucket, in order of names, for verbs that look for those of an account or a user.
  *
  * Cost: a question for each 1,000; with users one more for each bucket, BUCKET_WALK_ASKS at a time.
- * Thread: server->admin_jobs; waits.
+ * Thread: process->admin_jobs; waits.
  */
 #ifndef IDENTITY_IAM_BUCKET_WALK_H
 #define IDENTITY_IAM_BUCKET_WALK_H
@@ -12,7 +12,7 @@
 
 #define BUCKET_WALK_ASKS 50
 
-struct server;
+struct service_context;
 
 struct bucket_walk {
     bool with_users;
@@ -21,6 +21,6 @@ struct bucket_walk {
     void *data;
 };
 
-MUST_CHECK enum errc bucket_walk_run(struct server *server, const struct bucket_walk *walk, struct error *e);
+MUST_CHECK enum errc bucket_walk_run(struct service_context *process, const struct bucket_walk *walk, struct error *e);
 
 #endif

@@ -299,7 +299,7 @@ static bool change_run(struct query_call *query)
     struct attempts attempts = { .query = query, .context_bytes = query->context.len };
     struct error e = ERROR_INIT;
     const struct users_changer changer = {
-        .server = query->server, .data = &attempts, .decide = change_decide, .ret_wait_ms = &query->wait_ms
+        .process = query->process, .data = &attempts, .decide = change_decide, .ret_wait_ms = &query->wait_ms
     };
     unsigned status, writes = 0;
     do {

@@ -6,9 +6,7 @@
 #include "identity/iam/iam_shapes.h"
 #include "identity/iam/sts_session.h"
 #include "identity/store/key_use.h"
-#include "server/admin/buckets/limits_end.h"
-#include "server/admin/buckets/quota_rows.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 
@@ -72,10 +70,10 @@ bool iam_entity_create(struct iam_call *call)
 
 static bool role_get(struct iam_call *call)
 {
-    struct server *server = call->query->server;
+    struct service_context *process = call->query->process;
     struct error e = ERROR_INIT;
     uint64_t used_ms = 0;
-    if (key_use_read(server, identity_term_name(IDENTITY_ROLE, call->entity->name), &used_ms, &e) != ERRC_OK) {
+    if (key_use_read(process, identity_term_name(IDENTITY_ROLE, call->entity->name), &used_ms, &e) != ERRC_OK) {
         return query_fail_unavailable(call->query, &e);
     }
     s3_xml_open(call->out, "Role");
@@ -83,7 +81,7 @@ static bool role_get(struct iam_call *call)
     s3_xml_open(call->out, "RoleLastUsed");
     if (used_ms != 0) {
         s3_xml_element_time(call->out, "LastUsedDate", used_ms);
-        s3_xml_element(call->out, "Region", server->s3.config.region);
+        s3_xml_element(call->out, "Region", slice_str(process->region));
     }
     s3_xml_close(call->out, "RoleLastUsed");
     s3_xml_close(call->out, "Role");
@@ -130,7 +128,7 @@ bool iam_entity_delete(struct iam_call *call)
                         : entity->kind == IDENTITY_GROUP && member_count(call, entity) > 0 ? "remove users from group"
                                                                                            : NULL;
     call->change->remove = true;
-    call->change->afterwards = entity->kind == IDENTITY_USER ? limits_end_of_user : NULL;
+    call->change->afterwards = entity->kind == IDENTITY_USER ? call->query->process->hooks->user_deleted : NULL;
     return is_not_owner(call) &&
            (first == NULL || query_fail(call->query, 409, "DeleteConflict", "Cannot delete entity, must %s first.", first));
 }
@@ -155,13 +153,13 @@ static enum errc on_bucket(void *data, const struct meta_bucket *bucket, struct 
 static bool name_is_free_to_go(struct iam_call *call)
 {
     const struct identity *entity = call->entity;
-    struct meta_quota quota = { .scope = META_QUOTA_USER, .name = entity->name };
+    bool has_quota = false;
     struct counted counted = { entity->name, false };
-    if (quota_rows_get(call->query->server, &quota, call->change->e) != ERRC_OK ||
-        bucket_walk_run(call->query->server, &(struct bucket_walk){ true, on_bucket, &counted }, call->change->e) != ERRC_OK) {
+    if (call->query->process->hooks->user_has_quota(call->query->process, entity->name, &has_quota, call->change->e) != ERRC_OK ||
+        bucket_walk_run(call->query->process, &(struct bucket_walk){ true, on_bucket, &counted }, call->change->e) != ERRC_OK) {
         return query_fail_unavailable(call->query, call->change->e);
     }
-    return (!quota_has_limits(&quota) && !counted.has_bucket) ||
+    return (!has_quota && !counted.has_bucket) ||
            query_fail(call->query, 409, "EntityTemporarilyUnmodifiable",
                       "A user who has a quota, or buckets that count for him, keeps his name: make another user");
 }

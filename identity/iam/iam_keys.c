@@ -4,8 +4,7 @@
 #include "identity/iam/iam_shapes.h"
 #include "identity/store/key_use.h"
 #include "identity/store/root_keys.h"
-#include "server/admin/buckets/limits_end.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 
@@ -38,8 +37,8 @@ bool iam_key_create(struct iam_call *call)
     if (user->key_count == IDENTITY_KEYS_MAX) {
         return iam_full(call, "AccessKeysPerUser", IDENTITY_KEYS_MAX);
     }
-    credentials_id_make(change->server->env, "AKIA", change->access_key);
-    credentials_secret_make(change->server->env, change->secret_key);
+    credentials_id_make(change->process->env, "AKIA", change->access_key);
+    credentials_secret_make(change->process->env, change->secret_key);
     struct identity_key *key = &user->keys[user->key_count++];
     *key = (struct identity_key){ .access_key = slice_str(change->access_key), .secret_key = slice_str(change->secret_key),
                                   .created_ms = change->now_ms };
@@ -93,7 +92,7 @@ bool iam_key_delete(struct iam_call *call)
         return false;
     }
     (void)snprintf(call->change->access_key, sizeof(call->change->access_key), "%.*s", IAM_TEXT(user->keys[index].access_key));
-    call->change->afterwards = limits_end_of_key;
+    call->change->afterwards = call->query->process->hooks->key_deleted;
     iam_remove(user->keys, sizeof(user->keys[0]), &user->key_count, index);
     return true;
 }
@@ -129,13 +128,13 @@ bool iam_key_last_used(struct iam_call *call)
     struct error e = ERROR_INIT;
     uint64_t used_ms = 0;
     char service[KEY_USE_SERVICE_BYTES];
-    if (key_use_read_service(call->query->server, identity_term_key(slice_str(id)), &used_ms, service, &e) != ERRC_OK) {
+    if (key_use_read_service(call->query->process, identity_term_key(slice_str(id)), &used_ms, service, &e) != ERRC_OK) {
         return query_fail_unavailable(call->query, &e); /* "never used" would have the key deleted */
     }
     s3_xml_element(call->out, "UserName", identity_short_name(user->name));
     s3_xml_open(call->out, "AccessKeyLastUsed");
     s3_xml_element_str(call->out, "ServiceName", service[0] != '\0' ? service : "N/A");
-    s3_xml_element(call->out, "Region", used_ms != 0 ? call->query->server->s3.config.region : slice_str("N/A"));
+    s3_xml_element(call->out, "Region", used_ms != 0 ? slice_str(call->query->process->region) : slice_str("N/A"));
     if (used_ms != 0) {
         s3_xml_element_time(call->out, "LastUsedDate", used_ms);
     }

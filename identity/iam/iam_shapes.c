@@ -4,7 +4,7 @@
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_uri.h"
 #include "identity/iam/iam_policies.h"
-#include "server/admin/buckets/limit_verbs.h"
+#include "service/service_context.h"
 
 #include <inttypes.h>
 
@@ -171,7 +171,7 @@ bool iam_document_read(struct iam_call *call, const char *parameter, enum policy
     }
     const bool is_newer = policy_needs_level_11(policy);
     policy_destroy(policy);
-    const unsigned status = is_newer ? limit_level_check(call->query->server, "Policies with unknown actions", LEVEL_MINIO, &e) : 200;
+    const unsigned status = is_newer ? limit_level_check(call->query->process, "Policies with unknown actions", LEVEL_MINIO, &e) : 200;
     if (status == 503) {
         return query_fail(call->query, 503, "ServiceUnavailable", "%s", e.text);
     }

@@ -177,7 +177,7 @@ static bool one_run(struct simulation *s, const char *action, const char *resour
     struct error e = ERROR_INIT;
     const char *why;
     bool allowed = false;
-    access_trial_begin(&trial, s->call->query->server, &e);
+    access_trial_begin(&trial, s->call->query->process, &e);
     trial.question.principal = request.principal;
     trial.question.value = request.value;
     trial.question.data = request.data;

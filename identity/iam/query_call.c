@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/access/text_list.h"
 #include "identity/store/users_view.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -296,7 +296,7 @@ bool query_with_identities(struct query_call *call, bool (*run)(struct query_cal
 {
     struct identity_set *set = NULL;
     struct error e = ERROR_INIT;
-    if (users_view_open(call->server, &set, &e) != ERRC_OK) {
+    if (users_view_open(call->process, &set, &e) != ERRC_OK) {
         return query_fail_unavailable(call, &e);
     }
     bool ok = run(call, set);

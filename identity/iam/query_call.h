@@ -18,7 +18,7 @@ struct http_request;
 struct identity_set;
 struct query_call;
 struct query_values;
-struct server;
+struct service_context;
 
 /* Each has threads of its own: who waits for a provider holds up nobody who needs none. */
 enum query_lane { QUERY_LANE_IAM, QUERY_LANE_STS, QUERY_LANE_PROVIDERS, QUERY_LANE_KMS, QUERY_LANE_REPORTS, QUERY_LANES };
@@ -50,7 +50,7 @@ struct query_service {
 };
 
 struct query_call {
-    struct server *server;
+    struct service_context *process;
     const struct http_request *http;  /* not to be answered */
     const struct query_service *service;
     const struct query_action *action;

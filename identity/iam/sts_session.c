@@ -7,8 +7,9 @@
 #include "gateway/s3/s3_time.h"
 #include "identity/iam/sts_groups.h"
 #include "identity/store/users_view.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 
 #define POLICY_ARNS_MAX 10
@@ -151,7 +152,7 @@ static void answer_write(struct enc *out, const char *action, const struct sessi
 static bool token_seal(struct query_call *call, struct identity_set *set, const struct session_token *session, struct enc *ret_token)
 {
     uint8_t nonce[SEALED_BOX_NONCE_BYTES];
-    env_random(call->server->env, nonce, sizeof(nonce));
+    env_random(call->process->env, nonce, sizeof(nonce));
     enc_reset(ret_token);
     return session_token_seal(session, identity_set_config(set)->token_key, nonce, ret_token) == ERRC_OK;
 }
@@ -214,8 +215,8 @@ bool sts_session_issue(struct query_call *call, struct identity_set *set, struct
     if (caller_is_revoked(call, set)) {
         return query_fail(call, 403, "InvalidClientTokenId", "This session has been revoked");
     }
-    credentials_id_make(call->server->env, SESSION_KEY_PREFIX, access_key);
-    credentials_secret_make(call->server->env, secret_key);
+    credentials_id_make(call->process->env, SESSION_KEY_PREFIX, access_key);
+    credentials_secret_make(call->process->env, secret_key);
     session->access_key = slice_str(access_key);
     session->secret_key = slice_str(secret_key);
     session->revision = identity_set_revision(set);

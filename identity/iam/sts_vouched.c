@@ -6,7 +6,7 @@
 #include "identity/federation/directory.h"
 #include "identity/federation/provider_mapping.h"
 #include "identity/federation/provider_turn.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define GRANTED_MAX 100
 #define USER_CHARACTERS_MAX 256
@@ -55,7 +55,7 @@ bool vouched_provider_take(struct vouched *vouched, const struct identity *recor
         return false;
     }
     provider_done(&vouched->provider);
-    provider_init(&vouched->provider, record, vouched->call->server->options.forbid_targets);
+    provider_init(&vouched->provider, record, vouched->call->process->forbid_targets);
     return vouched->provider.type == type;
 }
 

@@ -8,7 +8,7 @@
 #include "identity/iam/sts_groups.h"
 #include "identity/iam/sts_vouched.h"
 #include "identity/store/users_view.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define TAGS_CLAIM "https://aws.amazon.com/tags"
 #define SOURCE_CLAIM "https://aws.amazon.com/source_identity"
@@ -289,7 +289,7 @@ static bool himself_take(const struct web *web)
     }
     for (size_t i = 0; i < value_count(policies); i++) {
         const struct slice names = slice_of_json(value_at(policies, i));
-        if (vouched->call->server->answers_as_minio) {
+        if (vouched->call->process->answers_as_minio) {
             vouched_grant_known_policies(vouched, names);
             continue;
         }
@@ -362,10 +362,10 @@ static bool token_exchange(struct web *web, const char *token)
     if (!provider_find(web, arn != NULL ? arn : "", &has_role)) {
         return false;
     }
-    vouched->provider.tenant_proxy = vouched->call->server->options.tenant_issuer_proxy;
+    vouched->provider.tenant_proxy = vouched->call->process->tenant_issuer_proxy;
     enum errc rc = issuer_keys_verify(&vouched->provider, &web->jwt, &e);
     const json_t *client_ids = json_object_get(vouched->provider.json, "client_ids");
-    web->jwt.azp_is_audience = call->server->answers_as_minio && vouched->provider.is_roots; /* a tenant's trust is not widened */
+    web->jwt.azp_is_audience = call->process->answers_as_minio && vouched->provider.is_roots; /* a tenant's trust is not widened */
     rc = rc == ERRC_OK ? jwt_claims_check(&web->jwt, client_ids, call->now_ms, &web->audience, &e) : rc;
     if (rc != ERRC_OK && rc != ERRC_TIMEOUT && !vouched->provider.is_roots) {
         return no_provider_fail(web); /* anyone can send such a token to learn which issuers a tenant trusts */

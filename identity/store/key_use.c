@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 #include "common/messages/metadata_last_use.h"
 #include "identity/store/users_view.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define SINCE "last-use-since"
 #define NAME_BYTES (sizeof(META_SETTING_LAST_USE) + 2 * IDENTITY_TERM_BYTES)
@@ -19,7 +19,7 @@ struct noted_use {
 };
 
 struct key_use {
-    struct server *server;
+    struct service_context *process;
     struct task task;
     atomic_bool stopping;
     pthread_mutex_t lock;
@@ -37,14 +37,14 @@ static const char *name_of(struct identity_term term, char name[NAME_BYTES])
     return name;
 }
 
-static enum errc use_read(struct server *server, const char *name, uint64_t *ret_ms, char ret_service[KEY_USE_SERVICE_BYTES],
+static enum errc use_read(struct service_context *process, const char *name, uint64_t *ret_ms, char ret_service[KEY_USE_SERVICE_BYTES],
                           struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
     struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
     *ret_ms = dec_left(&dec) > 0 ? dec_uint(&dec) : 0;
     const struct slice service = dec_left(&dec) > 0 ? dec_bytes(&dec) : SLICE_EMPTY;
@@ -57,14 +57,14 @@ static enum errc use_read(struct server *server, const char *name, uint64_t *ret
     return rc;
 }
 
-static enum errc time_read(struct server *server, const char *name, uint64_t *ret_ms, struct error *e)
+static enum errc time_read(struct service_context *process, const char *name, uint64_t *ret_ms, struct error *e)
 {
     char service[KEY_USE_SERVICE_BYTES];
-    return use_read(server, name, ret_ms, service, e);
+    return use_read(process, name, ret_ms, service, e);
 }
 
 /* 0: the setting goes. `service` may be NULL; earlier releases ignore it. */
-static enum errc time_write(struct server *server, const char *name, uint64_t wall_ms, const char *service, struct error *e)
+static enum errc time_write(struct service_context *process, const char *name, uint64_t wall_ms, const char *service, struct error *e)
 {
     struct enc value = ENC_INIT;
     uint8_t outcome;
@@ -75,52 +75,52 @@ static enum errc time_write(struct server *server, const char *name, uint64_t wa
         enc_bytes(&value, slice_str(service));
     }
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), enc_slice(&value) } };
-    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, e);
     enc_free(&value);
     return rc;
 }
 
-enum errc key_use_read(struct server *server, struct identity_term term, uint64_t *ret_ms, struct error *e)
+enum errc key_use_read(struct service_context *process, struct identity_term term, uint64_t *ret_ms, struct error *e)
 {
     char name[NAME_BYTES];
-    return time_read(server, name_of(term, name), ret_ms, e);
+    return time_read(process, name_of(term, name), ret_ms, e);
 }
 
-enum errc key_use_read_service(struct server *server, struct identity_term term, uint64_t *ret_ms, char ret_service[KEY_USE_SERVICE_BYTES],
-                               struct error *e)
+enum errc key_use_read_service(struct service_context *process, struct identity_term term, uint64_t *ret_ms,
+                               char ret_service[KEY_USE_SERVICE_BYTES], struct error *e)
 {
     char name[NAME_BYTES];
-    return use_read(server, name_of(term, name), ret_ms, ret_service, e);
+    return use_read(process, name_of(term, name), ret_ms, ret_service, e);
 }
 
-enum errc key_use_since(struct server *server, uint64_t *ret_ms, struct error *e)
+enum errc key_use_since(struct service_context *process, uint64_t *ret_ms, struct error *e)
 {
-    return time_read(server, SINCE, ret_ms, e);
+    return time_read(process, SINCE, ret_ms, e);
 }
 
-enum errc key_use_begin(struct server *server, struct error *e)
+enum errc key_use_begin(struct service_context *process, struct error *e)
 {
     uint64_t since_ms = 0;
-    const enum errc rc = key_use_since(server, &since_ms, e);
-    return rc == ERRC_OK && since_ms == 0 ? time_write(server, SINCE, env_wall_ms(server->env), NULL, e) : rc;
+    const enum errc rc = key_use_since(process, &since_ms, e);
+    return rc == ERRC_OK && since_ms == 0 ? time_write(process, SINCE, env_wall_ms(process->env), NULL, e) : rc;
 }
 
 /* A failure leaves a row that nobody asks for. */
-static void term_forget(struct server *server, struct identity_term term)
+static void term_forget(struct service_context *process, struct identity_term term)
 {
     struct error e = ERROR_INIT;
     char name[NAME_BYTES];
     uint64_t used_ms = 0;
-    if (time_read(server, name_of(term, name), &used_ms, &e) == ERRC_OK && used_ms != 0 &&
-        time_write(server, name, 0, NULL, &e) != ERRC_OK) {
+    if (time_read(process, name_of(term, name), &used_ms, &e) == ERRC_OK && used_ms != 0 &&
+        time_write(process, name, 0, NULL, &e) != ERRC_OK) {
         error_clear(&e);
     }
 }
 
-void key_use_forget(struct server *server, const struct identity *before, const struct identity *after)
+void key_use_forget(struct service_context *process, const struct identity *before, const struct identity *after)
 {
     if (before->kind == IDENTITY_ROLE && after == NULL) {
-        term_forget(server, identity_term_name(IDENTITY_ROLE, before->name));
+        term_forget(process, identity_term_name(IDENTITY_ROLE, before->name));
     }
     for (uint32_t i = 0; i < before->key_count; i++) {
         bool stays = false;
@@ -128,22 +128,22 @@ void key_use_forget(struct server *server, const struct identity *before, const 
             stays = stays || slice_equal(after->keys[k].access_key, before->keys[i].access_key);
         }
         if (!stays) {
-            term_forget(server, identity_term_key(before->keys[i].access_key));
+            term_forget(process, identity_term_key(before->keys[i].access_key));
         }
     }
 }
 
 /* ---- the writer ---- */
 
-static enum errc term_write(struct server *server, struct identity_set *set, struct identity_term term, const char *service,
+static enum errc term_write(struct service_context *process, struct identity_set *set, struct identity_term term, const char *service,
                             struct error *e)
 {
     char name[NAME_BYTES];
     uint64_t used_ms = 0;
-    const uint64_t now_ms = env_wall_ms(server->env);
-    const enum errc rc = time_read(server, name_of(term, name), &used_ms, e);
+    const uint64_t now_ms = env_wall_ms(process->env);
+    const enum errc rc = time_read(process, name_of(term, name), &used_ms, e);
     const bool is_due = rc == ERRC_OK && used_ms + KEY_USE_EVERY_MS <= now_ms;
-    return is_due && identity_set_get(set, term) != NULL ? time_write(server, name, now_ms, service, e) : rc; /* else deleted meanwhile */
+    return is_due && identity_set_get(set, term) != NULL ? time_write(process, name, now_ms, service, e) : rc; /* else deleted meanwhile */
 }
 
 /* False: the metadata do not answer, or are below level 9. */
@@ -151,10 +151,10 @@ static bool terms_write(struct key_use *use, const struct noted_use *terms, size
 {
     struct error e = ERROR_INIT;
     struct identity_set *set = NULL;
-    bool ok = users_view_open(use->server, &set, &e) == ERRC_OK && users_view_level(set) >= META_IDENTITY_LEVEL &&
-              key_use_begin(use->server, &e) == ERRC_OK;
+    bool ok = users_view_open(use->process, &set, &e) == ERRC_OK && users_view_level(set) >= META_IDENTITY_LEVEL &&
+              key_use_begin(use->process, &e) == ERRC_OK;
     for (size_t i = 0; ok && i < count; i++) {
-        ok = !atomic_load(&use->stopping) && term_write(use->server, set, terms[i].term, terms[i].service, &e) == ERRC_OK;
+        ok = !atomic_load(&use->stopping) && term_write(use->process, set, terms[i].term, terms[i].service, &e) == ERRC_OK;
     }
     users_view_close(set);
     return ok;
@@ -181,7 +181,7 @@ static void on_noted(struct task *task)
 bool key_use_note(struct key_use *use, struct identity_term term, const char *service)
 {
     const struct noted_use noted = { .term = term, .service = service };
-    struct env *env = use->server->env;
+    struct env *env = use->process->env;
     (void)pthread_mutex_lock(&use->lock);
     const bool has_room = use->noted.len / sizeof(noted) < NOTED_MAX;
     if (has_room) {
@@ -196,10 +196,10 @@ bool key_use_note(struct key_use *use, struct identity_term term, const char *se
     return has_room;
 }
 
-struct key_use *key_use_create(struct server *server)
+struct key_use *key_use_create(struct service_context *process)
 {
     struct key_use *use = mem_zalloc(sizeof(*use));
-    use->server = server;
+    use->process = process;
     use->task.run = on_noted;
     (void)pthread_mutex_init(&use->lock, NULL);
     return use;

@@ -14,22 +14,22 @@
 #define KEY_USE_EVERY_MS UINT64_C(3600000)
 #define KEY_USE_SERVICE_BYTES 8
 
-struct server;
+struct service_context;
 struct key_use;
 
 /* Of identity_term_key(), or of a role's identity_term_name(). *ret_ms 0: never seen. */
-MUST_CHECK enum errc key_use_read(struct server *server, struct identity_term term, uint64_t *ret_ms, struct error *e);
+MUST_CHECK enum errc key_use_read(struct service_context *process, struct identity_term term, uint64_t *ret_ms, struct error *e);
 /* Also the service that this request was signed for; empty if an earlier release noted it. */
-MUST_CHECK enum errc key_use_read_service(struct server *server, struct identity_term term, uint64_t *ret_ms,
+MUST_CHECK enum errc key_use_read_service(struct service_context *process, struct identity_term term, uint64_t *ret_ms,
                                           char ret_service[KEY_USE_SERVICE_BYTES], struct error *e);
 /* Since when uses are noted at all. *ret_ms 0: not yet. */
-MUST_CHECK enum errc key_use_since(struct server *server, uint64_t *ret_ms, struct error *e);
+MUST_CHECK enum errc key_use_since(struct service_context *process, uint64_t *ret_ms, struct error *e);
 /* At level 9: from now on, unless they are already. */
-MUST_CHECK enum errc key_use_begin(struct server *server, struct error *e);
+MUST_CHECK enum errc key_use_begin(struct service_context *process, struct error *e);
 /* After a change of a record: the times of the keys, or of the role, that `before` has and `after` (NULL: removed) has not. */
-void key_use_forget(struct server *server, const struct identity *before, const struct identity *after);
+void key_use_forget(struct service_context *process, const struct identity *before, const struct identity *after);
 
-struct key_use *key_use_create(struct server *server);
+struct key_use *key_use_create(struct service_context *process);
 /* What is not written yet is dropped. Nobody notes any more. */
 void key_use_destroy(struct key_use *use);
 /* Any thread; does not wait. `service` is static. False: too many are to be written, and this one is not. */

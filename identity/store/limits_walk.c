@@ -1,18 +1,18 @@
 #include "identity/store/limits_walk.h"
 
 #include "common/base/level.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define PAGE_ARENA_BYTES (4u << 20)
 
 /* Moves `after` to the page's last account, or empties it at the end. */
-static enum errc page_visit(struct server *server, struct enc *after, limits_visit *visit, void *data, struct error *e)
+static enum errc page_visit(struct service_context *process, struct enc *after, limits_visit *visit, void *data, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_LIMITS, .name = enc_slice(after) };
     struct arena arena;
     struct meta_op op;
     arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
     enc_reset(after);
     for (uint32_t i = 0; rc == ERRC_OK && i < op.identities.count; i++) {
         const struct slice account = op.identities.identities[i].access_key;
@@ -30,16 +30,16 @@ static enum errc page_visit(struct server *server, struct enc *after, limits_vis
     return rc;
 }
 
-enum errc limits_walk(struct server *server, limits_visit *visit, void *data, struct error *e)
+enum errc limits_walk(struct service_context *process, limits_visit *visit, void *data, struct error *e)
 {
     unsigned level = 0;
-    enum errc rc = wait_level(&server->meta, server->completions, &level, e);
+    enum errc rc = wait_level(process->meta, process->completions, &level, e);
     if (rc != ERRC_OK || level < LEVEL_TENANTS) {
         return rc;
     }
     struct enc after = ENC_INIT;
     do {
-        rc = page_visit(server, &after, visit, data, e);
+        rc = page_visit(process, &after, visit, data, e);
     } while (rc == ERRC_OK && after.len > 0);
     enc_free(&after);
     return rc;

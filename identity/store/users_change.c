@@ -14,7 +14,7 @@
 #include "identity/store/users_lookup.h"
 #include "identity/store/users_read.h"
 #include "identity/store/users_write.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -55,8 +55,8 @@ static unsigned target_check(struct users_change *change)
 static unsigned target_seal(struct users_change *change, struct enc *ret_record)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
-    identity_record_key(&change->server->credentials, key);
-    env_random(change->server->env, nonce, sizeof(nonce));
+    identity_record_key(change->process->credentials, key);
+    env_random(change->process->env, nonce, sizeof(nonce));
     const enum errc rc = identity_record_seal(&change->target, key, nonce, ret_record);
     mem_wipe(key, sizeof(key));
     return rc == ERRC_OK ? 200
@@ -67,7 +67,7 @@ static unsigned target_seal(struct users_change *change, struct enc *ret_record)
 
 static unsigned record_write(struct users_change *change, struct slice record, bool *ret_stale)
 {
-    struct server *server = change->server;
+    struct service_context *process = change->process;
     struct identity_terms terms;
     char name[IDENTITY_RECORD_NAME_BYTES], former[IDENTITY_RECORD_NAME_BYTES] = "";
     uint8_t outcome = META_OK;
@@ -75,7 +75,7 @@ static unsigned record_write(struct users_change *change, struct slice record, b
     if (change->former_name.len > 0 && !slice_equal(change->former_name, change->target.name)) {
         identity_record_name(change->target.kind, change->former_name, former);
     }
-    struct meta_command command = users_write_command(server, slice_str(name), record, users_view_is_indexed(change->set) ? &terms : NULL);
+    struct meta_command command = users_write_command(process, slice_str(name), record, users_view_is_indexed(change->set) ? &terms : NULL);
     if (command.type == META_CMD_IDENTITY_SET) {
         command.identity_set.replaces = slice_str(former);
         command.identity_set.check = true;
@@ -84,7 +84,7 @@ static unsigned record_write(struct users_change *change, struct slice record, b
         command.identity_put.check = true;
         command.identity_put.revision = identity_set_revision(change->set);
     }
-    if (wait_outcome(&server->meta, server->completions, &command, &outcome, change->e) != ERRC_OK) {
+    if (wait_outcome(process->meta, process->completions, &command, &outcome, change->e) != ERRC_OK) {
         return 503;
     }
     *ret_stale = outcome == META_STALE;
@@ -100,8 +100,10 @@ static unsigned decide_and_write(const struct users_changer *changer, struct use
     uint8_t outcome;
     if (!users_view_is_indexed(change->set) && users_view_level(change->set) >= META_IDENTITY_LEVEL) {
         *ret_stale = true;
-        return key_use_begin(change->server, change->e) == ERRC_OK &&
-                       users_index_build(change->server, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK ? 200 : 503;
+        return key_use_begin(change->process, change->e) == ERRC_OK &&
+                       users_index_build(change->process, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK
+                   ? 200
+                   : 503;
     }
     unsigned status = changer->decide(change);
     const bool writes = !change->same && !change->remove;
@@ -120,8 +122,8 @@ static void gateways_await(const struct users_changer *changer, const struct use
     if (change->only_adds && users_view_is_indexed(change->set)) {
         return;
     }
-    if (change->server->cluster == NULL) {
-        server_identities_await(change->server);
+    if (!change->process->is_cluster) {
+        server_identities_await(change->process);
     } else if (changer->ret_wait_ms != NULL) {
         *changer->ret_wait_ms = lease_ms;
     } else {
@@ -139,19 +141,19 @@ static void uses_forget(const struct users_change *change)
     const struct identity *before =
         identity_set_find(change->set, target->kind, change->former_name.len > 0 ? change->former_name : target->name);
     if (before != NULL) {
-        key_use_forget(change->server, before, change->remove ? NULL : target);
+        key_use_forget(change->process, before, change->remove ? NULL : target);
     }
 }
 
 static unsigned attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
 {
-    struct server *server = changer->server;
-    struct users_change change = { .server = server, .query = changer->query, .data = changer->data, .e = e };
+    struct service_context *process = changer->process;
+    struct users_change change = { .process = process, .query = changer->query, .data = changer->data, .e = e };
     *ret_stale = false;
-    (void)pthread_mutex_lock(&server->identities_lock);
-    change.now_ms = env_wall_ms(server->env);
-    unsigned status = users_view_open(server, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : 503;
-    (void)pthread_mutex_unlock(&server->identities_lock);
+    (void)pthread_mutex_lock(&process->identities_lock);
+    change.now_ms = env_wall_ms(process->env);
+    unsigned status = users_view_open(process, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : 503;
+    (void)pthread_mutex_unlock(&process->identities_lock);
     if (status == 200 && !*ret_stale) {
         LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
                  log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
@@ -178,7 +180,7 @@ unsigned users_change_make(const struct users_changer *changer, struct error *e)
         if (status != 200 || !stale) {
             return status;
         }
-        env_random(changer->server->env, &random, sizeof(random));
+        env_random(changer->process->env, &random, sizeof(random));
         rest(i > 0 ? random % BACKOFF_MS : 0);
     }
     return server_fail(e, 503, "others change users, groups or policies all the time: try again");
@@ -197,7 +199,7 @@ static void verb_answer(const struct users_change *change)
 {
     struct verb *verb = change->data;
     struct identity_set *set = NULL;
-    if (users_view_open(change->server, &set, change->e) == ERRC_OK) {
+    if (users_view_open(change->process, &set, change->e) == ERRC_OK) {
         *verb->ret_json = verb->answer(change, set);
         verb->status = users_view_status(set, change->e) == ERRC_OK ? 200 : 503;
         users_view_close(set);
@@ -208,7 +210,7 @@ unsigned users_change_run(const struct admin_query *query, identity_decide *deci
                           struct error *e)
 {
     struct verb verb = { answer, ret_json, 503 };
-    const unsigned status = users_change_make(&(struct users_changer){ query->server, query, &verb, decide, verb_answer, NULL }, e);
+    const unsigned status = users_change_make(&(struct users_changer){ query->process, query, &verb, decide, verb_answer, NULL }, e);
     return status == 200 ? verb.status : status;
 }
 
@@ -218,7 +220,7 @@ unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(cons
 {
     struct identity_set *set = NULL;
     unsigned status = 200;
-    if (users_view_open(query->server, &set, e) != ERRC_OK) {
+    if (users_view_open(query->process, &set, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = show(query, set, &status, e);
@@ -292,7 +294,7 @@ unsigned identity_target_new_in(struct users_change *change, struct slice accoun
         return identity_fail(change->e, 409, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
     }
     const bool has_long_id = kind <= IDENTITY_ROLE && users_view_level(change->set) >= IDENTITY_FORMS_LEVEL;
-    credentials_id_make_sized(change->server->env, id_prefix, has_long_id ? IDENTITY_LONG_ID_BYTES : IDENTITY_ID_BYTES, change->id);
+    credentials_id_make_sized(change->process->env, id_prefix, has_long_id ? IDENTITY_LONG_ID_BYTES : IDENTITY_ID_BYTES, change->id);
     change->target = (struct identity){ .kind = kind, .name = slice_str(change->name), .id = slice_str(change->id), .account = account,
                                         .created_ms = change->now_ms };
     change->only_adds = kind <= IDENTITY_ROLE;

@@ -16,7 +16,7 @@
 #define IDENTITIES_PAGE_ROWS 5000      /* of one answer of the admin API */
 
 struct users_change {
-    struct server *server;
+    struct service_context *process;
     const struct admin_query *query;  /* of an admin verb; else NULL, and ... */
     void *data;                       /* ... this is its door's */
     struct identity_set *set;         /* what there is */
@@ -48,7 +48,7 @@ unsigned users_change_run(const struct admin_query *query, identity_decide *deci
 
 /* For other doors. */
 struct users_changer {
-    struct server *server;
+    struct service_context *process;
     const struct admin_query *query;
     void *data;
     identity_decide *decide;
@@ -86,7 +86,7 @@ json_t *identity_key_answer(const struct users_change *change, json_t *json); /*
 
 json_t *identity_text_json(struct slice text);
 json_t *identity_time_json(uint64_t wall_ms); /* ISO 8601; null for 0 */
-/* A page of all of a kind, behind the name query->after: {`member`: [...], "next": NAME}, the latter where there are more. */
+/* A page of all of a kind, behind the name `after`: {`member`: [...], "next": NAME}, the latter where there are more. */
 json_t *identity_page_json(const struct admin_query *query, struct identity_set *set, enum identity_kind kind, const char *member,
                            void (*add)(const struct admin_query *query, struct identity_set *set, const struct identity *identity,
                                        json_t *list));

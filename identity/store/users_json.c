@@ -117,7 +117,7 @@ json_t *identity_page_json(const struct admin_query *query, struct identity_set 
                                        json_t *list))
 {
     struct page page = { .query = query, .set = set, .add = add, .list = json_array() };
-    char *after = mem_format("%s/%s", identity_kind_text(kind), query->after != NULL ? query->after : "");
+    char *after = mem_format("%s/%s", identity_kind_text(kind), admin_param_or(query, "after", ""));
     (void)identity_set_walk(set, identity_term_all(kind), slice_str(after), page_add, &page);
     json_t *json = json_pack("{s:o}", member, page.list);
     if (page.has_more) {

@@ -1,32 +1,36 @@
 /*
  * Who may ask this process: start and end of its directory of users.
  */
+#include "identity/store/users_lookup.h"
 #include "common/base/mem.h"
 #include "identity/store/key_use.h"
 #include "identity/store/users_directory.h"
-#include "identity/store/users_lookup.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
-bool server_root_find(void *data, struct slice access_key, struct auth_identity *ret_identity)
+bool server_root_find(const struct service_context *process, struct slice access_key, struct auth_identity *ret_identity)
 {
-    const struct server *server = data;
-    const char *secret = server->credentials.secret_key;
-    if (!slice_equal_str(access_key, server->credentials.access_key)) {
+    const char *secret = process->credentials->secret_key;
+    if (!slice_equal_str(access_key, process->credentials->access_key)) {
         return false;
     }
-    *ret_identity = (struct auth_identity){ .secret_len = strlen(secret), .principal = principal_ref(server->root) };
+    *ret_identity = (struct auth_identity){ .secret_len = strlen(secret), .principal = principal_ref(process->root) };
     memcpy(ret_identity->secret, secret, ret_identity->secret_len);
     return true;
 }
 
 static void start_there(void *data)
 {
-    struct server *server = data;
+    struct service_context *process = data;
     const struct users_directory_config config = {
-        .env = server->env, .executor = server->completions, .meta = &server->meta, .credentials = &server->credentials,
-        .root = server->root, .on_demand = server->cluster != NULL && server->voter != NULL, .use = key_use_create(server),
+        .env = process->env,
+        .executor = process->completions,
+        .meta = process->meta,
+        .credentials = process->credentials,
+        .root = process->root,
+        .on_demand = process->is_cluster && process->has_voter,
+        .use = key_use_create(process),
     };
-    server->identities = users_directory_start(&config);
+    process->identities = users_directory_start(&config);
 }
 
 static void on_refreshed(void *data, enum errc status)
@@ -34,28 +38,20 @@ static void on_refreshed(void *data, enum errc status)
     waiter_wake(data, status);
 }
 
-void server_identities_await(struct server *server)
+void server_identities_await(struct service_context *process)
 {
     struct waiter waiter;
-    if (server->identities != NULL) { /* a storage node has none */
+    if (process->identities != NULL) { /* a storage node has none */
         waiter_init(&waiter);
-        users_directory_refresh(server->identities, on_refreshed, &waiter);
+        users_directory_refresh(process->identities, on_refreshed, &waiter);
         (void)waiter_wait(&waiter); /* what is not known now will be: it looks twice a second */
     }
 }
 
-enum errc server_step_identities(struct server *server, struct error *e)
+void server_identities_on_demand(struct service_context *process)
 {
-    (void)e;
-    wait_run(server->completions, start_there, server);
-    server_identities_await(server);
-    return ERRC_OK;
-}
-
-void server_identities_on_demand(struct server *server)
-{
-    if (server->identities == NULL) {
-        wait_run(server->completions, start_there, server);
+    if (process->identities == NULL) {
+        wait_run(process->completions, start_there, process);
     }
 }
 
@@ -75,15 +71,15 @@ static void stop_there(void *data)
     users_directory_stop(stop->identities, on_stopped, &stop->waiter);
 }
 
-void server_identities_stop(struct server *server)
+void server_identities_stop(struct service_context *process)
 {
-    struct stop stop = { .identities = server->identities };
+    struct stop stop = { .identities = process->identities };
     if (stop.identities == NULL) {
         return;
     }
     key_use_destroy(users_directory_use(stop.identities)); /* no request is left that could note one */
     waiter_init(&stop.waiter);
-    wait_run(server->completions, stop_there, &stop);
+    wait_run(process->completions, stop_there, &stop);
     (void)waiter_wait(&stop.waiter); /* always OK */
-    server->identities = NULL;
+    process->identities = NULL;
 }

@@ -3,13 +3,13 @@
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "identity/store/users_read.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define PAGE_ARENA_BYTES (4u << 20)
 #define FIRST_PAGE_ROWS 128 /* most walks end early */
 
 struct users_view {
-    struct server *server;
+    struct service_context *process;
     struct users_read read;
     struct waiter waiter;
     bool is_indexed;
@@ -35,14 +35,18 @@ static void read_there(void *data)
 static void fetch(void *data, struct identity_set *set)
 {
     struct users_view *view = data;
-    struct server *server = view->server;
+    struct service_context *process = view->process;
     if (view->status != ERRC_OK) {
         return;
     }
-    view->read = (struct users_read){ .meta = &server->meta, .executor = server->completions, .credentials = &server->credentials,
-                                      .set = set, .done = on_read, .data = &view->waiter };
+    view->read = (struct users_read){ .meta = process->meta,
+                                      .executor = process->completions,
+                                      .credentials = process->credentials,
+                                      .set = set,
+                                      .done = on_read,
+                                      .data = &view->waiter };
     waiter_init(&view->waiter);
-    wait_run(server->completions, read_there, &view->read);
+    wait_run(process->completions, read_there, &view->read);
     view->status = waiter_wait(&view->waiter);
     view->error = view->read.error;
 }
@@ -89,7 +93,7 @@ static void page_visit(struct walk *walk, struct enc *after)
         .ids = slice_of(&walk->term, sizeof(walk->term)), .want_body = walk->visit != NULL, .limit = walk->count == 0 ? FIRST_PAGE_ROWS : 0,
     };
     arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&view->server->meta, view->server->completions, &arena, &op, &query, &e);
+    const enum errc rc = wait_query(view->process->meta, view->process->completions, &arena, &op, &query, &e);
     if (rc != ERRC_OK) {
         view->status = rc;
         view->error = e;
@@ -109,7 +113,7 @@ static size_t walk_run(void *data, struct identity_term term, struct slice after
     struct walk walk = { .view = data, .term = term, .visit = visit, .data = visit_data, .goes_on = true };
     struct enc last = ENC_INIT;
     enc_raw(&last, after.data, after.len < META_IDENTITY_NAME_BYTES_MAX ? after.len : META_IDENTITY_NAME_BYTES_MAX);
-    identity_record_key(&walk.view->server->credentials, walk.key);
+    identity_record_key(walk.view->process->credentials, walk.key);
     while (walk.goes_on && walk.view->status == ERRC_OK) {
         page_visit(&walk, &last);
     }
@@ -120,11 +124,11 @@ static size_t walk_run(void *data, struct identity_term term, struct slice after
 
 /* ---- life ---- */
 
-enum errc users_view_open(struct server *server, struct identity_set **ret_set, struct error *e)
+enum errc users_view_open(struct service_context *process, struct identity_set **ret_set, struct error *e)
 {
     struct users_view *view = mem_zalloc(sizeof(*view));
-    struct identity_set *set = users_set_create(&server->credentials, server->root, &(struct identity_source){ fetch, walk_run, view });
-    view->server = server;
+    struct identity_set *set = users_set_create(process->credentials, process->root, &(struct identity_source){ fetch, walk_run, view });
+    view->process = process;
     fetch(view, set);
     view->is_indexed = view->read.is_indexed;
     const enum errc rc = users_view_status(set, e);
@@ -164,7 +168,7 @@ unsigned users_view_level(struct identity_set *set)
     struct users_view *view = view_of(set);
     unsigned level = 0;
     if (view->status == ERRC_OK) {
-        view->status = wait_level(&view->server->meta, view->server->completions, &level, &view->error);
+        view->status = wait_level(view->process->meta, view->process->completions, &level, &view->error);
     }
     return level;
 }

@@ -3,27 +3,27 @@
 #include "common/base/mem.h"
 #include "gateway/access/identity_entry.h"
 #include "identity/store/users_read.h"
-#include "kms/kms_record.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define PAGE_ARENA_BYTES (4u << 20)
 
 /* From the sealed bytes: the index says what readers will find there. A record of an unknown kind is found by nothing that is asked. */
-static void terms_make(struct server *server, struct slice name, struct slice record, struct identity_terms *ret)
+static void terms_make(struct service_context *process, struct slice name, struct slice record, struct identity_terms *ret)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES];
-    identity_record_key(&server->credentials, key);
+    identity_record_key(process->credentials, key);
     struct identity_entry *entry = identity_entry_open(name, record, key);
     *ret = (struct identity_terms){ .all[0] = identity_term_name(IDENTITY_KIND_END, name), .count = 1 };
     if (entry != NULL) {
         identity_terms_of(entry->identity, ret);
     }
-    kms_record_terms_add(key, name, record, ret);
+    process->hooks->key_terms_add(key, name, record, ret);
     mem_wipe(key, sizeof(key));
     identity_entry_unref(entry);
 }
 
-struct meta_command users_write_command(struct server *server, struct slice name, struct slice record, struct identity_terms *terms)
+struct meta_command users_write_command(struct service_context *process, struct slice name, struct slice record,
+                                        struct identity_terms *terms)
 {
     if (terms == NULL) {
         return (struct meta_command){ .type = META_CMD_IDENTITY_PUT,
@@ -31,7 +31,7 @@ struct meta_command users_write_command(struct server *server, struct slice name
     }
     terms->count = 0;
     if (record.len > 0) {
-        terms_make(server, name, record, terms);
+        terms_make(process, name, record, terms);
     }
     return (struct meta_command){
         .type = META_CMD_IDENTITY_SET,
@@ -40,20 +40,20 @@ struct meta_command users_write_command(struct server *server, struct slice name
     };
 }
 
-enum errc users_record_index(struct server *server, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
+enum errc users_record_index(struct service_context *process, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
                              struct error *e)
 {
     struct identity_terms terms;
-    terms_make(server, record->access_key, record->record, &terms);
+    terms_make(process, record->access_key, record->record, &terms);
     const struct meta_command command = {
         .type = META_CMD_IDENTITY_SET,
         .identity_set = { .step = META_IDENTITY_INDEX, .name = record->access_key, .term_count = terms.count, .check = true,
                           .terms = slice_of(terms.all, terms.count * sizeof(terms.all[0])), .revision = revision },
     };
-    return wait_outcome(&server->meta, server->completions, &command, ret_outcome, e);
+    return wait_outcome(process->meta, process->completions, &command, ret_outcome, e);
 }
 
-enum errc users_index_build(struct server *server, uint64_t revision, uint8_t *ret_outcome, struct error *e)
+enum errc users_index_build(struct service_context *process, uint64_t revision, uint8_t *ret_outcome, struct error *e)
 {
     const struct meta_command end = { .type = META_CMD_IDENTITY_SET,
                                       .identity_set = { .step = META_IDENTITY_INDEXED, .check = true, .revision = revision } };
@@ -64,18 +64,18 @@ enum errc users_index_build(struct server *server, uint64_t revision, uint8_t *r
         struct arena arena;
         struct meta_op op;
         arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(&server->meta, server->completions, &arena, &op,
+        rc = wait_query(process->meta, process->completions, &arena, &op,
                         &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = enc_slice(&last) }, e);
         count = rc == ERRC_OK ? op.identities.count : 0;
         for (uint32_t i = 0; rc == ERRC_OK && *ret_outcome == META_OK && i < count; i++) {
             const struct meta_identity *record = &op.identities.identities[i];
             enc_reset(&last);
             enc_raw(&last, record->access_key.data, record->access_key.len);
-            rc = users_record_index(server, record, revision, ret_outcome, e);
+            rc = users_record_index(process, record, revision, ret_outcome, e);
         }
         meta_op_release(&op);
         arena_done(&arena);
     }
     enc_free(&last);
-    return rc == ERRC_OK && *ret_outcome == META_OK ? wait_outcome(&server->meta, server->completions, &end, ret_outcome, e) : rc;
+    return rc == ERRC_OK && *ret_outcome == META_OK ? wait_outcome(process->meta, process->completions, &end, ret_outcome, e) : rc;
 }

@@ -13,18 +13,19 @@
 #include "common/messages/metadata_messages.h"
 #include "gateway/access/identity_term.h"
 
-struct server;
+struct service_context;
 
 /* At level 9. *ret_outcome: OK or STALE. */
-MUST_CHECK enum errc users_index_build(struct server *server, uint64_t revision, uint8_t *ret_outcome, struct error *e);
+MUST_CHECK enum errc users_index_build(struct service_context *process, uint64_t revision, uint8_t *ret_outcome, struct error *e);
 /* Step 1 for one record, which was read at that revision. */
-MUST_CHECK enum errc users_record_index(struct server *server, const struct meta_identity *record, uint64_t revision, uint8_t *ret_outcome,
-                                        struct error *e);
+MUST_CHECK enum errc users_record_index(struct service_context *process, const struct meta_identity *record, uint64_t revision,
+                                        uint8_t *ret_outcome, struct error *e);
 
 /*
  * The command that puts this sealed record, or with an empty one removes it; it borrows all arguments. Unchecked.
  * terms   room for them; NULL: the cluster is below level 9
  */
-struct meta_command users_write_command(struct server *server, struct slice name, struct slice record, struct identity_terms *terms);
+struct meta_command users_write_command(struct service_context *process, struct slice name, struct slice record,
+                                        struct identity_terms *terms);
 
 #endif

@@ -4,7 +4,7 @@
 #include "gateway/events/account_use.h"
 #include "gateway/request/access/access_check.h"
 #include "identity/store/users_view.h"
-#include "replication/site/site_state.h"
+#include "replication/bucket/site_state.h"
 
 #define TAG_KEY "s3:ExistingObjectTag/"
 
@@ -134,7 +134,7 @@ static enum reason principals_read(struct rule_rights *rights, struct lane *lane
     const struct journal_shop *shop = lane->partner->shop;
     struct identity_set *set = NULL;
     struct error e = ERROR_INIT;
-    enum errc rc = users_view_open(shop->mirror_data, &set, &e);
+    enum errc rc = users_view_open(shop->process, &set, &e);
     if (rc == ERRC_OK) {
         struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, rights->bucket.op.documents.bucket.owner);
         rights->owner = owner != NULL ? principal_ref(owner) : NULL;

@@ -147,7 +147,7 @@ static enum reason stand_by_check(struct lane *lane)
     if (now_ns < partner->checked_ns) {
         return REASON_NONE;
     }
-    if (!shop->mirror_check(shop->mirror_data, lane->link, &partner->config, &e)) {
+    if (!shop->mirror_check(shop->process, lane->link, &partner->config, &e)) {
         return lane_fail(lane, REASON_AWAY, "%s", e.text);
     }
     partner->checked_ns = now_ns + CHECK_NS;

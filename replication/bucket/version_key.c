@@ -44,7 +44,7 @@ static enum reason author_unwrap(struct lane *lane, struct version_key *key, str
 {
     const struct journal_shop *shop = lane->partner->shop;
     struct principal *principal = NULL;
-    const enum errc rc = shop->author_find(shop->mirror_data, author, &principal);
+    const enum errc rc = shop->author_find(shop->process, author, &principal);
     lane->awaits_keys = rc != ERRC_OK && rc != ERRC_NOT_FOUND;
     if (rc != ERRC_OK) {
         return lane->awaits_keys ? lane_fail(lane, REASON_SOURCE, "who has put the rules cannot be looked up: %s", errc_text(rc))

@@ -1,7 +1,7 @@
 #include "replication/site/site_cursor.h"
 
 #include "common/base/mem.h"
-#include "server/admin/buckets/admin_replication.h"
+#include "replication/bucket/destination_walk.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,10 +46,10 @@ static unsigned mirror_add(void *data, const struct destination_state *state, st
     return 200;
 }
 
-unsigned site_mirrors_read(struct server *server, struct site_mirrors *ret, struct error *e)
+unsigned site_mirrors_read(struct service_context *process, struct site_mirrors *ret, struct error *e)
 {
     *ret = (struct site_mirrors){ .count = 0 };
-    unsigned status = destinations_visit(server, mirror_add, ret, e);
+    unsigned status = destinations_visit(process, mirror_add, ret, e);
     site_items_sort(&ret->closed);
     return status;
 }

@@ -8,7 +8,7 @@
 #include "identity/store/users_directory.h"
 #include "identity/store/users_read.h"
 #include "identity/store/users_write.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,10 +76,10 @@ static unsigned refuse(struct error *e, const char *what, struct slice name, con
     return identity_fail(e, SITE_ITEM_REFUSED, "%s '%.*s' %s", what, (int)name.len, (const char *)name.data, why);
 }
 
-static unsigned mirror_propose(struct server *server, const struct meta_command *command, struct error *e)
+static unsigned mirror_propose(struct service_context *process, const struct meta_command *command, struct error *e)
 {
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(server, *command, true, &outcome, e);
+    unsigned status = site_propose(process, *command, true, &outcome, e);
     return status != 200 || outcome == META_OK ? status : identity_fail(e, SITE_ITEM_REFUSED, "its metadata refuse: outcome %u", outcome);
 }
 
@@ -88,17 +88,17 @@ static unsigned mirror_propose(struct server *server, const struct meta_command 
 #define REVOCATIONS_RECORD "revocations/" SESSION_REVOCATIONS_NAME
 
 /* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
-static unsigned identities_read(struct server *server, struct site_items *ret, struct error *e)
+static unsigned identities_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     const struct meta_identities_reply *page = &call.op.identities;
     uint8_t key[SEALED_BOX_KEY_BYTES];
     unsigned status;
     bool is_passed = false;
-    identity_record_key(&server->credentials, key);
+    identity_record_key(process->credentials, key);
     do {
         const struct slice after = is_passed ? slice_str(REVOCATIONS_RECORD) : last_name(ret);
-        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = after }, e);
+        status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = after }, e);
         for (uint32_t i = 0; status == 200 && i < page->count; i++) {
             struct enc text = ENC_INIT;
             is_passed = slice_equal_str(page->identities[i].access_key, REVOCATIONS_RECORD);
@@ -119,36 +119,36 @@ static unsigned identities_read(struct server *server, struct site_items *ret, s
 }
 
 /* *ret_is: the stand-by is at level 9, and its records have terms. */
-static unsigned index_ensure(struct server *server, bool *ret_is, struct error *e)
+static unsigned index_ensure(struct service_context *process, bool *ret_is, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     unsigned level = 0;
     uint8_t outcome;
-    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
         return 503;
     }
     *ret_is = level >= META_IDENTITY_LEVEL;
-    unsigned status = *ret_is ? site_ask(server, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e) : 200;
+    unsigned status = *ret_is ? site_ask(process, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e) : 200;
     if (*ret_is && status == 200 && !call.op.identity_find.is_indexed) {
-        status = users_index_build(server, call.op.identity_find.revision, &outcome, e) == ERRC_OK ? 200 : 503;
+        status = users_index_build(process, call.op.identity_find.revision, &outcome, e) == ERRC_OK ? 200 : 503;
     }
     job_call_end(&call);
     return status;
 }
 
-static unsigned kms_level_check(struct server *server, struct slice name, struct error *e)
+static unsigned kms_level_check(struct service_context *process, struct slice name, struct error *e)
 {
     unsigned level = 0;
     if (!slice_starts(name, slice_str(KMS_RECORDS))) {
         return 200;
     }
-    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
         return 503;
     }
     return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the stand-by: upgrade all of it");
 }
 
-static unsigned identity_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
+static unsigned identity_take(struct service_context *process, struct slice name, const struct slice *value, struct error *e)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
     struct enc record = ENC_INIT;
@@ -157,19 +157,19 @@ static unsigned identity_take(struct server *server, struct slice name, const st
     if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
         return refuse(e, "the record", name, "cannot be read at the first site: delete it and make it anew");
     }
-    unsigned status = kms_level_check(server, name, e);
-    status = status == 200 ? index_ensure(server, &is_indexed, e) : status;
+    unsigned status = kms_level_check(process, name, e);
+    status = status == 200 ? index_ensure(process, &is_indexed, e) : status;
     if (status != 200) {
         return status;
     }
     if (value != NULL) {
-        identity_record_key(&server->credentials, key);
-        env_random(server->env, nonce, sizeof(nonce));
+        identity_record_key(process->credentials, key);
+        env_random(process->env, nonce, sizeof(nonce));
         sealed_box_close(key, nonce, name, *value, &record);
         mem_wipe(key, sizeof(key));
     }
-    const struct meta_command command = users_write_command(server, name, enc_slice(&record), is_indexed ? &terms : NULL);
-    status = mirror_propose(server, &command, e);
+    const struct meta_command command = users_write_command(process, name, enc_slice(&record), is_indexed ? &terms : NULL);
+    status = mirror_propose(process, &command, e);
     enc_free(&record);
     return status;
 }
@@ -205,14 +205,15 @@ static bool bucket_decode(struct slice bytes, struct meta_bucket *ret)
            ret->lock.mode <= META_LOCK_COMPLIANCE;
 }
 
-static unsigned buckets_read(struct server *server, struct site_items *ret, struct error *e)
+static unsigned buckets_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     const struct meta_buckets_reply *page = &call.op.buckets;
     struct enc value = ENC_INIT;
     unsigned status;
     do {
-        status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKETS, .marker = last_name(ret), .limit = PAGE_ROWS }, e);
+        status =
+            site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKETS, .marker = last_name(ret), .limit = PAGE_ROWS }, e);
         for (uint32_t i = 0; status == 200 && i < page->count; i++) {
             enc_reset(&value);
             bucket_encode(&value, &page->buckets[i]);
@@ -227,42 +228,44 @@ static unsigned buckets_read(struct server *server, struct site_items *ret, stru
 }
 
 /* Never with its objects: they may be the last copy of what a first site has forgotten. */
-static unsigned bucket_remove(struct server *server, const struct meta_bucket *bucket, struct error *e)
+static unsigned bucket_remove(struct service_context *process, const struct meta_bucket *bucket, struct error *e)
 {
     const struct meta_command command = { .type = META_CMD_BUCKET_DELETE, .bucket_delete = { bucket->name, bucket->id } };
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(server, command, true, &outcome, e);
+    unsigned status = site_propose(process, command, true, &outcome, e);
     return status != 200 || outcome != META_BUCKET_NOT_EMPTY
                ? status : identity_fail(e, SITE_ITEM_STAYS, "it still has objects in an earlier bucket '%.*s'", (int)bucket->name.len,
                                         (const char *)bucket->name.data);
 }
 
-static unsigned bucket_change(struct server *server, const struct meta_bucket *there, const struct meta_bucket *wanted, struct error *e)
+static unsigned bucket_change(struct service_context *process, const struct meta_bucket *there, const struct meta_bucket *wanted,
+                              struct error *e)
 {
     const struct meta_command versioning = { .type = META_CMD_BUCKET_VERSIONING,
                                              .bucket_versioning = { there->name, wanted->versioning, there->id } };
     const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { there->id, wanted->lock } };
-    unsigned status = wanted->versioning != there->versioning ? mirror_propose(server, &versioning, e) : 200;
-    return status == 200 && (wanted->lock.enabled || there->lock.enabled) ? mirror_propose(server, &lock, e) : status;
+    unsigned status = wanted->versioning != there->versioning ? mirror_propose(process, &versioning, e) : 200;
+    return status == 200 && (wanted->lock.enabled || there->lock.enabled) ? mirror_propose(process, &lock, e) : status;
 }
 
 /* A bucket is the same one while it has the same time of creation. Region and code are this site's own. */
-static unsigned bucket_take(struct server *server, struct slice name, const struct slice *value, struct error *e)
+static unsigned bucket_take(struct service_context *process, struct slice name, const struct slice *value, struct error *e)
 {
-    struct meta_bucket wanted = { .name = name, .region = slice_str(server->options.region), .class_k = server->class_k,
-                                  .class_m = server->class_m };
+    struct meta_bucket wanted = {
+        .name = name, .region = slice_str(process->region), .class_k = process->class_k, .class_m = process->class_m
+    };
     struct job_call call = { .op.client = NULL };
     if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
         return refuse(e, "the bucket", name, "makes no sense");
     }
-    unsigned status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, e);
+    unsigned status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, e);
     const struct meta_bucket *there = status == 200 && call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : NULL;
     if (there != NULL && value != NULL && there->created_ms == wanted.created_ms && slice_equal(there->owner, wanted.owner)) {
-        status = bucket_change(server, there, &wanted, e);
+        status = bucket_change(process, there, &wanted, e);
     } else {
-        status = there != NULL ? bucket_remove(server, there, e) : status;
+        status = there != NULL ? bucket_remove(process, there, e) : status;
         if (status == 200 && value != NULL) {
-            status = mirror_propose(server, &(struct meta_command){ .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = wanted }, e);
+            status = mirror_propose(process, &(struct meta_command){ .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = wanted }, e);
         }
     }
     job_call_end(&call);
@@ -277,7 +280,7 @@ static const char *block_setting(struct slice owner, char ret_name[BLOCK_SETTING
     return ret_name;
 }
 
-unsigned site_blocks_read(struct server *server, const struct site_items *buckets, struct site_items *ret, struct error *e)
+unsigned site_blocks_read(struct service_context *process, const struct site_items *buckets, struct site_items *ret, struct error *e)
 {
     struct site_item *owners = mem_zalloc((buckets->count + 1) * sizeof(*owners));
     struct job_call call = { .op.client = NULL };
@@ -291,7 +294,7 @@ unsigned site_blocks_read(struct server *server, const struct site_items *bucket
     qsort(owners, buckets->count, sizeof(*owners), item_order);
     for (size_t i = 0; status == 200 && i < buckets->count; i++) {
         if (i == 0 || !slice_equal(owners[i].name, owners[i - 1].name)) {
-            status = site_setting_ask(server, &call, block_setting(owners[i].name, name), e);
+            status = site_setting_ask(process, &call, block_setting(owners[i].name, name), e);
             site_items_add(ret, owners[i].name, status == 200 ? call.op.setting.value : SLICE_EMPTY);
         }
     }
@@ -300,22 +303,22 @@ unsigned site_blocks_read(struct server *server, const struct site_items *bucket
     return status;
 }
 
-static unsigned blocks_read(struct server *server, struct site_items *ret, struct error *e)
+static unsigned blocks_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
     struct site_items buckets = { .count = 0 };
-    unsigned status = buckets_read(server, &buckets, e);
-    status = status == 200 ? site_blocks_read(server, &buckets, ret, e) : status;
+    unsigned status = buckets_read(process, &buckets, e);
+    status = status == 200 ? site_blocks_read(process, &buckets, ret, e) : status;
     site_items_end(&buckets);
     return status;
 }
 
 /* An account that has no bucket at the first site any more keeps its block. */
-static unsigned block_take(struct server *server, struct slice owner, const struct slice *value, struct error *e)
+static unsigned block_take(struct service_context *process, struct slice owner, const struct slice *value, struct error *e)
 {
     char name[BLOCK_SETTING_BYTES];
     const struct meta_command command = { .type = META_CMD_SETTING_PUT,
                                           .setting_put = { slice_str(block_setting(owner, name)), value != NULL ? *value : SLICE_EMPTY } };
-    return value != NULL ? mirror_propose(server, &command, e) : 200;
+    return value != NULL ? mirror_propose(process, &command, e) : 200;
 }
 
 /* ---- limits of accounts ---- */
@@ -331,20 +334,20 @@ static void limits_add(void *items, struct slice account, const struct meta_limi
     enc_free(&value);
 }
 
-static unsigned limits_take(struct server *server, struct slice account, const struct slice *value, struct error *e)
+static unsigned limits_take(struct service_context *process, struct slice account, const struct slice *value, struct error *e)
 {
     struct meta_command command = { .type = META_CMD_LIMITS_PUT, .limits_put = { .account = account, .remove = value == NULL } };
     unsigned level = 0;
     if (account.len != CANONICAL_ID_BYTES || (value != NULL && !meta_limits_decode(*value, &command.limits_put.limits))) {
         return refuse(e, "the limits of the account", account, "cannot be read");
     }
-    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
         return 503;
     }
     if (level < LEVEL_TENANTS) {
         return server_fail(e, SITE_SCOPE_UNKNOWN, "limits of accounts need format level 11");
     }
-    return mirror_propose(server, &command, e);
+    return mirror_propose(process, &command, e);
 }
 
 /* ---- documents: the kind's byte and the id are the name ---- */
@@ -361,7 +364,7 @@ static void documents_add(const struct meta_documents_reply *page, struct site_i
     enc_free(&name);
 }
 
-static unsigned documents_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e)
+static unsigned documents_read(struct service_context *process, const struct site_place *place, struct site_items *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     const struct meta_documents_reply *page = &call.op.documents;
@@ -370,7 +373,7 @@ static unsigned documents_read(struct server *server, const struct site_place *p
     unsigned status = 200;
     for (uint32_t left = KINDS_MIRRORED; status == 200 && left != 0;) {
         query.from = left & -left;
-        status = site_ask(server, &call, &query, e);
+        status = site_ask(process, &call, &query, e);
         if (status == 200 && page->outcome != META_OK) {
             status = refuse(e, "the bucket", place->bucket, "has just been deleted");
         } else if (status == 200) {
@@ -383,19 +386,20 @@ static unsigned documents_read(struct server *server, const struct site_place *p
     return status;
 }
 
-static unsigned document_take(struct server *server, struct slice bucket, struct slice name, const struct slice *value, struct error *e)
+static unsigned document_take(struct service_context *process, struct slice bucket, struct slice name, const struct slice *value,
+                              struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     if (name.data[0] >= META_DOC_COUNT || (KINDS_MIRRORED & META_DOC_BIT(name.data[0])) == 0 || name.len > 1 + META_DOCUMENT_NAME_MAX) {
         return refuse(e, "a document of the bucket", bucket, "is of a kind that it does not take: upgrade it");
     }
-    unsigned status = site_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = bucket }, e);
+    unsigned status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = bucket }, e);
     if (status == 200 && call.op.buckets.count == 0) {
         status = refuse(e, "the bucket", bucket, "is not there");
     } else if (status == 200) {
         const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
             call.op.buckets.buckets[0].id, { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY }, value == NULL } };
-        status = mirror_propose(server, &command, e);
+        status = mirror_propose(process, &command, e);
     }
     job_call_end(&call);
     return status;
@@ -403,31 +407,39 @@ static unsigned document_take(struct server *server, struct slice bucket, struct
 
 /* ---- any ---- */
 
-unsigned site_items_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e)
+unsigned site_items_read(struct service_context *process, const struct site_place *place, struct site_items *ret, struct error *e)
 {
     *ret = (struct site_items){ .count = 0 };
     switch (place->scope) {
-    case SITE_IDENTITIES: return identities_read(server, ret, e);
-    case SITE_BUCKETS: return buckets_read(server, ret, e);
-    case SITE_BLOCKS: return blocks_read(server, ret, e);
+    case SITE_IDENTITIES:
+        return identities_read(process, ret, e);
+    case SITE_BUCKETS:
+        return buckets_read(process, ret, e);
+    case SITE_BLOCKS:
+        return blocks_read(process, ret, e);
     case SITE_LIMITS:
-        return limits_walk(server, limits_add, ret, e) == ERRC_OK ? 200 : 503;
-    default: return documents_read(server, place, ret, e);
+        return limits_walk(process, limits_add, ret, e) == ERRC_OK ? 200 : 503;
+    default:
+        return documents_read(process, place, ret, e);
     }
 }
 
-unsigned site_item_take(struct server *server, const struct site_place *place, struct slice name, const struct slice *value,
+unsigned site_item_take(struct service_context *process, const struct site_place *place, struct slice name, const struct slice *value,
                         struct error *e)
 {
     if (name.len == 0) {
         return server_fail(e, 400, "an item has a name");
     }
     switch (place->scope) {
-    case SITE_IDENTITIES: return identity_take(server, name, value, e);
-    case SITE_BUCKETS: return bucket_take(server, name, value, e);
-    case SITE_BLOCKS: return block_take(server, name, value, e);
+    case SITE_IDENTITIES:
+        return identity_take(process, name, value, e);
+    case SITE_BUCKETS:
+        return bucket_take(process, name, value, e);
+    case SITE_BLOCKS:
+        return block_take(process, name, value, e);
     case SITE_LIMITS:
-        return limits_take(server, name, value, e);
-    default: return document_take(server, place->bucket, name, value, e);
+        return limits_take(process, name, value, e);
+    default:
+        return document_take(process, place->bucket, name, value, e);
     }
 }

@@ -6,7 +6,7 @@
 #ifndef REPLICATION_SITE_SITE_ITEMS_H
 #define REPLICATION_SITE_SITE_ITEMS_H
 
-#include "replication/site/site_state.h"
+#include "replication/bucket/site_state.h"
 
 #define SITE_ITEM_REFUSED 422 /* the status of one item that is not taken: others may be */
 #define SITE_ITEM_STAYS 423   /* a bucket is not removed, for it has objects */
@@ -34,15 +34,15 @@ struct site_place {
 };
 
 /* *ret is to be ended in any case. */
-unsigned site_items_read(struct server *server, const struct site_place *place, struct site_items *ret, struct error *e);
-unsigned site_blocks_read(struct server *server, const struct site_items *buckets, struct site_items *ret, struct error *e);
+unsigned site_items_read(struct service_context *process, const struct site_place *place, struct site_items *ret, struct error *e);
+unsigned site_blocks_read(struct service_context *process, const struct site_items *buckets, struct site_items *ret, struct error *e);
 void site_items_add(struct site_items *items, struct slice name, struct slice value); /* copies, to the end */
 void site_items_sort(struct site_items *items);
 struct site_item *site_items_find(const struct site_items *items, struct slice name); /* NULL: none */
 void site_items_end(struct site_items *items);                                        /* wipes the values */
 
 /* At a stand-by. value NULL: it goes. */
-unsigned site_item_take(struct server *server, const struct site_place *place, struct slice name, const struct slice *value,
+unsigned site_item_take(struct service_context *process, const struct site_place *place, struct slice name, const struct slice *value,
                         struct error *e);
 
 #endif

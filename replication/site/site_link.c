@@ -5,8 +5,7 @@
 #include "gateway/events/replication_rules.h"
 #include "identity/store/users_change.h"
 #include "journal/duty_record.h"
-#include "server/cluster/roles/server_journal.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
 #define TIMEOUT_MS_MAX 10000 /* `cairn site add` has its answer before its own client gives up */
 
@@ -21,29 +20,29 @@ void site_link_close(struct site_link *link)
     memset(link, 0, sizeof(*link));
 }
 
-static unsigned link_make(struct site_link *link, struct server *server, const struct target *remote, const atomic_bool *stops,
+static unsigned link_make(struct site_link *link, struct service_context *process, const struct target *remote, const atomic_bool *stops,
                           struct error *e)
 {
     struct s3_link_config *config = &link->config.link;
     uint8_t key[SEALED_BOX_KEY_BYTES];
     site_link_close(link);
     enc_raw(&link->box, remote->box.data, remote->box.len);
-    server_targets_key(server, key);
+    server_targets_key(process, key);
     enum errc rc = remote_config_unseal(key, remote->name, remote->box, &link->config, e);
     mem_wipe(key, sizeof(key));
     config->stops = stops;
-    config->route.filter.forbidden = server->options.forbid_targets;
+    config->route.filter.forbidden = process->forbid_targets;
     config->timeout_ms = config->timeout_ms < TIMEOUT_MS_MAX ? config->timeout_ms : TIMEOUT_MS_MAX;
     link->link = rc == ERRC_OK ? s3_link_create(config) : NULL;
     return rc == ERRC_OK ? 200 : 500;
 }
 
-unsigned site_link_open(struct site_link *link, struct server *server, const struct site_state *state, const atomic_bool *stops,
+unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
                         struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     struct target_list list = { .count = 0 };
-    unsigned status = site_setting_ask(server, &call, REMOTES_SETTING, e);
+    unsigned status = site_setting_ask(process, &call, REMOTES_SETTING, e);
     if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
         status = server_fail(e, 500, "the list of remotes cannot be read");
     }
@@ -51,12 +50,12 @@ unsigned site_link_open(struct site_link *link, struct server *server, const str
     if (status == 200 && remote == NULL) {
         status = identity_fail(e, 404, "there is no remote '%s': 'cairn remote add' it, with the root keys of that site", state->remote);
     } else if (status == 200 && (link->link == NULL || !slice_equal(enc_slice(&link->box), remote->box))) {
-        status = link_make(link, server, remote, stops, e);
+        status = link_make(link, process, remote, stops, e);
     }
-    link->server = server;
+    link->process = process;
     link->partner = state->partner;
     job_call_end(&call);
-    return status == 200 ? site_beat_get(server, &link->beat, e) : status;
+    return status == 200 ? site_beat_get(process, &link->beat, e) : status;
 }
 
 /* ---- a message ---- */
@@ -81,10 +80,10 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
     struct s3_call call;
     char from[ID_HEX_BYTES];
     unsigned status = 200;
-    message.from = link->server->credentials.cluster;
+    message.from = link->process->credentials->cluster;
     message.to = link->partner;
     message.beat = link->beat.count;
-    site_message_seal(link->server->env, secret, &message, &box);
+    site_message_seal(link->process->env, secret, &message, &box);
     id_hex(message.from.bytes, from);
     s3_call_init(&call, "POST", slice_str(SITE_PATH), SLICE_EMPTY);
     call.bucket_len = 0;
@@ -103,7 +102,7 @@ unsigned site_link_ask(struct site_link *link, struct site_message message, stru
 
 bool site_mirror_check(void *data, struct s3_link *link, const struct remote_config *config, struct error *e)
 {
-    struct site_link borrowed = { .server = data, .config = *config, .link = link };
+    struct site_link borrowed = { .process = data, .config = *config, .link = link };
     struct site_state state;
     unsigned status = site_state_get(data, &state, e);
     borrowed.partner = state.partner;

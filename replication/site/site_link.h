@@ -10,7 +10,7 @@
 #include "replication/site/site_message.h"
 
 struct site_link {
-    struct server *server;
+    struct service_context *process;
     struct cluster_id partner;
     struct site_beat beat;      /* as it was opened */
     struct enc box;             /* of the remote, as it was opened */
@@ -21,7 +21,7 @@ struct site_link {
 };
 
 /* Follows the remote as it is now; the connection stays while that is the same. 404: there is none. `stops` is borrowed. */
-unsigned site_link_open(struct site_link *link, struct server *server, const struct site_state *state, const atomic_bool *stops,
+unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
                         struct error *e);
 void site_link_close(struct site_link *link);
 /* Is this the stand-by, and has neither site gone back in time? As journal_shop.mirror_check; data: the server. */

@@ -12,12 +12,11 @@
 #include "common/io/log.h"
 #include "gateway/s3/metric_text.h"
 #include "journal/duty_record.h"
+#include "replication/bucket/destination_walk.h"
 #include "replication/site/site_cursor.h"
 #include "replication/site/site_link.h"
-#include "server/admin/buckets/admin_replication.h"
-#include "server/admin/buckets/admin_site.h"
-#include "server/server.h"
 #include "service/cluster_duty.h"
+#include "service/service_context.h"
 
 #include <inttypes.h>
 
@@ -38,7 +37,7 @@ struct memory {
 };
 
 struct site_watch {
-    struct server *server;
+    struct service_context *process;
     struct executor *executor;
     struct cluster_duty duty;
     atomic_bool stops;
@@ -66,7 +65,7 @@ struct round {
 static void memory_clear(struct site_watch *watch)
 {
     site_items_end(&watch->memory.buckets);
-    watch->memory = (struct memory){ .begun_ns = env_now_ns(watch->server->env), .since_ms = watch->memory.since_ms };
+    watch->memory = (struct memory){ .begun_ns = env_now_ns(watch->process->env), .since_ms = watch->memory.since_ms };
 }
 
 static bool sum_equal(const struct sum *x, const struct sum *y)
@@ -101,20 +100,20 @@ static void hold(struct round *round, const char *why)
 
 static unsigned look(struct round *round)
 {
-    struct server *server = round->watch->server;
+    struct service_context *process = round->watch->process;
     struct job_call call = { .op.client = NULL };
     struct enc text = ENC_INIT;
-    unsigned status = site_setting_ask(server, &call, META_SETTING_IDENTITIES, &round->e);
+    unsigned status = site_setting_ask(process, &call, META_SETTING_IDENTITIES, &round->e);
     enc_bytes(&text, status == 200 ? call.op.setting.value : SLICE_EMPTY);
     sum_take(&text, &round->sums[SITE_IDENTITIES]);
     const struct meta_query journals = { .type = META_QRY_JOURNALS, .bucket_id = UINT64_MAX - 1 }; /* only its stamp */
-    status = status == 200 ? site_ask(server, &call, &journals, &round->e) : status;
+    status = status == 200 ? site_ask(process, &call, &journals, &round->e) : status;
     enc_u64(&text, status == 200 ? call.op.journals.stamp : 0);
     job_call_end(&call);
-    status = status == 200 ? site_items_read(server, &(struct site_place){ .scope = SITE_BUCKETS }, &round->buckets, &round->e) : status;
-    status = status == 200 ? site_blocks_read(server, &round->buckets, &round->blocks, &round->e) : status;
+    status = status == 200 ? site_items_read(process, &(struct site_place){ .scope = SITE_BUCKETS }, &round->buckets, &round->e) : status;
+    status = status == 200 ? site_blocks_read(process, &round->buckets, &round->blocks, &round->e) : status;
     if (status == 200) {
-        status = site_items_read(server, &(struct site_place){ .scope = SITE_LIMITS }, &round->limits, &round->e);
+        status = site_items_read(process, &(struct site_place){ .scope = SITE_LIMITS }, &round->limits, &round->e);
     }
     items_sum(&round->limits, &round->sums[SITE_LIMITS]);
     items_sum(&round->buckets, &round->sums[SITE_BUCKETS]);
@@ -158,8 +157,8 @@ static unsigned place_copy(struct round *round, struct site_place place, const s
     bool is_buckets = place.scope == SITE_BUCKETS;
     const struct site_copy copy = { place, items != NULL ? items : &read, is_buckets ? &round->mirrors.closed : NULL,
                                     is_buckets ? on_bucket_refused : on_refused, round };
-    unsigned status = voter_leads(watch->server->voter) ? 200 : server_fail(&round->e, 503, "another voter leads");
-    status = status == 200 && items == NULL ? site_items_read(watch->server, &place, &read, &round->e) : status;
+    unsigned status = watch->process->hooks->leads(watch->process) ? 200 : server_fail(&round->e, 503, "another voter leads");
+    status = status == 200 && items == NULL ? site_items_read(watch->process, &place, &read, &round->e) : status;
     status = status == 200 ? site_link_copy(&watch->link, &copy, &round->e) : status;
     site_items_end(&read);
     if (status == SITE_ITEM_REFUSED) {
@@ -195,12 +194,12 @@ static unsigned limits_copy(struct round *round)
     return 200;
 }
 
-static unsigned mirror_set(struct server *server, uint64_t bucket_id, const char *remote, uint8_t *ret_outcome, struct error *e)
+static unsigned mirror_set(struct service_context *process, uint64_t bucket_id, const char *remote, uint8_t *ret_outcome, struct error *e)
 {
     const struct meta_destination destination = { .remote = slice_str(remote) };
     const struct meta_command command = { .type = META_CMD_REPLICATION_PUT, .replication_put = {
         .bucket_id = bucket_id, .what = META_REPLICATION_MIRROR, .count = remote[0] != '\0', .destinations = &destination } };
-    return site_propose(server, command, false, ret_outcome, e);
+    return site_propose(process, command, false, ret_outcome, e);
 }
 
 /* Its objects go only where its policy has gone before. Leaves the revision that the stand-by has. */
@@ -219,7 +218,7 @@ static unsigned bucket_copy(struct round *round, struct site_item *bucket)
     }
     bucket->revision = round->refusals == refusals ? bucket->revision : 0;
     if (status == 200 && round->refusals == refusals && site_mirrors_find(&round->mirrors, bucket->id) == NULL) {
-        status = mirror_set(round->watch->server, bucket->id, round->state->remote, &outcome, &round->e);
+        status = mirror_set(round->watch->process, bucket->id, round->state->remote, &outcome, &round->e);
         hold(round, outcome == META_TOO_LARGE ? "a bucket has too many readers for a mirror: see 'cairn journal'" : "a new bucket begins");
     }
     return status;
@@ -229,7 +228,7 @@ static unsigned all_copy(struct round *round)
 {
     struct site_watch *watch = round->watch;
     struct site_report *report = &round->report;
-    unsigned status = site_mirrors_read(watch->server, &round->mirrors, &round->e);
+    unsigned status = site_mirrors_read(watch->process, &round->mirrors, &round->e);
     if (status != 200) {
         return status;
     }
@@ -275,18 +274,18 @@ static unsigned tell(struct round *round)
     site_report_encode(&value, &round->report);
     unsigned status = site_link_ask(&watch->link, (struct site_message){ .ask = SITE_TELL, .value = enc_slice(&value) }, &round->e);
     enc_free(&value);
-    round->report.told_ms = env_wall_ms(watch->server->env);
-    watch->memory.told_ns = env_now_ns(watch->server->env);
-    return status == 200 ? site_beat_put(watch->server, &watch->link.beat, watch->link.beat.count + 1, &round->e) : status;
+    round->report.told_ms = env_wall_ms(watch->process->env);
+    watch->memory.told_ns = env_now_ns(watch->process->env);
+    return status == 200 ? site_beat_put(watch->process, &watch->link.beat, watch->link.beat.count + 1, &round->e) : status;
 }
 
 static unsigned round_run(struct round *round)
 {
     struct site_watch *watch = round->watch;
-    unsigned status = site_link_open(&watch->link, watch->server, round->state, &watch->stops, &round->e);
+    unsigned status = site_link_open(&watch->link, watch->process, round->state, &watch->stops, &round->e);
     status = status == 200 ? look(round) : status;
     bool is_quiet = status == 200 && sum_equal(&watch->memory.quiet, &round->all);
-    if (is_quiet && env_now_ns(watch->server->env) - watch->memory.told_ns < QUIET_TELL_NS) {
+    if (is_quiet && env_now_ns(watch->process->env) - watch->memory.told_ns < QUIET_TELL_NS) {
         return 200;
     }
     round->report.cursor_ms = is_quiet ? round->wall_ms : round->report.cursor_ms;
@@ -332,7 +331,7 @@ static bool report_equal(const struct site_report *x, const struct site_report *
 
 static void first_round(struct site_watch *watch, const struct site_state *state, struct site_report *report)
 {
-    struct env *env = watch->server->env;
+    struct env *env = watch->process->env;
     struct round round = { .watch = watch, .state = state, .wall_ms = env_wall_ms(env), .report = *report, .e = ERROR_INIT };
     if (watch->memory.since_ms != state->since_ms) {
         site_mark_end(&watch->mark);
@@ -346,10 +345,10 @@ static void first_round(struct site_watch *watch, const struct site_state *state
     if (status != 200) {
         failure_note(&round, report, status);
     }
-    if (!atomic_load(&watch->stops) && voter_leads(watch->server->voter) && !report_equal(report, &round.report)) {
+    if (!atomic_load(&watch->stops) && watch->process->hooks->leads(watch->process) && !report_equal(report, &round.report)) {
         round_log(&round, report, status != 200);
         *report = round.report;
-        (void)site_report_put(watch->server, report, false, &(struct error)ERROR_INIT); /* or by a later round */
+        (void)site_report_put(watch->process, report, false, &(struct error)ERROR_INIT); /* or by a later round */
     }
     site_items_end(&round.buckets);
     site_items_end(&round.blocks);
@@ -374,11 +373,11 @@ static unsigned mirror_end(void *data, const struct destination_state *state, st
     return status == 200 && outcome == META_NO_BUCKET ? site_propose(data, remove, false, &outcome, e) : status;
 }
 
-static void leave(struct server *server)
+static void leave(struct service_context *process)
 {
     struct error e = ERROR_INIT;
-    if (destinations_visit(server, mirror_end, server, &e) == 200 &&
-        site_state_put(server, &(struct site_state){ .role = META_SITE_NONE }, true, &e) == 200) {
+    if (destinations_visit(process, mirror_end, process, &e) == 200 &&
+        site_state_put(process, &(struct site_state){ .role = META_SITE_NONE }, true, &e) == 200) {
         LOG_INFO(log_event("site_removed"));
     }
 }
@@ -421,13 +420,14 @@ void site_watch_write(struct site_watch *watch, struct enc *out)
 static void work(struct cluster_duty *duty)
 {
     struct site_watch *watch = container_of(duty, struct site_watch, duty);
-    struct server *server = watch->server;
+    struct service_context *process = watch->process;
     struct site_state state = { .role = META_SITE_NONE };
     struct site_report report = { .cursor_ms = 0 };
     struct error e = ERROR_INIT;
-    bool looks = watch->has_begun && atomic_load(&server->ready) && voter_leads(server->voter); /* the start does not wait for a round */
-    bool knows = looks && site_state_get(server, &state, &e) == 200 &&
-                 (state.role == META_SITE_NONE || site_report_get(server, &report, &e) == 200);
+    bool looks =
+        watch->has_begun && atomic_load(&process->ready) && process->hooks->leads(process); /* the start does not wait for a round */
+    bool knows = looks && site_state_get(process, &state, &e) == 200 &&
+                 (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == 200);
     if (knows && state.role == META_SITE_FIRST) {
         first_round(watch, &state, &report);
     } else {
@@ -436,7 +436,7 @@ static void work(struct cluster_duty *duty)
         site_link_close(&watch->link);
     }
     if (knows && state.role == META_SITE_LEAVING) {
-        leave(server);
+        leave(process);
     }
     if (knows || !looks) {
         metrics_set(watch, &state, &report);
@@ -445,14 +445,14 @@ static void work(struct cluster_duty *duty)
     cluster_duty_sleep(duty, ROUND_MS);
 }
 
-struct site_watch *site_watch_start(struct server *server)
+struct site_watch *site_watch_start(struct service_context *process)
 {
-    if (server->voter == NULL) {
+    if (!process->has_voter) {
         return NULL;
     }
     struct site_watch *watch = mem_zalloc(sizeof(*watch));
-    watch->server = server;
-    watch->executor = server->env->vt->executor_create(server->env, "site", 1);
+    watch->process = process;
+    watch->executor = process->env->vt->executor_create(process->env, "site", 1);
     (void)pthread_mutex_init(&watch->lock, NULL);
     cluster_duty_init(&watch->duty, watch->executor, work);
     cluster_duty_begin(&watch->duty);

@@ -8,10 +8,10 @@
 
 #include "common/base/codec.h"
 
-struct server;
+struct service_context;
 struct site_watch;
 
-struct site_watch *site_watch_start(struct server *server); /* NULL where the process is no voter */
+struct site_watch *site_watch_start(struct service_context *process); /* NULL where the process is no voter */
 void site_watch_stop(struct site_watch *watch);             /* waits, and frees; NULL is fine */
 /* Prometheus text, as of the last round; nothing without a second site, or where another voter leads. NULL is fine. */
 void site_watch_write(struct site_watch *watch, struct enc *out);

@@ -123,49 +123,15 @@ bool admin_authenticate(struct server *server, struct admin_call *call)
 
 /* ---- verbs ---- */
 
-static char *param_copy(const struct s3_param *params, size_t count, const char *name)
+static json_t *params_json(const struct s3_param *params, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (slice_equal_str(params[i].name, name)) {
-            return mem_strndup((const char *)params[i].value.data, params[i].value.len);
-        }
+    json_t *json = json_object();
+    for (size_t i = count; i-- > 0;) { /* backwards, so that the first of two with one name wins */
+        const struct slice name = params[i].name, value = params[i].value;
+        json_t *text = json_stringn_nocheck(value.len > 0 ? (const char *)value.data : "", value.len);
+        (void)json_object_setn_new_nocheck(json, (const char *)name.data, name.len, text);
     }
-    return NULL;
-}
-
-static void query_fill(struct admin_query *query, const struct s3_param *params, size_t count)
-{
-    query->bucket = param_copy(params, count, "bucket");
-    query->key = param_copy(params, count, "key");
-    query->version_id = param_copy(params, count, "version-id");
-    query->after = param_copy(params, count, "after");
-    query->status = param_copy(params, count, "status");
-    query->index = param_copy(params, count, "index");
-    query->name = param_copy(params, count, "name");
-    query->offset = param_copy(params, count, "offset");
-    query->days = param_copy(params, count, "days");
-    query->by = param_copy(params, count, "by");
-    query->since = param_copy(params, count, "since");
-    query->until = param_copy(params, count, "until");
-    query->every = param_copy(params, count, "every");
-}
-
-static void query_free(struct admin_query *query)
-{
-    mem_free(query->bucket);
-    mem_free(query->key);
-    mem_free(query->version_id);
-    mem_free(query->after);
-    mem_free(query->status);
-    mem_free(query->index);
-    mem_free(query->name);
-    mem_free(query->offset);
-    mem_free(query->days);
-    mem_free(query->by);
-    mem_free(query->since);
-    mem_free(query->until);
-    mem_free(query->every);
-    json_decref(query->body);
+    return json;
 }
 
 static struct admin_answer verb_answer(const struct admin_route *route, const struct admin_query *query)
@@ -187,7 +153,7 @@ static struct admin_answer verb_answer(const struct admin_route *route, const st
 struct admin_answer admin_verb_run(struct server *server, const struct admin_route *route, struct slice raw_query,
                                    struct slice body)
 {
-    struct admin_query query = { .server = server };
+    struct admin_query query = { .server = server, .process = &server->context };
     struct admin_answer answer;
     struct s3_param *params = NULL;
     size_t count = 0;
@@ -200,10 +166,11 @@ struct admin_answer admin_verb_run(struct server *server, const struct admin_rou
     } else if (!admin_audit_has_room(query.body)) {
         answer = admin_answer_error(400, "the body has more members than its audit record of 1536 bytes can hold");
     } else {
-        query_fill(&query, params, count);
+        query.params = params_json(params, count);
         answer = verb_answer(route, &query);
     }
-    query_free(&query);
+    json_decref(query.params);
+    json_decref(query.body);
     arena_done(&arena);
     return answer;
 }

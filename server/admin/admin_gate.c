@@ -252,17 +252,17 @@ unsigned admin_gate_recheck(struct server *server, struct http_request *http, co
     if (strcmp(access_key, server->credentials.access_key) == 0) {
         return 200;
     }
-    const struct auth_identities identities = users_directory_identities(server->identities);
+    const struct auth_identities identities = users_directory_identities(server->context.identities);
     const struct slice key = slice_str(access_key), token = http_header_find(http, "X-Amz-Security-Token");
     struct auth_identity identity = { .refusal = S3_ERROR_SLOW_DOWN };
     bool is_found = false;
-    if (users_directory_is_current(server->identities)) {
+    if (users_directory_is_current(server->context.identities)) {
         is_found = token.len > 0 ? identities.find_session(identities.data, key, token, &identity)
                                  : identities.find(identities.data, key, &identity);
     }
     mem_wipe(identity.secret, sizeof(identity.secret));
     if (!is_found && identity.refusal == S3_ERROR_SLOW_DOWN) {
-        users_directory_refresh(server->identities, on_refreshed, NULL);
+        users_directory_refresh(server->context.identities, on_refreshed, NULL);
         return 503;
     }
     if (!is_found) {

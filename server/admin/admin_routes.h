@@ -10,6 +10,11 @@
 
 typedef unsigned (*admin_verb)(const struct admin_query *query, json_t **ret_json, struct error *e);
 
+/* A row of the table also declares its function. */
+#define ROUTE(method, path, function, ...) unsigned function(const struct admin_query *query, json_t **ret_json, struct error *e);
+#include "server/admin/admin_routes.def"
+#undef ROUTE
+
 enum admin_place {
     BY_LEADER,  /* by voters, for the one that leads */
     BY_VOTER,   /* by voters, of themselves */

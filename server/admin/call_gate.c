@@ -128,7 +128,7 @@ static enum s3_error signature_check(struct call_gate *entry, struct auth_identi
 static enum s3_error user_authenticate(struct gate *gate)
 {
     struct call_gate *entry = container_of(gate, struct call_gate, gate);
-    return signature_check(entry, users_directory_identities(entry->server->identities));
+    return signature_check(entry, users_directory_identities(entry->server->context.identities));
 }
 
 /* Root is known without the metadata, so that the operator can work while it is down. */
@@ -232,7 +232,7 @@ void call_gate_enter(struct call_gate *entry, struct http_request *http)
     entry->gate = (struct gate){
         .steps = signs_body(entry) ? &of_body : &of_head,
         .http = http,
-        .directory = { users_directory_is_current, server->identities, users_directory_accounts(server->identities) },
+        .directory = { users_directory_is_current, server->context.identities, users_directory_accounts(server->context.identities) },
         .rated_by = entry->is_admin_port ? NULL : server->s3.gateway,
         .access_key = slice_str(""),
     };

@@ -24,7 +24,7 @@ uint64_t server_gateway_served(void *data)
     struct server *server = data;
     struct gateway_stats stats = { .active = 1 };
     uint64_t requests = 0;
-    if (atomic_load(&server->ready)) {
+    if (atomic_load(&server->context.ready)) {
         gateway_stats(server->s3.gateway, &stats);
     }
     for (unsigned operation = 0; stats.active == 0 && operation < S3_OPERATION_COUNT; operation++) {

@@ -15,6 +15,7 @@
 #include "server/cluster/keys/cluster_renew.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
+#include "server/config/environment.h"
 #include "server/datadir/recovery_file.h"
 
 #include <stdio.h>

@@ -134,7 +134,7 @@ static enum errc classes_fill(struct cluster_layout *layout, struct server *serv
 {
     const struct meta_cluster_reply *map = layout->map;
     bool all_classed = true;
-    on_class(layout, (struct layout_class){ server->class_k, server->class_m });
+    on_class(layout, (struct layout_class){ server->context.class_k, server->context.class_m });
     for (uint32_t i = 0; i < map->group_count; i++) {
         all_classed = all_classed && map->groups[i].class_k > 0;
         if (map->groups[i].class_k > 0) {
@@ -235,7 +235,7 @@ enum errc cluster_layout_settle(struct server *server, const struct meta_cluster
     rc = rc == ERRC_OK ? groups_put(server, &layout, ret_changed, e) : rc;
     planned_log(&report, *ret_changed);
     if (rc == ERRC_OK && !class_has_groups(&layout, layout.classes[0])) {
-        LOG_WARN(log_event("too_few_disks"), log_u64("k", server->class_k), log_u64("m", server->class_m),
+        LOG_WARN(log_event("too_few_disks"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
                  log_text("note", "no placement group for the code of new buckets: writes wait for more disks"));
     }
     cluster_layout_done(&layout);

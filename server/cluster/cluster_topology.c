@@ -351,7 +351,7 @@ static void topology_run(struct task *task)
         if (map_follow(server, &op.cluster) || op.cluster.revision != cluster_map_revision(server->map)) {
             cluster_map_refresh(server->map, NULL, NULL);
         }
-        if (atomic_load(&server->ready)) { /* before that, the salvage may not exist */
+        if (atomic_load(&server->context.ready)) { /* before that, the salvage may not exist */
             server->proof.on_map(server->proof.salvage, &op.cluster);
         }
         (void)atomic_fetch_add(&cluster->topology.checks, 1);

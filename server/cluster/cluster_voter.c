@@ -67,6 +67,7 @@ enum errc cluster_voter_open(struct server *server, bool bootstrap, struct error
     id_hex(server->node_id.bytes, node);
     const struct voter_config config = config_of(server, bootstrap, &dir, node);
     enum errc rc = voter_open(&config, &server->voter, e);
+    server->context.has_voter = rc == ERRC_OK;
     if (rc == ERRC_OK) {
         metadata_client_init(&server->meta, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);
         metadata_client_init(&server->cluster->own, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);

@@ -464,7 +464,7 @@ static void dirs_look(struct server *server)
             dir_try(server, &server->dirs.dirs[i], found);
         }
     }
-    if (server->cluster == NULL && atomic_load(&server->ready)) {
+    if (server->cluster == NULL && atomic_load(&server->context.ready)) {
         (void)dir_spare_look(server, false);
     }
     dir_keys_follow(server);
@@ -485,7 +485,7 @@ void server_dirs_look(struct server *server)
 {
     bool missing = atomic_load(&server->keeper->lacks_dirs) || dir_keys_are_due(server) ||
                    (server->cluster == NULL && !atomic_load(&server->look.is_settled));
-    if (server->jobs_ended || env_now_ns(server->env) < atomic_load(&server->look.again_ns)) {
+    if (server->context.jobs_ended || env_now_ns(server->env) < atomic_load(&server->look.again_ns)) {
         return;
     }
     (void)pthread_mutex_lock(&server->dirs_lock);

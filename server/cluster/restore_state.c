@@ -1,6 +1,7 @@
 #include "server/cluster/restore_state.h"
 
 #include "server/cluster/upkeep_setting.h"
+#include "server/server.h"
 #include "service/json_setting.h"
 
 static enum errc repair_hold(struct server *server, bool holds, struct error *e)
@@ -16,7 +17,7 @@ static enum errc repair_hold(struct server *server, bool holds, struct error *e)
 
 enum errc restore_state_get(struct server *server, enum restore_state *ret, struct error *e)
 {
-    json_t *stored = json_setting_get(server, SETTING_RESTORE, e);
+    json_t *stored = json_setting_get(&server->context, SETTING_RESTORE, e);
     *ret = RESTORE_FINISHED;
     if (stored == NULL) {
         return e->code;
@@ -39,6 +40,6 @@ enum errc restore_state_put(struct server *server, enum restore_state state, str
     }
     json_t *value = json_pack("{s:b,s:b,s:b}", "needs_salvage", needs_salvage, "automatic", state == RESTORE_AWAITS_DISKS, "shards_kept",
                               state == RESTORE_KEEPS_SHARDS);
-    const enum errc rc = json_setting_put(server, SETTING_RESTORE, value, e);
+    const enum errc rc = json_setting_put(&server->context, SETTING_RESTORE, value, e);
     return rc == ERRC_OK && needs_salvage ? repair_hold(server, true, e) : rc;
 }

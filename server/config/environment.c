@@ -211,3 +211,24 @@ bool environment_keys_are_minios(void)
 {
     return !environment_has(pairs[0][0]) && environment_has(pairs[PAIR_MINIOS][0]);
 }
+
+enum errc credentials_from_environment(struct credentials *credentials, bool *ret_changed, struct error *e)
+{
+    struct environment_keys keys;
+    *ret_changed = false;
+    enum errc rc = environment_keys_read(&keys, e);
+    if (rc != ERRC_OK || keys.access_key == NULL) {
+        return rc;
+    }
+    rc = credentials_check(keys.access_key, keys.secret_key, e);
+    if (rc != ERRC_OK) {
+        rc = error_wrap(e, "%s, %s", keys.access_key_name, keys.secret_key_name);
+    } else if (!slice_equal_str(slice_str(keys.access_key), credentials->access_key) ||
+               !slice_equal_str(slice_str(keys.secret_key), credentials->secret_key)) {
+        (void)snprintf(credentials->access_key, sizeof(credentials->access_key), "%s", keys.access_key);
+        (void)snprintf(credentials->secret_key, sizeof(credentials->secret_key), "%s", keys.secret_key);
+        *ret_changed = true;
+    }
+    environment_keys_free(&keys);
+    return rc;
+}

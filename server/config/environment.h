@@ -7,6 +7,7 @@
 #define SERVER_CONFIG_ENVIRONMENT_H
 
 #include "common/base/error.h"
+#include "secrets/credentials.h"
 
 #include <stdbool.h>
 
@@ -42,5 +43,8 @@ void environment_keys_free(struct environment_keys *keys);
 bool environment_has_keys(void);
 /* ... under their MinIO names? */
 bool environment_keys_are_minios(void);
+
+/* Keys that the environment has, into `credentials`: taken at the first start, rotated to later. INVALID: one without the other. */
+MUST_CHECK enum errc credentials_from_environment(struct credentials *credentials, bool *ret_changed, struct error *e);
 
 #endif

@@ -386,8 +386,8 @@ static void look_run(struct task *task)
 
 void disk_logs_kick(struct server *server)
 {
-    struct disk_logs *logs = atomic_load(&server->ready) ? server->proof.disk_logs : NULL; /* there before it is ready */
-    if (logs != NULL && !server->jobs_ended && !atomic_exchange(&logs->looking, true)) {
+    struct disk_logs *logs = atomic_load(&server->context.ready) ? server->proof.disk_logs : NULL; /* there before it is ready */
+    if (logs != NULL && !server->context.jobs_ended && !atomic_exchange(&logs->looking, true)) {
         logs->task.run = look_run;
         executor_post(server->admin_jobs, &logs->task);
     }

@@ -34,8 +34,8 @@ static enum errc bucket_ask(struct salvage_walk *walk, const struct meta_query *
     arena_init(&arena, SALVAGE_ARENA_BYTES);
     enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, query, walk->e);
     *ret = (struct salvage_bucket){ .exists = rc == ERRC_OK && op.buckets.count == 1,
-                                    .record = { .class_k = server->class_k, .class_m = server->class_m } };
-    *ret_is_roots = ret->exists && slice_equal(op.buckets.buckets[0].owner, server->root->account.canonical_id);
+                                    .record = { .class_k = server->context.class_k, .class_m = server->context.class_m } };
+    *ret_is_roots = ret->exists && slice_equal(op.buckets.buckets[0].owner, server->context.root->account.canonical_id);
     if (ret->exists) {
         ret->record = op.buckets.buckets[0];
         (void)snprintf(ret->name, sizeof(ret->name), "%.*s", (int)ret->record.name.len, (const char *)ret->record.name.data);
@@ -75,11 +75,11 @@ static enum errc aside_bucket_try(struct salvage_walk *walk, uint8_t *ret_outcom
     const struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
         .bucket_create.bucket = { .name = slice_str(walk->aside_name),
-                                  .owner = server->root->account.canonical_id,
+                                  .owner = server->context.root->account.canonical_id,
                                   .region = server->s3.config.region,
                                   .created_ms = env_wall_ms(server->env),
-                                  .class_k = server->class_k,
-                                  .class_m = server->class_m },
+                                  .class_k = server->context.class_k,
+                                  .class_m = server->context.class_m },
     };
     struct salvage_bucket found = { .exists = false };
     bool is_roots = false;

@@ -199,7 +199,7 @@ struct name_watch *name_watch_start(struct server *server)
     }
     struct name_watch *watch = mem_zalloc(sizeof(*watch));
     watch->server = server;
-    watch->set = users_set_create(&server->credentials, server->root, NULL);
+    watch->set = users_set_create(&server->credentials, server->context.root, NULL);
     (void)pthread_mutex_init(&watch->lock, NULL);
     cluster_duty_init(&watch->duty, server->completions, look_begin);
     cluster_duty_begin(&watch->duty);

@@ -263,7 +263,7 @@ struct quota_watch *quota_watch_start(struct server *server)
     }
     struct quota_watch *watch = mem_zalloc(sizeof(*watch));
     watch->server = server;
-    watch->set = users_set_create(&server->credentials, server->root, NULL);
+    watch->set = users_set_create(&server->credentials, server->context.root, NULL);
     look_clear(&watch->now);
     look_clear(&watch->last);
     (void)pthread_mutex_init(&watch->lock, NULL);

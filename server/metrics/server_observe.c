@@ -269,8 +269,8 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
     if (server->s3.gateway != NULL) {
         gateway_metrics_write(server->s3.gateway, text);
     }
-    if (server->identities != NULL) {
-        identities_write(server->identities, text);
+    if (server->context.identities != NULL) {
+        identities_write(server->context.identities, text);
     }
     if (server->s3.gateway != NULL && names) {
         gateway_metrics_write_named(server->s3.gateway, text);
@@ -295,11 +295,11 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         single(text, "cairn_ca_expiry_seconds", "gauge", "When the cluster's certificate authority expires, seconds since 1970.",
                (uint64_t)atomic_load(&server->cluster->authority.not_after_s));
     }
-    if (server->cluster != NULL && atomic_load(&server->ready) && server->map != NULL) {
+    if (server->cluster != NULL && atomic_load(&server->context.ready) && server->map != NULL) {
         cluster_write(server, text);
     }
     server_jobs_metrics_write(atomic_load(&server->jobs), text);
-    kms_metrics_write(server, text);
+    kms_metrics_write(&server->context, text);
     server_journal_metrics_write(atomic_load(&server->journal), text);
     server_logs_metrics_write(server->logs, text);
     data_write(server, text);

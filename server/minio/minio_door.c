@@ -101,7 +101,7 @@ static bool writes_find_disks(struct server *server)
 {
     struct extent_id id;
     struct cluster_map_placement placement;
-    uint8_t k = server->class_k, m = server->class_m;
+    uint8_t k = server->context.class_k, m = server->context.class_m;
     env_random(server->env, id.bytes, sizeof(id.bytes));
     return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), NULL, 0, &placement) == ERRC_OK;
 }

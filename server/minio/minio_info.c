@@ -39,7 +39,7 @@ static json_t *server_json(const struct meta_cluster_reply *map, struct node_id 
     return json;
 }
 
-static json_t *server_of(json_t *servers, const struct meta_cluster_reply *map, struct node_id id)
+static json_t *server_entry(json_t *servers, const struct meta_cluster_reply *map, struct node_id id)
 {
     json_t *made = server_json(map, id);
     size_t index;
@@ -57,8 +57,8 @@ static json_t *server_of(json_t *servers, const struct meta_cluster_reply *map, 
 static void backend_set(struct server *server, json_t *json, unsigned online, unsigned offline)
 {
     json_t *backend = json_pack("{s:s,s:i,s:i,s:i,s:i,s:[i],s:[i]}", "backendType", "Erasure", "onlineDisks", (int)online, "offlineDisks",
-                                (int)offline, "standardSCParity", server->class_m, "rrSCParity", server->class_m, "totalSets", 1,
-                                "totalDrivesPerSet", server->class_k + server->class_m);
+                                (int)offline, "standardSCParity", server->context.class_m, "rrSCParity", server->context.class_m,
+                                "totalSets", 1, "totalDrivesPerSet", server->context.class_k + server->context.class_m);
     (void)json_object_set_new(json, "backend", backend);
 }
 
@@ -71,7 +71,7 @@ static void disks_set(struct server *server, const struct meta_cluster_reply *ma
     for (unsigned i = 0; i < count && i < NODE_DISKS_MAX; i++) {
         if (disks[i].in_map && disks[i].map_state != META_DISK_REMOVED) {
             bool serves = server_disk_serves(server, disks[i].id);
-            json_t *process = server_of(servers, map, disks[i].node);
+            json_t *process = server_entry(servers, map, disks[i].node);
             (void)json_array_append_new(json_object_get(process, "drives"), drive_json(&disks[i], serves, online + offline));
             if (serves) {
                 (void)json_object_set_new(process, "state", json_string("online"));

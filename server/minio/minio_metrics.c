@@ -64,7 +64,7 @@ static struct disks disks_count(struct server *server)
 static void disks_write(struct server *server, struct enc *text)
 {
     struct disks disks = disks_count(server);
-    unsigned k = server->class_k, shards = k + server->class_m;
+    unsigned k = server->context.class_k, shards = k + server->context.class_m;
     single(text, "minio_cluster_nodes_online_total", "Processes with disks in service.", disks.nodes_online);
     single(text, "minio_cluster_nodes_offline_total", "Processes with disks, of which none is in service.",
            disks.nodes - disks.nodes_online);

@@ -1,5 +1,5 @@
 /* `mc admin kms key status` and `mc admin replicate status`. */
-#include "replication/site/site_state.h"
+#include "replication/bucket/site_state.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 
@@ -40,7 +40,7 @@ unsigned minio_kms_key_status(struct minio_request *request, json_t **ret_json)
 unsigned minio_site_status(struct minio_request *request, json_t **ret_json)
 {
     struct site_state site;
-    const unsigned status = site_state_get(request->server, &site, &request->e);
+    const unsigned status = site_state_get(&request->server->context, &site, &request->e);
     if (status != 200) {
         return status;
     }

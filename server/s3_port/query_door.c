@@ -119,7 +119,7 @@ static void answer(struct door_call *at)
     struct enc text = ENC_INIT;
     uint8_t random[REQUEST_ID_RANDOM_BYTES];
     char id[2 * REQUEST_ID_RANDOM_BYTES + 1];
-    env_random(call->server->env, random, sizeof(random));
+    env_random(call->process->env, random, sizeof(random));
     hex_encode(random, sizeof(random), id);
     const bool is_xml = call->service == NULL || call->service->answer_write == NULL;
     (is_xml ? answer_write : call->service->answer_write)(call, id, &text);
@@ -192,7 +192,7 @@ static void record_write(struct query_call *call, unsigned status)
     const struct admin_request request = { .method = slice_str("POST"),
                                            .path = slice_str(path),
                                            .body = slice_str(body != NULL ? body : "") };
-    admin_change_log(call->server, call->http->peer, by, &request, status);
+    admin_change_log(server_of(call->process), call->http->peer, by, &request, status);
     free(body);
     json_decref(json);
 }
@@ -225,7 +225,7 @@ static void on_turn(struct fair_call *turn)
     struct query_call *call = &at->call;
     const bool changes = (call->action->flags & QUERY_RECORDED) != 0; /* a revocation is made even if nobody waits for the answer */
     const bool ends_itself = (call->action->flags & QUERY_ENDS_ITSELF) != 0;
-    call->now_ms = env_wall_ms(call->server->env);
+    call->now_ms = env_wall_ms(call->process->env);
     call->end = action_end;
     if (atomic_load(&at->door->stops)) {
         (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process stops");
@@ -253,7 +253,7 @@ static void context_begin(struct query_call *call)
     query_context_add(call, "aws:SecureTransport", none, slice_str(call->http->client_uses_tls ? "true" : "false"));
     query_context_add(call, "aws:CurrentTime", none, slice_str(iso));
     query_context_add(call, "aws:EpochTime", none, slice_str(arena_format(&call->arena, "%" PRIu64, call->now_ms / 1000)));
-    query_context_add(call, "aws:RequestedRegion", none, call->server->s3.config.region);
+    query_context_add(call, "aws:RequestedRegion", none, server_of(call->process)->s3.config.region);
     if (agent.len > 0) {
         query_context_add(call, "aws:UserAgent", none, agent);
     }
@@ -348,8 +348,10 @@ static bool is_of_kms(const struct http_request *http)
 static struct door_call *call_begin(struct query_door *door, struct admin_call *received)
 {
     struct door_call *at = mem_zalloc(sizeof(*at));
-    *at = (struct door_call){ .door = door, .received = received,
-                              .call = { .server = door->server, .http = received->http, .now_ms = env_wall_ms(door->server->env) } };
+    *at = (struct door_call){ .door = door,
+                              .received = received,
+                              .call = {
+                                  .process = &door->server->context, .http = received->http, .now_ms = env_wall_ms(door->server->env) } };
     at->call.service = is_of_kms(received->http) ? &kms_service : NULL;
     arena_init(&at->call.arena, ARENA_BYTES);
     (void)atomic_fetch_add(&door->active, 1);

@@ -27,7 +27,7 @@
 static bool own_keys_find(void *data, struct slice access_key, struct auth_identity *ret)
 {
     const struct server *server = data;
-    return server_root_find(data, access_key, ret) ||
+    return server_root_find(&server->context, access_key, ret) ||
            (server->options.command == SERVER_METADATA && admin_storage_key_find(access_key, ret));
 }
 
@@ -45,7 +45,7 @@ static void admin_prepare(struct server *server)
     waiting_port_end(server);
     server_admin_auth_prepare(server);
     server->admin.version_cipher = server_version_cipher(server);
-    server_identities_on_demand(server);
+    server_identities_on_demand(&server->context);
 }
 
 enum errc server_step_admin(struct server *server, struct error *e)
@@ -61,7 +61,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->proof.on_map = salvage_start_if_due;
         server->admin.quotas = quota_watch_start(server);
         server->admin.names = name_watch_start(server);
-        server->admin.site = site_watch_start(server);
+        server->admin.site = site_watch_start(&server->context);
         server->admin.rights = rights_watch_start(server);
         const struct http_front_options front = {
             .env = server->env,

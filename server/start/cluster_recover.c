@@ -79,7 +79,7 @@ static enum errc others_remove(struct server *server, struct error *e)
 static enum errc history_resume(struct server *server, struct error *e)
 {
     enum restore_state state = RESTORE_FINISHED;
-    if (key_copies_restore_begin(server, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
+    if (key_copies_restore_begin(&server->context, e) != ERRC_OK || restore_state_get(server, &state, e) != ERRC_OK ||
         restore_state_put(server, state == RESTORE_AWAITS_OPERATOR ? state : RESTORE_AWAITS_DISKS, e) != ERRC_OK) {
         return e->code;
     }

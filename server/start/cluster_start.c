@@ -172,7 +172,7 @@ static enum errc step_map(struct server *server, struct error *e)
     const struct cluster_map_config config = { .env = server->env, .executor = server->completions, .meta = &server->meta,
                                                .cluster = server->dirs.cluster, .on_nodes = cluster_nodes_take,
                                                .on_nodes_data = server };
-    server->map = cluster_map_create(&config);
+    server->map = server->context.map = cluster_map_create(&config);
     bool changed; /* never: no role of a cluster can ask for a code */
     enum errc rc = server_class_settle(server, &changed, e);
     return rc == ERRC_OK ? server_map_await(server, e) : rc;
@@ -245,8 +245,8 @@ static enum errc step_init_voter(struct server *server, struct error *e)
     if (server->options.from != NULL) {
         return cluster_from_move(server, e);
     }
-    server->class_k = server->options.has_erasure ? server->options.erasure_k : CLASS_K_DEFAULT;
-    server->class_m = server->options.has_erasure ? server->options.erasure_m : CLASS_M_DEFAULT;
+    server->context.class_k = server->options.has_erasure ? server->options.erasure_k : CLASS_K_DEFAULT;
+    server->context.class_m = server->options.has_erasure ? server->options.erasure_m : CLASS_M_DEFAULT;
     enum errc rc = cluster_voter_open(server, true, e);
     rc = rc == ERRC_OK ? server_level_settle(server, e) : rc; /* a new cluster can encrypt from its first request on */
     rc = rc == ERRC_OK ? server_class_record(server, e) : rc;
@@ -381,7 +381,7 @@ void cluster_banner_print(const struct server *server)
         char id[ID_HEX_BYTES];
         id_hex(identity->cluster.bytes, id);
         (void)printf("Cairn %s made cluster %s\n", CAIRN_VERSION, id);
-        (void)printf("  new buckets use         %u+%u\n", server->class_k, server->class_m);
+        (void)printf("  new buckets use         %u+%u\n", server->context.class_k, server->context.class_m);
         (void)printf("  access key              %s\n", server->credentials.access_key);
         if (server->print_keys) {
             (void)printf("  secret key              %s\n"

@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/access/bucket_access.h"
-#include "replication/site/site_state.h"
+#include "replication/bucket/site_state.h"
 #include "server/admin/admin_api.h"
 #include "server/config/default_things.h"
 #include "server/server.h"
@@ -67,11 +67,11 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
     const struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
         .bucket_create = { .bucket = { .name = slice_str(bucket->name),
-                                       .owner = server->root->account.canonical_id,
+                                       .owner = server->context.root->account.canonical_id,
                                        .region = server->s3.config.region,
                                        .created_ms = env_wall_ms(server->env),
-                                       .class_k = server->class_k,
-                                       .class_m = server->class_m },
+                                       .class_k = server->context.class_k,
+                                       .class_m = server->context.class_m },
                            .document_count = document_count,
                            .documents = documents },
     };
@@ -124,7 +124,9 @@ static enum errc user_make(struct server *server, const struct default_user *use
 {
     struct error why = ERROR_INIT;
     json_t *answer = NULL;
-    struct admin_query query = { .server = server, .name = mem_strdup(user->name) };
+    struct admin_query query = { .server = server,
+                                 .process = &server->context,
+                                 .params = json_pack("{s:o}", "name", json_string_nocheck(user->name)) };
     unsigned status = user_look(&query, &why);
     if (status == 404) {
         query.body = json_pack("{s:s,s:s,s:s,s:s,s:s}", "name", user->name, "account", "root", "access_key", user->name, "secret_key",
@@ -142,7 +144,7 @@ static enum errc user_make(struct server *server, const struct default_user *use
             status = 200;
         }
     }
-    mem_free(query.name);
+    json_decref(query.params);
     if (status == 404) { /* the name may be the end of a secret with a colon in it */
         return error_set(e, ERRC_INVALID, "making the user '%s': there is no such policy as CAIRN_DEFAULT_USERS gives him", user->name);
     }
@@ -157,7 +159,7 @@ enum errc server_step_defaults(struct server *server, struct error *e)
         return rc;
     }
     struct site_state site = { .role = META_SITE_NONE };
-    if (things.bucket_count + things.user_count > 0 && site_state_get(server, &site, e) != 200) {
+    if (things.bucket_count + things.user_count > 0 && site_state_get(&server->context, &site, e) != 200) {
         rc = ERRC_UNAVAILABLE;
     }
     if (site.role == META_SITE_STAND_BY) { /* it has those of the first site */

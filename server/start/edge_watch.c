@@ -22,7 +22,7 @@ static bool block_check(struct server *server, const struct meta_bucket *bucket,
     const struct meta_query query = { .type = META_QRY_SETTING, .name = access_block_setting(arena, bucket->owner) };
     struct job_call call = { .op.client = NULL };
     struct error e = ERROR_INIT;
-    const bool has_answer = journal_ask(server, &call, &query, &e) == 200;
+    const bool has_answer = journal_ask(&server->context, &call, &query, &e) == 200;
     if (has_answer && call.op.setting.outcome == META_OK) {
         edge_answers_block_set(server->s3.edge_answers, bucket, public_access_block_parse(call.op.setting.value));
     }
@@ -35,7 +35,7 @@ static bool bucket_check(struct server *server, struct slice name)
 {
     struct job_call call = { .op.client = NULL };
     struct error e = ERROR_INIT;
-    bool has_answer = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, &e) == 200;
+    bool has_answer = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, &e) == 200;
     if (has_answer) {
         const struct meta_bucket deleted = { .name = name };
         const struct meta_bucket *bucket = call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : &deleted;

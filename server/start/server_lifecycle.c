@@ -13,7 +13,10 @@
 #include "common/rpc/rpc_schema.h"
 #include "identity/store/users_lookup.h"
 #include "kms/kms.h"
+#include "kms/kms_record.h"
 #include "replication/site/site_link.h"
+#include "server/admin/buckets/limits_end.h"
+#include "server/admin/buckets/quota_rows.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/keys/dir_keys.h"
@@ -42,6 +45,48 @@
 #define CALL_TIMEOUT_MS 30000
 #define LAST_CALLS_NS UINT64_C(3000000000) /* to voters, which may be gone too, of a process that ends */
 #define JOINS_ARENA_BYTES (4u << 20)
+
+/* ---- what features see of the server ---- */
+
+static bool process_leads(struct service_context *process)
+{
+    return voter_leads(server_of(process)->voter);
+}
+
+static unsigned process_level(struct service_context *process)
+{
+    return voter_level(server_of(process)->voter);
+}
+
+static enum errc user_has_quota(struct service_context *process, struct slice user, bool *ret_has_quota, struct error *e)
+{
+    struct meta_quota quota = { .scope = META_QUOTA_USER, .name = user };
+    const enum errc rc = quota_rows_get(server_of(process), &quota, e);
+    *ret_has_quota = quota_has_limits(&quota);
+    return rc;
+}
+
+static void context_init(struct server *server, const struct server_options *options)
+{
+    static const struct service_hooks hooks = { process_leads,  process_level,      kms_record_terms_add,
+                                                user_has_quota, limits_end_of_user, limits_end_of_key };
+    server->context = (struct service_context){ .env = server->env,
+                                                .hooks = &hooks,
+                                                .credentials = &server->credentials,
+                                                .meta = &server->meta,
+                                                .is_cluster = options->command != SERVER_ALL,
+                                                .region = options->region,
+                                                .forbid_targets = options->forbid_targets,
+                                                .tenant_issuer_proxy = options->tenant_issuer_proxy };
+}
+
+enum errc server_step_identities(struct server *server, struct error *e)
+{
+    (void)e;
+    server_identities_on_demand(&server->context);
+    server_identities_await(&server->context);
+    return ERRC_OK;
+}
 
 /* ---- step 0: what can be refused before a DIR is touched ---- */
 
@@ -85,8 +130,8 @@ static enum errc start_dirs(struct server *server, struct error *e)
         return error_set(e, ERRC_INVALID, "--erasure %u+%u needs %u directories, %u are given: '%s' is the last", k, m,
                          k + m, server->dirs.count, server->dirs.dirs[server->dirs.count - 1].path);
     }
-    server->class_k = k;
-    server->class_m = m;
+    server->context.class_k = k;
+    server->context.class_m = m;
     return ERRC_OK;
 }
 
@@ -98,8 +143,8 @@ enum errc server_step_executors(struct server *server, struct error *e)
     (void)e;
     server->meta_executor = env->vt->executor_create(env, "meta", 1);
     server->query_pool = env->vt->executor_create(env, "meta-read", QUERY_THREADS);
-    server->completions = env->vt->executor_create(env, "server", 1);
-    server->admin_jobs = env->vt->executor_create(env, "admin", 1);
+    server->completions = server->context.completions = env->vt->executor_create(env, "server", 1);
+    server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
     return ERRC_OK;
 }
 
@@ -139,8 +184,8 @@ static enum errc start_early_joins(struct server *server, struct error *e)
 static enum errc start_voter(struct server *server, struct error *e)
 {
     /* A code that survives more losses is the metadata's too; one that survives fewer leaves what there is as it is. */
-    unsigned wanted = server->first_start ? server->class_m + 1u
-                                          : (server->options.has_erasure ? server->options.erasure_m + 1u : 0);
+    unsigned wanted =
+        server->first_start ? server->context.class_m + 1u : (server->options.has_erasure ? server->options.erasure_m + 1u : 0);
     struct voter_dir dirs[SERVER_DIRS_MAX];
     unsigned count = 0;
     for (unsigned i = 0; i < server->dirs.count; i++) {
@@ -165,6 +210,7 @@ static enum errc start_voter(struct server *server, struct error *e)
         .on_event = server_on_voter_event,
     };
     enum errc rc = voter_open(&config, &server->voter, e);
+    server->context.has_voter = rc == ERRC_OK;
     if (rc == ERRC_OK) {
         metadata_client_init(&server->meta, voter_channel(server->voter), server->env, CALL_TIMEOUT_MS);
     } else if (config.has_exhausted_dir) {
@@ -192,7 +238,7 @@ static enum errc start_node(struct server *server, struct error *e)
     const struct cluster_map_config map = { .env = server->env, .executor = server->completions,
                                             .meta = &server->meta, .cluster = server->dirs.cluster };
     memcpy(server->node_id.bytes, server->dirs.cluster.bytes, ID_BYTES); /* one node, named like its cluster */
-    server->map = cluster_map_create(&map);
+    server->map = server->context.map = cluster_map_create(&map);
     enum errc rc = server_step_node(server, e);
     if (rc == ERRC_OK) {
         cluster_map_set_node(server->map, server->node_id, node_channel(server->node));
@@ -337,7 +383,12 @@ enum errc server_step_session(struct server *server, struct error *e)
     data_store_init(&server->store, server->env, &data, &server->meta, server->session, server->map);
     server->store.shard_failed = on_shard_failed;
     server->store.shard_failed_data = server;
-    kms_start(server);
+    const char *defaults = server_bucket_defaults(&server->options);
+    const struct kms_options keys = { .encrypts_all = strcmp(server->options.encryption, "on") == 0,
+                                      .encrypts_by_default = defaults != NULL && strcmp(defaults, "aws") == 0,
+                                      .day_s = server->options.lifecycle_day_s,
+                                      .key_cache_s = server->options.key_cache_s };
+    server->store.keys = kms_start(&server->context, &keys);
     struct session_call call = { .session = server->session };
     waiter_init(&call.waiter);
     wait_run(server->completions, session_open_there, &call);
@@ -392,8 +443,8 @@ static void banner_print(const struct server *server)
     host = server->options.admin_listen.host;
     v6 = strchr(host, ':') != NULL;
     (void)printf("  admin, health, metrics  %s://%s%s%s:%u\n", scheme, v6 ? "[" : "", host, v6 ? "]" : "", http_front_port(server->admin.front));
-    (void)printf("  directories             %u, new buckets use %u+%u%s\n", server->dirs.count, server->class_k,
-                 server->class_m, server->class_m > 0 ? "" : ": NO REDUNDANCY");
+    (void)printf("  directories             %u, new buckets use %u+%u%s\n", server->dirs.count, server->context.class_k,
+                 server->context.class_m, server->context.class_m > 0 ? "" : ": NO REDUNDANCY");
     (void)printf("  region                  %s\n", server->options.region);
     (void)printf("  access key              %s\n", server->credentials.access_key);
     if (server->print_keys) {
@@ -402,7 +453,7 @@ static void banner_print(const struct server *server)
                      server->credentials.secret_key);
         trial_print(server);
     }
-    if (server->class_m == 0) {
+    if (server->context.class_m == 0) {
         (void)printf("WARNING: one directory, 1+0: a lost or damaged disk loses data. Give more directories.\n");
         LOG_WARN(log_event("no_redundancy"), log_text("note", "one disk holds the only copy of everything"));
     }
@@ -453,11 +504,12 @@ enum errc server_start(const struct server_options *options, struct server **ret
     };
     struct server *server = mem_zalloc(sizeof(*server));
     server->env = env_real();
+    context_init(server, options);
     server->options = *options;
     server->keeper = key_keeper_create(server);
-    server->root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
+    server->context.root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);
-    (void)pthread_mutex_init(&server->identities_lock, NULL);
+    (void)pthread_mutex_init(&server->context.identities_lock, NULL);
     const server_step *steps = alone;
     if (options->command != SERVER_ALL) {
         server->cluster = mem_zalloc(sizeof(*server->cluster));
@@ -479,7 +531,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
     if (server->voter != NULL) { /* only now: what a start has to write may use the reserve */
         server->space = space_watch_start(server);
     }
-    atomic_store(&server->ready, true);
+    atomic_store(&server->context.ready, true);
     if (server->cluster != NULL) {
         cluster_banner_print(server);
     } else {
@@ -534,8 +586,9 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     stop_watch_step(watch, "repair, collection and scrubs");
     background_stop(background);
     stop_watch_step(watch, "calls to key services");
-    kms_stop(server);
-    server_identities_stop(server);
+    kms_stop(&server->context);
+    server->store.keys = NULL;
+    server_identities_stop(&server->context);
     stop_watch_step(watch, "the end of the session");
     if (server->session != NULL) {
         struct session_call call = { .session = server->session };
@@ -575,13 +628,13 @@ static void executor_end(struct executor *executor)
 static void jobs_end_there(void *data)
 {
     struct server *server = data;
-    server->jobs_ended = true;
+    server->context.jobs_ended = true;
 }
 
 enum errc server_stop(struct server *server, struct stop_watch *watch)
 {
-    atomic_store(&server->ready, false);
-    kms_hurry(server);
+    atomic_store(&server->context.ready, false);
+    kms_hurry(&server->context);
     stop_watch_step(watch, "requests under way");
     server_s3_drain(server);
     stop_watch_step(watch, "access logs");
@@ -653,9 +706,9 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     }
     key_keeper_destroy(server->keeper);
     mem_wipe(&server->credentials, sizeof(server->credentials));
-    principal_unref(server->root);
+    principal_unref(server->context.root);
     (void)pthread_mutex_destroy(&server->dirs_lock);
-    (void)pthread_mutex_destroy(&server->identities_lock);
+    (void)pthread_mutex_destroy(&server->context.identities_lock);
     mem_free(server);
     return ERRC_OK;
 }

@@ -13,6 +13,7 @@ struct server;
 
 MUST_CHECK enum errc server_step_tls(struct server *server, struct error *e);
 MUST_CHECK enum errc server_step_executors(struct server *server, struct error *e);
+MUST_CHECK enum errc server_step_identities(struct server *server, struct error *e); /* before the gateway */
 MUST_CHECK enum errc server_step_session(struct server *server, struct error *e);
 /* Loops for S3: --threads, or one for each processor. */
 unsigned server_threads(const struct server *server);

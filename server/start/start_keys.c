@@ -2,6 +2,7 @@
 #include "common/io/log.h"
 #include "server/cluster/keys/dir_keys.h"
 #include "server/cluster/keys/key_keeper.h"
+#include "server/config/environment.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 

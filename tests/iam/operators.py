@@ -59,8 +59,8 @@ def an_operator_may_what_his_policies_name(world):
         equal(refusal(up, sam, "status") == "", may, str(statement))
     has(verb(up, "policy", "put", "typo", file_of(world, policy(allow("cairn:DiskReplase"))), code=1), "no such cairn: action")
 
-    with open(os.path.join(ROOT, "server", "admin", "admin_routes.c"), encoding="utf-8") as file:
-        routes = re.findall(r'\{ "(\w+)", "(/admin/[^"]+)", \w+, \w+, MAY_(\w+) \}', file.read())
+    with open(os.path.join(ROOT, "server", "admin", "admin_routes.def"), encoding="utf-8") as file:
+        routes = re.findall(r'ROUTE\("(\w+)", "(/admin/[^"]+)", \w+, \w+, MAY_(\w+)', file.read())
     true(len(routes) > 100, "routes")
     door = S3("127.0.0.1", up.admin_port, sam.access, sam.secret)
     for method, path, action in routes:

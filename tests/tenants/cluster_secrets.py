@@ -62,7 +62,7 @@ def the_storage_key_opens_only_its_routes(world):
             return link.request(method, f"/admin/v1/{path}", body=json.dumps(body).encode() if body else b"")
         finally:
             link.close()
-    routes = re.findall(r'\{ "(\w+)", "/admin/v1/(?!storage/)([^"]+)"', Path(ROOT, "server", "admin", "admin_routes.c").read_text())
+    routes = re.findall(r'ROUTE\("(\w+)", "/admin/v1/(?!storage/)([^"]+)"', Path(ROOT, "server", "admin", "admin_routes.def").read_text())
     true(len(routes) > 100, "the table is read")
     equal([route for route in routes if ask(*route).status != 403], [], "other routes that it opens")
     equal(ask("GET", "storage/../users").status, 404, "a path that leaves its routes")

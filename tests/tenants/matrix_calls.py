@@ -17,7 +17,7 @@ def table(pattern, least, *paths):
     """The matches in these C files, after their own macros are expanded."""
     text = ""
     for path in paths:
-        with open(os.path.join(ROOT, "server", path), encoding="utf-8") as file:
+        with open(os.path.join(ROOT, path), encoding="utf-8") as file:
             text += re.sub(r"#include .*", "", file.read())
     text = subprocess.run(["cc", "-E", "-P", "-"], input=text, text=True, capture_output=True, check=True, timeout=120).stdout
     found = re.findall(pattern, re.sub(r'"\s+"', "", text))
@@ -28,7 +28,7 @@ def table(pattern, least, *paths):
 @functools.cache
 def actions(service):
     """Maps each action of IAM, STS or KMS to the names of its parameters."""
-    least, *paths = {"iam": (90, "iam/iam_actions.c"), "sts": (8, "iam/sts_actions.c"),
+    least, *paths = {"iam": (90, "identity/iam/iam_actions.c"), "sts": (8, "identity/iam/sts_actions.c"),
                      "kms": (29, "kms/kms_crypto_actions.c", "kms/kms_alias_actions.c", "kms/kms_key_actions.c")}[service]
     return {name: parameters.split() for name, parameters in table(r'\{ "(\w+)", \w+,\s+"([\w ]*)"', least, *paths)}
 
@@ -36,18 +36,18 @@ def actions(service):
 @functools.cache
 def admin_routes():
     """(method, path, the right that it needs)"""
-    return table(r'\{ "(\w+)", "(/admin/[^"]+)", \w+, \w+, MAY_(\w+)', 150, "admin/admin_routes.c")
+    return table(r'ROUTE\("(\w+)", "(/admin/[^"]+)", \w+, \w+, MAY_(\w+)', 150, "server/admin/admin_routes.def")
 
 
 def mc_routes():
     """(method, name, whether the body is sealed)"""
-    found = table(r'\{ "([A-Z]+)", "([^"]+)", \w+, (\w+),', 35, "minio/minio_idp.h", "minio/minio_verbs.c")
+    found = table(r'\{ "([A-Z]+)", "([^"]+)", \w+, (\w+),', 35, "server/minio/minio_idp.h", "server/minio/minio_verbs.c")
     return [(method, name, body == "true") for method, name, body in found]
 
 
 def site_enum(name):
     """Maps the members of an enum of site messages to their numbers."""
-    body = table(rf"enum {name} \{{([^}}]*)", 1, "site/site_items.h", "site/site_message.h")[0]
+    body = table(rf"enum {name} \{{([^}}]*)", 1, "replication/site/site_items.h", "replication/site/site_message.h")[0]
     return {member: number for number, member in enumerate(re.findall(r"SITE_(\w+)", body)[:-1])}
 
 

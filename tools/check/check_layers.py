@@ -41,7 +41,7 @@ def allowed(target, home, may, folders):
 def main():
     folders, third = rules()
     findings = []
-    known = set(tree.files(".h"))
+    known = set(tree.files(".h", ".def"))
     for path in tree.files(".c", ".h"):
         home = owner(path, folders)
         if not home:

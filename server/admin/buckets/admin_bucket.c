@@ -129,7 +129,7 @@ static json_t *buckets_page(const struct admin_query *query, struct identity_set
     struct server *server = query->server;
     struct arena arena;
     struct meta_op op;
-    const char *after = query->after != NULL ? query->after : "";
+    const char *after = admin_param_or(query, "after", "");
     const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(after), .limit = PAGE };
     json_t *json = json_object();
     json_t *buckets = json_array();
@@ -303,7 +303,7 @@ static unsigned bucket_unknown(struct slice name, struct error *e)
 static json_t *bucket_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
-    struct slice name = slice_str(query->name != NULL ? query->name : "");
+    struct slice name = slice_str(admin_param_or(query, "name", ""));
     struct arena arena;
     struct meta_op op;
     const struct meta_query ask = { .type = META_QRY_BUCKET, .bucket = name };

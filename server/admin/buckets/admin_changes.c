@@ -24,10 +24,10 @@ unsigned admin_changes(const struct admin_query *query, json_t **ret_json, struc
 {
     struct job_call call = { .op.client = NULL };
     uint64_t bucket = 0;
-    unsigned status = reader_find(query->server, query->bucket, query->name, &bucket, e);
+    unsigned status = reader_find(query->server, admin_param(query, "bucket"), admin_param(query, "name"), &bucket, e);
     if (status == 200) {
-        const struct meta_query ask = meta_changes_query(bucket, META_READER_FEED, slice_str(query->name), 0, 0);
-        status = journal_ask(query->server, &call, &ask, e);
+        const struct meta_query ask = meta_changes_query(bucket, META_READER_FEED, slice_str(admin_param(query, "name")), 0, 0);
+        status = journal_ask(query->process, &call, &ask, e);
     }
     status = status == 200 ? refusal_status(change_feed_page_refusal(&call.op.changes), e) : status;
     if (status == 200) {
@@ -45,11 +45,11 @@ static unsigned reader_put(const struct admin_query *query, struct meta_reader_p
     put.kind = META_READER_FEED;
     put.name = slice_str(name);
     if (voter_level(query->server->voter) >= LEVEL_TENANTS) {
-        put.account = query->server->root->account.canonical_id;
+        put.account = query->server->context.root->account.canonical_id;
         put.is_operator = true;
     }
     unsigned status = reader_find(query->server, bucket, name, &put.bucket_id, e);
-    status = status == 200 ? limit_level_check(query->server, "journals", META_JOURNAL_LEVEL, e) : status;
+    status = status == 200 ? limit_level_check(query->process, "journals", META_JOURNAL_LEVEL, e) : status;
     status = status == 200
         ? journal_propose(query->server, &call, &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e) : status;
     status = status == 200 ? refusal_status(change_feed_refusal(&call.op.result), e) : status;

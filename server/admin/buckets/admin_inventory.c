@@ -67,7 +67,8 @@ static void listing_end(struct listing *l)
 unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
-    const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(query->after != NULL ? query->after : ""),
+    const struct meta_query ask = { .type = META_QRY_BUCKETS,
+                                    .marker = slice_str(admin_param_or(query, "after", "")),
                                     .limit = PAGE_BUCKETS };
     const struct meta_buckets_reply *page = &l.buckets.op.buckets;
     enum errc rc = schedule_ask(l.server, &l.buckets, &ask, e);
@@ -111,10 +112,10 @@ static enum errc source_list(struct listing *l, struct slice source)
 unsigned admin_inventory_source_check(const struct admin_query *query, struct error *e)
 {
     struct listing l = { .server = query->server, .inventories = json_array(), .e = e };
-    const enum errc rc = source_list(&l, slice_str(query->name));
+    const enum errc rc = source_list(&l, slice_str(admin_param(query, "name")));
     bool is_configured = false;
     for (size_t i = 0; i < json_array_size(l.inventories) && !is_configured; i++) {
-        is_configured = delivers(json_array_get(l.inventories, i), query->bucket, query->key);
+        is_configured = delivers(json_array_get(l.inventories, i), admin_param(query, "bucket"), admin_param(query, "key"));
     }
     json_decref(l.inventories);
     listing_end(&l);
@@ -124,7 +125,7 @@ unsigned admin_inventory_source_check(const struct admin_query *query, struct er
     if (!is_configured) {
         return identity_fail(e, 409,
                              "no inventory of the bucket '%.63s' is delivered there. If you do mean that bucket, name it with --bucket",
-                             query->name);
+                             admin_param(query, "name"));
     }
     return 200;
 }

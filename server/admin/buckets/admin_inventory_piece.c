@@ -150,14 +150,17 @@ static unsigned piece_answer(const struct piece *piece, json_t **ret_json)
 unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct piece piece = { .server = query->server, .e = e };
-    piece.query = (struct meta_query){ .type = META_QRY_OBJECT, .bucket = slice_str(query->bucket != NULL ? query->bucket : ""),
-                                       .key = slice_str(query->key != NULL ? query->key : ""), .want_body = true, .want_data = true,
-                                       .range_first = query->offset != NULL ? strtoull(query->offset, NULL, 10) : 0,
+    piece.query = (struct meta_query){ .type = META_QRY_OBJECT,
+                                       .bucket = slice_str(admin_param_or(query, "bucket", "")),
+                                       .key = slice_str(admin_param_or(query, "key", "")),
+                                       .want_body = true,
+                                       .want_data = true,
+                                       .range_first = strtoull(admin_param_or(query, "offset", "0"), NULL, 10),
                                        .range_length = PIECE_BYTES };
     if (!s3_bucket_name_valid(piece.query.bucket) || !s3_key_valid(piece.query.key) || !is_inventorys(piece.query.key)) {
         return server_fail(e, 400, "that is not the name of a bucket, and of a manifest or a .csv.gz in it");
     }
-    const unsigned checked = query->name != NULL ? admin_inventory_source_check(query, e) : 200;
+    const unsigned checked = admin_param(query, "name") != NULL ? admin_inventory_source_check(query, e) : 200;
     if (checked != 200) {
         return checked;
     }

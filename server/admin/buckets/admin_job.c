@@ -132,7 +132,7 @@ static uint64_t number_of(const char *text)
 
 unsigned admin_job_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return admin_job_answer(query->server, number_of(query->name), ret_json, e);
+    return admin_job_answer(query->server, number_of(admin_param(query, "name")), ret_json, e);
 }
 
 /* Gives the number of the last one. What cannot be read is left out: the workers' log names it. */
@@ -155,7 +155,7 @@ static uint64_t page_append(struct server *server, struct admin_job_view *view, 
 /* Those that live, then those that have ended; "next" is L or E and the last number. */
 unsigned admin_jobs(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    const char *after = query->after != NULL && query->after[0] != '\0' ? query->after : "L0";
+    const char *after = admin_param(query, "after") != NULL && admin_param(query, "after")[0] != '\0' ? admin_param(query, "after") : "L0";
     bool living = after[0] == 'L';
     struct meta_query ask = job_rows_query(number_of(after + 1), PAGE_ROWS);
     if (!living) {

@@ -8,7 +8,7 @@
 
 #include "gateway/data/metadata_client.h"
 #include "jobs/job_record.h"
-#include "service/admin_query.h"
+#include "server/admin/admin_routes.h"
 
 struct admin_job_view {
     struct arena arena;
@@ -30,13 +30,5 @@ void admin_job_author_set(const struct admin_query *query, struct job_head *head
 uint64_t admin_job_number(const struct admin_query *query);
 /* 409 while the cluster is below the level of jobs. */
 unsigned admin_job_level_check(struct server *server, struct error *e);
-
-unsigned admin_jobs(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_job_show(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_job_state(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_batch.c */
-unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_job_keys.c */
-unsigned admin_job_keys(const struct admin_query *query, json_t **ret_json, struct error *e);
 
 #endif

@@ -8,15 +8,6 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-#define ARENA_BYTES (8u << 20)
-
-unsigned journal_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e)
-{
-    job_call_end(call);
-    arena_init(&call->arena, ARENA_BYTES);
-    return wait_query(&server->meta, server->completions, &call->arena, &call->op, query, e) == ERRC_OK ? 200 : 503;
-}
-
 unsigned journal_propose(struct server *server, struct job_call *call, const struct meta_command *command, struct error *e)
 {
     job_call_end(call);
@@ -27,7 +18,7 @@ unsigned journal_setting_put(struct server *server, const char *name, struct sli
 {
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), value } };
     uint8_t outcome = META_OK;
-    unsigned status = limit_level_check(server, "journals and targets", META_JOURNAL_LEVEL, e);
+    unsigned status = limit_level_check(&server->context, "journals and targets", META_JOURNAL_LEVEL, e);
     if (status == 200 && wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
@@ -42,32 +33,12 @@ unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *
     return *ret_id != 0 ? 200 : identity_fail(e, 404, "there is no bucket '%.64s': see 'cairn bucket list'", name != NULL ? name : "");
 }
 
-unsigned journal_rows_visit(struct server *server, unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e),
-                            void *data,
-                            struct error *e)
-{
-    struct meta_query query = { .type = META_QRY_JOURNALS, .want_body = true };
-    struct job_call call = { .op.client = NULL };
-    unsigned status = 200;
-    for (bool more = voter_level(server->voter) >= META_JOURNAL_LEVEL; more && status == 200;) {
-        const struct meta_journals_reply *page = &call.op.journals;
-        status = journal_ask(server, &call, &query, e);
-        more = status == 200 && page->truncated;
-        for (uint32_t i = 0; status == 200 && i < page->count; i++) {
-            query.bucket_id = page->rows[i].journal.bucket_id;
-            status = page->rows[i].reader.kind != 0 ? visit(data, &page->rows[i], e) : 200;
-        }
-    }
-    job_call_end(&call);
-    return status;
-}
-
 /* ---- limits ---- */
 
 static unsigned limits_get(struct server *server, struct journal_limits *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
-    unsigned status = journal_ask(server, &call,
+    unsigned status = journal_ask(&server->context, &call,
                                   &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(JOURNAL_LIMITS_SETTING) }, e);
     if (status == 200 && journal_limits_decode(call.op.setting.value, ret) != ERRC_OK) {
         status = server_fail(e, 500, "the limits of journals cannot be read");
@@ -130,9 +101,9 @@ static unsigned row_add(void *data, const struct meta_reader_row *row, struct er
 unsigned admin_journal(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct journal_limits limits = { 0, 0 };
-    struct listing listing = { query->bucket, json_array() };
+    struct listing listing = { admin_param(query, "bucket"), json_array() };
     unsigned status = limits_get(query->server, &limits, e);
     *ret_json = limits_json(&limits);
     (void)json_object_set_new(*ret_json, "readers", listing.readers);
-    return status == 200 ? journal_rows_visit(query->server, row_add, &listing, e) : status;
+    return status == 200 ? journal_rows_visit(query->process, row_add, &listing, e) : status;
 }

@@ -45,7 +45,7 @@ unsigned admin_lifecycle(const struct admin_query *query, json_t **ret_json, str
     struct server *server = query->server;
     struct arena arena;
     struct meta_op op;
-    const char *after = query->after != NULL ? query->after : "";
+    const char *after = admin_param_or(query, "after", "");
     const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(after), .limit = PAGE };
     json_t *buckets = json_array();
     *ret_json = json_pack("{s:o}", "buckets", buckets);

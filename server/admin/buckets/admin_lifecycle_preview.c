@@ -238,7 +238,7 @@ static unsigned preview_run(struct preview *preview, const struct admin_query *q
     if (rc == ERRC_OK && preview->rules.unreadable) {
         return server_fail(e, 409, "the bucket's lifecycle rules cannot be read: store them again");
     }
-    if (rc == ERRC_OK && !next_read(preview, query->after)) {
+    if (rc == ERRC_OK && !next_read(preview, admin_param(query, "after"))) {
         return server_fail(e, 400, "'after' is not the \"next\" of an answer");
     }
     rc = rc == ERRC_OK ? page_look(preview, &next, e) : rc;
@@ -254,8 +254,8 @@ unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_j
 {
     struct server *server = query->server;
     char *end = NULL;
-    unsigned long days = query->days != NULL ? strtoul(query->days, &end, 10) : 1;
-    if (end != NULL && (*end != '\0' || end == query->days || days > DAYS_MAX)) {
+    unsigned long days = admin_param(query, "days") != NULL ? strtoul(admin_param(query, "days"), &end, 10) : 1;
+    if (end != NULL && (*end != '\0' || end == admin_param(query, "days") || days > DAYS_MAX)) {
         return server_fail(e, 400, "'days' is a number from 0 to 36500");
     }
     struct preview *preview = mem_zalloc(sizeof(*preview));
@@ -265,7 +265,7 @@ unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_j
     preview->until_ms = preview->now_ms + days * preview->day_ms;
     preview->versions = json_array();
     unsigned status = 503;
-    if (lifecycle_bucket_find(server, slice_str(query->name != NULL ? query->name : ""), &preview->bucket_id, e) == ERRC_OK) {
+    if (lifecycle_bucket_find(server, slice_str(admin_param_or(query, "name", "")), &preview->bucket_id, e) == ERRC_OK) {
         status = preview->bucket_id == 0 ? server_fail(e, 404, "there is no such bucket: see 'cairn bucket list'")
                                          : preview_run(preview, query, ret_json, e);
     }

@@ -135,7 +135,7 @@ static enum errc buckets_show(const struct holder *holder, json_t *json, struct 
 {
     struct counted counted = { .holder = holder, .names = json_array() };
     const struct bucket_walk walk = { holder->user != NULL, counted_see, &counted };
-    enum errc rc = bucket_walk_run(holder->server, &walk, e);
+    enum errc rc = bucket_walk_run(&holder->server->context, &walk, e);
     (void)json_object_set_new(json, "buckets", counted.names);
     json_number_set(json, "bucket_count", counted.count);
     if (holder->user != NULL) {
@@ -175,10 +175,10 @@ static unsigned show_run(const struct admin_query *query, uint8_t scope, json_t 
 {
     struct identity_set *set;
     struct holder holder;
-    if (users_view_open(query->server, &set, e) != ERRC_OK) {
+    if (users_view_open(query->process, &set, e) != ERRC_OK) {
         return 503;
     }
-    unsigned status = holder_find(query, set, scope, query->name, &holder, e);
+    unsigned status = holder_find(query, set, scope, admin_param(query, "name"), &holder, e);
     *ret_json = holder_show(&holder, &status, e);
     users_view_close(set);
     return status;
@@ -216,9 +216,9 @@ static void page_see(void *data, const struct meta_quota *quota)
 static json_t *quotas_page(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct quota_cursor cursor = { .scope = 0 };
-    const char *slash = query->after != NULL ? strchr(query->after, '/') : NULL;
+    const char *slash = admin_param(query, "after") != NULL ? strchr(admin_param(query, "after"), '/') : NULL;
     if (slash != NULL) {
-        cursor.scope = scope_of(slice_of(query->after, (size_t)(slash - query->after)));
+        cursor.scope = scope_of(slice_of(admin_param(query, "after"), (size_t)(slash - admin_param(query, "after"))));
         (void)snprintf(cursor.name, sizeof(cursor.name), "%s", slash + 1);
     }
     struct page page = { set, json_array() };
@@ -272,10 +272,10 @@ static unsigned quota_set(const json_t *body, struct holder *holder, struct erro
     if (status != 200 || (is_first && !quota_has_limits(&quota))) {
         return status;
     }
-    status = limit_level_check(holder->server, "quotas", META_QUOTA_LEVEL, e);
+    status = limit_level_check(&holder->server->context, "quotas", META_QUOTA_LEVEL, e);
     if (status == 200 && is_first && holder->user != NULL && holder->user->owns_account) {
         const struct bucket_walk walk = { true, adopt_see, holder };
-        status = status_of(bucket_walk_run(holder->server, &walk, e));
+        status = status_of(bucket_walk_run(&holder->server->context, &walk, e));
     }
     return status == 200 ? status_of(quota_rows_put(holder->server, &quota, e)) : status;
 }
@@ -345,7 +345,7 @@ enum errc admin_quota_user_end(struct server *server, const struct identity *use
         account_canonical_id(user->account, account);
         rc = quota_end(server, META_QUOTA_ACCOUNT, slice_str(account), &was_there, e);
     }
-    return rc == ERRC_OK ? bucket_walk_run(server, &walk, e) : rc;
+    return rc == ERRC_OK ? bucket_walk_run(&server->context, &walk, e) : rc;
 }
 
 /* ---- whom a bucket counts for ---- */
@@ -358,7 +358,7 @@ static json_t *assign_run(const struct admin_query *query, struct identity_set *
     if (status == 200 && !json_is_null(name)) {
         status = holder_find(query, set, META_QUOTA_USER, json_string_value(name), &user, e);
     }
-    status = status == 200 ? limit_level_check(query->server, "quotas", META_QUOTA_LEVEL, e) : status;
+    status = status == 200 ? limit_level_check(query->process, "quotas", META_QUOTA_LEVEL, e) : status;
     *ret_status = status == 200 ? status_of(quota_rows_assign(query->server, bucket.bucket_id, user.name, e)) : status;
     return holder_show(&bucket, ret_status, e);
 }

@@ -89,7 +89,7 @@ unsigned admin_rates(const struct admin_query *query, json_t **ret_json, struct 
 {
     struct rates rates;
     enum errc rc = rates_get(query->server, &rates, e);
-    *ret_json = rates_page(&rates.list, query->after != NULL ? query->after : "");
+    *ret_json = rates_page(&rates.list, admin_param_or(query, "after", ""));
     rates_end(&rates);
     return rc == ERRC_OK ? 200 : 503;
 }
@@ -133,7 +133,7 @@ static unsigned limits_read(const json_t *body, const struct rate *there, struct
 static unsigned rate_set(const struct admin_query *query, struct rates *rates, struct rate *rate, struct error *e)
 {
     unsigned status = limits_read(query->body, rate_list_find(&rates->list, rate->scope, rate->id), rate, e);
-    status = status == 200 ? limit_level_check(query->server, "rates", META_QUOTA_LEVEL, e) : status;
+    status = status == 200 ? limit_level_check(query->process, "rates", META_QUOTA_LEVEL, e) : status;
     if (status == 200 && rate_list_put(&rates->list, rate) != ERRC_OK) {
         return identity_fail(e, 409, "there are %d rates already: remove some", RATES_MAX);
     }

@@ -3,11 +3,7 @@
 #define SERVER_ADMIN_BUCKETS_ADMIN_RATE_H
 
 #include "gateway/access/identity_record.h"
-#include "service/admin_query.h"
-
-unsigned admin_rates(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_rate_set(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_rate_remove(const struct admin_query *query, json_t **ret_json, struct error *e);
+#include "server/admin/admin_routes.h"
 
 /* Adds `rates` to what is shown of him: his account's, and those of his keys. */
 MUST_CHECK enum errc admin_rate_of_user(struct server *server, const struct identity *user, json_t *json, struct error *e);

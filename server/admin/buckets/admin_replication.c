@@ -7,57 +7,6 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-struct visit {
-    struct server *server;
-    unsigned (*visit)(void *data, const struct destination_state *state, struct error *e);
-    void *data;
-    struct target_list remotes;
-};
-
-static unsigned reader_visit(void *data, const struct meta_reader_row *row, struct error *e)
-{
-    const struct visit *visit = data;
-    struct destination_state state = { .bucket_id = row->journal.bucket_id, .bucket = row->journal.bucket, .oldest_ms = row->oldest_ms };
-    if (row->reader.kind != META_READER_REPLICA || !meta_replica_reader_parse(row->reader.name, &state.remote, &state.slot)) {
-        return 200;
-    }
-    const struct meta_query query = meta_changes_query(state.bucket_id, META_READER_REPLICA, row->reader.name, 0, 1);
-    struct job_call call = { .op.client = NULL };
-    const struct meta_changes_reply *page = &call.op.changes;
-    unsigned status = journal_ask(visit->server, &call, &query, e);
-    if (status == 200 && page->outcome == META_OK) {
-        bool is_known = progress_decode(page->filter, &state.progress) == ERRC_OK && state.progress.edition == page->destination.edition;
-        state.far_bucket = page->destination.bucket.len > 0 ? page->destination.bucket : state.bucket;
-        state.is_closed = page->reader.closed;
-        state.lacks_remote = target_list_find(&visit->remotes, state.remote) == NULL;
-        state.lag = page->lag;
-        state.cursor = page->reader.cursor;
-        state.last = page->journal.last;
-        state.missed = page->reader.dropped + meta_reader_lost(&page->journal, &page->reader);
-        state.is_catching_up = !state.is_closed &&
-            (!is_known || state.progress.walk != WALK_NONE || state.progress.is_due || page->has_gap);
-        status = visit->visit(visit->data, &state, e);
-    }
-    job_call_end(&call);
-    return status;
-}
-
-unsigned destinations_visit(struct server *server, unsigned (*visit)(void *data, const struct destination_state *state, struct error *e),
-                            void *data, struct error *e)
-{
-    struct visit walk = { .server = server, .visit = visit, .data = data };
-    struct job_call call = { .op.client = NULL };
-    unsigned status = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
-    if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
-        status = server_fail(e, 500, "the list of remotes cannot be read");
-    }
-    if (status == 200) {
-        status = journal_rows_visit(server, reader_visit, &walk, e);
-    }
-    job_call_end(&call);
-    return status;
-}
-
 /* ---- status ---- */
 
 struct listing {
@@ -95,7 +44,7 @@ static unsigned threshold_read(struct server *server, const struct destination_s
                                       .bucket_id = state->bucket_id,
                                       .from = META_DOC_BIT(META_DOC_REPLICATION) };
     struct job_call call = { .op.client = NULL };
-    const unsigned status = journal_ask(server, &call, &query, e);
+    const unsigned status = journal_ask(&server->context, &call, &query, e);
     if (status == 200) {
         *ret_seconds =
             replication_terms_read(job_document_found(&call.op.documents, META_DOC_REPLICATION), state->remote, state->far_bucket)
@@ -150,18 +99,18 @@ static unsigned row_add(void *data, const struct destination_state *state, struc
 
 unsigned admin_replication(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct listing listing = { query->server, query->bucket, false, json_array() };
+    struct listing listing = { query->server, admin_param(query, "bucket"), false, json_array() };
     uint64_t id;
     *ret_json = json_pack("{s:o}", "destinations", listing.rows);
-    unsigned status = query->bucket != NULL ? journal_bucket_find(query->server, query->bucket, &id, e) : 200;
-    return status == 200 ? destinations_visit(query->server, row_add, &listing, e) : status;
+    unsigned status = admin_param(query, "bucket") != NULL ? journal_bucket_find(query->server, admin_param(query, "bucket"), &id, e) : 200;
+    return status == 200 ? destinations_visit(query->process, row_add, &listing, e) : status;
 }
 
 json_t *admin_replication_troubled(struct server *server)
 {
     struct error e = ERROR_INIT;
     struct listing listing = { server, NULL, true, json_array() };
-    (void)destinations_visit(server, row_add, &listing, &e); /* the status has said that the metadata answer */
+    (void)destinations_visit(&server->context, row_add, &listing, &e); /* the status has said that the metadata answer */
     return listing.rows;
 }
 
@@ -191,7 +140,7 @@ unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_
     struct choice choice = { identity_body_text(query, "remote"), &command.replication_put };
     struct job_call call = { .op.client = NULL };
     unsigned status = journal_bucket_find(query->server, bucket, &choice.put->bucket_id, e);
-    status = status == 200 ? destinations_visit(query->server, slot_choose, &choice, e) : status;
+    status = status == 200 ? destinations_visit(query->process, slot_choose, &choice, e) : status;
     if (status == 200 && choice.put->slots == 0) {
         return identity_fail(e, 409, "the bucket %.64s has no such destination: see 'cairn replication status'", bucket);
     }

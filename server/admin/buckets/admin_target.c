@@ -44,9 +44,8 @@ static unsigned targets_get(struct server *server, const struct book *book, stru
 {
     struct target_list stored = { .count = 0 };
     *ret = (struct targets){ .book = book, .server = server };
-    unsigned status = journal_ask(server, &ret->call,
-                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(book->trade->setting) },
-                                  e);
+    unsigned status = journal_ask(&server->context, &ret->call,
+                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(book->trade->setting) }, e);
     if (status == 200 && target_list_decode(ret->call.op.setting.value, &ret->call.arena, &stored) != ERRC_OK) {
         return identity_fail(e, 500, "the list of %ss cannot be read", book->noun);
     }
@@ -96,7 +95,7 @@ static json_t *target_json(const struct targets *targets, const struct target *t
     json_t *arn = targets->book == &of_remotes ? json_sprintf("arn:cairn:replication::%.*s:BUCKET", len, name)
                                                : json_sprintf("arn:cairn:sqs:%s:%.*s:%.*s", targets->server->options.region, len, name,
                                                               (int)target->kind.len, (const char *)target->kind.data);
-    const struct slice accounts = is_audits(targets, target->name) ? targets->server->root->account.canonical_id : target->accounts;
+    const struct slice accounts = is_audits(targets, target->name) ? targets->server->context.root->account.canonical_id : target->accounts;
     return json_pack("{s:o,s:o,s:o,s:o,s:I,s:o,s:o*}", "name", identity_text_json(target->name), "kind", identity_text_json(target->kind),
                      "url", identity_text_json(target->place), "arn", arn, "tests_asked", (json_int_t)target->tests, "accounts",
                      account_set_json(targets->server, accounts), "default",
@@ -134,7 +133,7 @@ static unsigned rows_make(const struct targets *targets, json_t *rows, struct er
 {
     const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_DUTY };
     struct job_call call = { .op.client = NULL };
-    unsigned status = targets->list.count > 0 ? journal_ask(targets->server, &call, &query, e) : 200;
+    unsigned status = targets->list.count > 0 ? journal_ask(&targets->server->context, &call, &query, e) : 200;
     for (uint32_t i = 0; status == 200 && i < targets->list.count; i++) {
         json_t *json = target_json(targets, &targets->list.targets[i]);
         struct duty_record record;
@@ -187,7 +186,8 @@ static unsigned targets_list(struct server *server, const struct book *book, jso
     struct listing listing = { &targets, rows };
     unsigned status = targets_get(server, book, &targets, e);
     status = status == 200 ? rows_make(&targets, rows, e) : status;
-    return targets_end(&targets, status == 200 && targets.list.count > 0 ? journal_rows_visit(server, reader_count, &listing, e) : status);
+    return targets_end(&targets,
+                       status == 200 && targets.list.count > 0 ? journal_rows_visit(&server->context, reader_count, &listing, e) : status);
 }
 
 unsigned admin_targets(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -251,7 +251,7 @@ static unsigned accounts_read(const struct admin_query *query, const struct targ
                               struct error *e)
 {
     const struct target *replaced = target_list_find(&targets->list, name);
-    const struct slice root = query->server->root->account.canonical_id;
+    const struct slice root = query->server->context.root->account.canonical_id;
     if (!is_audits(targets, name) || voter_level(query->server->voter) < LEVEL_TENANTS) {
         return account_set_read(query, replaced != NULL ? replaced->accounts : SLICE_EMPTY, out, e);
     }
@@ -277,7 +277,7 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     for (uint32_t i = 0; i < remotes->count; i++) {
         remotes->targets[i].is_default = false;
     }
-    return limit_level_check(query->server, "default remotes", LEVEL_TENANTS, e);
+    return limit_level_check(query->process, "default remotes", LEVEL_TENANTS, e);
 }
 
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
@@ -289,7 +289,7 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     uint8_t key[SEALED_BOX_KEY_BYTES];
     struct enc box = ENC_INIT, accounts = ENC_INIT;
     struct targets targets;
-    server_targets_key(query->server, key);
+    server_targets_key(query->process, key);
     target_config_seal(config, query->server->env, key, target.name, &box);
     mem_wipe(key, sizeof(key));
     target.box = enc_slice(&box);
@@ -339,7 +339,7 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     if (!target_name_valid(name) || name.len > META_REMOTE_NAME_BYTES_MAX || !json_is_object(settings)) {
         return server_fail(e, 400, "a remote has a URL and keys, and a name of 1 to 62 letters, digits, '-', '_' and '.'");
     }
-    unsigned status = limit_level_check(query->server, "remotes and replication", META_REPLICATION_LEVEL, e);
+    unsigned status = limit_level_check(query->process, "remotes and replication", META_REPLICATION_LEVEL, e);
     if (status != 200) {
         return status;
     }
@@ -354,7 +354,7 @@ unsigned admin_remote_reserve(struct server *server, const char *name, struct er
     unsigned status = targets_get(server, &of_remotes, &targets, e);
     struct target *remote = target_list_find(&targets.list, slice_str(name));
     if (status == 200 && remote != NULL && voter_level(server->voter) >= LEVEL_TENANTS) {
-        remote->accounts = server->root->account.canonical_id;
+        remote->accounts = server->context.root->account.canonical_id;
         status = targets_put(&targets, e);
     }
     return targets_end(&targets, status);
@@ -407,7 +407,7 @@ static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct er
     const struct meta_query query = meta_changes_query(skip->bucket_id, META_READER_TARGET, skip->target, 0, 1);
     struct job_call call = { .op.client = NULL };
     const struct meta_changes_reply *page = &call.op.changes;
-    unsigned status = journal_ask(skip->server, &call, &query, e);
+    unsigned status = journal_ask(&skip->server->context, &call, &query, e);
     if (status == 200 && page->count == 0) {
         status = identity_fail(e, 409, "no event of a bucket '%.64s' waits for this target: see 'cairn journal'", skip->bucket);
     }
@@ -438,7 +438,7 @@ unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, s
     struct skip skip = { query->server, slice_str(identity_body_text(query, "name")), identity_body_text(query, "bucket"), 0 };
     struct targets targets;
     unsigned status = targets_end(&targets, targets_get_meant(query, &of_targets, &targets, e));
-    status = status == 200 ? journal_rows_visit(query->server, waiting_find, &skip, e) : status;
+    status = status == 200 ? journal_rows_visit(query->process, waiting_find, &skip, e) : status;
     return status == 200 ? first_skip(&skip, ret_json, e) : status;
 }
 
@@ -475,8 +475,8 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
     targets.is_forced = json_is_true(json_object_get(query->body, "force"));
-    status = status == 200 ? journal_rows_visit(query->server, use_refuse, &targets, e) : status;
-    status = status == 200 ? journal_rows_visit(query->server, rest_remove, &targets, e) : status;
+    status = status == 200 ? journal_rows_visit(query->process, use_refuse, &targets, e) : status;
+    status = status == 200 ? journal_rows_visit(query->process, rest_remove, &targets, e) : status;
     if (status != 200) {
         return targets_end(&targets, status);
     }

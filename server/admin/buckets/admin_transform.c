@@ -41,7 +41,7 @@ static unsigned verb_run(const struct admin_query *query, transforms_verb *verb,
     const struct meta_query ask = { .type = META_QRY_SETTING, .name = slice_str(TRANSFORMS_SETTING) };
     struct transforms *all = mem_zalloc(sizeof(*all));
     struct transform_list stored = { .count = 0 };
-    unsigned status = journal_ask(query->server, &all->call, &ask, e);
+    unsigned status = journal_ask(query->process, &all->call, &ask, e);
     if (status == 200 && transform_list_decode(all->call.op.setting.value, &all->call.arena, &stored) != ERRC_OK) {
         status = server_fail(e, 500, "the list of transforms cannot be read");
     }
@@ -76,7 +76,7 @@ static unsigned transforms_put(const struct transforms *all, struct error *e)
 {
     struct enc value = ENC_INIT;
     transform_list_encode(&value, &all->list);
-    unsigned status = limit_level_check(all->server, "transforms", TRANSFORMS_LEVEL, e);
+    unsigned status = limit_level_check(&all->server->context, "transforms", TRANSFORMS_LEVEL, e);
     status = status == 200 ? journal_setting_put(all->server, TRANSFORMS_SETTING, enc_slice(&value), e) : status;
     if (status == 200) {
         gateways_await(all->server, enc_slice(&value));
@@ -238,7 +238,8 @@ static struct transform_path *path_read(struct transforms *all, const struct adm
 static unsigned owner_fill(struct transforms *all, struct transform_path *path, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
-    const unsigned status = journal_ask(all->server, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = path->bucket }, e);
+    const unsigned status =
+        journal_ask(&all->server->context, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = path->bucket }, e);
     if (status == 200 && call.op.buckets.count > 0 && voter_level(all->server->voter) >= LEVEL_TENANTS) {
         path->owner = arena_copy(&all->call.arena, call.op.buckets.buckets[0].owner);
     }
@@ -265,7 +266,8 @@ static unsigned owners_fill(struct transforms *all, const struct admin_query *qu
 
 bool admin_transform_owners_fill(struct server *server)
 {
-    return verb_run(&(struct admin_query){ .server = server }, owners_fill, NULL, &(struct error)ERROR_INIT) == 200;
+    return verb_run(&(struct admin_query){ .server = server, .process = &server->context }, owners_fill, NULL, &(struct error)ERROR_INIT) ==
+           200;
 }
 
 static unsigned path_bind(struct transforms *all, const struct admin_query *query, json_t **ret_json, struct error *e)

@@ -1,15 +1,17 @@
 /*
+ * The admin route that shows usage over time.
+ *
  *   a sample, so that this hour is up to date -> the points of one series after the other -> rows
  *
  * A page ends with a whole series. Its "next" is HOUR:NAME, the hour that is now and the last series: all pages are of the same hours.
  */
-#include "server/admin/buckets/admin_usage.h"
 
 #include "common/base/duration.h"
 #include "gateway/s3/s3_time.h"
 #include "identity/store/users_change.h"
 #include "jobs/inventory/usage_sample.h"
 #include "jobs/inventory/usage_series.h"
+#include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/buckets/schedule_rows.h"
 #include "server/server.h"
@@ -173,14 +175,14 @@ static bool hour_parse(const char *text, uint32_t now, uint32_t *ret_hour)
 
 static unsigned hours_read(struct report *r, const struct admin_query *query)
 {
-    struct slice every = slice_str(query->every != NULL ? query->every : "");
+    struct slice every = slice_str(admin_param_or(query, "every", ""));
     r->end = r->now + 1;
     r->every = slice_equal_str(every, "hour") ? 1 : slice_equal_str(every, "day") ? 24 : 0;
-    if (query->every != NULL && r->every == 0) {
+    if (admin_param(query, "every") != NULL && r->every == 0) {
         return server_fail(r->e, 400, "--every is hour or day");
     }
-    if (!hour_parse(query->since != NULL ? query->since : "30d", r->now, &r->first) ||
-        (query->until != NULL && !hour_parse(query->until, r->now, &r->end))) {
+    if (!hour_parse(admin_param_or(query, "since", "30d"), r->now, &r->first) ||
+        (admin_param(query, "until") != NULL && !hour_parse(admin_param(query, "until"), r->now, &r->end))) {
         return server_fail(r->e, 400, "a time is 2026-12, 2026-12-24, 2026-12-24T18:00:00Z, or so long ago: 12h, 30d");
     }
     r->end = r->end <= r->now ? r->end : r->now + 1;
@@ -194,8 +196,9 @@ static unsigned name_read(struct report *r, struct slice name)
 {
     if (r->by == USAGE_BY_ACCOUNT && name.len > 0 && name.len != CANONICAL_ID_BYTES) {
         const struct identity *user = identity_set_find(r->set, IDENTITY_USER, name);
-        const struct principal *owner = slice_equal_str(name, ACCOUNT_ROOT_NAME) ? r->server->root
-                                        : user != NULL && user->damage == ERRC_OK ? identity_principal(r->set, user) : NULL;
+        const struct principal *owner = slice_equal_str(name, ACCOUNT_ROOT_NAME)  ? r->server->context.root
+                                        : user != NULL && user->damage == ERRC_OK ? identity_principal(r->set, user)
+                                                                                  : NULL;
         if (owner == NULL) {
             return server_fail(r->e, 404, "there is no such user: see 'cairn user list'");
         }
@@ -211,15 +214,15 @@ static unsigned name_read(struct report *r, struct slice name)
 
 static json_t *report_make(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    struct slice by = slice_str(query->by != NULL ? query->by : "bucket");
+    struct slice by = slice_str(admin_param_or(query, "by", "bucket"));
     struct report r = { .server = query->server, .set = set, .e = e, .rows = json_array() };
     bool more = false;
     r.by = slice_equal_str(by, "account") ? USAGE_BY_ACCOUNT : slice_equal_str(by, "prefix") ? USAGE_BY_PREFIX : USAGE_BY_BUCKET;
     bool is_known = r.by != USAGE_BY_BUCKET || slice_equal_str(by, "bucket");
     unsigned status = is_known ? 200 : server_fail(e, 400, "--by is bucket, account or prefix");
     status = status == 200 ? admin_job_level_check(r.server, e) : status;
-    status = status == 200 ? name_read(&r, slice_str(query->name != NULL ? query->name : "")) : status;
-    status = status == 200 ? place_read(&r, query->after) : status;
+    status = status == 200 ? name_read(&r, slice_str(admin_param_or(query, "name", ""))) : status;
+    status = status == 200 ? place_read(&r, admin_param(query, "after")) : status;
     status = status == 200 ? hours_read(&r, query) : status;
     *ret_status = status == 200 ? rows_make(&r, &more) : status;
     double price = r.server->options.cost_per_gib_month;

@@ -1,8 +1,8 @@
 /* Prefixes whose usage is tracked: each is a row of kind SCHEDULE of its bucket, named BUCKET/PREFIX. */
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_job.h"
-#include "server/admin/buckets/admin_usage.h"
 #include "server/admin/buckets/schedule_rows.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
@@ -23,8 +23,9 @@ unsigned admin_usage_tracked(const struct admin_query *query, json_t **ret_json,
 {
     struct job_call call = { .op.client = NULL };
     struct job_schedule schedule;
-    const struct meta_query ask = { .type = META_QRY_JOBS, .from = META_JOB_SCHEDULE,
-                                    .bucket_id = query->after != NULL ? strtoull(query->after, NULL, 10) : 0 };
+    const struct meta_query ask = { .type = META_QRY_JOBS,
+                                    .from = META_JOB_SCHEDULE,
+                                    .bucket_id = strtoull(admin_param_or(query, "after", "0"), NULL, 10) };
     const struct meta_jobs_reply *page = &call.op.jobs;
     unsigned status = admin_job_level_check(query->server, e);
     if (status != 200 || schedule_ask(query->server, &call, &ask, e) != ERRC_OK) {

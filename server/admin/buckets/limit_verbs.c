@@ -12,7 +12,7 @@ unsigned limit_account_find(struct server *server, struct identity_set *set, con
     char id[CANONICAL_ID_BYTES + 1];
     const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(name));
     bool is_user = user != NULL && user->damage == ERRC_OK;
-    struct slice number = strcmp(name, ACCOUNT_ROOT_NAME) == 0 ? server->root->account.number : slice_str(name);
+    struct slice number = strcmp(name, ACCOUNT_ROOT_NAME) == 0 ? server->context.root->account.number : slice_str(name);
     account_canonical_id(is_user ? user->account : number, id);
     struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, slice_str(id));
     if (owner == NULL) {
@@ -46,15 +46,4 @@ unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64
 json_t *limit_json(uint64_t limit, uint64_t none)
 {
     return limit == none ? json_null() : json_integer((json_int_t)limit);
-}
-
-unsigned limit_level_check(struct server *server, const char *what, unsigned needed, struct error *e)
-{
-    unsigned level = 0;
-    enum errc rc = wait_level(&server->meta, server->completions, &level, e);
-    if (rc != ERRC_OK || level >= needed) {
-        return rc == ERRC_OK ? 200 : 503;
-    }
-    return identity_fail(e, 409, "%s need level %u, and the cluster is at level %u: upgrade every process, and it rises "
-                         "by itself. 'cairn node list' shows which are behind", what, needed, level);
 }

@@ -1,5 +1,5 @@
 /*
- * limit_verbs - what the verbs of quotas and of rates share: accounts by name, limits as JSON, the level that both need.
+ * limit_verbs - what the verbs of quotas and of rates share: accounts by name, limits as JSON.
  *
  * Functions that return `unsigned` return the HTTP status. Thread: server->admin_jobs.
  */
@@ -7,6 +7,7 @@
 #define SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H
 
 #include "gateway/access/identity_login.h"
+#include "service/service_context.h"
 
 #include <jansson.h>
 
@@ -20,8 +21,5 @@ struct slice limit_account_name(const struct principal *owner); /* his, or root 
 /* A member of the body into *limit: absent leaves it, null makes it `none`. 400: no whole number from `least` on. */
 unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64_t none, uint64_t *limit, struct error *e);
 json_t *limit_json(uint64_t limit, uint64_t none); /* null for `none` */
-
-/* 409 while some process may be one that knows nothing of `what` ("quotas"). Waits. */
-unsigned limit_level_check(struct server *server, const char *what, unsigned needed, struct error *e);
 
 #endif

@@ -3,11 +3,12 @@
 #include "server/admin/buckets/admin_quota.h"
 #include "server/admin/buckets/admin_rate.h"
 #include "server/admin/security/account_limits.h"
+#include "server/server.h"
 
 unsigned limits_end_of_user(const struct users_change *change)
 {
-    if (admin_rate_user_end(change->server, &change->target, change->e) == ERRC_OK &&
-        admin_quota_user_end(change->server, &change->target, change->e) == ERRC_OK && account_limits_follow(change) == 200) {
+    if (admin_rate_user_end(server_of(change->process), &change->target, change->e) == ERRC_OK &&
+        admin_quota_user_end(server_of(change->process), &change->target, change->e) == ERRC_OK && account_limits_follow(change) == 200) {
         return 200;
     }
     (void)error_wrap(change->e, "the user is deleted, but limits of his may be left ('cairn quota list', 'cairn rate list')");
@@ -16,7 +17,7 @@ unsigned limits_end_of_user(const struct users_change *change)
 
 unsigned limits_end_of_key(const struct users_change *change)
 {
-    if (admin_rate_key_end(change->server, slice_str(change->access_key), change->e) == ERRC_OK) {
+    if (admin_rate_key_end(server_of(change->process), slice_str(change->access_key), change->e) == ERRC_OK) {
         return 200;
     }
     (void)error_wrap(change->e, "the key is deleted, but its rate may be left ('cairn rate list')");

@@ -197,7 +197,8 @@ static void warning_see(void *data, const struct meta_quota *quota)
     if (quota_state_of(quota) == QUOTA_OK || warnings->count++ >= WARNINGS_SHOWN) {
         return;
     }
-    if (quota->scope == META_QUOTA_ACCOUNT && warnings->set == NULL && users_view_open(warnings->server, &warnings->set, &e) != ERRC_OK) {
+    if (quota->scope == META_QUOTA_ACCOUNT && warnings->set == NULL &&
+        users_view_open(&warnings->server->context, &warnings->set, &e) != ERRC_OK) {
         warnings->set = NULL; /* it goes by its canonical id */
     }
     (void)json_array_append_new(warnings->shown, quota_json(quota, warnings->set));

@@ -56,7 +56,8 @@ static void job_check(struct server *server, const struct job_rows *job)
     struct identity_set *set;
     struct author author;
     struct error e = ERROR_INIT;
-    if (job->status != ERRC_OK || job->head.state != JOB_RUNNING || !job->head.has_author || users_view_open(server, &set, &e) != ERRC_OK) {
+    if (job->status != ERRC_OK || job->head.state != JOB_RUNNING || !job->head.has_author ||
+        users_view_open(&server->context, &set, &e) != ERRC_OK) {
         return;
     }
     author_open(&author, job->head.author, set, slice_str(server->options.region), env_wall_ms(server->env));
@@ -74,7 +75,7 @@ static void jobs_check(struct rights_watch *watch)
     watch->job.number = 0;
     do {
         const struct meta_query query = job_rows_query(watch->job.number, PAGE_ROWS);
-        if (journal_ask(watch->server, &call, &query, &e) != 200) {
+        if (journal_ask(&watch->server->context, &call, &query, &e) != 200) {
             break;
         }
         for (uint32_t at = 0; job_rows_next(&call.op.jobs, &at, &watch->job);) {
@@ -94,7 +95,7 @@ static void work(struct cluster_duty *duty)
 {
     struct rights_watch *watch = container_of(duty, struct rights_watch, duty);
     struct server *server = watch->server;
-    if (atomic_load(&server->ready) && voter_leads(server->voter) && voter_level(server->voter) >= LEVEL_TENANTS) {
+    if (atomic_load(&server->context.ready) && voter_leads(server->voter) && voter_level(server->voter) >= LEVEL_TENANTS) {
         jobs_check(watch);
         if (!watch->bindings_have_owners) { /* on the thread of the admin requests that change the same setting */
             wait_run(server->admin_jobs, bindings_upgrade, watch);

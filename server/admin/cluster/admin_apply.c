@@ -1,5 +1,10 @@
-#include "server/admin/cluster/admin_apply.h"
-
+/*
+ * admin_apply - whose turn it is: one `cairn apply` at a time changes a cluster (docs/reference/admin-api.md, "apply/turn").
+ *
+ * Kept in the memory of the voter that leads. A new one knows of no turn until its holder asks again; should another come first, the
+ * holder learns of it then, and stops. Returns the HTTP status. Thread: server->admin_jobs.
+ */
+#include "server/admin/admin_routes.h"
 #include "server/server.h"
 
 #include <stdio.h>

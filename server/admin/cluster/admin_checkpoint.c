@@ -116,8 +116,8 @@ unsigned admin_checkpoint(const struct admin_query *query, json_t **ret_json, st
     if (refused != 0) {
         return refused;
     }
-    if (query->index != NULL) {
-        return describe(server, strtoull(query->index, NULL, 10), ret_json, e);
+    if (admin_param(query, "index") != NULL) {
+        return describe(server, strtoull(admin_param(query, "index"), NULL, 10), ret_json, e);
     }
     struct voter_status *status = mem_zalloc(sizeof(*status));
     voter_status(server->voter, status);
@@ -133,11 +133,12 @@ unsigned admin_checkpoint_piece(const struct admin_query *query, json_t **ret_js
     if (refused != 0) {
         return refused;
     }
-    if (query->index == NULL || query->name == NULL || query->offset == NULL) {
+    if (admin_param(query, "index") == NULL || admin_param(query, "name") == NULL || admin_param(query, "offset") == NULL) {
         return server_fail(e, 400, "name the checkpoint's index, the file and the offset");
     }
-    const struct snapshot_request request = { SNAPSHOT_PIECE, strtoull(query->index, NULL, 10), slice_str(query->name),
-                                              strtoull(query->offset, NULL, 10), SNAPSHOT_PIECE_BYTES };
+    const struct snapshot_request request = { SNAPSHOT_PIECE, strtoull(admin_param(query, "index"), NULL, 10),
+                                              slice_str(admin_param(query, "name")), strtoull(admin_param(query, "offset"), NULL, 10),
+                                              SNAPSHOT_PIECE_BYTES };
     enum errc rc = ask(query->server, &request, &reply, e);
     if (rc == ERRC_OK) {
         char *text = mem_alloc(base64_len(reply.len) + 1);

@@ -61,7 +61,7 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
         return 503;
     }
     json_t *classes = json_array();
-    (void)json_array_append_new(classes, class_json(STANDARD, server->class_k, server->class_m));
+    (void)json_array_append_new(classes, class_json(STANDARD, server->context.class_k, server->context.class_m));
     for (unsigned i = 0; i < list.count; i++) {
         (void)json_array_append_new(classes, class_json(list.classes[i].name, list.classes[i].k, list.classes[i].m));
     }
@@ -161,7 +161,7 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         return server_fail(e, 404, "there is no such storage class: see 'cairn class list'");
     }
     struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
-                                    .bucket_class = { slice_str(bucket), server->class_k, server->class_m } };
+                                    .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m } };
     if (class != NULL) {
         command.bucket_class.class_k = class->k;
         command.bucket_class.class_m = class->m;

@@ -180,15 +180,18 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
 static unsigned explain(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    if (query->bucket == NULL || query->key == NULL) {
+    if (admin_param(query, "bucket") == NULL || admin_param(query, "key") == NULL) {
         return server_fail(e, 400, "name a bucket and a key");
     }
-    struct meta_query ask = { .type = META_QRY_OBJECT, .bucket = slice_str(query->bucket),
-                              .key = slice_str(query->key), .want_body = true, .want_data = true,
+    struct meta_query ask = { .type = META_QRY_OBJECT,
+                              .bucket = slice_str(admin_param(query, "bucket")),
+                              .key = slice_str(admin_param(query, "key")),
+                              .want_body = true,
+                              .want_data = true,
                               .range_length = UINT64_MAX };
-    if (query->version_id != NULL) {
+    if (admin_param(query, "version-id") != NULL) {
         ask.has_version = true;
-        if (version_id_decode(server->admin.version_cipher, slice_str(query->version_id), &ask.version) != ERRC_OK) {
+        if (version_id_decode(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
             return server_fail(e, 400, "that is no version id");
         }
     }
@@ -203,10 +206,10 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     } else {
         json_t *json = json_object();
         json_t *extents = json_array();
-        (void)json_object_set_new(json, "bucket", json_string(query->bucket));
-        (void)json_object_set_new(json, "key", json_string(query->key));
+        (void)json_object_set_new(json, "bucket", json_string(admin_param(query, "bucket")));
+        (void)json_object_set_new(json, "key", json_string(admin_param(query, "key")));
         explain_row(server, &op.object, json);
-        if (explain_extents(server, map, &op.object, slice_str(query->key), extents, e) != ERRC_OK) {
+        if (explain_extents(server, map, &op.object, slice_str(admin_param(query, "key")), extents, e) != ERRC_OK) {
             status = 503;
         }
         (void)json_object_set_new(json, "extents", extents);

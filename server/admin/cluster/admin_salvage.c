@@ -10,7 +10,7 @@ static json_t *answer_json(struct server *server)
 {
     struct error e = ERROR_INIT;
     json_t *json = salvage_answer(server->proof.salvage);
-    json_t *restored = json_setting_get(server, SETTING_RESTORED_KEYS, &e);
+    json_t *restored = json_setting_get(&server->context, SETTING_RESTORED_KEYS, &e);
     json_t *keys = json_object_get(restored, "keys");
     (void)json_object_set_new(json, "kms_keys", keys != NULL ? json_incref(keys) : json_object());
     json_decref(restored);
@@ -24,7 +24,8 @@ unsigned admin_salvage_begin(const struct admin_query *query, json_t **ret_json,
         return server_fail(e, 409, "this server is no cluster: its metadata is never rebuilt from a backup");
     }
     bool is_partial = json_is_true(json_object_get(query->body, "partial"));
-    if (key_copies_pass(kms_of(server)->copies, is_partial, e) != ERRC_OK) { /* the keys first: salvage tries them on every object */
+    if (key_copies_pass(kms_of(&server->context)->copies, is_partial, e) !=
+        ERRC_OK) { /* the keys first: salvage tries them on every object */
         return 503;
     }
     const struct salvage_options options = { .partial = is_partial,

@@ -200,8 +200,8 @@ const char *server_writes_refused(struct server *server)
 {
     static const struct extent_id any;
     struct cluster_map_placement placed;
-    unsigned width = (unsigned)server->class_k + server->class_m;
-    switch (cluster_map_place(server->map, any, server->class_k, server->class_m, (uint8_t)width, NULL, 0, &placed)) {
+    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
+    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, NULL, 0, &placed)) {
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:
@@ -224,7 +224,7 @@ static void status_fill(struct server *server, const struct meta_status *status,
     voter_status(server->voter, &voter);
     /* The contract of issue and README: 0 only when every extent is whole and every mirror is current. */
     uint64_t degraded = strength->stripes - strength->stripes_full + voter.replicas_behind;
-    (void)snprintf(code, sizeof(code), "%u+%u", server->class_k, server->class_m);
+    (void)snprintf(code, sizeof(code), "%u+%u", server->context.class_k, server->context.class_m);
     unsigned doubts = disk_logs_doubts(server->proof.disk_logs, NULL);
     const char *refused = server_writes_refused(server);
     (void)json_object_set_new(json, "state", json_string(state_text(strength, degraded + doubts + (refused != NULL ? 1 : 0))));

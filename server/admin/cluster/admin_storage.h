@@ -7,17 +7,12 @@
 #define SERVER_ADMIN_CLUSTER_ADMIN_STORAGE_H
 
 #include "gateway/auth/auth_request.h"
-#include "service/admin_query.h"
+#include "server/admin/admin_routes.h"
 
 /* A step of a voter's start: if a key file is named, it must be usable. */
 MUST_CHECK enum errc admin_storage_key_check(struct server *server, struct error *e);
 bool admin_storage_key_find(struct slice access_key, struct auth_identity *ret);
 /* Whether the principal signed with the storage key, and the path is one of these routes. */
 bool admin_storage_key_opens(const struct principal *principal, struct slice path);
-
-unsigned admin_storage_status(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_storage_durability(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_storage_token_create(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_storage_node_retire(const struct admin_query *query, json_t **ret_json, struct error *e);
 
 #endif

@@ -40,7 +40,7 @@ unsigned admin_config(const struct admin_query *query, json_t **ret_json, struct
     json_t *join = json_array();
     char code[16];
     (void)e;
-    (void)snprintf(code, sizeof(code), "%u+%u", server->class_k, server->class_m);
+    (void)snprintf(code, sizeof(code), "%u+%u", server->context.class_k, server->context.class_m);
     text_set(json, "version", CAIRN_VERSION);
     text_set(json, "role", server_command_name(options->command));
     json_id_set(json, "cluster_id", server->dirs.cluster.bytes);

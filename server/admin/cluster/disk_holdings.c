@@ -72,7 +72,7 @@ enum errc disk_holdings_count(struct server *server, struct disk_holdings *held,
 
 unsigned places_suffice(struct server *server, const struct disk_holdings *held, struct error *e)
 {
-    unsigned width = (unsigned)server->class_k + server->class_m;
+    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
     unsigned places = 0;
     width = held->widest > width ? held->widest : width;
     for (uint32_t i = 0; i < held->map->disk_count; i++) {

@@ -135,7 +135,7 @@ unsigned locked_versions_count(const struct admin_query *query, const char *key_
 {
     struct count count = { .server = query->server, .key_arn = key_arn, .e = e };
     struct enc after = ENC_INIT;
-    if (!cursor_parse(query->after, &after, &count.at)) {
+    if (!cursor_parse(admin_param(query, "after"), &after, &count.at)) {
         enc_free(&after);
         return server_fail(e, 400, "'after' must be the 'next' of the previous page");
     }

@@ -10,7 +10,7 @@
 #include "common/base/error.h"
 #include "service/admin_query.h"
 
-/* Answers {"locked_versions": those of this page, "next": the query->after of the next page, or null}. Returns the HTTP status. */
+/* Answers {"locked_versions": those of this page, "next": the `after` of the next page, or null}. Returns the HTTP status. */
 unsigned locked_versions_count(const struct admin_query *query, const char *key_arn, json_t **ret_json, struct error *e);
 
 #endif

@@ -43,7 +43,7 @@ static json_t *unwritable_code_json(struct server *server, const struct meta_clu
 static json_t *setting_flag_json(struct server *server, const char *name, const char *member)
 {
     struct error e = ERROR_INIT;
-    json_t *setting = json_setting_get(server, name, &e);
+    json_t *setting = json_setting_get(&server->context, name, &e);
     const bool is_set = json_is_true(json_object_get(setting, member));
     json_decref(setting);
     return json_boolean(is_set);

@@ -20,7 +20,7 @@ static unsigned limits_get(struct server *server, struct slice account, struct m
     for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
         ret->most[limit] = ret->used[limit] = META_QUOTA_NONE;
     }
-    unsigned status = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
+    unsigned status = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
     if (status == 200 && call.op.setting.outcome == META_OK && !meta_limits_decode(call.op.setting.value, ret)) {
         status = server_fail(e, 500, "the account's limits cannot be read");
     }
@@ -53,7 +53,7 @@ static unsigned limits_change(const struct admin_query *query, struct slice acco
     if (named == 0 || named + 1 != json_object_size(query->body)) {
         return server_fail(e, 400, "the body must have 'name' and one or more limits, such as 'buckets', and nothing else");
     }
-    status = limit_level_check(query->server, "limits of accounts", LEVEL_TENANTS, e);
+    status = limit_level_check(query->process, "limits of accounts", LEVEL_TENANTS, e);
     return status == 200 ? limits_put(query->server, &put, e) : status;
 }
 
@@ -73,7 +73,7 @@ static json_t *limits_json(struct server *server, const struct principal *owner,
 static json_t *show_run(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     const struct principal *owner;
-    *ret_status = limit_account_find(query->server, set, query->name != NULL ? query->name : "", &owner, e);
+    *ret_status = limit_account_find(query->server, set, admin_param_or(query, "name", ""), &owner, e);
     return *ret_status == 200 ? limits_json(query->server, owner, ret_status, e) : NULL;
 }
 
@@ -100,7 +100,8 @@ unsigned admin_account_limits_set(const struct admin_query *query, json_t **ret_
 unsigned account_limits_follow(const struct users_change *change)
 {
     char account[CANONICAL_ID_BYTES + 1];
-    if (change->target.damage != ERRC_OK || !change->target.owns_account || voter_level(change->server->voter) < LEVEL_TENANTS) {
+    if (change->target.damage != ERRC_OK || !change->target.owns_account ||
+        voter_level(server_of(change->process)->voter) < LEVEL_TENANTS) {
         return 200;
     }
     account_canonical_id(change->target.account, account);
@@ -108,7 +109,7 @@ unsigned account_limits_follow(const struct users_change *change)
     for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
         put.limits.most[limit] = meta_limit_rows[limit].initial;
     }
-    return limits_put(change->server, &put, change->e);
+    return limits_put(server_of(change->process), &put, change->e);
 }
 
 /* ---- for `cairn status` ---- */
@@ -124,7 +125,7 @@ struct warnings {
 static struct slice warned_name(struct warnings *warnings, struct slice account)
 {
     struct error e = ERROR_INIT;
-    if (warnings->set == NULL && users_view_open(warnings->server, &warnings->set, &e) != ERRC_OK) {
+    if (warnings->set == NULL && users_view_open(&warnings->server->context, &warnings->set, &e) != ERRC_OK) {
         warnings->set = NULL;
         return account;
     }
@@ -152,7 +153,7 @@ static void warnings_add(void *data, struct slice account, const struct meta_lim
 enum errc account_limits_warnings(struct server *server, json_t *json, struct error *e)
 {
     struct warnings warnings = { .server = server, .shown = json_array() };
-    const enum errc rc = limits_walk(server, warnings_add, &warnings, e);
+    const enum errc rc = limits_walk(&server->context, warnings_add, &warnings, e);
     (void)json_object_set_new(json, "limit_warnings", warnings.shown);
     (void)json_object_set_new(json, "limit_warning_count", json_integer(warnings.count));
     users_view_close(warnings.set);

@@ -3,10 +3,9 @@
 #define SERVER_ADMIN_SECURITY_ACCOUNT_LIMITS_H
 
 #include "identity/store/users_change.h"
+#include "server/admin/admin_routes.h"
 
 /* All return the HTTP status. */
-unsigned admin_account_limits(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_account_limits_set(const struct admin_query *query, json_t **ret_json, struct error *e);
 /* For a user who is created or deleted: the account that the user owns gets the defaults, or loses its limits. */
 unsigned account_limits_follow(const struct users_change *change);
 /* Adds `limit_warnings`, the first 20 limits that accounts have reached, and `limit_warning_count`. */

@@ -12,7 +12,7 @@ static unsigned names_resolve(struct server *server, const json_t *names, struct
 {
     struct identity_set *set;
     unsigned status = 200;
-    if (users_view_open(server, &set, e) != ERRC_OK) {
+    if (users_view_open(&server->context, &set, e) != ERRC_OK) {
         return 503;
     }
     for (size_t i = 0; i < json_array_size(names) && status == 200; i++) {
@@ -43,7 +43,7 @@ unsigned account_set_read(const struct admin_query *query, struct slice before, 
     if (json_array_size(names) == 0 || json_array_size(names) > META_ACCOUNT_SET_MAX) {
         return identity_fail(e, 400, "'accounts' must be a list of 1 to %d accounts, or null for all", META_ACCOUNT_SET_MAX);
     }
-    const unsigned status = limit_level_check(query->server, "lists of accounts", LEVEL_TENANTS, e);
+    const unsigned status = limit_level_check(query->process, "lists of accounts", LEVEL_TENANTS, e);
     return status == 200 ? names_resolve(query->server, names, out, e) : status;
 }
 
@@ -54,7 +54,7 @@ json_t *account_set_json(struct server *server, struct slice accounts)
     if (accounts.len == 0) {
         return json_null();
     }
-    const bool has_names = users_view_open(server, &set, &e) == ERRC_OK;
+    const bool has_names = users_view_open(&server->context, &set, &e) == ERRC_OK;
     json_t *names = json_array();
     for (size_t at = 0; at + CANONICAL_ID_BYTES <= accounts.len; at += CANONICAL_ID_BYTES) {
         const struct slice id = slice_of(accounts.data + at, CANONICAL_ID_BYTES);
@@ -75,7 +75,8 @@ static unsigned destination_find(struct server *server, const char *remote, cons
     if (remote == NULL || bucket == NULL || !s3_bucket_name_valid(slice_str(bucket))) {
         return server_fail(e, 400, "a destination needs the name of a remote and a valid bucket name");
     }
-    unsigned status = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
+    unsigned status =
+        journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
     if (status == 200 && (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK ||
                           target_list_find(&remotes, slice_str(remote)) == NULL)) {
         status = identity_fail(e, 404, "there is no remote '%.64s': see 'cairn remote list'", remote);
@@ -88,7 +89,7 @@ static unsigned destination_find(struct server *server, const char *remote, cons
     if (status != 200) {
         return status;
     }
-    return limit_level_check(server, "owners of destinations", LEVEL_TENANTS, e);
+    return limit_level_check(&server->context, "owners of destinations", LEVEL_TENANTS, e);
 }
 
 static unsigned destination_show(struct server *server, const char *remote, const char *bucket, json_t **ret_json, struct error *e)
@@ -97,7 +98,7 @@ static unsigned destination_show(struct server *server, const char *remote, cons
     struct job_call call = { .op.client = NULL };
     unsigned status = destination_find(server, remote, bucket, setting, e);
     if (status == 200) {
-        status = journal_ask(server, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(setting) }, e);
+        status = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(setting) }, e);
     }
     if (status == 200) {
         *ret_json = json_pack("{s:s,s:s,s:o}", "name", remote, "bucket", bucket, "accounts",
@@ -109,7 +110,7 @@ static unsigned destination_show(struct server *server, const char *remote, cons
 
 unsigned admin_destination_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return destination_show(query->server, query->name, query->bucket, ret_json, e);
+    return destination_show(query->server, admin_param(query, "name"), admin_param(query, "bucket"), ret_json, e);
 }
 
 unsigned admin_destination_share(const struct admin_query *query, json_t **ret_json, struct error *e)

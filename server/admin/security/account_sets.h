@@ -8,15 +8,12 @@
 
 #include "common/base/codec.h"
 #include "common/base/error.h"
-#include "service/admin_query.h"
+#include "server/admin/admin_routes.h"
 
 /* Appends the set that the body gives: a list of names or numbers, or null for all accounts. Without the member it appends `before`. */
 unsigned account_set_read(const struct admin_query *query, struct slice before, struct enc *out, struct error *e);
 /* A list of names, with the canonical id for a deleted account; null for all accounts. Gives. */
 json_t *account_set_json(struct server *server, struct slice accounts);
 
-/* `cairn remote share`: shows or sets the accounts that may replicate into a bucket of a remote. */
-unsigned admin_destination_show(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_destination_share(const struct admin_query *query, json_t **ret_json, struct error *e);
 
 #endif

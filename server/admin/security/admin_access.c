@@ -71,7 +71,7 @@ static bool record_visit(void *data, const struct identity *identity)
 static void records_walk(struct report *report, unsigned kinds)
 {
     enum identity_kind from = IDENTITY_USER;
-    struct slice after = slice_str(report->query->after != NULL ? report->query->after : ""), name;
+    struct slice after = slice_str(admin_param_or(report->query, "after", "")), name;
     if (after.len > 0 && !identity_record_name_split(after, &from, &name)) {
         return; /* behind all records */
     }
@@ -98,11 +98,11 @@ static void reach_see(struct report *report, const struct identity *holder)
 static json_t *bucket_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct report report = report_begin(query, set, e, reach_see);
-    report.status = bucket_reach_open(query->server, set, slice_str(query->name != NULL ? query->name : ""), &report.reach, e);
+    report.status = bucket_reach_open(query->server, set, slice_str(admin_param_or(query, "name", "")), &report.reach, e);
     if (report.status == ERRC_OK) {
         bucket_reach_public(report.reach, report.rows);
         bucket_reach_root(report.reach, report.rows);
-        if (query->after != NULL) { /* the first page has said them */
+        if (admin_param(query, "after") != NULL) { /* the first page has said them */
             (void)json_array_clear(report.rows);
         }
         records_walk(&report, KIND(IDENTITY_USER) | KIND(IDENTITY_ROLE) | KIND(IDENTITY_MAPPING));
@@ -121,7 +121,7 @@ static void idle_ask(struct report *report, const struct identity *holder, const
     if (created_ms > report->idle_before_ms || report->status != ERRC_OK) {
         return;
     }
-    report->status = key_use_read(report->query->server, term, &used_ms, report->e);
+    report->status = key_use_read(report->query->process, term, &used_ms, report->e);
     if (used_ms <= report->idle_before_ms) {
         const bool is_off = holder->disabled || (key != NULL && key->disabled);
         const bool has_ended = key != NULL && key->expires_ms != 0 && key->expires_ms <= env_wall_ms(report->query->server->env);
@@ -146,7 +146,7 @@ static void idle_see(struct report *report, const struct identity *holder)
 /* Nothing is called idle for longer than uses have been noted: after an upgrade every key would be. */
 static json_t *unused_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    const uint64_t seconds = duration_seconds(query->since != NULL ? query->since : "90d", IDLE_DAYS_MAX * DAY_S);
+    const uint64_t seconds = duration_seconds(admin_param_or(query, "since", "90d"), IDLE_DAYS_MAX * DAY_S);
     uint64_t since_ms = 0;
     if (seconds < DAY_S) {
         *ret_status = identity_fail(e, 400, "unused for 1d to %dd: a use is noted once an hour", IDLE_DAYS_MAX);
@@ -154,7 +154,7 @@ static json_t *unused_show(const struct admin_query *query, struct identity_set 
     }
     struct report report = report_begin(query, set, e, idle_see);
     report.idle_before_ms = env_wall_ms(query->server->env) - seconds * 1000;
-    report.status = key_use_since(query->server, &since_ms, e);
+    report.status = key_use_since(query->process, &since_ms, e);
     const bool is_known = since_ms != 0 && since_ms <= report.idle_before_ms;
     if (is_known) {
         records_walk(&report, KIND(IDENTITY_USER) | KIND(IDENTITY_ROLE));
@@ -363,7 +363,7 @@ static enum errc shared_see(struct report *report)
 static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct slice user, struct error *e)
 {
     struct report *report = data;
-    const struct slice after = slice_str(report->query->after != NULL ? report->query->after : "");
+    const struct slice after = slice_str(admin_param_or(report->query, "after", ""));
     struct bucket_reach *reach = NULL;
     (void)user;
     if ((slice_starts(after, slice_str(BUCKETS)) && slice_compare(bucket->name, slice_skip(after, strlen(BUCKETS))) <= 0) ||
@@ -401,12 +401,12 @@ static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct
 static json_t *broad_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct report report = report_begin(query, set, e, broad_see);
-    for (size_t i = 0; i < POLICY_CANNED_COUNT && query->after == NULL; i++) {
+    for (size_t i = 0; i < POLICY_CANNED_COUNT && admin_param(query, "after") == NULL; i++) {
         broad_see(&report, identity_set_find(set, IDENTITY_POLICY, slice_str(policy_canned_name(i))));
     }
     records_walk(&report, KIND(IDENTITY_USER) | KIND(IDENTITY_GROUP) | KIND(IDENTITY_POLICY) | KIND(IDENTITY_ROLE) | KIND(IDENTITY_MAPPING));
     if (!report.has_more) {
-        report.status = bucket_walk_run(query->server, &(struct bucket_walk){ false, bucket_see, &report }, e);
+        report.status = bucket_walk_run(query->process, &(struct bucket_walk){ false, bucket_see, &report }, e);
     }
     if (!report.has_more && report.status == ERRC_OK) {
         report.status = shared_see(&report);

@@ -43,9 +43,9 @@ static json_t *accounts_show(const struct admin_query *query, struct identity_se
     json_t *page = identity_page_json(query, set, IDENTITY_USER, "accounts", account_add);
     (void)ret_status;
     (void)e;
-    if (query->after == NULL) {
+    if (admin_param(query, "after") == NULL) {
         (void)json_array_insert_new(json_object_get(page, "accounts"), 0,
-                                    account_json(slice_str(ACCOUNT_ROOT_NAME), &query->server->root->account));
+                                    account_json(slice_str(ACCOUNT_ROOT_NAME), &query->server->context.root->account));
     }
     return page;
 }
@@ -67,7 +67,7 @@ static enum errc owned_see(void *data, const struct meta_bucket *bucket, struct 
 static json_t *account_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     static const char *const members[] = { NULL, "users", "groups", "policies", "roles", "providers" };
-    const char *name = query->name != NULL ? query->name : "";
+    const char *name = admin_param_or(query, "name", "");
     const struct principal *owner = identity_account_named(set, name);
     if (owner == NULL) {
         *ret_status = identity_fail(e, 404, "there is no account '%.64s': see 'cairn account list'", name);
@@ -79,7 +79,7 @@ static json_t *account_show(const struct admin_query *query, struct identity_set
         const size_t count = identity_set_walk(set, identity_term_all_in(owner->account.number, kind), SLICE_EMPTY, NULL, NULL);
         (void)json_object_set_new(json, members[kind], json_integer((json_int_t)count));
     }
-    *ret_status = bucket_walk_run(query->server, &(struct bucket_walk){ false, owned_see, &owned }, e) == ERRC_OK ? 200 : 503;
+    *ret_status = bucket_walk_run(query->process, &(struct bucket_walk){ false, owned_see, &owned }, e) == ERRC_OK ? 200 : 503;
     (void)json_object_set_new(json, "buckets", json_integer(owned.count));
     return json;
 }
@@ -125,6 +125,6 @@ static json_t *state_answer(const struct users_change *change, struct identity_s
 
 unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    const unsigned status = limit_level_check(query->server, "suspended accounts", LEVEL_TENANTS, e);
+    const unsigned status = limit_level_check(query->process, "suspended accounts", LEVEL_TENANTS, e);
     return status == 200 ? users_change_run(query, state_decide, state_answer, ret_json, e) : status;
 }

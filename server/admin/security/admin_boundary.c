@@ -1,6 +1,6 @@
-#include "server/admin/security/admin_boundary.h"
-
+/* admin_boundary - admin verbs of permissions boundaries. Thread: server->admin_jobs. */
 #include "identity/store/users_change.h"
+#include "server/admin/admin_routes.h"
 
 /* The holder is the target then. */
 static unsigned both_find(struct users_change *change, struct slice *ret_policy)

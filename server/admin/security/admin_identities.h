@@ -4,27 +4,7 @@
 
 #include "gateway/access/policy/policy.h"
 #include "identity/store/users_change.h"
-
-/* admin_role.c */
-unsigned admin_roles(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_role_show(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_role_create(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_role_trust(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_role_delete(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_account.c */
-unsigned admin_accounts(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_account_show(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_session.c */
-unsigned admin_session_revoke(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_sessions_revoked(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_key.c */
-unsigned admin_key_show(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_key_change(const struct admin_query *query, json_t **ret_json, struct error *e);
-/* admin_access.c */
-unsigned admin_access_bucket(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_access_unused(const struct admin_query *query, json_t **ret_json, struct error *e);
-unsigned admin_access_broad(const struct admin_query *query, json_t **ret_json, struct error *e);
+#include "server/admin/admin_routes.h"
 
 /* admin_policy.c. 200, or 400: it is no policy of that kind, or names somebody who is not there. */
 unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text);

@@ -1,11 +1,11 @@
-#include "server/admin/security/admin_idp.h"
-
+/* admin_idp - the verbs of identity providers, and of the policies that their users and groups have (docs/reference/admin-api.md). */
 #include "gateway/access/policy/policy.h"
 #include "identity/federation/client_certificate.h"
 #include "identity/federation/directory.h"
 #include "identity/federation/issuer_fetch.h"
 #include "identity/federation/provider_mapping.h"
 #include "identity/store/users_change.h"
+#include "server/admin/admin_routes.h"
 #include "server/admin/buckets/outbound_settings.h"
 #include "server/server.h"
 
@@ -77,7 +77,7 @@ static bool mapping_add(void *data, const struct identity *mapping)
 
 static json_t *one_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    const char *name = query->name != NULL ? query->name : "";
+    const char *name = admin_param_or(query, "name", "");
     const struct identity *record = identity_set_find(set, IDENTITY_PROVIDER, slice_str(name));
     if (record == NULL) {
         *ret_status = identity_fail(e, 404, NO_PROVIDER, name);
@@ -334,7 +334,7 @@ unsigned admin_idp_remove(const struct admin_query *query, json_t **ret_json, st
     unsigned swept = status == 200 || status == 404 ? identity_show_run(query, orphans_show, &orphans, &later) : 200;
     for (size_t i = 0; swept == 200 && i < json_array_size(orphans); i++) {
         swept = users_change_make(
-            &(struct users_changer){ .server = query->server, .data = json_array_get(orphans, i), .decide = orphan_decide }, &later);
+            &(struct users_changer){ .process = query->process, .data = json_array_get(orphans, i), .decide = orphan_decide }, &later);
     }
     json_decref(orphans);
     return status == 200 && swept != 200

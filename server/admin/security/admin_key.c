@@ -74,8 +74,8 @@ static unsigned pair_make(struct users_change *change)
         return server_fail(change->e, 400, "an access key and its secret key are given together, or neither");
     }
     if (*access_key == '\0') {
-        credentials_id_make(change->server->env, "AKIA", change->access_key);
-        credentials_secret_make(change->server->env, change->secret_key);
+        credentials_id_make(change->process->env, "AKIA", change->access_key);
+        credentials_secret_make(change->process->env, change->secret_key);
         return 200;
     }
     if (credentials_check(access_key, secret_key, change->e) != ERRC_OK) {
@@ -115,7 +115,7 @@ unsigned identity_key_add(struct users_change *change)
     }
     struct slice access_key = slice_str(change->access_key);
     if ((identity_set_key_owner(change->set, access_key) != NULL && !change->replaces) ||
-        slice_equal_str(access_key, change->server->credentials.access_key)) {
+        slice_equal_str(access_key, change->process->credentials->access_key)) {
         return server_fail(change->e, 409, "this access key is somebody's already");
     }
     change->only_adds = !change->replaces;
@@ -155,7 +155,7 @@ unsigned admin_key_create(const struct admin_query *query, json_t **ret_json, st
 enum errc identity_use_add(struct server *server, struct identity_term term, json_t *json, struct error *e)
 {
     uint64_t used_ms = 0;
-    const enum errc rc = key_use_read(server, term, &used_ms, e);
+    const enum errc rc = key_use_read(&server->context, term, &used_ms, e);
     (void)json_object_set_new(json, "last_used", identity_time_json(used_ms));
     return rc;
 }
@@ -180,12 +180,12 @@ static void keys_add(const struct admin_query *query, struct identity_set *set, 
 
 static json_t *keys_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    if (query->name == NULL) {
+    if (admin_param(query, "name") == NULL) {
         return identity_page_json(query, set, IDENTITY_USER, "keys", keys_add);
     }
-    const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(query->name));
+    const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(admin_param(query, "name")));
     if (user == NULL) {
-        *ret_status = identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", query->name);
+        *ret_status = identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", admin_param(query, "name"));
         return NULL;
     }
     json_t *keys = identity_keys_json(user, env_wall_ms(query->server->env));
@@ -210,7 +210,7 @@ static uint32_t key_index(const struct identity *user, const char *access_key)
 
 static json_t *key_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    const char *access_key = query->name != NULL ? query->name : "";
+    const char *access_key = admin_param_or(query, "name", "");
     const struct identity *user = identity_set_key_owner(set, slice_str(access_key));
     if (user == NULL) {
         *ret_status = identity_fail(e, 404, NO_KEY, access_key);

@@ -33,7 +33,7 @@ void admin_kms_rest(uint64_t ms)
 
 json_t *admin_kms_services_failing(struct server *server)
 {
-    json_t *rows = service_links_failing(kms_of(server)->links), *row;
+    json_t *rows = service_links_failing(kms_of(&server->context)->links), *row;
     size_t index;
     json_array_foreach(rows, index, row) {
         (void)json_object_set_new(row, "failing_since", identity_time_json(kms_number(row, "since_ms")));
@@ -82,11 +82,11 @@ unsigned admin_kms_status(const struct admin_query *query, json_t **ret_json, st
     struct server *server = query->server;
     struct kms_fault fault = { .trouble = KMS_FINE };
     uint64_t generation = 0;
-    if (cluster_key_generation(server, &generation, e) != ERRC_OK) {
+    if (cluster_key_generation(&server->context, &generation, e) != ERRC_OK) {
         return 503;
     }
     struct tally tally = { .services = json_array(), .failing = admin_kms_services_failing(server), .keys_of = json_object() };
-    (void)kms_store_walk(kms_of(server)->store, KMS_RECORDS, NULL, record_count, &tally, &fault);
+    (void)kms_store_walk(kms_of(&server->context)->store, KMS_RECORDS, NULL, record_count, &tally, &fault);
     *ret_json = json_pack("{s:{s:I},s:{s:I,s:I,s:I},s:o}", "cluster_key", "generation", (json_int_t)generation, "keys", "enabled",
                           (json_int_t)tally.enabled, "disabled", (json_int_t)tally.disabled, "pending_deletion", (json_int_t)tally.pending,
                           "services", tally.services);
@@ -100,11 +100,11 @@ unsigned admin_kms_cluster_key_rotate(const struct admin_query *query, json_t **
 {
     struct kms_fault fault;
     uint64_t generation = 0;
-    if (!kms_store_level_check(kms_of(query->server)->store, &fault)) {
+    if (!kms_store_level_check(kms_of(query->process)->store, &fault)) {
         return admin_kms_fail(&fault, e);
     }
-    if (cluster_key_generation(query->server, &generation, e) != ERRC_OK ||
-        cluster_key_generation_put(query->server, generation + 1, e) != ERRC_OK) {
+    if (cluster_key_generation(query->process, &generation, e) != ERRC_OK ||
+        cluster_key_generation_put(query->process, generation + 1, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = json_pack("{s:I,s:i}", "generation", (json_int_t)generation + 1, "in_force_in_ms", CLUSTER_KEY_LEASE_MS + LEASE_MARGIN_MS);
@@ -162,7 +162,7 @@ static bool user_see(void *data, struct kms_record *key)
 static bool add_decide(struct kms_change *change)
 {
     struct service_edit *edit = change->data;
-    struct kms *kms = kms_of(edit->query->server);
+    struct kms *kms = kms_of(edit->query->process);
     const char *kind = identity_body_text(edit->query, "kind");
     char id[KMS_ID_TEXT_BYTES];
     uint8_t random[KMS_ID_BYTES];
@@ -178,7 +178,7 @@ static bool add_decide(struct kms_change *change)
     if (change->before == NULL && edit->count >= KMS_SERVICES_MAX) {
         return kms_fail(change->fault, KMS_TOO_MANY, "there are %d key services already: remove one", KMS_SERVICES_MAX);
     }
-    kms_id_make(kms->server->env, random);
+    kms_id_make(kms->process->env, random);
     kms_id_text(random, id);
     (void)json_object_update_new(change->json, json_pack("{s:s,s:s}", "name", edit->name, "id", id));
     enc_reset(&change->secret);
@@ -198,15 +198,15 @@ static bool remove_decide(struct kms_change *change)
     json_decref(*edit->ret_json);
     *edit->ret_json = service_json(change->json);
     return (change->before != NULL || absence_tell(edit->name, change->fault)) &&
-           kms_store_walk(kms_of(edit->query->server)->store, KMS_KEY_RECORDS, NULL, user_see, edit, change->fault) &&
-           (edit->count == 0 || kms_fail(change->fault, KMS_EXISTS, "keys need this service until they are destroyed (%zu): see 'cairn kms key list'",
-                                         edit->count));
+           kms_store_walk(kms_of(edit->query->process)->store, KMS_KEY_RECORDS, NULL, user_see, edit, change->fault) &&
+           (edit->count == 0 || kms_fail(change->fault, KMS_EXISTS,
+                                         "keys need this service until they are destroyed (%zu): see 'cairn kms key list'", edit->count));
 }
 
 static unsigned service_change(const struct admin_query *query, bool (*decide)(struct kms_change *change), json_t **ret_json,
                                struct error *e)
 {
-    struct kms *kms = kms_of(query->server);
+    struct kms *kms = kms_of(query->process);
     struct service_edit edit = { .query = query, .name = identity_body_text(query, "name"), .ret_json = ret_json };
     struct kms_fault fault = { .trouble = KMS_FINE };
     char record[KMS_RECORD_NAME_BYTES];
@@ -234,8 +234,8 @@ unsigned admin_kms_service_remove(const struct admin_query *query, json_t **ret_
 /* A service that hangs is waited for once. */
 static void keys_try(struct kms *kms, struct kms_record *service, json_t *remote_keys, json_t *rows)
 {
-    const uint64_t until_ns = env_now_ns(kms->server->env) + SERVICE_CALL_MS * UINT64_C(1000000);
-    for (void *at = json_object_iter(remote_keys); at != NULL && env_now_ns(kms->server->env) < until_ns;
+    const uint64_t until_ns = env_now_ns(kms->process->env) + SERVICE_CALL_MS * UINT64_C(1000000);
+    for (void *at = json_object_iter(remote_keys); at != NULL && env_now_ns(kms->process->env) < until_ns;
          at = json_object_iter_next(remote_keys, at)) {
         struct kms_fault fault;
         const bool works = service_links_try(kms->links, service, json_object_iter_key(at), &fault);
@@ -245,7 +245,7 @@ static void keys_try(struct kms *kms, struct kms_record *service, json_t *remote
 
 unsigned admin_kms_service_test(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct kms *kms = kms_of(query->server);
+    struct kms *kms = kms_of(query->process);
     struct service_edit edit = { .name = identity_body_text(query, "name"), .remote_keys = json_object() };
     struct kms_fault fault = { .trouble = KMS_FINE }, of_service;
     struct kms_record *service = NULL;

@@ -37,11 +37,11 @@ static unsigned verb_begin(const struct admin_query *query, struct verb *ret, st
     const char *name = text_given(query, "account");
     const struct principal *owner = NULL;
     struct identity_set *set = NULL;
-    *ret = (struct verb){ .kms = kms_of(query->server), .query = query, .account = ACCOUNT_ROOT };
+    *ret = (struct verb){ .kms = kms_of(query->process), .query = query, .account = ACCOUNT_ROOT };
     if (name == NULL) {
         return 200;
     }
-    unsigned status = users_view_open(query->server, &set, e) == ERRC_OK ? limit_account_find(query->server, set, name, &owner, e) : 503;
+    unsigned status = users_view_open(query->process, &set, e) == ERRC_OK ? limit_account_find(query->server, set, name, &owner, e) : 503;
     if (status == 200) {
         memcpy(ret->account, owner->account.number.data, ACCOUNT_NUMBER_BYTES);
     }
@@ -123,11 +123,11 @@ static bool key_show(struct verb *verb, const char *name, json_t **ret_json)
 
 unsigned admin_kms_key_show(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct verb verb = { .kms = kms_of(query->server), .query = query, .account = ACCOUNT_ROOT };
-    if (query->name == NULL || *query->name == '\0') {
+    struct verb verb = { .kms = kms_of(query->process), .query = query, .account = ACCOUNT_ROOT };
+    if (admin_param(query, "name") == NULL || *admin_param(query, "name") == '\0') {
         return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
     }
-    return key_show(&verb, query->name, ret_json) ? 200 : admin_kms_fail(&verb.fault, e);
+    return key_show(&verb, admin_param(query, "name"), ret_json) ? 200 : admin_kms_fail(&verb.fault, e);
 }
 
 unsigned admin_kms_key_locked(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -135,11 +135,11 @@ unsigned admin_kms_key_locked(const struct admin_query *query, json_t **ret_json
     struct kms_search search = { .account = slice_str(ACCOUNT_ROOT) };
     struct kms_found found;
     struct kms_fault fault;
-    if (query->name == NULL || *query->name == '\0') {
+    if (admin_param(query, "name") == NULL || *admin_param(query, "name") == '\0') {
         return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
     }
-    if (!kms_search_name(&search, slice_str(query->name), &fault) ||
-        kms_find(kms_of(query->server), &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
+    if (!kms_search_name(&search, slice_str(admin_param(query, "name")), &fault) ||
+        kms_find(kms_of(query->process), &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
         return admin_kms_fail(&fault, e);
     }
     const unsigned status = locked_versions_count(query, kms_text(found.key->json, "arn"), ret_json, e);
@@ -166,9 +166,10 @@ static bool key_see(void *data, struct kms_record *key)
 
 unsigned admin_kms_keys(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct listing listing = { kms_of(query->server), json_object(), json_pack("{s:[]}", "keys") };
+    struct listing listing = { kms_of(query->process), json_object(), json_pack("{s:[]}", "keys") };
     struct kms_fault fault = { .trouble = KMS_FINE };
-    const char *after = query->after != NULL && strlen(query->after) < KMS_ID_TEXT_BYTES ? query->after : NULL;
+    const char *after =
+        admin_param(query, "after") != NULL && strlen(admin_param(query, "after")) < KMS_ID_TEXT_BYTES ? admin_param(query, "after") : NULL;
     (void)(kms_store_walk(listing.kms->store, KMS_ALIAS_RECORDS, NULL, alias_see, listing.aliases, &fault) &&
            kms_store_walk(listing.kms->store, KMS_KEY_RECORDS, after, key_see, &listing, &fault));
     json_decref(listing.aliases);
@@ -293,7 +294,7 @@ static bool is_the_key(struct verb *verb, struct slice name, struct slice owner)
 static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct slice user, struct error *e)
 {
     const struct bucket_search *search = data;
-    struct server *server = search->verb->kms->server;
+    struct server *server = server_of(search->verb->kms->process);
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_ENCRYPTION) };
     struct s3_xml_node *root = NULL;
     struct arena arena;
@@ -322,7 +323,7 @@ static void buckets_tell(struct verb *verb, json_t *json)
 {
     struct bucket_search search = { verb, json_array() };
     struct error e = ERROR_INIT;
-    const enum errc rc = bucket_walk_run(verb->kms->server, &(struct bucket_walk){ .see = bucket_see, .data = &search }, &e);
+    const enum errc rc = bucket_walk_run(verb->kms->process, &(struct bucket_walk){ .see = bucket_see, .data = &search }, &e);
     (void)json_object_set(json, "default_of_buckets", rc == ERRC_OK ? search.buckets : json_null());
     json_decref(search.buckets);
 }
@@ -343,7 +344,7 @@ unsigned admin_kms_key_change(const struct admin_query *query, json_t **ret_json
         { "rotate-never", "DisableKeyRotation", NULL, NULL, false },
         { "policy", "PutKeyPolicy", "policy", "Policy", false },
     };
-    struct verb verb = { .kms = kms_of(query->server), .query = query, .account = ACCOUNT_ROOT };
+    struct verb verb = { .kms = kms_of(query->process), .query = query, .account = ACCOUNT_ROOT };
     for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
         if (strcmp(changes[i].word, identity_body_text(query, "action")) != 0) {
             continue;

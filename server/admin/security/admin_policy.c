@@ -64,7 +64,7 @@ static json_t *policies_show(const struct admin_query *query, struct identity_se
     json_t *page = identity_page_json(query, set, IDENTITY_POLICY, "policies", policy_add);
     (void)ret_status;
     (void)e;
-    for (size_t i = 0; i < POLICY_CANNED_COUNT && query->after == NULL; i++) {
+    for (size_t i = 0; i < POLICY_CANNED_COUNT && admin_param(query, "after") == NULL; i++) {
         policy_add(query, set, identity_set_find(set, IDENTITY_POLICY, slice_str(policy_canned_name(i))), json_object_get(page, "policies"));
     }
     return page;
@@ -78,13 +78,13 @@ unsigned admin_policies(const struct admin_query *query, json_t **ret_json, stru
 /* `name` is a policy's, or with `key` (user/NAME, group/NAME or role/NAME) one of that holder's own. */
 static json_t *policy_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    struct slice name = slice_str(query->name != NULL ? query->name : "");
+    struct slice name = slice_str(admin_param_or(query, "name", ""));
     struct slice text = SLICE_EMPTY;
-    const char *owner = query->key != NULL ? strchr(query->key, '/') : NULL;
+    const char *owner = admin_param(query, "key") != NULL ? strchr(admin_param(query, "key"), '/') : NULL;
     if (owner != NULL) {
-        enum identity_kind kind = slice_starts(slice_str(query->key), slice_str("group/"))  ? IDENTITY_GROUP
-                                  : slice_starts(slice_str(query->key), slice_str("role/")) ? IDENTITY_ROLE
-                                                                                            : IDENTITY_USER;
+        enum identity_kind kind = slice_starts(slice_str(admin_param(query, "key")), slice_str("group/"))  ? IDENTITY_GROUP
+                                  : slice_starts(slice_str(admin_param(query, "key")), slice_str("role/")) ? IDENTITY_ROLE
+                                                                                                           : IDENTITY_USER;
         const struct identity *holder = identity_set_find(set, kind, slice_str(owner + 1));
         uint32_t at = holder != NULL ? inline_find(holder, name) : 0;
         text = holder != NULL && at < holder->inline_count ? holder->inlines[at].text : SLICE_EMPTY;
@@ -134,7 +134,7 @@ unsigned identity_policy_check(struct users_change *change, enum policy_kind kin
     }
     const bool is_newer = policy_needs_level_11(policy);
     policy_destroy(policy);
-    return is_newer ? limit_level_check(change->server, "policies with unknown actions or in MinIO's forms", LEVEL_MINIO, change->e) : 200;
+    return is_newer ? limit_level_check(change->process, "policies with unknown actions or in MinIO's forms", LEVEL_MINIO, change->e) : 200;
 }
 
 static unsigned inline_put(struct users_change *change, struct identity_document document)

@@ -42,7 +42,7 @@ unsigned admin_recovery_check(const struct admin_query *query, json_t **ret_json
         status = server_fail(e, 409, "it is the recovery file of another cluster");
     } else if (server->cluster != NULL && !json_is_true(json_object_get(query->body, "has_ca"))) {
         status = server_fail(e, 409, "it lacks the cluster's certificate authority: make a new one with 'cairn recovery export FILE'");
-    } else if (is_current && json_setting_put(server, SETTING_RECOVERY_FILE, json_incref(wanted), e) != ERRC_OK) {
+    } else if (is_current && json_setting_put(&server->context, SETTING_RECOVERY_FILE, json_incref(wanted), e) != ERRC_OK) {
         status = 503;
     }
     json_decref(wanted);
@@ -55,7 +55,7 @@ bool admin_recovery_is_exported(struct server *server)
 {
     struct error e = ERROR_INIT;
     json_t *wanted = file_description(server);
-    json_t *noted = json_setting_get(server, SETTING_RECOVERY_FILE, &e);
+    json_t *noted = json_setting_get(&server->context, SETTING_RECOVERY_FILE, &e);
     bool is_exported = json_equal(wanted, noted) != 0;
     json_decref(wanted);
     json_decref(noted);

@@ -42,7 +42,7 @@ static json_t *roles_show(const struct admin_query *query, struct identity_set *
 
 static json_t *role_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    const char *name = query->name != NULL ? query->name : "";
+    const char *name = admin_param_or(query, "name", "");
     const struct identity *role = identity_set_find(set, IDENTITY_ROLE, slice_str(name));
     if (role == NULL) {
         *ret_status = identity_fail(e, 404, "there is no role '%.128s': see 'cairn role list'", name);

@@ -60,7 +60,7 @@ static unsigned revoke_decide(struct users_change *change)
         return server_fail(change->e, 409, "the list of revocations is full; its lines go after eight days. Disable the user or the key, "
                                            "or 'cairn session revoke --all', which takes the place of every line");
     }
-    credentials_id_make(change->server->env, "AREV", change->id);
+    credentials_id_make(change->process->env, "AREV", change->id);
     change->target = (struct identity){ .kind = IDENTITY_REVOCATIONS,
                                         .name = slice_str(SESSION_REVOCATIONS_NAME),
                                         .id = slice_str(change->id),

@@ -165,7 +165,7 @@ static unsigned key_principal_find(struct simulation *s, const char *access_key)
 static unsigned principal_find(struct simulation *s, const char *name)
 {
     if (strcmp(name, ACCOUNT_ROOT_NAME) == 0) {
-        s->trial.question.principal = s->server->root;
+        s->trial.question.principal = s->server->context.root;
         return 200;
     }
     if (strcmp(name, "-") == 0) {
@@ -210,7 +210,7 @@ static json_t *simulate(const struct admin_query *query, struct identity_set *se
     struct simulation s = { .server = query->server, .set = set, .e = e, .context = json_object_get(query->body, "context"),
                             .says = json_array() };
     json_t *json = NULL;
-    access_trial_begin(&s.trial, query->server, e);
+    access_trial_begin(&s.trial, query->process, e);
     s.trial.question.value = context_value;
     s.trial.question.data = &s;
     *ret_status = principal_find(&s, identity_body_text(query, "user"));

@@ -71,7 +71,7 @@ static unsigned account_open(struct users_change *change)
     }
     do {
         uint64_t random;
-        env_random(change->server->env, &random, sizeof(random));
+        env_random(change->process->env, &random, sizeof(random));
         (void)snprintf(change->account, sizeof(change->account), "%" PRIu64, ACCOUNT_NUMBER_FIRST + random % ACCOUNT_NUMBERS);
     } while (identity_account(change->set, ACCOUNT_BY_PRINCIPAL, slice_str(change->account)) != NULL);
     change->target.account = slice_str(change->account);
@@ -134,7 +134,7 @@ unsigned admin_users(const struct admin_query *query, json_t **ret_json, struct 
 
 static json_t *user_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
-    const char *name = query->name != NULL ? query->name : "";
+    const char *name = admin_param_or(query, "name", "");
     const struct identity *user = identity_set_find(set, IDENTITY_USER, slice_str(name));
     if (user == NULL) {
         *ret_status = identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", name);
@@ -218,7 +218,7 @@ static enum errc owned_see(void *data, const struct meta_bucket *bucket, struct 
 static enum errc buckets_of(struct server *server, struct slice owner, struct names *ret_names, struct error *e)
 {
     const struct bucket_walk walk = { false, owned_see, &(struct owned){ owner, ret_names } };
-    return bucket_walk_run(server, &walk, e);
+    return bucket_walk_run(&server->context, &walk, e);
 }
 
 static bool joined_add(void *data, const struct identity *other)
@@ -245,7 +245,7 @@ static unsigned account_leave(struct users_change *change)
         }
     }
     account_canonical_id(user->account, canonical_id);
-    if (buckets_of(change->server, slice_str(canonical_id), &buckets, change->e) != ERRC_OK) {
+    if (buckets_of(server_of(change->process), slice_str(canonical_id), &buckets, change->e) != ERRC_OK) {
         return 503;
     }
     if (buckets.count > 0 && !force) {

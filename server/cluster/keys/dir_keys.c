@@ -46,8 +46,9 @@ enum errc dir_keys_make(struct server *server, struct error *e)
     struct key_keeper *keeper = server->keeper;
     struct key_holders *holders = holders_create(server);
     unsigned count = server->dirs.count;
-    const struct key_plan plan = { .key = keeper->has_key ? &keeper->key : NULL, .is_whole = true,
-                                   .threshold = dir_keys_threshold(server->class_k, server->class_m, count, count) };
+    const struct key_plan plan = { .key = keeper->has_key ? &keeper->key : NULL,
+                                   .is_whole = true,
+                                   .threshold = dir_keys_threshold(server->context.class_k, server->context.class_m, count, count) };
     for (holders->count = 0; holders->count < count; holders->count++) {
         holders->of[holders->count].name = server->dirs.dirs[holders->count].path;
     }
@@ -178,8 +179,10 @@ static struct key_holders *holders_read(struct server *server)
 static enum errc holders_settle(struct server *server, struct key_holders *holders, bool rotates, struct error *e)
 {
     struct key_keeper *keeper = server->keeper;
-    struct key_plan plan = { .key = keeper->has_key ? &keeper->key : NULL, .is_whole = holders->count == keeper->disk_count,
-                             .threshold = dir_keys_threshold(server->class_k, keeper->parity_max, keeper->disk_count, holders->count),
+    struct key_plan plan = { .key = keeper->has_key ? &keeper->key : NULL,
+                             .is_whole = holders->count == keeper->disk_count,
+                             .threshold =
+                                 dir_keys_threshold(server->context.class_k, keeper->parity_max, keeper->disk_count, holders->count),
                              .rotates = rotates };
     if (holders->count == 1 && !plan.is_whole && keeper->has_settled) {
         plan.threshold = 0;
@@ -204,7 +207,7 @@ static void parity_note(void *data, const struct meta_group *group, uint64_t up,
 /* Extents from before groups had classes can be stronger than every group. No such extent is added, so they are counted once. */
 static enum errc stored_parity_find(struct server *server, const struct meta_cluster_reply *map, unsigned *ret_parity, struct error *e)
 {
-    json_t *setting = json_setting_get(server, SETTING_STORED_PARITY, e);
+    json_t *setting = json_setting_get(&server->context, SETTING_STORED_PARITY, e);
     if (setting == NULL) {
         return e->code;
     }
@@ -218,7 +221,8 @@ static enum errc stored_parity_find(struct server *server, const struct meta_clu
     for (uint32_t i = 0; i < map->group_count && rc == ERRC_OK; i++) {
         rc = strength_walk(server, &map->groups[i], parity_note, ret_parity, e);
     }
-    return rc == ERRC_OK ? json_setting_put(server, SETTING_STORED_PARITY, json_pack("{s:i}", "parity", (int)*ret_parity), e) : rc;
+    return rc == ERRC_OK ? json_setting_put(&server->context, SETTING_STORED_PARITY, json_pack("{s:i}", "parity", (int)*ret_parity), e)
+                         : rc;
 }
 
 static enum errc map_take(struct server *server, struct error *e)
@@ -235,7 +239,7 @@ static enum errc map_take(struct server *server, struct error *e)
     }
     if (rc == ERRC_OK) {
         keeper->disk_count = 0;
-        keeper->parity_max = server->class_m > stored_parity ? server->class_m : (uint8_t)stored_parity;
+        keeper->parity_max = server->context.class_m > stored_parity ? server->context.class_m : (uint8_t)stored_parity;
         for (uint32_t i = 0; i < op.cluster.disk_count && keeper->disk_count < SERVER_DIRS_MAX; i++) {
             if (op.cluster.disks[i].state != META_DISK_REMOVED) {
                 keeper->disks[keeper->disk_count++] = op.cluster.disks[i].id;

@@ -3,6 +3,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/config/environment.h"
 #include "server/server.h"
 
 #include <stdlib.h>

@@ -28,7 +28,7 @@ static enum errc propose(struct server *server, const struct meta_command *comma
 
 enum errc server_class_record(struct server *server, struct error *e)
 {
-    const uint8_t value[3] = { server->class_k, server->class_m, 0 };
+    const uint8_t value[3] = { server->context.class_k, server->context.class_m, 0 };
     size_t len = server->cluster == NULL && server->print_keys ? 3 : 2;
     const struct meta_command command = { .type = META_CMD_SETTING_PUT,
                                           .setting_put = { slice_str(CLASS_SETTING), slice_of(value, len) } };
@@ -98,20 +98,20 @@ enum errc server_class_settle(struct server *server, bool *ret_changed, struct e
     }
     const struct server_options *options = &server->options;
     if (options->has_erasure) {
-        server->class_k = options->erasure_k;
-        server->class_m = options->erasure_m;
+        server->context.class_k = options->erasure_k;
+        server->context.class_m = options->erasure_m;
     } else if (recorded) {
-        server->class_k = k;
-        server->class_m = m;
+        server->context.class_k = k;
+        server->context.class_m = m;
     } else {
-        server_erasure_default(server->dirs.count, &server->class_k, &server->class_m);
+        server_erasure_default(server->dirs.count, &server->context.class_k, &server->context.class_m);
     }
     if (!shown && !environment_has_keys()) {
         server->print_keys = true; /* a first start that did not come to its end has not shown them */
     }
-    *ret_changed = recorded && (k != server->class_k || m != server->class_m);
+    *ret_changed = recorded && (k != server->context.class_k || m != server->context.class_m);
     if (*ret_changed) {
-        LOG_INFO(log_event("erasure_changed"), log_u64("k", server->class_k), log_u64("m", server->class_m),
+        LOG_INFO(log_event("erasure_changed"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
                  log_text("note", "holds for new buckets only"));
     }
     return shown || *ret_changed ? ERRC_OK : server_class_record(server, e);

@@ -21,7 +21,7 @@ MUST_CHECK enum errc server_class_check(struct server *server, struct error *e);
 /* Reads the recorded code (class_k, class_m), or records the asked or default one at a first start. *ret_changed: another one is asked for
  * now; it is to be recorded once there are groups for it, or no start would succeed where there can be none. */
 MUST_CHECK enum errc server_class_settle(struct server *server, bool *ret_changed, struct error *e);
-/* Records server->class_k and class_m for later starts, and, of `cairn server`, whether its keys are still to be shown. */
+/* Records server->context.class_k and class_m for later starts, and, of `cairn server`, whether its keys are still to be shown. */
 MUST_CHECK enum errc server_class_record(struct server *server, struct error *e);
 /* Puts every DIR with a superblock into the map (new id, or a changed path), and plans the groups. Refuses a disk that was replaced. */
 MUST_CHECK enum errc server_disks_register(struct server *server, struct error *e);

@@ -64,13 +64,13 @@ static void planner_start(struct server_jobs *jobs)
 /* Workers begin before the directory of users does, which happens on their executor. */
 static bool account_find(void *data, enum account_question question, struct slice text, struct principal **ret_found)
 {
-    struct users_directory *directory = ((struct server *)data)->identities;
+    struct users_directory *directory = ((struct server *)data)->context.identities;
     return directory != NULL && users_directory_accounts(directory).find(directory, question, text, ret_found);
 }
 
 static void accounts_refresh(void *data, void (*done)(void *data, enum errc status), void *done_data)
 {
-    struct users_directory *directory = ((struct server *)data)->identities;
+    struct users_directory *directory = ((struct server *)data)->context.identities;
     if (directory != NULL) {
         users_directory_accounts(directory).refresh(directory, done, done_data);
     } else {
@@ -82,7 +82,7 @@ static enum errc identities_read(struct server *server, struct job_identities *i
 {
     struct identity_set *set;
     struct error e = ERROR_INIT;
-    enum errc rc = users_view_open(server, &set, &e);
+    enum errc rc = users_view_open(&server->context, &set, &e);
     if (rc != ERRC_OK) {
         return rc;
     }

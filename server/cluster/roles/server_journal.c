@@ -24,11 +24,6 @@ struct server_journal {
     struct waiter stopped;
 };
 
-void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
-{
-    credentials_derive(&server->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);
-}
-
 void server_transforms_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
 {
     credentials_derive(&server->credentials, "transforms", ret_key, SEALED_BOX_KEY_BYTES);
@@ -42,7 +37,7 @@ void server_shop_fill(struct server *server, struct journal_shop *shop)
                                    .region = slice_str(server->options.region), .forbidden = server->options.forbid_targets,
                                    .kind_find = target_kind_find, .store = &server->store, .origin = server_origin(server) };
     shop->audit_target = server->options.audit_target;
-    server_targets_key(server, shop->key);
+    server_targets_key(&server->context, shop->key);
 }
 
 static unsigned leaders_level(void *data)
@@ -63,17 +58,17 @@ struct directory_look {
 static void directory_look_there(void *data)
 {
     struct directory_look *look = data;
-    look->directory = look->server->identities;
+    look->directory = look->server->context.identities;
 }
 
 static enum errc rules_author_find(void *data, struct slice access_key, struct principal **ret_principal)
 {
-    struct server *server = data;
+    struct server *server = server_of(data);
     struct directory_look look = { .server = server };
     wait_run(server->completions, directory_look_there, &look);
     const struct auth_identities identities = users_directory_identities(look.directory);
     enum errc rc = look.directory != NULL ? ERRC_OK : ERRC_UNAVAILABLE;
-    *ret_principal = access_key.len == 0 ? principal_ref(server->root) : NULL;
+    *ret_principal = access_key.len == 0 ? principal_ref(server->context.root) : NULL;
     for (unsigned tries = 0; *ret_principal == NULL && rc == ERRC_OK && tries < AUTHOR_TRIES; tries++) {
         struct auth_identity identity = { .refusal = S3_ERROR_SLOW_DOWN };
         struct waiter waiter;
@@ -112,7 +107,7 @@ static void start_there(void *data)
         journal->remotes_shop.trade = &replicator_trade;
         journal->remotes_shop.mirror_check = journal->mirror_check;
         journal->remotes_shop.author_find = rules_author_find;
-        journal->remotes_shop.mirror_data = server;
+        journal->remotes_shop.process = &server->context;
         journal->replication = journal_delivery_start(&journal->remotes_shop);
         journal->delivery = journal_delivery_start(&journal->shop);
     }

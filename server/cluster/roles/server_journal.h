@@ -22,8 +22,7 @@ json_t *server_journal_json(struct server_journal *journal); /* sums over all bu
 /* Gives its duties back, and waits for calls under way; from the main thread. NULL is fine. */
 void server_journal_stop(struct server_journal *journal);
 
-void server_targets_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES]); /* seals their settings */
-void server_transforms_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES]); /* likewise */
+void server_transforms_key(const struct server *server, uint8_t ret_key[SEALED_BOX_KEY_BYTES]); /* encrypts their settings */
 struct journal_shop;
 void server_shop_fill(struct server *server, struct journal_shop *shop); /* all but the cipher; wipe its key */
 

@@ -53,11 +53,10 @@ enum errc server_step_logs(struct server *server, struct error *e)
         const struct http_route route = { .proxy = options->traces_proxy, .ca_file = options->traces_ca_file };
         logs->collector = span_export_open(server->env, options->traces_endpoint, &route, &source, options->traces_one_in, &logs->spans);
     }
-    if (server->identities != NULL) {
-        logs->buckets = bucket_logs_create(&(struct bucket_logs_config){ logs->shop.caller, &server->store,
-                                                                         users_directory_accounts(server->identities),
-                                                                         logs->shop.region,
-                                                                         options->access_log_interval_s * UINT64_C(1000) });
+    if (server->context.identities != NULL) {
+        logs->buckets = bucket_logs_create(
+            &(struct bucket_logs_config){ logs->shop.caller, &server->store, users_directory_accounts(server->context.identities),
+                                          logs->shop.region, options->access_log_interval_s * UINT64_C(1000) });
     }
     return ERRC_OK;
 }

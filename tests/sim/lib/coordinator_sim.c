@@ -76,13 +76,14 @@ struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t r
         log_set_fd(-1);
     }
     server->env = env;
+    server->context = (struct service_context){ .env = env, .meta = &server->meta, .is_cluster = true, .has_voter = true };
     server->options.repair_wait_s = repair_wait_s;
-    server->class_k = 4;
-    server->class_m = 2;
-    server->completions = worker->process.home;
-    server->admin_jobs = env->vt->executor_create(env, "admin", 1);
+    server->context.class_k = 4;
+    server->context.class_m = 2;
+    server->completions = server->context.completions = worker->process.home;
+    server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
     env_sim_may_wait(server->admin_jobs);
-    server->map = worker->map;
+    server->map = server->context.map = worker->map;
     server->cluster = &c->cluster;
     server->voter = &c->voter;
     c->voter.env = env;
@@ -169,6 +170,7 @@ static void verb_run(struct task *task)
     name_make(verb->host, name);
     json_t *reply = NULL;
     struct admin_query query = { .server = &verb->coordinator->server,
+                                 .process = &verb->coordinator->server.context,
                                  .body = json_pack("{s:s,s:s}", "node", name, "state", verb->state) };
     verb->status = admin_node_state(&query, &reply, &verb->error);
     verb->shards = reply != NULL ? (uint64_t)json_integer_value(json_object_get(reply, "shards_on_it")) : 0;

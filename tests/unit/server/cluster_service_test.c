@@ -666,7 +666,7 @@ static void disks_of_the_past_are_not_planned(void **state)
     struct meta_group group = { .id = 1, .disk_count = 2, .disks = { disks[PAST - 1].id, disk_b1 }, .writable = true,
                                 .class_k = 1, .class_m = 1, .primary = 3 };
     const struct meta_cluster_reply map = { .disk_count = PAST + 3, .disks = disks, .group_count = 1, .groups = &group };
-    world.server.class_k = world.server.class_m = 1;
+    world.server.context.class_k = world.server.context.class_m = 1;
     assert_int_equal(cluster_layout_init(&layout, &world.server, &map, &e), ERRC_OK);
     assert_int_equal(layout.group_count, 1);
     assert_true(disk_id_equal(layout.disks[layout.groups[0].disks[0]].id, disks[PAST - 1].id)); /* not replaced yet */

@@ -99,7 +99,7 @@ static int setup(void **state)
     struct server *server = &world.server;
     *server = (struct server){ .env = env, .completions = &world.at_once, .admin_jobs = &world.at_once, .voter = world.voter,
                                .cluster = &world.cluster, .proof.fsck = &world.fsck };
-    atomic_store(&server->ready, true);
+    atomic_store(&server->context.ready, true);
     metadata_client_init(&server->meta, &meta, env, 0);
     const struct cluster_map_config config = { .env = env, .executor = &world.env.executor.executor };
     server->map = cluster_map_create(&config);

@@ -1,39 +1,39 @@
-#include "replication/site/site_state.h"
+#include "replication/bucket/site_state.h"
 
 #include "replication/bucket/remote_config.h"
-#include "server/server.h"
+#include "service/service_context.h"
 
-#define VERSION 1
-#define BEAT_ROW REMOTE_IDS_FROM /* no remote has it */
+#define VERSION     1
+#define BEAT_ROW    REMOTE_IDS_FROM /* no remote has it */
 #define ARENA_BYTES (8u << 20)
 
-unsigned site_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e)
+unsigned site_ask(struct service_context *process, struct job_call *call, const struct meta_query *query, struct error *e)
 {
     job_call_end(call);
     arena_init(&call->arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &call->arena, &call->op, query, e);
+    enum errc rc = wait_query(process->meta, process->completions, &call->arena, &call->op, query, e);
     return rc == ERRC_OK ? 200 : 503;
 }
 
-unsigned site_setting_ask(struct server *server, struct job_call *call, const char *name, struct error *e)
+unsigned site_setting_ask(struct service_context *process, struct job_call *call, const char *name, struct error *e)
 {
-    return site_ask(server, call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
+    return site_ask(process, call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
 }
 
-unsigned site_propose(struct server *server, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e)
+unsigned site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e)
 {
     command.replica = (struct meta_replica){ .given = is_mirrors, .is_mirror = is_mirrors };
-    if (wait_outcome(&server->meta, server->completions, &command, ret_outcome, e) != ERRC_OK) {
+    if (wait_outcome(process->meta, process->completions, &command, ret_outcome, e) != ERRC_OK) {
         return 503;
     }
     return *ret_outcome == META_NO_STAND_BY ? server_fail(e, SITE_REPLACED, "it has been promoted") : 200;
 }
 
-static unsigned setting_put(struct server *server, const char *name, struct enc *value, bool is_mirrors, struct error *e)
+static unsigned setting_put(struct service_context *process, const char *name, struct enc *value, bool is_mirrors, struct error *e)
 {
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), enc_slice(value) } };
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(server, command, is_mirrors, &outcome, e);
+    unsigned status = site_propose(process, command, is_mirrors, &outcome, e);
     enc_free(value);
     return status != 200 || outcome == META_OK ? status : server_fail(e, 503, "the setting was not taken");
 }
@@ -60,11 +60,11 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
     return is_known && ret->role < META_SITE_ROLE_END && dec_done(&dec);
 }
 
-unsigned site_state_get(struct server *server, struct site_state *ret, struct error *e)
+unsigned site_state_get(struct service_context *process, struct site_state *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     *ret = (struct site_state){ .role = META_SITE_NONE };
-    unsigned status = site_setting_ask(server, &call, META_SETTING_SITE, e);
+    unsigned status = site_setting_ask(process, &call, META_SETTING_SITE, e);
     if (status == 200 && call.op.setting.value.len > 0 && !site_state_decode(call.op.setting.value, ret)) {
         *ret = (struct site_state){ .role = META_SITE_NONE };
         status = server_fail(e, 500, "the role of this site cannot be read");
@@ -73,10 +73,10 @@ unsigned site_state_get(struct server *server, struct site_state *ret, struct er
     return status;
 }
 
-unsigned site_state_put(struct server *server, const struct site_state *state, bool is_new, struct error *e)
+unsigned site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e)
 {
     struct enc value = ENC_INIT;
-    unsigned status = is_new ? site_report_put(server, &(struct site_report){ .cursor_ms = 0 }, false, e) : 200;
+    unsigned status = is_new ? site_report_put(process, &(struct site_report){ .cursor_ms = 0 }, false, e) : 200;
     if (status != 200) {
         return status;
     }
@@ -85,16 +85,16 @@ unsigned site_state_put(struct server *server, const struct site_state *state, b
     enc_raw(&value, state->partner.bytes, sizeof(state->partner.bytes));
     enc_uint(&value, state->since_ms);
     enc_bytes(&value, slice_str(state->remote));
-    return setting_put(server, META_SETTING_SITE, &value, false, e);
+    return setting_put(process, META_SETTING_SITE, &value, false, e);
 }
 
 /* ---- the beat ---- */
 
-unsigned site_beat_get(struct server *server, struct site_beat *ret, struct error *e)
+unsigned site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
     const struct meta_query query = job_row_query(META_JOB_DUTY, BEAT_ROW);
-    unsigned status = site_ask(server, &call, &query, e);
+    unsigned status = site_ask(process, &call, &query, e);
     const struct meta_job *row = job_row_found(&call.op, BEAT_ROW);
     struct dec dec = dec_of(row != NULL ? row->value : SLICE_EMPTY);
     *ret = (struct site_beat){ .count = dec_uint(&dec), .generation = row != NULL ? row->generation : 0 };
@@ -102,16 +102,15 @@ unsigned site_beat_get(struct server *server, struct site_beat *ret, struct erro
     return status;
 }
 
-unsigned site_beat_put(struct server *server, const struct site_beat *was, uint64_t count, struct error *e)
+unsigned site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e)
 {
     struct enc value = ENC_INIT;
     uint8_t outcome = META_OK;
     enc_uint(&value, count);
     const struct meta_job_change change = { .action = META_ROW_PUT,
                                             .job = { META_JOB_DUTY, BEAT_ROW, was->generation, enc_slice(&value) } };
-    unsigned status = site_propose(server, (struct meta_command){ .type = META_CMD_JOB_STEP,
-                                                                  .job_step = { .count = 1, .changes = &change } }, false,
-                                   &outcome, e);
+    unsigned status = site_propose(
+        process, (struct meta_command){ .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } }, false, &outcome, e);
     enc_free(&value);
     return status != 200 || outcome == META_OK ? status : server_fail(e, 503, "another process has counted meanwhile");
 }
@@ -144,10 +143,10 @@ bool site_report_decode(struct slice bytes, struct site_report *ret)
     return bytes.len == 0 || (is_known && dec_done(&dec));
 }
 
-unsigned site_report_get(struct server *server, struct site_report *ret, struct error *e)
+unsigned site_report_get(struct service_context *process, struct site_report *ret, struct error *e)
 {
     struct job_call call = { .op.client = NULL };
-    unsigned status = site_setting_ask(server, &call, SITE_REPORT_SETTING, e);
+    unsigned status = site_setting_ask(process, &call, SITE_REPORT_SETTING, e);
     if (!site_report_decode(status == 200 ? call.op.setting.value : SLICE_EMPTY, ret)) {
         status = server_fail(e, 500, "the report of this site cannot be read");
     }
@@ -155,9 +154,15 @@ unsigned site_report_get(struct server *server, struct site_report *ret, struct 
     return status;
 }
 
-unsigned site_report_put(struct server *server, const struct site_report *report, bool is_mirrors, struct error *e)
+unsigned site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e)
 {
     struct enc value = ENC_INIT;
     site_report_encode(&value, report);
-    return setting_put(server, SITE_REPORT_SETTING, &value, is_mirrors, e);
+    return setting_put(process, SITE_REPORT_SETTING, &value, is_mirrors, e);
+}
+
+const char *site_role_word(const struct site_state *state, const struct site_report *report)
+{
+    static const char *const words[META_SITE_ROLE_END] = { "none", "first", "stand-by", "promoted", "leaving" };
+    return state->role == META_SITE_FIRST && report->is_replaced ? "replaced" : words[state->role];
 }

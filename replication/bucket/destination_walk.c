@@ -1,0 +1,58 @@
+#include "replication/bucket/destination_walk.h"
+
+#include "common/messages/metadata_targets.h"
+#include "gateway/events/replication_rules.h"
+#include "journal/reader_walk.h"
+#include "service/service_context.h"
+
+struct visit {
+    struct service_context *process;
+    unsigned (*visit)(void *data, const struct destination_state *state, struct error *e);
+    void *data;
+    struct target_list remotes;
+};
+
+static unsigned reader_visit(void *data, const struct meta_reader_row *row, struct error *e)
+{
+    const struct visit *visit = data;
+    struct destination_state state = { .bucket_id = row->journal.bucket_id, .bucket = row->journal.bucket, .oldest_ms = row->oldest_ms };
+    if (row->reader.kind != META_READER_REPLICA || !meta_replica_reader_parse(row->reader.name, &state.remote, &state.slot)) {
+        return 200;
+    }
+    const struct meta_query query = meta_changes_query(state.bucket_id, META_READER_REPLICA, row->reader.name, 0, 1);
+    struct job_call call = { .op.client = NULL };
+    const struct meta_changes_reply *page = &call.op.changes;
+    unsigned status = journal_ask(visit->process, &call, &query, e);
+    if (status == 200 && page->outcome == META_OK) {
+        bool is_known = progress_decode(page->filter, &state.progress) == ERRC_OK && state.progress.edition == page->destination.edition;
+        state.far_bucket = page->destination.bucket.len > 0 ? page->destination.bucket : state.bucket;
+        state.is_closed = page->reader.closed;
+        state.lacks_remote = target_list_find(&visit->remotes, state.remote) == NULL;
+        state.lag = page->lag;
+        state.cursor = page->reader.cursor;
+        state.last = page->journal.last;
+        state.missed = page->reader.dropped + meta_reader_lost(&page->journal, &page->reader);
+        state.is_catching_up =
+            !state.is_closed && (!is_known || state.progress.walk != WALK_NONE || state.progress.is_due || page->has_gap);
+        status = visit->visit(visit->data, &state, e);
+    }
+    job_call_end(&call);
+    return status;
+}
+
+unsigned destinations_visit(struct service_context *process,
+                            unsigned (*visit)(void *data, const struct destination_state *state, struct error *e), void *data,
+                            struct error *e)
+{
+    struct visit walk = { .process = process, .visit = visit, .data = data };
+    struct job_call call = { .op.client = NULL };
+    unsigned status = journal_ask(process, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
+    if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
+        status = server_fail(e, 500, "the list of remotes cannot be read");
+    }
+    if (status == 200) {
+        status = journal_rows_visit(process, reader_visit, &walk, e);
+    }
+    job_call_end(&call);
+    return status;
+}

@@ -1,0 +1,61 @@
+/*
+ * service_context - what a feature may use of the process that it runs in.
+ *
+ * The server fills it in while it starts. A unit test fills in the fields that its feature uses, and needs no server.
+ */
+#ifndef SERVICE_SERVICE_CONTEXT_H
+#define SERVICE_SERVICE_CONTEXT_H
+
+#include "common/base/crypto/sealed_box.h"
+#include "common/base/level.h"
+#include "secrets/credentials.h"
+#include "service/wait.h"
+
+#include <stdatomic.h>
+
+struct identity_terms;
+struct service_context;
+struct users_change;
+
+/* How a feature reaches what is above it. */
+struct service_hooks {
+    bool (*leads)(struct service_context *process);     /* this process is the metadata leader */
+    unsigned (*level)(struct service_context *process); /* the format level; only in a process with a voter */
+    /* KMS keys share the table of identities, so its index needs their terms too. */
+    void (*key_terms_add)(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box, struct identity_terms *terms);
+    /* Quotas and rates refer to users and access keys by name. These three block. */
+    enum errc (*user_has_quota)(struct service_context *process, struct slice user, bool *ret_has_quota, struct error *e);
+    unsigned (*user_deleted)(const struct users_change *change);
+    unsigned (*key_deleted)(const struct users_change *change);
+};
+
+struct service_context {
+    struct env *env;
+    const struct service_hooks *hooks;
+    const struct credentials *credentials;
+    struct metadata_client *meta;
+    struct executor *completions; /* serial, never blocks */
+    struct executor *admin_jobs;  /* serial, may block */
+    struct cluster_map *map;
+    bool jobs_ended; /* read and written on completions: nothing more is posted to admin_jobs */
+    atomic_bool ready;
+
+    /* Fixed before requests are served. */
+    bool is_cluster, has_voter, answers_as_minio;
+    uint8_t class_k, class_m; /* the erasure scheme of new buckets */
+    const char *region, *forbid_targets, *tenant_issuer_proxy;
+
+    struct kms *kms; /* NULL in a storage node, like the next */
+    struct users_directory *identities;
+    struct principal *root;          /* whose keys `credentials` has */
+    pthread_mutex_t identities_lock; /* changes of one process take turns, or each would make the others start again */
+};
+
+/* Sets the error's text and returns the HTTP status. */
+unsigned server_fail(struct error *e, unsigned status, const char *text);
+/* 409 while some process may be too old to know `what` ("quotas"). Blocks. */
+unsigned limit_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e);
+/* The key that encrypts the settings of targets and remotes. */
+void server_targets_key(const struct service_context *process, uint8_t ret_key[SEALED_BOX_KEY_BYTES]);
+
+#endif
