@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes what the pages say of options, out of the table that parses them (server/config/option_rows.c).
+"""Generates the pages about options and commands from server/config/option_rows.c and tools/cli/command/commands.def.
 
     tools/option_pages.py           writes them
     tools/option_pages.py --check   fails when they are not up to date (tools/check/check_option_pages.py)
@@ -9,13 +9,12 @@ empty line, since marks would be read by everybody who edits /etc/cairn/cairn.in
 """
 import os
 import re
-import subprocess
 import sys
-import tempfile
 import textwrap
 from typing import Callable, NamedTuple
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+from command_rows import ROOT, Command, Option, commands_read, records
+
 BEGIN, END = "made by tools/option_pages.py", "end of what tools/option_pages.py makes"
 ROLES = ("server", "metadata", "storage-node", "gateway")
 CLUSTER = ("cluster init", "metadata", "storage-node", "gateway")
@@ -79,12 +78,7 @@ class Row(NamedTuple):
 
 
 def rows_read() -> list[Row]:
-    with tempfile.TemporaryDirectory() as folder:
-        program = os.path.join(folder, "rows")
-        subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-I", ROOT, "-o", program, "-x", "c", "-", *SOURCES], input=PRINTER, text=True,
-                       cwd=ROOT, check=True)
-        printed = subprocess.run([program], capture_output=True, text=True, check=True).stdout
-    return [Row(*row.split("\037")) for row in printed.split("\036")[:-1]]
+    return [Row(*record) for record in records(PRINTER, SOURCES)]
 
 
 def roff(text: str) -> list[str]:
@@ -139,6 +133,52 @@ def example(rows: list[Row], section: str) -> list[str]:
     return lines
 
 
+def manual_command_options(options: list[Option]) -> list[str]:
+    return [line for option in options for line in (".TP", *roff(option.label()), *roff(option.help))]
+
+
+def manual_commands(commands: list[Command]) -> list[str]:
+    lines = [".SH COMMON OPTIONS", *manual_command_options(commands[0].options)]
+    for command in commands[1:]:
+        if command.group:
+            lines.append(f".SH {command.group.upper()}")
+        if " " not in command.name:
+            lines.append(f".SS {command.name}")
+        title = f"cairn {command.name}"
+        lines += [".PP", f".B {title}", *roff(" ".join(command.synopsis.removeprefix(title).split())), ".RS"]
+        for index, block in enumerate(command.blocks()):
+            lines += [".PP"] if index else []
+            lines += [".nf", block.replace("-", "\\-"), ".fi"] if block[0] == " " else roff(block)
+        lines += [*manual_command_options(command.options), ".RE"]
+    return lines
+
+
+def markdown_text(text: str) -> str:
+    text = re.sub(r"'(cairn [^']*|[*_-])'|(?<!\S)(--[a-z][a-z0-9-]*|[a-z3]+://\S*\w|~/\S*\w)", lambda m: f"`{m[1] or m[2]}`", text)
+    return re.sub(r"docs/(\S+\.md)", r"[docs/\1](../\1)", text)
+
+
+def markdown_options(options: list[Option]) -> list[str]:
+    return [*(f"- `{option.label()}`: {markdown_text(option.help)}" for option in options), ""] if options else []
+
+
+def markdown_commands(commands: list[Command]) -> list[str]:
+    index, lines = [""], ["", "## Common options", "", *markdown_options(commands[0].options)]
+    for command in commands[1:]:
+        if command.group:
+            index.append(f"- **{command.group}:**")
+            lines += [f"## {command.group}", ""]
+        if " " not in command.name:
+            index[-1] += f" [`{command.name}`](#cairn-{command.name})"
+        lines += [f"{'####' if ' ' in command.name else '###'} cairn {command.name}", ""]
+        if command.kind != "topic":
+            lines += ["```text", command.synopsis, "```", ""]
+        for block in command.blocks():
+            lines += ["```text", textwrap.dedent(block), "```", ""] if block[0] == " " else [markdown_text(block), ""]
+        lines += markdown_options(command.options)
+    return index + lines
+
+
 def between_marks(page: str, comment: str, lines: list[str]) -> str:
     begin, end = comment.format(BEGIN) + "\n", comment.format(END) + "\n"
     head, rest = page.split(begin)
@@ -154,9 +194,11 @@ def example_file(page: str, rows: list[Row]) -> str:
 
 
 def main() -> None:
-    rows = rows_read()
+    rows, commands = rows_read(), commands_read()
     manual, markdown = '.\\" {}', "<!-- {} -->"
     pages: dict[str, Callable[[str], str]] = {
+        "docs/man/cairn.1": lambda page: between_marks(page, manual, manual_commands(commands)),
+        "docs/reference/cli.md": lambda page: between_marks(page, markdown, markdown_commands(commands)),
         "docs/man/cairn-server.1": lambda page: between_marks(page, manual, manual_options(rows, ("server",))),
         "docs/man/cairn-cluster.1": lambda page: between_marks(page, manual, manual_options(rows, CLUSTER)),
         "docs/man/cairn-config.5": lambda page: between_marks(page, manual, manual_keys(rows)),
@@ -175,7 +217,7 @@ def main() -> None:
             with open(full, "w", encoding="utf-8") as file:
                 file.write(wanted)
     if stale and "--check" in sys.argv:
-        sys.exit(f"{', '.join(stale)}: not what server/config/option_rows.c says: run tools/option_pages.py")
+        sys.exit(f"{', '.join(stale)}: out of date: run tools/option_pages.py")
 
 
 main()

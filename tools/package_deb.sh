@@ -46,7 +46,7 @@ for page in docs/man/*.[1-8]; do
 done
 
 # "man cairn-status" as "man cairn": each command has its own page, or is a paragraph of one of these.
-"$root/usr/bin/cairn" --help | sed -n '/^Commands:$/,/^$/s/^  \([a-z-]*\) .*/\1/p' | while read -r command; do
+"$root/usr/bin/cairn" help --all | sed -n 's/^  \([a-z][a-z-]*\) .*/\1/p' | while read -r command; do
     case $command in
         metadata|storage-node|gateway) page=cairn-cluster ;;
         *) page=cairn ;;

@@ -165,16 +165,5 @@ int gateway_run(int argc, char **argv)
 
 int cluster_run(int argc, char **argv)
 {
-    if (argc > 1 && strcmp(argv[1], "init") == 0) {
-        return command_run(SERVER_CLUSTER_INIT, argc - 1, argv + 1);
-    }
-    bool help = argc > 1 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0);
-    (void)fprintf(help ? stdout : stderr, "Usage: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]... [--from DIR DIR...]\n"
-                                          "   or: cairn cluster enter|attend|resize OPTION...\n"
-                                          "init    make a new cluster\n"
-                                          "enter   before a process starts: get it a token, or make the cluster\n"
-                                          "attend  beside a process: make it a full member, say whether it is ready\n"
-                                          "resize  empty and remove numbered processes beyond a count\n"
-                                          "'cairn cluster VERB --help' explains each.\n");
-    return help ? 0 : EXIT_USAGE;
+    return command_run(SERVER_CLUSTER_INIT, argc - 1, argv + 1);
 }

@@ -15,7 +15,7 @@ STOP = "--no-such-option"
 
 
 def commands(world):
-    found = set(re.findall(r"^  ([a-z][a-z-]+)\b", world.run("--help").stdout, re.MULTILINE))
+    found = set(re.findall(r"^  ([a-z][a-z-]+)\b", world.run("help", "--all").stdout, re.MULTILINE))
     return {command for command in found if world.run(command, "--help", status=None).returncode == 0}
 
 

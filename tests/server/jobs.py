@@ -365,7 +365,7 @@ def refusals(world):
     equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
     versioned(s3, "kept")
     for words, message in (
-        ("batch shred --from s3://bucket", "no such kind"),
+        ("batch shred --from s3://bucket", "unknown command 'shred'"),
         ("batch delete", "usage"),
         ("batch delete --from s3://bucket --from s3://other", "twice"),
         ("batch delete --from s3://nope", "no bucket 'nope'"),
@@ -397,7 +397,7 @@ def refusals(world):
     def post(path, **body):
         return S3("127.0.0.1", up.admin_port, up.access, up.secret).request("POST", f"/admin/v1/jobs{path}", body=json.dumps(body).encode())
     for wrong in ({"dry_run": "true"}, {"list": 1}, {"source": {"bucket": "bucket", "Prefix": "a"}},
-                  {"source": {"bucket": "bucket", "prefix": 2024}}, {"source": None}):
+                  {"source": {"bucket": "bucket", "prefix": 2024}}, {"source": None}, {"kind": "shred"}):
         equal(post("", **{"kind": "delete", "source": {"bucket": "bucket"}} | wrong).status, 400, f"a delete with {wrong}")
     equal(ask(up, "job", "list")["jobs"], [], "jobs")
     number = json.loads(post("", kind="delete", source={"bucket": "kept"}, list=True).body)["id"]

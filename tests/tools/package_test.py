@@ -74,12 +74,12 @@ def manual_has_every_verb(deb, root):
         with open(os.path.join(folder, page), encoding="utf-8") as f:
             pages += f.read()
     pages = re.sub(r"^\.[A-Z]+ ", "", re.sub(r"\\f[BIRP]", "", pages), flags=re.M).replace("\\-", "-").replace('"', "")
-    commands = re.findall(r"^  ([a-z-]+) +\S", run(program, "--help").stdout.split("Commands:")[1].split("\n\n")[0], re.M)
+    commands = re.findall(r"^  ([a-z-]+) +\S", run(program, "help", "--all").stdout, re.M)
     assert len(commands) > 10, commands
     for command in commands:
         assert os.path.exists(os.path.join(root, "usr/share/man/man1", f"cairn-{command}.1.gz")), f"no man cairn-{command}"
         usage = run(program, command, "--help").stdout + run(program, command, "list", "--help").stdout
-        verbs = {verb.strip() for verb in re.findall(r"^(?:Usage|   or): cairn ([a-z -]+?)(?= [A-Z\[.-]|$)", usage, re.M)}
+        verbs = {verb.strip() for verb in re.findall(r"^(?:Usage:|   or:| ) cairn ([a-z -]+?)(?= [A-Z\[.-]|$)", usage, re.M)}
         for verb in verbs | {command}:
             assert re.search(rf"^{verb}\b", pages, re.M) or f" {verb}" in pages, f"no manual of cairn {verb}"
             for option in re.findall(r"^  (--[a-z0-9-]+)", run(program, *verb.split(), "--help").stdout, re.M):

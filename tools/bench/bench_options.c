@@ -10,8 +10,6 @@ typedef enum errc (*option_apply)(struct bench_options *options, const char *val
 
 struct option_row {
     const char *name;
-    const char *argument; /* NULL: a switch */
-    const char *help;
     option_apply apply;
 };
 
@@ -186,86 +184,21 @@ static enum errc apply_server_pid(struct bench_options *options, const char *val
     return rc;
 }
 
-#define SWITCH(name)                                                                                     \
-    static enum errc apply_##name(struct bench_options *options, const char *value, struct error *e)     \
-    {                                                                                                    \
-        (void)value;                                                                                     \
-        (void)e;                                                                                         \
-        options->name = true;                                                                            \
-        return ERRC_OK;                                                                                  \
-    }
-SWITCH(keep)
-SWITCH(prepared)
-SWITCH(verify)
-SWITCH(json)
-SWITCH(help)
-
 static const struct option_row rows[] = {
-    { "--endpoint", "URL", "the server (default http://127.0.0.1:9000)", apply_endpoint },
-    { "--bucket", "B", "bucket, made if it is not there (default cairn-bench)", apply_bucket },
-    { "--prefix", "P", "what the keys begin with (default bench/)", apply_prefix },
-    { "--size", "SIZE", "bytes of an object: 4KiB, 10MiB, 1GiB (default 4KiB)", apply_size },
-    { "--objects", "N", "objects to write, or to read from (default 1000)", apply_objects },
-    { "--duration", "TIME", "measure for this long: 30s, 500ms, 5m (default: each object once)", apply_duration },
-    { "--concurrency", "N", "connections, each with one request at a time (default 32)", apply_concurrency },
-    { "--threads", "N", "threads of the generator (default 1)", apply_threads },
-    { "--page", "N", "keys of a page of list (default 1000)", apply_page },
-    { "--sign", "HOW", "payload: hash every body; unsigned: UNSIGNED-PAYLOAD (default payload)", apply_sign },
-    { "--region", "NAME", "region of the signatures (default us-east-1)", apply_region },
-    { "--server-pid", "PID", "process whose CPU and memory are reported (default: found by the port)", apply_server_pid },
-    { "--keep", NULL, "leave the objects in place", apply_keep },
-    { "--prepared", NULL, "the objects are there already, from a run with --keep", apply_prepared },
-    { "--verify", NULL, "compare every byte that get reads with what put wrote", apply_verify },
-    { "--json", NULL, "print JSON with stable names", apply_json },
-    { "--help", NULL, "print this text", apply_help },
+    { "--endpoint", apply_endpoint },
+    { "--bucket", apply_bucket },
+    { "--prefix", apply_prefix },
+    { "--size", apply_size },
+    { "--objects", apply_objects },
+    { "--duration", apply_duration },
+    { "--concurrency", apply_concurrency },
+    { "--threads", apply_threads },
+    { "--page", apply_page },
+    { "--sign", apply_sign },
+    { "--region", apply_region },
+    { "--server-pid", apply_server_pid },
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
-
-void bench_options_help(void)
-{
-    (void)printf("Usage: cairn bench put|get|list|delete|stat|mixed [OPTION]...\n"
-                 "Generate S3 load over HTTP/1.1 and report throughput, latencies and what a local server used.\n"
-                 "mixed is 45%% get, 30%% stat, 15%% put, 10%% delete.\n\n");
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        char left[32];
-        (void)snprintf(left, sizeof(left), "%s %s", rows[i].name, rows[i].argument != NULL ? rows[i].argument : "");
-        (void)printf("  %-22s %s\n", left, rows[i].help);
-    }
-    (void)printf("\nKeys: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.\n"
-                 "Exit status: 0 every request succeeded, 1 some failed, 2 the command line cannot be right.\n");
-}
-
-static enum errc apply_one(struct bench_options *options, int argc, char **argv, int *index, struct error *e)
-{
-    const char *argument = argv[*index];
-    const char *equals = strchr(argument, '=');
-    size_t name_len = equals != NULL ? (size_t)(equals - argument) : strlen(argument);
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        if (strlen(rows[i].name) != name_len || strncmp(rows[i].name, argument, name_len) != 0) {
-            continue;
-        }
-        if (rows[i].argument == NULL) {
-            return equals == NULL ? rows[i].apply(options, NULL, e)
-                                  : error_set(e, ERRC_INVALID, "%s takes no value", rows[i].name);
-        }
-        if (equals == NULL && *index + 1 == argc) {
-            return error_set(e, ERRC_INVALID, "%s needs a value: %s", rows[i].name, rows[i].argument);
-        }
-        return rows[i].apply(options, equals != NULL ? equals + 1 : argv[++*index], e);
-    }
-    return error_set(e, ERRC_INVALID, "unknown option '%s'", argument);
-}
-
-static enum errc parse_op(const char *text, struct bench_options *options, struct error *e)
-{
-    for (unsigned i = 0; i <= BENCH_MIXED; i++) {
-        if (strcmp(text, op_names[i]) == 0) {
-            options->op = (enum bench_op)i;
-            return ERRC_OK;
-        }
-    }
-    return error_set(e, ERRC_INVALID, "'%s' is not one of put, get, list, delete, stat, mixed", text);
-}
 
 static const char *first_of_environment(const char *a, const char *b)
 {
@@ -283,24 +216,24 @@ static enum errc keys_find(struct bench_options *options, struct error *e)
     return ERRC_OK;
 }
 
-enum errc bench_options_parse(int argc, char **argv, struct bench_options *ret_options, struct error *e)
+enum errc bench_options_parse(const struct command_call *call, struct bench_options *ret_options, struct error *e)
 {
     struct bench_options options = { .bucket = "cairn-bench", .prefix = "bench/", .region = "us-east-1",
                                      .object_bytes = 4096, .concurrency = 32, .threads = 1, .page_keys = 1000 };
     enum errc rc = apply_endpoint(&options, "http://127.0.0.1:9000", e);
-    bool has_op = false;
-    for (int i = 1; i < argc && rc == ERRC_OK; i++) {
-        if (argv[i][0] == '-') {
-            rc = apply_one(&options, argc, argv, &i, e);
-        } else if (has_op) {
-            rc = error_set(e, ERRC_INVALID, "one operation at a time: '%s' is too many", argv[i]);
-        } else {
-            rc = parse_op(argv[i], &options, e);
-            has_op = true;
-        }
+    options.keep = command_has(call, "--keep");
+    options.prepared = command_has(call, "--prepared");
+    options.verify = command_has(call, "--verify");
+    options.json = call->json;
+    while (options.op < BENCH_MIXED && strcmp(op_names[options.op], call->arguments[0]) != 0) {
+        options.op++;
     }
-    if (rc == ERRC_OK && !options.help) {
-        rc = has_op ? keys_find(&options, e) : error_set(e, ERRC_INVALID, "which operation? put, get, list, delete, stat or mixed");
+    for (size_t i = 0; i < ROW_COUNT && rc == ERRC_OK; i++) {
+        const char *value = command_value(call, rows[i].name);
+        rc = value != NULL ? rows[i].apply(&options, value, e) : ERRC_OK;
+    }
+    if (rc == ERRC_OK) {
+        rc = keys_find(&options, e);
     }
     if (rc != ERRC_OK) {
         return rc;

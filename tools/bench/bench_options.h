@@ -7,6 +7,7 @@
 #define TOOLS_BENCH_BENCH_OPTIONS_H
 
 #include "common/base/error.h"
+#include "tools/cli/command/command_call.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -52,12 +53,10 @@ struct bench_options {
     bool prepared;                  /* the objects are there from an earlier run with --keep */
     bool verify;                    /* compare every byte that is read */
     bool json;
-    bool help;
 };
 
 const char *bench_op_name(enum bench_op op);
 
-MUST_CHECK enum errc bench_options_parse(int argc, char **argv, struct bench_options *ret_options, struct error *e);
-void bench_options_help(void);
+MUST_CHECK enum errc bench_options_parse(const struct command_call *call, struct bench_options *ret_options, struct error *e);
 
 #endif

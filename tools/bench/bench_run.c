@@ -1,13 +1,13 @@
 /*
  * The phases of a run: make the bucket, write what is to be read, measure, clean up.
  */
-#include "tools/bench/bench.h"
 
 #include "common/base/assert.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
 #include "tools/bench/bench_process.h"
 #include "tools/bench/bench_report.h"
+#include "tools/cli/command/command_functions.h"
 
 #include <inttypes.h>
 #include <netdb.h>
@@ -245,17 +245,13 @@ static void descriptors_raise(void)
     }
 }
 
-int bench_main(int argc, char **argv)
+int bench_command(const struct command_call *call)
 {
     struct bench bench = { .server_pid = 0 };
     struct error e = ERROR_INIT;
-    if (bench_options_parse(argc, argv, &bench.options, &e) != ERRC_OK) {
+    if (bench_options_parse(call, &bench.options, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn bench: %s\nTry 'cairn bench --help'.\n", e.text);
         return 2;
-    }
-    if (bench.options.help) {
-        bench_options_help();
-        return 0;
     }
     if (!address_find(&bench)) {
         return 1;

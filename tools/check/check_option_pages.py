@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual, docs/reference/configuration.md and the example cairn.ini say of options what the program's own table says."""
+"""The man pages, the references for commands and configuration, and the example cairn.ini agree with the program's tables."""
 import os
 import subprocess
 import sys

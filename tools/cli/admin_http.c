@@ -6,8 +6,6 @@
 #include "remote/http/http_client.h"
 #include "tools/cli/terminal.h"
 
-#include <string.h>
-
 #define ANSWER_BYTES_MAX (64u << 20)
 #define REQUEST_MS_MAX   300000
 #define CONNECT_MS_MAX   10000
@@ -47,7 +45,7 @@ static enum errc call_judge(const struct http_call *call, const char *admin, str
     return call->status / 100 == 2 ? ERRC_OK : answer_fail(call->status, &call->answer, e);
 }
 
-static enum errc request_text(const struct admin_options *options, const char *admin, const char *method, const char *target,
+static enum errc request_text(const struct admin_connection *options, const char *admin, const char *method, const char *target,
                               const char *body, struct enc *answer, struct error *e)
 {
     const struct aws_keys keys = { "us-east-1", options->access_key, options->secret_key, options->session_token };
@@ -70,8 +68,8 @@ static enum errc request_text(const struct admin_options *options, const char *a
     return rc;
 }
 
-static enum errc request_one(const struct admin_options *options, const char *admin, const char *method,
-                             const char *target, const char *body, json_t **ret_json, struct error *e)
+static enum errc request_one(const struct admin_connection *options, const char *admin, const char *method, const char *target,
+                             const char *body, json_t **ret_json, struct error *e)
 {
     struct enc answer = ENC_INIT;
     enum errc rc = request_text(options, admin, method, target, body, &answer, e);
@@ -93,13 +91,13 @@ char *admin_escape(const char *text)
     return (char *)escaped.data;
 }
 
-enum errc admin_fetch(const struct admin_options *options, const char *target, struct enc *ret_answer, struct error *e)
+enum errc admin_fetch(const struct admin_connection *options, const char *target, struct enc *ret_answer, struct error *e)
 {
     return request_text(options, options->admins[0], "GET", target, NULL, ret_answer, e);
 }
 
 /* A process that hangs, or whose machine does, takes connections all the same: a verb would wait for it for minutes. */
-static bool answers(const struct admin_options *options, const char *admin)
+static bool answers(const struct admin_connection *options, const char *admin)
 {
     char *url = mem_format("%s/healthz", admin);
     struct http_call call = {
@@ -112,8 +110,8 @@ static bool answers(const struct admin_options *options, const char *admin)
 }
 
 /* Each address that is not silent, then, where there is no other, those that are: on a busy machine all may be. */
-enum errc admin_request(const struct admin_options *options, const char *method, const char *target, const char *body,
-                        json_t **ret_json, struct error *e)
+enum errc admin_request(const struct admin_connection *options, const char *method, const char *target, const char *body, json_t **ret_json,
+                        struct error *e)
 {
     struct error last = ERROR_INIT;
     enum errc rc = ERRC_UNAVAILABLE;

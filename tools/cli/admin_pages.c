@@ -40,26 +40,26 @@ static void end_print(const struct admin_pages *pages, const json_t *last, bool 
     }
 }
 
-int admin_pages_print(const struct admin_options *options, const struct admin_pages *pages)
+int admin_pages_print(const struct command_call *call, const struct admin_pages *pages)
 {
     struct error e = ERROR_INIT;
-    int status = admin_keys_check(options);
+    int status = 0;
     char *after = mem_strdup("");
     size_t rows = 0;
     for (bool is_first = true; after != NULL && status == 0; is_first = false) {
         json_t *page = NULL;
         char *target = mem_format("%safter=%s", pages->target, after);
-        status = admin_request(options, "GET", target, NULL, &page, &e) == ERRC_OK ? 0 : admin_fail(&e);
-        if (status == 0 && is_first && options->json) {
+        status = admin_request(&call->connection, "GET", target, NULL, &page, &e) == ERRC_OK ? 0 : admin_fail(&e);
+        if (status == 0 && is_first && call->json) {
             (void)printf("{\"%s\": [", pages->member);
         }
-        rows = page_print(pages, page, options->json, rows);
+        rows = page_print(pages, page, call->json, rows);
         const char *next = json_string_value(json_object_get(page, "next"));
         mem_free(target);
         mem_free(after);
         after = next != NULL ? admin_escape(next) : NULL;
         if (status == 0 && after == NULL) {
-            end_print(pages, page, options->json, rows);
+            end_print(pages, page, call->json, rows);
         }
         json_decref(page);
     }
@@ -67,16 +67,16 @@ int admin_pages_print(const struct admin_options *options, const struct admin_pa
     return status;
 }
 
-enum errc admin_pages_join(const struct admin_options *options, const char *target, json_t **ret_json, struct error *e)
+enum errc admin_pages_join(const struct admin_connection *connection, const char *target, json_t **ret_json, struct error *e)
 {
     json_t *all = NULL;
-    enum errc rc = admin_request(options, "GET", target, NULL, &all, e);
+    enum errc rc = admin_request(connection, "GET", target, NULL, &all, e);
     while (rc == ERRC_OK && json_is_string(json_object_get(all, "next"))) {
         json_t *page = NULL, *value;
         const char *member;
         char *after = admin_escape(json_string_value(json_object_get(all, "next")));
         char *further = mem_format("%s%cafter=%s", target, strchr(target, '?') != NULL ? '&' : '?', after);
-        rc = admin_request(options, "GET", further, NULL, &page, e);
+        rc = admin_request(connection, "GET", further, NULL, &page, e);
         (void)json_object_del(all, "next");
         json_object_foreach(page, member, value) {
             (void)(json_is_array(value) ? json_array_extend(json_object_get(all, member), value) : json_object_set(all, member, value));
@@ -90,13 +90,9 @@ enum errc admin_pages_join(const struct admin_options *options, const char *targ
     return rc;
 }
 
-int admin_joined_print(const struct admin_options *options, const char *target, void (*format)(const json_t *json))
+int admin_joined_print(const struct command_call *call, const char *target, void (*format)(const json_t *json))
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    const int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    return admin_pages_join(options, target, &json, &e) == ERRC_OK ? admin_answer_print(options, json, format) : admin_fail(&e);
+    return admin_pages_join(&call->connection, target, &json, &e) == ERRC_OK ? admin_answer_print(call, json, format) : admin_fail(&e);
 }

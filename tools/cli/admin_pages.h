@@ -5,6 +5,7 @@
 #define TOOLS_CLI_ADMIN_PAGES_H
 
 #include "tools/cli/admin_http.h"
+#include "tools/cli/command/command_call.h"
 
 struct admin_pages {
     const char *target;  /* with everything but after= */
@@ -16,11 +17,11 @@ struct admin_pages {
 };
 
 /* Returns the exit status. What fails on the way has no end, so that it is not taken for all. */
-int admin_pages_print(const struct admin_options *options, const struct admin_pages *pages);
+int admin_pages_print(const struct command_call *call, const struct admin_pages *pages);
 
 /* For lists that fit into memory: all pages of a GET as one answer, whose arrays are joined. *ret_json: gives. */
-MUST_CHECK enum errc admin_pages_join(const struct admin_options *options, const char *target, json_t **ret_json, struct error *e);
+MUST_CHECK enum errc admin_pages_join(const struct admin_connection *connection, const char *target, json_t **ret_json, struct error *e);
 /* The same, printed. Returns the exit status. */
-int admin_joined_print(const struct admin_options *options, const char *target, void (*format)(const json_t *json));
+int admin_joined_print(const struct command_call *call, const char *target, void (*format)(const json_t *json));
 
 #endif

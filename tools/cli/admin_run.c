@@ -1,21 +1,12 @@
 #include "tools/cli/admin_run.h"
 
 #include "common/base/mem.h"
+#include "tools/cli/command/command_help.h"
 #include "tools/cli/terminal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-const char admin_common_help[] =
-    "\nOptions of every admin command:\n"
-    "  --admin ADDR:PORT  the server's admin port (default 127.0.0.1:9001); of a cluster's voters\n"
-    "                     several, with commas between: the one that leads answers\n"
-    "  --profile FILE     keys from this file (default ~/.config/cairn/profile)\n"
-    "  --ca FILE          trust this certificate authority (https)\n"
-    "  --json             print JSON with stable names\n"
-    "  --help             print this text\n"
-    "\nKeys: CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY (temporary ones with CAIRN_SESSION_TOKEN), else the profile file.\n";
 
 int admin_fail(const struct error *e)
 {
@@ -31,18 +22,27 @@ int admin_usage_fail(const char *text)
     return EXIT_USAGE;
 }
 
-int admin_keys_check(const struct admin_options *options)
+int admin_syntax_fail(const struct command_call *call, const char *text)
 {
-    if (options->access_key[0] == '\0' || options->secret_key[0] == '\0') {
+    char *shown = terminal_text(text, strlen(text));
+    (void)admin_usage_fail(shown);
+    mem_free(shown);
+    command_usage_print(call->command);
+    return EXIT_USAGE;
+}
+
+int admin_keys_check(const struct command_call *call)
+{
+    if (call->connection.access_key[0] == '\0' || call->connection.secret_key[0] == '\0') {
         return admin_usage_fail("no keys: set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, or write them to a profile file (see cairn(1))");
     }
     return 0;
 }
 
 /* Prints the answer by `format`, or as JSON; takes the reference. */
-int admin_answer_print(const struct admin_options *options, json_t *json, void (*format)(const json_t *json))
+int admin_answer_print(const struct command_call *call, json_t *json, void (*format)(const json_t *json))
 {
-    if (options->json) {
+    if (call->json) {
         terminal_json_print(json, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
         (void)putchar('\n');
     } else {
@@ -52,27 +52,23 @@ int admin_answer_print(const struct admin_options *options, json_t *json, void (
     return 0;
 }
 
-int admin_request_print(const struct admin_options *options, const char *method, const char *target,
-                        const char *body, void (*format)(const json_t *json))
+int admin_request_print(const struct command_call *call, const char *method, const char *target, const char *body,
+                        void (*format)(const json_t *json))
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    if (admin_request(options, method, target, body, &json, &e) != ERRC_OK) {
+    if (admin_request(&call->connection, method, target, body, &json, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
-    return admin_answer_print(options, json, format);
+    return admin_answer_print(call, json, format);
 }
 
-int admin_show_print(const struct admin_options *options, const char *path, void (*format)(const json_t *json))
+int admin_show_print(const struct command_call *call, const char *path, void (*format)(const json_t *json))
 {
-    char *name = admin_escape(options->arguments[1]);
+    char *name = admin_escape(call->arguments[0]);
     char *target = mem_format("%s?name=%s", path, name);
-    int status = admin_request_print(options, "GET", target, NULL, format);
+    int status = admin_request_print(call, "GET", target, NULL, format);
     mem_free(target);
     mem_free(name);
     return status;
@@ -87,17 +83,24 @@ json_t *admin_body_text(json_t *body, const char *name, const char *text)
     return NULL;
 }
 
-int admin_post_print(const struct admin_options *options, const char *target, json_t *body, void (*format)(const json_t *json))
+int admin_post_print(const struct command_call *call, const char *target, json_t *body, void (*format)(const json_t *json))
 {
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
     json_decref(body);
-    int status = text != NULL ? admin_request_print(options, "POST", target, text, format)
-                              : admin_usage_fail("a name is not valid UTF-8");
+    int status = text != NULL ? admin_request_print(call, "POST", target, text, format) : admin_usage_fail("a name is not valid UTF-8");
     free(text);
     return status;
 }
 
-json_t *admin_action_body(const struct admin_options *options, const char *action)
+json_t *admin_action_body(const struct command_call *call)
 {
-    return json_pack("{s:s,s:b}", "action", action, "dry_run", options->dry_run);
+    return json_pack("{s:s,s:b}", "action", call->action, "dry_run", command_has(call, "--dry-run"));
+}
+
+const char *admin_action_state(const struct command_call *call)
+{
+    if (command_is(call, "drain")) {
+        return "draining";
+    }
+    return command_is(call, "remove") ? "removed" : call->action;
 }

@@ -28,10 +28,10 @@ static enum errc file_read(const char *path, json_t **ret_text, struct error *e)
     return *ret_text != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is no text of 1 byte to %u KiB", path, FILE_BYTES_MAX >> 10);
 }
 
-enum errc setting_words_read(const struct admin_options *options, unsigned first, json_t *settings, struct error *e)
+enum errc setting_words_read(const struct command_call *call, unsigned first, json_t *settings, struct error *e)
 {
-    for (unsigned i = first; i < options->argument_count; i++) {
-        const char *word = options->arguments[i], *equals = strchr(word, '=');
+    for (unsigned i = first; i < call->argument_count; i++) {
+        const char *word = call->arguments[i], *equals = strchr(word, '=');
         json_t *value = NULL;
         if (equals == NULL || json_object_getn(settings, word, (size_t)(equals - word)) != NULL) {
             return error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE, or that setting is given twice", i + 1);

@@ -2,11 +2,11 @@
 #ifndef TOOLS_CLI_SETTING_WORDS_H
 #define TOOLS_CLI_SETTING_WORDS_H
 
-#include "tools/cli/admin_options.h"
+#include "tools/cli/command/command_call.h"
 
 #include <jansson.h>
 
 /* From the argument `first` on, into the object. */
-MUST_CHECK enum errc setting_words_read(const struct admin_options *options, unsigned first, json_t *settings, struct error *e);
+MUST_CHECK enum errc setting_words_read(const struct command_call *call, unsigned first, json_t *settings, struct error *e);
 
 #endif

@@ -128,6 +128,18 @@ static void one_wrong_byte_is_seen(void **state)
     bench_body_done(&body);
 }
 
+/* The texts in the options are not valid afterwards. */
+static enum errc line_parse(int argc, char **argv, struct bench_options *ret_options, struct error *e)
+{
+    struct command_call call;
+    enum errc rc = command_call_parse(&call, argc, argv, e);
+    if (rc == ERRC_OK) {
+        rc = bench_options_parse(&call, ret_options, e);
+    }
+    command_call_done(&call);
+    return rc;
+}
+
 static void options_are_checked(void **state)
 {
     (void)state;
@@ -136,7 +148,7 @@ static void options_are_checked(void **state)
     (void)setenv("CAIRN_ACCESS_KEY", "access", 1);
     (void)setenv("CAIRN_SECRET_KEY", "secret-key", 1);
     char *good[] = { "bench", "put", "--endpoint", "http://[::1]:9100/", "--size=10MiB", "--duration", "2s" };
-    assert_int_equal(bench_options_parse(7, good, &options, &e), ERRC_OK);
+    assert_int_equal(line_parse(7, good, &options, &e), ERRC_OK);
     assert_string_equal(options.host, "::1");
     assert_string_equal(options.service, "9100");
     assert_string_equal(options.host_header, "[::1]:9100");
@@ -148,7 +160,7 @@ static void options_are_checked(void **state)
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         char *argv[] = { "bench", "get", bad[i][0], bad[i][1] };
         error_clear(&e);
-        assert_int_equal(bench_options_parse(4, argv, &options, &e), ERRC_INVALID);
+        assert_int_equal(line_parse(4, argv, &options, &e), ERRC_INVALID);
     }
 }
 

@@ -1,9 +1,10 @@
 /*
+ * `cairn apply`: makes a cluster match a file.
+ *
  *   plan -> shown -> asked -> the turn taken -> planned again, the same? -> step by step -> planned again, empty?
  *
  * Each step leaves a cluster from which a new plan goes on: nothing is kept between runs.
  */
-#include "tools/cli/apply/apply_verb.h"
 
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
@@ -18,26 +19,8 @@
 
 #define ANSWER_BYTES 16
 
-static const char help[] =
-    "Usage: cairn apply FILE [--yes] [--dry-run] [--remove] [--endpoint URL] [OPTION]...\n"
-    "Make the cluster what FILE (YAML or JSON; '-': the standard input) says: show the difference, ask, do it.\n"
-    "Only what is named is managed; no bucket, user or policy is ever deleted. All keys: man cairn-apply\n\n"
-    "  s3: http://127.0.0.1:9000\n"
-    "  users:\n"
-    "    ann: {policies: [readwrite], access_key: ANNKEY123456, secret_key_file: ann.secret}\n"
-    "  buckets:\n"
-    "    logs: {owner: ann, versioning: true, quota: {size: 100GB}}\n\n"
-    "With 'nodes' it makes the cluster itself, over ssh, and later adds to it; --admin is then the file's voters:\n\n"
-    "  package: cairn.deb\n"
-    "  erasure: 1+1\n"
-    "  nodes:\n"
-    "    m1: {address: 10.0.0.1, roles: [metadata, storage-node, gateway], disks: [/srv/cairn/d1, /srv/cairn/d2]}\n\n"
-    "  --yes           do not ask; needed without a terminal\n"
-    "  --dry-run       show the difference only\n"
-    "  --remove        drain and take out the nodes and disks that the file's 'nodes' have not\n"
-    "  --endpoint URL  the S3 port, in place of the file's 's3'\n";
-
 struct run {
+    const struct command_call *call;
     struct apply apply;
     bool yes, dry_run;
     const char *endpoint;
@@ -113,7 +96,7 @@ static enum errc consent_get(const struct run *run, struct error *e)
     if (run->yes) {
         return ERRC_OK;
     }
-    if (run->apply.admin.json || !isatty(STDIN_FILENO) || strcmp(run->apply.file.path, "-") == 0) {
+    if (run->call->json || !isatty(STDIN_FILENO) || strcmp(run->apply.file.path, "-") == 0) {
         return error_set(e, ERRC_INVALID, "nothing was changed: there is no terminal to ask at. --yes does it, --dry-run only shows it");
     }
     (void)fprintf(stderr, "Make them? [y/N] ");
@@ -141,7 +124,7 @@ static enum errc steps_run(struct run *run, const struct apply_plan *plan, size_
 {
     for (; run->done_count < end; run->done_count++) {
         const struct apply_step *step = &plan->steps[run->done_count];
-        if (!run->apply.admin.json) {
+        if (!run->call->json) {
             (void)printf("[%zu/%zu] %s %s%s", run->done_count + 1, plan->count, step->kind, step->name, step->what[0] != '\0' ? ": " : "");
             format_key(step->what, strcspn(step->what, "\n"));
             (void)putchar('\n');
@@ -179,7 +162,7 @@ static enum errc plan_run(struct run *run, const struct apply_plan *plan, struct
     rc = rc == ERRC_OK ? steps_run(run, plan, plan->count, e) : rc;
     rc = rc == ERRC_OK ? result_check(run, e) : rc;
     apply_turn_end(run->turn);
-    if (rc == ERRC_OK && !run->apply.admin.json) {
+    if (rc == ERRC_OK && !run->call->json) {
         (void)printf("Done: the cluster %s is as %s says.\n", run->apply.cluster_id, run->apply.file.path);
     }
     return rc;
@@ -201,13 +184,10 @@ static enum errc endpoint_choose(struct run *run, struct error *e)
 }
 
 /* A file with machines says where its cluster is; a profile may be another cluster's. */
-static void voters_choose(struct run *run, int argc, char **argv)
+static void voters_choose(struct run *run)
 {
-    struct admin_options *admin = &run->apply.admin;
-    run->asks_voters = json_object_get(run->apply.file.root, "nodes") != NULL;
-    for (int i = 1; i < argc; i++) {
-        run->asks_voters = run->asks_voters && strcmp(argv[i], "--admin") != 0 && strncmp(argv[i], "--admin=", strlen("--admin=")) != 0;
-    }
+    struct admin_connection *admin = &run->apply.admin;
+    run->asks_voters = json_object_get(run->apply.file.root, "nodes") != NULL && !command_has(run->call, "--admin");
     if (run->asks_voters) {
         char *voters = apply_machine_voters(&run->apply.file, MACHINE_ADMIN_PORT), *rest = voters;
         for (admin->admin_count = 0; rest != NULL; admin->admin_count++) {
@@ -217,16 +197,16 @@ static void voters_choose(struct run *run, int argc, char **argv)
     }
 }
 
-static enum errc run_prepare(struct run *run, int argc, char **argv, struct error *e)
+static enum errc run_prepare(struct run *run, struct error *e)
 {
-    enum errc rc = apply_file_read(&run->apply.file, run->apply.admin.arguments[0], e);
+    enum errc rc = apply_file_read(&run->apply.file, run->call->arguments[0], e);
     if (rc != ERRC_OK) {
         return rc;
     }
     if (run->apply.removes && json_object_get(run->apply.file.root, "nodes") == NULL) {
         return error_set(e, ERRC_INVALID, "--remove takes out nodes and disks, and this file has no 'nodes'");
     }
-    voters_choose(run, argc, argv);
+    voters_choose(run);
     return endpoint_choose(run, e);
 }
 
@@ -238,17 +218,17 @@ static int file_apply(struct run *run)
         apply_plan_done(&plan);
         return admin_fail(&e);
     }
-    if (!run->apply.admin.json) {
+    if (!run->call->json) {
         plan_print(run, &plan);
     }
     enum errc rc = plan.count > 0 && !run->dry_run ? plan_run(run, &plan, &e) : ERRC_OK;
-    if (run->apply.admin.json) {
+    if (run->call->json) {
         const char *cluster_id = run->apply.cluster_id;
         json_t *json = json_pack("{s:s?,s:o,s:O,s:b,s:I,s:s?}", "cluster_id", cluster_id[0] != '\0' ? cluster_id : NULL,
                                  "changes", apply_plan_json(&plan, 0), "notes",
                                  plan.notes, "dry_run", run->dry_run, "done", (json_int_t)run->done_count, "error",
                                  rc != ERRC_OK ? e.text : NULL);
-        (void)admin_answer_print(&run->apply.admin, json, NULL);
+        (void)admin_answer_print(run->call, json, NULL);
     }
     int status = rc == ERRC_OK ? 0 : admin_fail(&e);
     if (rc != ERRC_OK && run->done_count > 0) {
@@ -259,27 +239,20 @@ static int file_apply(struct run *run)
     return status;
 }
 
-int apply_run(int argc, char **argv)
+int apply_command(const struct command_call *call)
 {
-    struct run run = { .yes = false };
-    struct apply *apply = &run.apply;
+    struct run run = { .call = call,
+                       .apply = { .admin = call->connection, .removes = command_has(call, "--remove") },
+                       .yes = command_has(call, "--yes"),
+                       .dry_run = command_has(call, "--dry-run"),
+                       .endpoint = command_value(call, "--endpoint") };
     struct error e = ERROR_INIT;
-    const struct admin_own_option own[] = {
-        { "--yes", NULL, &run.yes }, { "--dry-run", NULL, &run.dry_run }, { "--remove", NULL, &apply->removes },
-        { "--endpoint", &run.endpoint, NULL }, { NULL, NULL, NULL },
-    };
-    if (admin_options_parse_own(argc, argv, own, &apply->admin, &e) != ERRC_OK) {
-        return admin_fail(&e);
+    int status = EXIT_USAGE;
+    if (run_prepare(&run, &e) != ERRC_OK) {
+        status = admin_fail(&e);
+    } else if (run.asks_voters || admin_keys_check(call) == 0) {
+        status = file_apply(&run);
     }
-    if (apply->admin.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    if (apply->admin.argument_count != 1) {
-        return admin_usage_fail("usage: cairn apply FILE [--yes] [--dry-run]");
-    }
-    int status = run_prepare(&run, argc, argv, &e) != ERRC_OK ? admin_fail(&e) : run.asks_voters ? 0 : admin_keys_check(&apply->admin);
-    status = status == 0 ? file_apply(&run) : status;
-    apply_file_done(&apply->file);
+    apply_file_done(&run.apply.file);
     return status;
 }

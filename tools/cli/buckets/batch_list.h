@@ -11,7 +11,7 @@
 #include <stdio.h>
 
 struct batch_list {
-    const struct admin_options *options;
+    const struct admin_connection *options;
     json_t *body;        /* of the job, without its source; borrowed */
     const char *bucket;  /* lines are keys as they are, of this bucket; NULL: they are as key_line.h says */
     json_t *job;         /* as it was answered last; NULL: there is none yet */

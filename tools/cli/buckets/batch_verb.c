@@ -1,7 +1,5 @@
-#include "tools/cli/buckets/batch_verb.h"
-
+/* `cairn batch`, `cairn bucket clone`, `snapshot` */
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/batch_inventory.h"
@@ -15,48 +13,13 @@
 #define SCHEME "s3://"
 
 struct batch {
-    struct admin_options options;
+    const struct command_call *call;
     const char *from, *to, *bucket, *report, *tags, *class, *time, *rate, *mode, *key;
     bool all_versions, dry_run, waits, bucket_key, no_bucket_key, seals;
     bool is_prefix;    /* whatever its name ends with */
     json_t *body;
     const char *wrong; /* the first thing that is, of the command line */
 };
-
-static const char help[] =
-    "Usage: cairn batch delete          --from SOURCE [--all-versions] [OPTION]...\n"
-    "   or: cairn batch copy            --from SOURCE --to s3://BUCKET/PREFIX [OPTION]...\n"
-    "   or: cairn batch tag             --from SOURCE --tags 'KEY=VALUE&...' [--all-versions] [OPTION]...\n"
-    "   or: cairn batch restore-version --from SOURCE [OPTION]...\n"
-    "   or: cairn batch change-class    --from SOURCE --class CLASS [--all-versions] [OPTION]...\n"
-    "   or: cairn batch verify          --from SOURCE [--all-versions] [OPTION]...\n"
-    "   or: cairn batch reencrypt BUCKET[/PREFIX] [--mode MODE] [--key ID] [--[no-]bucket-key] [--seal] [OPTION]...\n"
-    "   or: cairn batch undo --since TIME s3://BUCKET/PREFIX [OPTION]...\n"
-    "   or: cairn batch rename s3://BUCKET/OLD s3://BUCKET/NEW [OPTION]...\n"
-    "Begin a job ('cairn job') on many objects. What is written after it began is left alone; object lock always wins.\n"
-    "delete           as a DELETE does; with --all-versions, or a version's id in a list, versions go for good\n"
-    "copy             by reference: no byte is moved. PREFIX takes the place of the source's. Where the target encrypts, copies\n"
-    "                 get its default, and plain objects are written once for that\n"
-    "tag              these tags take the place of those that there are; '' takes all away\n"
-    "restore-version  the versions of a list become current again; of a prefix, what was deleted comes back\n"
-    "change-class     write the bytes anew in the code of that class ('cairn class list')\n"
-    "verify           read every byte, and compare it with size, ETag and checksum\n"
-    "reencrypt        wrap the keys of all versions anew, as the bucket's default says; no byte is moved. After a rotation: under the\n"
-    "                 newest key. MODE is sse-s3, sse-kms, dsse, or keep: each its own, as where there is no default. --seal writes\n"
-    "                 sealed copies over current versions that are plain. --from SOURCE may stand for the bucket\n"
-    "undo             bring a bucket with versions, or a prefix, back to TIME: 2026-12-24T18:00:00Z, 2026-12-24, or so long ago:\n"
-    "                 90s, 15m, 2h, 3d. No version is destroyed\n"
-    "rename           every key below OLD; each one at once, not all of them\n"
-    "SOURCE is one of:\n"
-    "  s3://BUCKET/PREFIX   the keys that begin so\n"
-    "  s3://BUCKET/.../manifest.json  the keys of that inventory, in CSV; with --all-versions its versions. To delete them, also name\n"
-    "                       their bucket: --bucket=BUCKET. Do the same if no inventory of their bucket is delivered there.\n"
-    "                       With --prefix it is a prefix like any other\n"
-    "  FILE, or -           lines BUCKET,KEY or BUCKET,KEY,VERSION with URL-encoded keys; with --bucket=BUCKET one key a line, as it is\n"
-    "  --dry-run            change nothing, and say what would be done\n"
-    "  --report=s3://BUCKET/PREFIX  write there what became of each object, and a summary\n"
-    "  --rate=N             look at N objects a second at most\n"
-    "  --wait               until the job has ended, as 'cairn job wait'; a dry run always does\n";
 
 static void member_set(struct batch *b, const char *name, json_t *value)
 {
@@ -146,7 +109,7 @@ static void body_make(struct batch *b, const char *kind)
 
 static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
 {
-    struct batch_list list = { .options = &b->options, .body = b->body, .bucket = b->bucket };
+    struct batch_list list = { .options = &b->call->connection, .body = b->body, .bucket = b->bucket };
     bool is_input = strcmp(b->from, "-") == 0;
     FILE *file = is_input ? stdin : fopen(b->from, "re");
     if (file == NULL) {
@@ -181,7 +144,7 @@ static const char *inventory_wrong(const struct batch *b, const char *kind)
 
 static enum errc inventory_send(struct batch *b, json_t **ret_job, struct error *e)
 {
-    struct batch_list list = { .options = &b->options, .body = b->body };
+    struct batch_list list = { .options = &b->call->connection, .body = b->body };
     bool restores = strcmp(format_text(b->body, "kind"), "restore-version") == 0;
     enum inventory_take take = b->all_versions ? TAKE_ALL_VERSIONS : restores ? TAKE_CURRENT_VERSIONS : TAKE_CURRENT;
     /* A job that writes nothing gives the manifest's author nothing. */
@@ -201,7 +164,7 @@ static enum errc job_begin(struct batch *b, json_t **ret_job, struct error *e)
         return list_send(b, ret_job, e);
     }
     char *text = json_dumps(b->body, JSON_COMPACT | JSON_PRESERVE_ORDER);
-    enum errc rc = admin_request(&b->options, "POST", "/admin/v1/jobs", text, ret_job, e);
+    enum errc rc = admin_request(&b->call->connection, "POST", "/admin/v1/jobs", text, ret_job, e);
     free(text);
     return rc;
 }
@@ -229,66 +192,78 @@ static int batch_run(struct batch *b, const char *kind)
         place_set(b, "source", b->from);
         b->wrong = b->bucket != NULL ? "--bucket is for a file of keys, or an inventory" : b->wrong;
     }
-    int status = b->wrong != NULL ? admin_usage_fail(b->wrong) : admin_keys_check(&b->options);
+    int status = b->wrong != NULL ? admin_usage_fail(b->wrong) : 0;
     status = status == 0 && job_begin(b, &job, &e) != ERRC_OK ? admin_fail(&e) : status;
     json_decref(b->body);
     if (status == 0 && json_object_get(job, "warning") != NULL) {
         (void)fprintf(stderr, "cairn: warning: %s\n", format_text(job, "warning"));
     }
     if (status != 0 || !(b->waits || b->dry_run)) {
-        return status != 0 ? status : admin_answer_print(&b->options, job, begun_print);
+        return status != 0 ? status : admin_answer_print(b->call, job, begun_print);
     }
     long long id = format_number(job, "id");
     json_decref(job);
-    return job_wait(&b->options, id);
+    return job_wait(b->call, id);
 }
 
-int admin_batch_run(int argc, char **argv)
+static struct batch batch_of(const struct command_call *call)
 {
-    struct batch b = { .from = NULL };
-    struct error e = ERROR_INIT;
-    const struct admin_own_option own[] = {
-        { "--from", &b.from, NULL }, { "--to", &b.to, NULL }, { "--bucket", &b.bucket, NULL }, { "--report", &b.report, NULL },
-        { "--tags", &b.tags, NULL }, { "--class", &b.class, NULL }, { "--since", &b.time, NULL }, { "--rate", &b.rate, NULL },
-        { "--all-versions", NULL, &b.all_versions }, { "--dry-run", NULL, &b.dry_run }, { "--wait", NULL, &b.waits },
-        { "--prefix", NULL, &b.is_prefix }, { "--mode", &b.mode, NULL }, { "--key", &b.key, NULL }, { "--seal", NULL, &b.seals },
-        { "--bucket-key", NULL, &b.bucket_key }, { "--no-bucket-key", NULL, &b.no_bucket_key }, { NULL, NULL, NULL },
-    };
-    if (admin_options_parse_own(argc, argv, own, &b.options, &e) != ERRC_OK) {
-        return admin_fail(&e);
+    return (struct batch){ .call = call,
+                           .from = command_value(call, "--from"),
+                           .to = command_value(call, "--to"),
+                           .bucket = command_value(call, "--bucket"),
+                           .report = command_value(call, "--report"),
+                           .tags = command_value(call, "--tags"),
+                           .class = command_value(call, "--class"),
+                           .time = command_value(call, "--since"),
+                           .rate = command_value(call, "--rate"),
+                           .mode = command_value(call, "--mode"),
+                           .key = command_value(call, "--key"),
+                           .all_versions = command_has(call, "--all-versions"),
+                           .dry_run = command_has(call, "--dry-run"),
+                           .waits = command_has(call, "--wait"),
+                           .bucket_key = command_has(call, "--bucket-key"),
+                           .no_bucket_key = command_has(call, "--no-bucket-key"),
+                           .seals = command_has(call, "--seal"),
+                           .is_prefix = command_has(call, "--prefix") };
+}
+
+int batch_command(const struct command_call *call)
+{
+    struct batch b = batch_of(call);
+    char *const *word = call->arguments;
+    char *place = NULL;
+    if (b.from == NULL && *word != NULL) {
+        place = mem_format("%s%s", command_is(call, "reencrypt") && !is_place(*word) ? SCHEME : "", *word);
+        b.from = place;
+        word++;
     }
-    if (b.options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
+    if (b.to == NULL && *word != NULL) {
+        b.to = *word++;
     }
-    unsigned at = 1, count = b.options.argument_count;
-    const bool names_bucket = b.from == NULL && count == 2 && strcmp(b.options.arguments[0], "reencrypt") == 0;
-    b.from = b.from == NULL && at < count ? b.options.arguments[at++] : b.from;
-    b.to = b.to == NULL && at < count ? b.options.arguments[at++] : b.to;
-    if (b.from == NULL || at != count) {
-        return admin_usage_fail("usage: cairn batch delete|copy|tag|restore-version|change-class|verify|reencrypt|undo|rename "
-                                "--from SOURCE ...: see 'cairn batch --help'");
-    }
-    char *place = names_bucket && !is_place(b.from) ? mem_format(SCHEME "%s", b.from) : NULL;
-    b.from = place != NULL ? place : b.from;
-    int status = batch_run(&b, b.options.arguments[0]);
+    const int status = b.from != NULL && *word == NULL ? batch_run(&b, call->action)
+                                                       : admin_syntax_fail(call, "give exactly one source, and at most one destination");
     mem_free(place);
     return status;
 }
 
-int batch_clone(const struct admin_options *options, const struct clone_options *clone)
+int bucket_clone_command(const struct command_call *call)
 {
-    struct batch b = { .options = *options, .time = clone->at, .report = clone->report, .rate = clone->rate, .waits = clone->waits,
+    struct batch b = { .call = call,
+                       .time = command_value(call, "--at"),
+                       .report = command_value(call, "--report"),
+                       .rate = command_value(call, "--rate"),
+                       .waits = command_has(call, "--wait"),
                        .is_prefix = true };
-    const char *const *words = options->arguments;
     char stamp[sizeof("20261224-180000")];
     struct tm now;
     (void)strftime(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", gmtime_r(&(time_t){ time(NULL) }, &now));
-    char *from = mem_format(SCHEME "%s", words[1]);
-    char *to = b.options.argument_count == 3 ? mem_format(SCHEME "%s", words[2]) : mem_format(SCHEME "%.47s-%s", words[1], stamp);
+    char *from = mem_format(SCHEME "%s", call->arguments[0]);
+    char *to =
+        call->arguments[1] != NULL ? mem_format(SCHEME "%s", call->arguments[1]) : mem_format(SCHEME "%.47s-%s", call->arguments[0], stamp);
     b.from = from;
     b.to = to;
-    int status = batch_run(&b, words[0]);
+    int status = batch_run(&b, call->action);
     mem_free(from);
     mem_free(to);
     return status;

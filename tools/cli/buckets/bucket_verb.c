@@ -1,9 +1,7 @@
 /* `cairn bucket` */
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/buckets/batch_verb.h"
 #include "tools/cli/buckets/limit_format.h"
 
 #include <stdbool.h>
@@ -26,13 +24,13 @@ static void row_print(const json_t *bucket)
                  yes_of(bucket, "object_lock"), yes_of(bucket, "public"), format_text(bucket, "owner"), format_text(bucket, "name"));
 }
 
-static int list(const struct admin_options *options)
+int bucket_list_command(const struct command_call *call)
 {
     char header[160];
     (void)snprintf(header, sizeof(header), "%-24s  %-6s  %12s  %12s  %-10s  %-4s  %-6s  %-16s  %s", "CREATED", "CODE", "OBJECTS", "SIZE",
                    "VERSIONING", "LOCK", "PUBLIC", "OWNER", "NAME");
     const struct admin_pages pages = { "/admin/v1/buckets?", "buckets", header, NULL, row_print, NULL };
-    return admin_pages_print(options, &pages);
+    return admin_pages_print(call, &pages);
 }
 
 /* ---- show ---- */
@@ -187,60 +185,19 @@ static void format_etag(const json_t *json)
                  is_md5 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
 }
 
-int admin_bucket_run(int argc, char **argv)
+int bucket_show_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    struct clone_options clone = { .waits = false };
-    const struct admin_own_option own[] = { { "--at", &clone.at, NULL }, { "--report", &clone.report, NULL },
-                                            { "--rate", &clone.rate, NULL }, { "--wait", NULL, &clone.waits }, { NULL, NULL, NULL } };
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf(
-            "Usage: cairn bucket list [OPTION]...\n"
-            "   or: cairn bucket show BUCKET [OPTION]...\n"
-            "   or: cairn bucket class BUCKET CLASS [OPTION]...\n"
-            "   or: cairn bucket etag BUCKET md5|opaque [OPTION]...\n"
-            "   or: cairn bucket clone BUCKET NEW [--at=TIME] [--wait] [OPTION]...\n"
-            "   or: cairn bucket snapshot BUCKET [NEW] [--at=TIME] [--wait] [OPTION]...\n"
-            "list   buckets with their owners and counters; public: a policy or grants of the bucket let everybody in\n"
-            "show   who may come in and why, what is configured, and what new buckets begin with (--bucket-defaults)\n"
-            "class  give what is written into the bucket from now on, without a storage class of its own, that class's code\n"
-            "       ('cairn class list'; STANDARD: the code of new buckets)\n"
-            "etag   opaque: uploads without Content-MD5 get an ETag that is no MD5 and ends in -0, which spares a fifth of their\n"
-            "       CPU time. Checksums are kept and compared as ever; tools that sync by MD5 go by size and time then\n"
-            "clone  a job makes bucket NEW with the current objects of BUCKET, by reference: no byte is moved. Of a bucket with versions\n"
-            "       it is one moment, now or TIME; TIME, --report and --rate are as for 'cairn batch'.\n"
-            "       Reads that are denied in BUCKET are denied in NEW, until DeleteBucketPolicy is called on NEW\n"
-            "snapshot  a read-only clone, named BUCKET-DATE-TIME unless NEW is given\n%s",
-            admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    bool is_snapshot = strcmp(verb, "snapshot") == 0;
-    if (((is_snapshot || strcmp(verb, "clone") == 0) && options.argument_count == 3) || (is_snapshot && options.argument_count == 2)) {
-        return batch_clone(&options, &clone);
-    }
-    if (clone.at != NULL || clone.report != NULL || clone.rate != NULL || clone.waits) {
-        return admin_usage_fail("usage: cairn bucket clone BUCKET NEW | snapshot BUCKET [NEW]: "
-                                "only these take --at, --wait, --report and --rate");
-    }
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return list(&options);
-    }
-    if (strcmp(verb, "show") == 0 && options.argument_count == 2) {
-        return admin_show_print(&options, "/admin/v1/buckets/show", format_bucket);
-    }
-    if (strcmp(verb, "class") == 0 && options.argument_count == 3) {
-        return admin_post_print(&options, "/admin/v1/buckets/class",
-                                json_pack("{s:s,s:s}", "bucket", options.arguments[1], "class", options.arguments[2]), format_class);
-    }
-    if (strcmp(verb, "etag") == 0 && options.argument_count == 3) {
-        return admin_post_print(&options, "/admin/v1/buckets/etag",
-                                json_pack("{s:s,s:s}", "bucket", options.arguments[1], "etag", options.arguments[2]), format_etag);
-    }
-    return admin_usage_fail("usage: cairn bucket list | show BUCKET | class BUCKET CLASS | etag BUCKET md5|opaque | clone BUCKET NEW | "
-                            "snapshot BUCKET [NEW]");
+    return admin_show_print(call, "/admin/v1/buckets/show", format_bucket);
+}
+
+int bucket_class_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/buckets/class",
+                            json_pack("{s:s,s:s}", "bucket", call->arguments[0], "class", call->arguments[1]), format_class);
+}
+
+int bucket_etag_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/buckets/etag",
+                            json_pack("{s:s,s:s}", "bucket", call->arguments[0], "etag", call->arguments[1]), format_etag);
 }

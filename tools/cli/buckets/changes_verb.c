@@ -16,20 +16,10 @@
 #define POLL_MS 200
 #define AWAY_MS 1000
 
-static const char help[] =
-    "Usage: cairn changes BUCKET --reader NAME [--since SEQUENCE|TIME|oldest] [--follow] [OPTION]...\n"
-    "   or: cairn changes BUCKET --reader NAME --remove [OPTION]...\n"
-    "Print what has changed in a bucket since this reader last looked, in order, and remember how far it has come. A new reader begins\n"
-    "now, and the bucket keeps changes for it from then on ('cairn journal'). With --json each line is an object (docs/features/change-feed.md).\n\n"
-    "  --reader NAME      whose place it is\n"
-    "  --since WHEN       begin at this sequence or time (2026-11-23T03:20:00Z, 2026-11-23), if changes that old are kept\n"
-    "  --follow           go on until interrupted, also while the server is away\n"
-    "  --remove           forget the reader\n";
-
 struct feed {
-    struct admin_options options;
+    const struct command_call *call;
     const char *reader, *since;
-    bool follows, removes;
+    bool follows;
 };
 
 static atomic_bool stopped;
@@ -42,7 +32,7 @@ static void on_signal(int number)
 
 static json_t *reader_body(const struct feed *feed)
 {
-    return admin_body_text(admin_body_text(json_object(), "bucket", feed->options.arguments[0]), "reader", feed->reader);
+    return admin_body_text(admin_body_text(json_object(), "bucket", feed->call->arguments[0]), "reader", feed->reader);
 }
 
 /* Takes the body. */
@@ -50,8 +40,8 @@ static enum errc post(const struct feed *feed, const char *target, json_t *body,
 {
     json_t *answer = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
-    enum errc rc = text != NULL ? admin_request(&feed->options, "POST", target, text, &answer, e)
-        : error_set(e, ERRC_INVALID, "a name is not UTF-8");
+    enum errc rc = text != NULL ? admin_request(&feed->call->connection, "POST", target, text, &answer, e)
+                                : error_set(e, ERRC_INVALID, "a name is not UTF-8");
     json_decref(answer);
     json_decref(body);
     free(text);
@@ -78,7 +68,7 @@ static enum errc lines_print(const struct feed *feed, const json_t *lines, struc
     size_t index;
     json_t *line;
     json_array_foreach(lines, index, line) {
-        if (feed->options.json) {
+        if (feed->call->json) {
             terminal_json_print(line, stdout, JSON_COMPACT);
             (void)putchar('\n');
         } else {
@@ -93,7 +83,7 @@ static enum errc lines_print(const struct feed *feed, const json_t *lines, struc
 static enum errc page_take(const struct feed *feed, const char *target, bool *ret_more, struct error *e)
 {
     json_t *page = NULL;
-    enum errc rc = admin_request(&feed->options, "GET", target, NULL, &page, e);
+    enum errc rc = admin_request(&feed->call->connection, "GET", target, NULL, &page, e);
     const json_t *lines = json_object_get(page, "changes");
     *ret_more = format_flag(page, "more");
     if (rc == ERRC_OK && json_array_size(lines) > 0 && (rc = lines_print(feed, lines, e)) == ERRC_OK) {
@@ -131,7 +121,7 @@ static int feed_run(const struct feed *feed)
 {
     const struct sigaction action = { .sa_handler = on_signal, .sa_flags = SA_RESTART | (int)SA_RESETHAND };
     struct error e = ERROR_INIT;
-    char *bucket = admin_escape(feed->options.arguments[0]), *reader = admin_escape(feed->reader);
+    char *bucket = admin_escape(feed->call->arguments[0]), *reader = admin_escape(feed->reader);
     char *target = mem_format("/admin/v1/changes?bucket=%s&name=%s", bucket, reader);
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
@@ -148,25 +138,14 @@ static void format_removed(const json_t *json)
     (void)printf("The reader %s of %s is removed.\n", format_text(json, "reader"), format_text(json, "bucket"));
 }
 
-int admin_changes_run(int argc, char **argv)
+int changes_command(const struct command_call *call)
 {
-    struct feed feed = { .reader = NULL };
-    const struct admin_own_option own[] = { { "--reader", &feed.reader, NULL }, { "--since", &feed.since, NULL },
-                                            { "--follow", NULL, &feed.follows }, { "--remove", NULL, &feed.removes }, { NULL, NULL, NULL } };
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &feed.options, &e) != ERRC_OK) {
-        return admin_fail(&e);
+    const struct feed feed = { call, command_value(call, "--reader"), command_value(call, "--since"), command_has(call, "--follow") };
+    if (!command_has(call, "--remove")) {
+        return feed_run(&feed);
     }
-    if (feed.options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
+    if (feed.follows || feed.since != NULL) {
+        return admin_syntax_fail(call, "--remove cannot be combined with --follow or --since");
     }
-    if (feed.options.argument_count != 1 || feed.reader == NULL || (feed.removes && (feed.follows || feed.since != NULL))) {
-        return admin_usage_fail("usage: cairn changes BUCKET --reader NAME [--since WHEN] [--follow]; or with --remove");
-    }
-    if (feed.removes) {
-        return admin_post_print(&feed.options, "/admin/v1/changes/remove", reader_body(&feed), format_removed);
-    }
-    int status = admin_keys_check(&feed.options);
-    return status != 0 ? status : feed_run(&feed);
+    return admin_post_print(call, "/admin/v1/changes/remove", reader_body(&feed), format_removed);
 }

@@ -5,15 +5,6 @@
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
-#include <string.h>
-
-static const char help[] =
-    "Usage: cairn inventory list [OPTION]...\n"
-    "The inventory configurations of all buckets, which any S3 client puts (docs/features/inventory.md), and the newest job of each.\n"
-    "  new       its first job begins within a minute\n"
-    "  failed    'cairn job show JOB' says why; it is tried again the next day, or when it is put again\n"
-    "  disabled  IsEnabled is false\n"
-    "  asleep    it was stored by a release that wrote no inventories, or came back from a backup: put it again to wake it\n";
 
 void schedule_print(const json_t *row)
 {
@@ -37,22 +28,12 @@ static void row_print(const json_t *row)
     }
 }
 
-int admin_inventory_run(int argc, char **argv)
+int inventory_list_command(const struct command_call *call)
 {
     static const struct admin_pages pages = {
         "/admin/v1/inventories?", "inventories",
         "BUCKET                    ID                FORMAT   WHEN    STATE        JOB  NEXT                      TO",
         "No bucket has an inventory configuration.", row_print, NULL,
     };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    bool lists = options.argument_count == 1 && strcmp(options.arguments[0], "list") == 0;
-    return lists ? admin_pages_print(&options, &pages) : admin_usage_fail("usage: cairn inventory list");
+    return admin_pages_print(call, &pages);
 }

@@ -4,7 +4,6 @@
 
 #include <jansson.h>
 
-int admin_inventory_run(int argc, char **argv);
 /* The columns STATE, JOB and NEXT of what runs again and again. */
 void schedule_print(const json_t *row);
 

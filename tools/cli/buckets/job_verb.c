@@ -2,7 +2,6 @@
 #include "tools/cli/buckets/job_verb.h"
 
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -150,18 +149,18 @@ static void job_print(const json_t *job)
 /* ---- wait ---- */
 
 /* A server that restarts, or a cluster that chooses a leader, is waited for. */
-int job_wait(const struct admin_options *options, long long id)
+int job_wait(const struct command_call *call, long long id)
 {
     char *target = mem_format("/admin/v1/jobs/show?name=%lld", id);
-    bool shows = isatty(STDERR_FILENO) && !options->json, seen = false;
+    bool shows = isatty(STDERR_FILENO) && !call->json, seen = false;
     json_t *job = NULL;
-    int status = admin_keys_check(options);
+    int status = 0;
     for (unsigned away = 0; status == 0 && !json_is_string(json_object_get(job, "ended"));) {
         struct error e = ERROR_INIT;
         (void)usleep(seen ? POLL_US : 0);
         json_decref(job);
         job = NULL;
-        away = admin_request(options, "GET", target, NULL, &job, &e) == ERRC_OK ? 0 : away + 1;
+        away = admin_request(&call->connection, "GET", target, NULL, &job, &e) == ERRC_OK ? 0 : away + 1;
         status = away > 0 && (!seen || e.code == ERRC_NOT_FOUND || away == AWAY_POLLS) ? admin_fail(&e) : 0;
         seen = true;
         if (shows && job != NULL) {
@@ -175,7 +174,7 @@ int job_wait(const struct admin_options *options, long long id)
         return status;
     }
     bool is_good = strcmp(format_text(job, "state"), "done") == 0 && format_number(job, "failed") == 0;
-    (void)admin_answer_print(options, job, job_print);
+    (void)admin_answer_print(call, job, job_print);
     return is_good ? 0 : EXIT_FAILED;
 }
 
@@ -184,42 +183,26 @@ static void state_print(const json_t *job)
     (void)printf("Job %lld is %s.\n", format_number(job, "id"), format_text(job, "state"));
 }
 
-int admin_job_run(int argc, char **argv)
+int job_list_command(const struct command_call *call)
 {
     static const struct admin_pages jobs = { "/admin/v1/jobs?", "jobs",
                                              "   JOB  KIND             STATE       LOOKED AT        DONE    FAILED  LEFT         OF",
                                              "There are no jobs.", row_print, NULL };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn job list [OPTION]...\n"
-                     "   or: cairn job show|pause|resume|cancel|wait JOB [OPTION]...\n"
-                     "Jobs are long work: passes of lifecycle rules, inventories, and what 'cairn batch' begins. They go on after a restart.\n"
-                     "list    those that run, then those that ended in the last 30 days\n"
-                     "show    how far one is, who works on it, what failed and why\n"
-                     "pause   nothing more is changed from now on, until 'resume'\n"
-                     "cancel  it ends now; what is done stays done\n"
-                     "wait    until it has ended; exit status 0 if it is done and nothing failed\n%s", admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_pages_print(&options, &jobs);
-    }
+    return admin_pages_print(call, &jobs);
+}
+
+int job_command(const struct command_call *call)
+{
     char *end = NULL;
-    long long id = options.argument_count == 2 ? strtoll(options.arguments[1], &end, 10) : 0;
-    if (id > 0 && *end == '\0' && strcmp(verb, "show") == 0) {
-        return admin_show_print(&options, "/admin/v1/jobs/show", job_print);
+    const long long id = strtoll(call->arguments[0], &end, 10);
+    if (id <= 0 || *end != '\0') {
+        return admin_syntax_fail(call, "JOB must be a number from 'cairn job list'");
     }
-    if (id > 0 && *end == '\0' && strcmp(verb, "wait") == 0) {
-        return job_wait(&options, id);
+    if (command_is(call, "show")) {
+        return admin_show_print(call, "/admin/v1/jobs/show", job_print);
     }
-    if (id > 0 && *end == '\0' && (strcmp(verb, "pause") == 0 || strcmp(verb, "resume") == 0 || strcmp(verb, "cancel") == 0)) {
-        return admin_post_print(&options, "/admin/v1/jobs/state", json_pack("{s:I,s:s}", "id", id, "action", verb), state_print);
+    if (command_is(call, "wait")) {
+        return job_wait(call, id);
     }
-    return admin_usage_fail("usage: cairn job list | show JOB | pause JOB | resume JOB | cancel JOB | wait JOB; "
-                            "JOB is a number of the list");
+    return admin_post_print(call, "/admin/v1/jobs/state", json_pack("{s:I,s:s}", "id", id, "action", call->action), state_print);
 }

@@ -4,9 +4,9 @@
 #ifndef TOOLS_CLI_BUCKETS_JOB_VERB_H
 #define TOOLS_CLI_BUCKETS_JOB_VERB_H
 
-#include "tools/cli/admin_http.h"
+#include "tools/cli/command/command_call.h"
 
 /* Until the job has ended, with its progress on a terminal; then prints it. Exit status 0: it is done, and no row has failed. */
-int job_wait(const struct admin_options *options, long long id);
+int job_wait(const struct command_call *call, long long id);
 
 #endif

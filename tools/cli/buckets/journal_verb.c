@@ -6,17 +6,8 @@
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define SECONDS_MAX (UINT64_C(3650) * 86400)
-
-static const char help[] =
-    "Usage: cairn journal [list [BUCKET]] [OPTION]...\n"
-    "   or: cairn journal limit [--size SIZE] [--age TIME] [OPTION]...\n"
-    "A bucket's changes are recorded while it has a reader: a target of its events, a feed of 'cairn changes', or an 'mc watch'. Each\n"
-    "change is kept until all of them have had it, within two limits. Beyond these the oldest go. docs/features/change-feed.md says what follows.\n"
-    "list   the readers, with what waits for each and what it has lost\n"
-    "limit  for each bucket: SIZE as 512MiB, 10GB (at first 1GiB); TIME as 12h, 30d (at first 7d)\n";
 
 void format_journal_status(const json_t *status)
 {
@@ -63,45 +54,30 @@ static void format_readers(const json_t *json)
     format_limits(json);
 }
 
-int journal_list_print(const struct admin_options *options, const char *path, void (*format)(const json_t *json))
+int journal_list_print(const struct command_call *call, const char *path, void (*format)(const json_t *json))
 {
-    char *bucket = admin_escape(options->argument_count == 2 ? options->arguments[1] : "");
+    char *bucket = admin_escape(call->argument_count == 1 ? call->arguments[0] : "");
     char *target = mem_format("%s%s%s", path, bucket[0] != '\0' ? "?bucket=" : "", bucket);
-    int status = admin_request_print(options, "GET", target, NULL, format);
+    int status = admin_request_print(call, "GET", target, NULL, format);
     mem_free(target);
     mem_free(bucket);
     return status;
 }
 
-static int limit_run(const struct admin_options *options, const char *size, const char *age)
+int journal_limit_command(const struct command_call *call)
 {
+    const char *size = command_value(call, "--size"), *age = command_value(call, "--age");
     uint64_t bytes = 0, seconds = age != NULL ? duration_seconds(age, SECONDS_MAX) : 0;
     if ((size == NULL && age == NULL) || (size != NULL && !amount_text_read_size(size, &bytes)) || (age != NULL && seconds == 0)) {
         return admin_usage_fail("name a limit: --size as 512MiB, --age as 12h or 30d (ten years at most)");
     }
-    return admin_post_print(options, "/admin/v1/journal/limits",
-                            json_pack("{s:o*,s:o*}", "keep_bytes", size != NULL ? json_integer((json_int_t)bytes) : NULL,
-                                      "keep_seconds", age != NULL ? json_integer((json_int_t)seconds) : NULL), format_limits);
+    return admin_post_print(call, "/admin/v1/journal/limits",
+                            json_pack("{s:o*,s:o*}", "keep_bytes", size != NULL ? json_integer((json_int_t)bytes) : NULL, "keep_seconds",
+                                      age != NULL ? json_integer((json_int_t)seconds) : NULL),
+                            format_limits);
 }
 
-int admin_journal_run(int argc, char **argv)
+int journal_list_command(const struct command_call *call)
 {
-    const char *size = NULL, *age = NULL;
-    const struct admin_own_option own[] = { { "--size", &size, NULL }, { "--age", &age, NULL }, { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "list";
-    if (strcmp(verb, "limit") == 0 && options.argument_count == 1) {
-        return limit_run(&options, size, age);
-    }
-    return strcmp(verb, "list") == 0 && options.argument_count <= 2 && size == NULL && age == NULL
-               ? journal_list_print(&options, "/admin/v1/journal", format_readers)
-               : admin_usage_fail("usage: cairn journal list [BUCKET]; limit [--size SIZE] [--age TIME]");
+    return journal_list_print(call, "/admin/v1/journal", format_readers);
 }

@@ -1,12 +1,10 @@
 /* `cairn lifecycle` */
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* ---- list ---- */
 
@@ -47,14 +45,14 @@ static void version_print(const json_t *version)
                  json_is_true(json_object_get(version, "locked")) ? "locked" : "", format_text(version, "rule"), format_text(version, "key"));
 }
 
-static int preview(const struct admin_options *options)
+int lifecycle_preview_command(const struct command_call *call)
 {
-    char *bucket = admin_escape(options->arguments[1]);
-    char *days = admin_escape(options->days != NULL ? options->days : "1");
+    char *bucket = admin_escape(call->arguments[0]);
+    char *days = admin_escape(command_has(call, "--days") ? command_value(call, "--days") : "1");
     char *target = mem_format("/admin/v1/lifecycle/preview?name=%s&days=%s&", bucket, days);
     static const char header[] = "WHEN                      ACTION                        SIZE          RULE              KEY";
     const struct admin_pages pages = { target, "versions", header, "Nothing goes in this time.", version_print, NULL };
-    int status = admin_pages_print(options, &pages);
+    int status = admin_pages_print(call, &pages);
     mem_free(target);
     mem_free(days);
     mem_free(bucket);
@@ -73,43 +71,20 @@ static void format_confirmed(const json_t *json)
     (void)printf("Lifecycle rules go by this clock again: it is %s.\n", format_text(json, "time"));
 }
 
-int admin_lifecycle_run(int argc, char **argv)
+int lifecycle_list_command(const struct command_call *call)
 {
     static const struct admin_pages buckets = { "/admin/v1/lifecycle?", "buckets",
                                           "STATE       RULES  LAST PASS                    REMOVED         FREED  BUCKET",
                                                 "No bucket has lifecycle rules.", bucket_print, list_end };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn lifecycle list [OPTION]...\n"
-                     "   or: cairn lifecycle preview BUCKET [--days=N] [OPTION]...\n"
-                     "   or: cairn lifecycle start BUCKET [OPTION]...\n"
-                     "   or: cairn lifecycle confirm-day [OPTION]...\n"
-                     "list         buckets with lifecycle rules: do they act, when did they last, what have they removed\n"
-                     "             ('cairn bucket show BUCKET' says it for each rule)\n"
-                     "preview      what goes or changes its class within N days (1 unless given) if nobody touches it; what is locked stays\n"
-                     "start        let rules act that are asleep: those that were stored by a release which did nothing with them\n"
-                     "confirm-day  the clock is right although it has jumped by more than a day, or nothing ran for so long\n%s", admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "preview") == 0 && options.argument_count == 2) {
-        return preview(&options);
-    }
-    if (options.days != NULL) {
-        return admin_usage_fail("--days is for 'cairn lifecycle preview BUCKET'");
-    }
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_pages_print(&options, &buckets);
-    }
-    if (strcmp(verb, "start") == 0 && options.argument_count == 2) {
-        return admin_post_print(&options, "/admin/v1/lifecycle/start", json_pack("{s:s}", "bucket", options.arguments[1]), format_started);
-    }
-    if (strcmp(verb, "confirm-day") == 0 && options.argument_count == 1) {
-        return admin_post_print(&options, "/admin/v1/lifecycle/confirm-day", json_object(), format_confirmed);
-    }
-    return admin_usage_fail("usage: cairn lifecycle list | preview BUCKET | start BUCKET | confirm-day");
+    return admin_pages_print(call, &buckets);
+}
+
+int lifecycle_start_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/lifecycle/start", json_pack("{s:s}", "bucket", call->arguments[0]), format_started);
+}
+
+int lifecycle_confirm_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/lifecycle/confirm-day", json_object(), format_confirmed);
 }

@@ -1,12 +1,9 @@
 #include "tools/cli/buckets/limit_options.h"
 
 #include "common/base/amount_text.h"
-#include "common/base/assert.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_run.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 static enum errc limit_add(const struct limit_option *limit, const char *text, json_t *limits, struct error *e)
@@ -25,47 +22,33 @@ static enum errc limit_add(const struct limit_option *limit, const char *text, j
     return ERRC_OK;
 }
 
-static enum errc options_parse(int argc, char **argv, const struct limit_option *limits, struct admin_options *ret_options,
-                               json_t **ret_limits, struct error *e)
+bool limit_options_given(const struct command_call *call, const struct limit_option *rows)
 {
-    const char *texts[LIMIT_OPTIONS_MAX] = { NULL };
-    struct admin_own_option own[LIMIT_OPTIONS_MAX + 1] = { { NULL, NULL, NULL } };
-    size_t count = 0;
-    for (; limits[count].name != NULL; count++) {
-        ASSERT(count < LIMIT_OPTIONS_MAX);
-        own[count] = (struct admin_own_option){ limits[count].name, &texts[count], NULL };
+    while (rows->name != NULL && !command_has(call, rows->name)) {
+        rows++;
     }
-    json_t *given = json_object();
-    enum errc rc = admin_options_parse_own(argc, argv, own, ret_options, e);
-    for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
-        rc = texts[i] != NULL ? limit_add(&limits[i], texts[i], given, e) : ERRC_OK;
-    }
-    if (rc != ERRC_OK) {
-        json_decref(given);
-        return rc;
-    }
-    *ret_limits = given;
-    return ERRC_OK;
+    return rows->name != NULL;
 }
 
-int limit_verb_run(int argc, char **argv, const struct limit_option *rows, const char *help,
-                   int (*run)(const struct admin_options *options, json_t *limits))
+int limit_options_post(const struct command_call *call, const struct limit_option *rows, const char *target, json_t *body,
+                       void (*format)(const json_t *json))
 {
-    struct admin_options options;
     struct error e = ERROR_INIT;
-    json_t *limits;
-    if (options_parse(argc, argv, rows, &options, &limits, &e) != ERRC_OK) {
-        return admin_fail(&e);
+    if (!limit_options_given(call, rows)) {
+        json_decref(body);
+        return admin_syntax_fail(call, "name a limit to set");
     }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
+    for (; rows->name != NULL; rows++) {
+        const char *text = command_value(call, rows->name);
+        if (text != NULL && limit_add(rows, text, body, &e) != ERRC_OK) {
+            json_decref(body);
+            return admin_fail(&e);
+        }
     }
-    int status = options.help ? 0 : run(&options, limits);
-    json_decref(limits);
-    return status;
+    return admin_post_print(call, target, body, format);
 }
 
-json_t *limit_options_body(const struct admin_options *options, json_t *limits)
+json_t *limit_options_body(const struct command_call *call)
 {
-    return admin_body_text(admin_body_text(json_copy(limits), "scope", options->arguments[1]), "name", options->arguments[2]);
+    return json_pack("{s:s,s:s}", "scope", call->arguments[0], "name", call->arguments[1]);
 }

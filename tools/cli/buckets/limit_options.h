@@ -2,12 +2,10 @@
 #ifndef TOOLS_CLI_BUCKETS_LIMIT_OPTIONS_H
 #define TOOLS_CLI_BUCKETS_LIMIT_OPTIONS_H
 
-#include "tools/cli/admin_options.h"
+#include "tools/cli/command/command_call.h"
 
 #include <jansson.h>
 #include <stdint.h>
-
-#define LIMIT_OPTIONS_MAX 8
 
 struct limit_option {
     const char *name;   /* with its dashes; NULL: the end of the list */
@@ -16,10 +14,11 @@ struct limit_option {
     uint64_t least;
 };
 
-/* Reads the command line; prints the help, or calls run() with a member for each of these options that was given. The exit status. */
-int limit_verb_run(int argc, char **argv, const struct limit_option *rows, const char *help,
-                   int (*run)(const struct admin_options *options, json_t *limits));
-/* The limits with "scope" and "name", the verb's second and third argument. Gives; NULL as admin_body_text(). */
-json_t *limit_options_body(const struct admin_options *options, json_t *limits);
+bool limit_options_given(const struct command_call *call, const struct limit_option *rows);
+/* Like admin_post_print(), after adding a member to the body for each of these options that was given. */
+int limit_options_post(const struct command_call *call, const struct limit_option *rows, const char *target, json_t *body,
+                       void (*format)(const json_t *json));
+/* "scope" and "name", from the two arguments. Gives; NULL as admin_body_text(). */
+json_t *limit_options_body(const struct command_call *call);
 
 #endif

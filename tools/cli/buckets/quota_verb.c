@@ -1,5 +1,4 @@
-#include "tools/cli/buckets/quota_verb.h"
-
+/* `cairn quota` */
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
@@ -8,23 +7,8 @@
 #include "tools/cli/buckets/limit_options.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define BUCKETS_SHOWN 20
-
-static const char help[] =
-    "Usage: cairn quota set bucket|account|user NAME [--size SIZE] [--objects N] [--soft-size SIZE] [--soft-objects N] [OPTION]...\n"
-    "   or: cairn quota show | remove bucket|account|user NAME [OPTION]...\n"
-    "   or: cairn quota list | assign BUCKET USER | unassign BUCKET [OPTION]...\n"
-    "How much may be stored. A write that would pass a limit is refused with 403 QuotaExceeded; reads and deletes go on. A soft limit\n"
-    "only warns: in 'cairn status', the log and /metrics. docs/features/quotas.md is a walk-through.\n"
-    "  bucket   what it holds: all versions, and the parts of unfinished uploads\n"
-    "  account  all buckets that it owns; NAME is root, or the user whose account it is\n"
-    "  user     the buckets that he has made, or that were assigned to him\n"
-    "set       SIZE as 500MiB, 10GB, 1.5TiB; N as 500, 20k; 'none' takes a limit away. Limits that are not named stay\n"
-    "show      the quotas that count for it, and what is used\n"
-    "assign    the bucket counts for this user from now on, with all that it holds; who may use it does not change\n"
-    "unassign  it counts for no user\n";
 
 static const struct limit_option limit_rows[] = {
     { "--size", "max_bytes", true, 0 },       { "--objects", "max_objects", false, 0 },
@@ -80,52 +64,37 @@ static void format_removed(const json_t *json)
     (void)printf("The %s %s has no quota any more.\n", format_text(json, "scope"), format_text(json, "name"));
 }
 
-static int show(const struct admin_options *options)
+int quota_show_command(const struct command_call *call)
 {
-    char *name = admin_escape(options->arguments[2]);
-    char *target = mem_format("/admin/v1/quotas/%s?name=%s", options->arguments[1], name);
-    int status = admin_request_print(options, "GET", target, NULL, format_holder);
+    if (call->argument_count < 2) {
+        return call->argument_count == 0 ? quota_list_command(call) : admin_syntax_fail(call, "NAME is missing");
+    }
+    char *name = admin_escape(call->arguments[1]);
+    char *target = mem_format("/admin/v1/quotas/%s?name=%s", call->arguments[0], name);
+    int status = admin_request_print(call, "GET", target, NULL, format_holder);
     mem_free(target);
     mem_free(name);
     return status;
 }
 
-static bool names_holder(const struct admin_options *options)
+int quota_set_command(const struct command_call *call)
 {
-    const char *scope = options->argument_count == 3 ? options->arguments[1] : "";
-    return strcmp(scope, "bucket") == 0 || strcmp(scope, "account") == 0 || strcmp(scope, "user") == 0;
+    return limit_options_post(call, limit_rows, "/admin/v1/quotas", limit_options_body(call), format_holder);
 }
 
-static int verb_run(const struct admin_options *options, json_t *limits)
+int quota_remove_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    if (strcmp(verb, "set") == 0 && names_holder(options)) {
-        return json_object_size(limits) > 0
-                   ? admin_post_print(options, "/admin/v1/quotas", limit_options_body(options, limits), format_holder)
-                   : admin_usage_fail("name a limit: --size, --objects, --soft-size or --soft-objects");
-    }
-    if (strcmp(verb, "set") != 0 && json_object_size(limits) > 0) {
-        return admin_usage_fail("limits go with 'cairn quota set'");
-    }
-    if (strcmp(verb, "show") == 0 && names_holder(options)) {
-        return show(options);
-    }
-    if (strcmp(verb, "remove") == 0 && names_holder(options)) {
-        return admin_post_print(options, "/admin/v1/quotas/remove", limit_options_body(options, limits), format_removed);
-    }
-    if ((strcmp(verb, "list") == 0 || strcmp(verb, "show") == 0) && options->argument_count == 1) {
-        const struct admin_pages pages = { "/admin/v1/quotas?", "quotas", format_quota_header, "There are no quotas.",
-                                           format_quota_row, NULL };
-        return admin_pages_print(options, &pages);
-    }
-    if ((strcmp(verb, "assign") == 0 && options->argument_count == 3) || (strcmp(verb, "unassign") == 0 && options->argument_count == 2)) {
-        return admin_post_print(options, "/admin/v1/quotas/assign",
-                                json_pack("{s:s,s:s?}", "bucket", options->arguments[1], "user", options->arguments[2]), format_holder);
-    }
-    return admin_usage_fail("usage: cairn quota set | show | remove bucket|account|user NAME; list; assign BUCKET USER; unassign BUCKET");
+    return admin_post_print(call, "/admin/v1/quotas/remove", limit_options_body(call), format_removed);
 }
 
-int admin_quota_run(int argc, char **argv)
+int quota_list_command(const struct command_call *call)
 {
-    return limit_verb_run(argc, argv, limit_rows, help, verb_run);
+    const struct admin_pages pages = { "/admin/v1/quotas?", "quotas", format_quota_header, "There are no quotas.", format_quota_row, NULL };
+    return admin_pages_print(call, &pages);
+}
+
+int quota_assign_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/quotas/assign",
+                            json_pack("{s:s,s:s?}", "bucket", call->arguments[0], "user", call->arguments[1]), format_holder);
 }

@@ -8,41 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char remote_help[] =
-    "Usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE [SETTING=VALUE]... [--accounts A,B] [--replace] [OPTION]...\n"
-    "   or: cairn remote list [OPTION]...\n"
-    "   or: cairn remote test|remove NAME [OPTION]...\n"
-    "   or: cairn remote share NAME BUCKET [--accounts A,B] [OPTION]...\n"
-    "Other S3 services that buckets replicate to: a Cairn, a MinIO, AWS. A rule names one in its destination (docs/features/replication.md).\n"
-    "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other keys or settings\n"
-    "test    has a gateway try its address and keys\n"
-    "share   show or set the accounts that may replicate into its BUCKET. Otherwise that is the first account whose rule names it\n"
-    "remove  once no bucket replicates to it. With --force, such buckets keep their rules, and wait for a remote of that name\n\n"
-    "  region=NAME          that requests are signed for (us-east-1)\n"
-    "  ca-file=FILE         of its certificate; read where the gateways run\n"
-    "  session-token=@FILE  of temporary keys\n"
-    "  proxy=URL            an HTTP proxy, as http://HOST:PORT (none)\n"
-    "  addressing=STYLE     path, or virtual for BUCKET.HOST (path)\n"
-    "  bandwidth=RATES      bytes a second: 50MiB, or by hours of UTC 8-18=10MiB,100MiB (no limit)\n"
-    "  parallel=N           keys at a time (8)\n"
-    "  timeout=SECONDS      without progress (30)\n\n"
-    "  --default            with add: rules whose Role names no remote, as those written for AWS, go to this one\n"
-    "  --no-default         with add --replace: it is no longer the default\n" ACCOUNTS_OPTION_HELP;
-
-static const char replication_help[] =
-    "Usage: cairn replication status [BUCKET] [OPTION]...\n"
-    "   or: cairn replication resync BUCKET [--remote NAME] [--failed] [OPTION]...\n"
-    "Copies of buckets elsewhere. Rules are put as in S3, by PutBucketReplication (docs/features/replication.md).\n"
-    "status  of each destination: what waits in objects, bytes and seconds; failures by reason\n"
-    "resync  offers it every version that the rules name, old ones too; what it has is not sent again\n\n"
-    "  --remote NAME        only the destinations there\n"
-    "  --failed             only what has failed; else that is tried again by itself, after 30 s and then less often\n";
-
 /* ---- remote ---- */
-
-struct add_flags {
-    bool replaces, sets_default, clears_default;
-};
 
 static void format_added(const json_t *json)
 {
@@ -50,18 +16,22 @@ static void format_added(const json_t *json)
                  format_text(json, "name"));
 }
 
-static int add_run(const struct admin_options *options, struct add_flags flags, const char *accounts)
+int remote_add_command(const struct command_call *call)
 {
+    if (command_has(call, "--default") && command_has(call, "--no-default")) {
+        return admin_usage_fail("give either --default or --no-default");
+    }
     struct error e = ERROR_INIT;
     json_t *settings;
-    if (target_settings_read(options, 2, &settings, &e) != ERRC_OK) {
+    if (target_settings_read(call, 1, &settings, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    json_t *body = admin_body_text(json_pack("{s:b,s:o}", "replace", flags.replaces, "settings", settings), "name", options->arguments[1]);
-    if (flags.sets_default || flags.clears_default) {
-        (void)json_object_set_new(body, "default", json_boolean(flags.sets_default));
+    json_t *body = admin_body_text(json_pack("{s:b,s:o}", "replace", command_has(call, "--replace"), "settings", settings), "name",
+                                   call->arguments[0]);
+    if (command_has(call, "--default") || command_has(call, "--no-default")) {
+        (void)json_object_set_new(body, "default", json_boolean(command_has(call, "--default")));
     }
-    return admin_post_print(options, "/admin/v1/remotes", accounts_option_add(body, accounts), format_added);
+    return admin_post_print(call, "/admin/v1/remotes", accounts_option_add(body, command_value(call, "--accounts")), format_added);
 }
 
 static void format_remotes(const json_t *json)
@@ -105,69 +75,36 @@ static void format_shared(const json_t *json)
     accounts_option_print(": ", json);
 }
 
-static int share_run(const struct admin_options *options, const char *accounts)
+int remote_share_command(const struct command_call *call)
 {
-    if (accounts != NULL) {
-        json_t *body = admin_body_text(admin_body_text(json_object(), "name", options->arguments[1]), "bucket", options->arguments[2]);
-        return admin_post_print(options, "/admin/v1/remotes/share", accounts_option_add(body, accounts), format_shared);
+    if (command_has(call, "--accounts")) {
+        json_t *body = admin_body_text(admin_body_text(json_object(), "name", call->arguments[0]), "bucket", call->arguments[1]);
+        return admin_post_print(call, "/admin/v1/remotes/share", accounts_option_add(body, command_value(call, "--accounts")),
+                                format_shared);
     }
-    char *name = admin_escape(options->arguments[1]), *bucket = admin_escape(options->arguments[2]);
+    char *name = admin_escape(call->arguments[0]), *bucket = admin_escape(call->arguments[1]);
     char *target = mem_format("/admin/v1/remotes/share?bucket=%s&name=%s", bucket, name);
-    const int status = admin_request_print(options, "GET", target, NULL, format_shared);
+    const int status = admin_request_print(call, "GET", target, NULL, format_shared);
     mem_free(target);
     mem_free(bucket);
     mem_free(name);
     return status;
 }
 
-static int remote_run(const struct admin_options *options, struct add_flags flags, const char *accounts)
+int remote_list_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    const bool has_flags = flags.replaces || flags.sets_default || flags.clears_default;
-    if (flags.sets_default && flags.clears_default) {
-        return admin_usage_fail("give either --default or --no-default");
-    }
-    unsigned count = (has_flags || accounts != NULL) && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
-    if (strcmp(verb, "add") == 0 && count >= 3) {
-        return add_run(options, flags, accounts);
-    }
-    if (strcmp(verb, "share") == 0 && options->argument_count == 3 && !has_flags) {
-        return share_run(options, accounts);
-    }
-    if (strcmp(verb, "list") == 0 && count == 1) {
-        return admin_request_print(options, "GET", "/admin/v1/remotes", NULL, format_remotes);
-    }
-    if (strcmp(verb, "test") == 0 && count == 2) {
-        return target_test_run(options, "remotes", format_tested);
-    }
-    if (strcmp(verb, "remove") == 0 && count == 2) {
-        return admin_post_print(options, "/admin/v1/remotes/remove",
-                                admin_body_text(json_pack("{s:b}", "force", options->force), "name", options->arguments[1]),
-                                format_removed);
-    }
-    return admin_usage_fail(
-        "usage: cairn remote add NAME URL access-key=KEY secret-key=@FILE; list; test | remove NAME; share NAME BUCKET");
+    return admin_request_print(call, "GET", "/admin/v1/remotes", NULL, format_remotes);
 }
 
-int admin_remote_run(int argc, char **argv)
+int remote_test_command(const struct command_call *call)
 {
-    struct add_flags flags = { .replaces = false };
-    const char *accounts = NULL;
-    const struct admin_own_option own[] = { { "--accounts", &accounts, NULL },
-                                            { "--replace", NULL, &flags.replaces },
-                                            { "--default", NULL, &flags.sets_default },
-                                            { "--no-default", NULL, &flags.clears_default },
-                                            { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", remote_help, admin_common_help);
-        return 0;
-    }
-    return remote_run(&options, flags, accounts);
+    return target_test_run(call, "remotes", format_tested);
+}
+
+int remote_remove_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/remotes/remove",
+                            json_pack("{s:b,s:s}", "force", command_has(call, "--force"), "name", call->arguments[0]), format_removed);
 }
 
 /* ---- replication ---- */
@@ -250,28 +187,14 @@ static void format_resync(const json_t *json)
     (void)printf("It has begun. See how far it is: cairn replication status %s\n", format_text(json, "bucket"));
 }
 
-int admin_replication_run(int argc, char **argv)
+int replication_status_command(const struct command_call *call)
 {
-    const char *remote = NULL;
-    bool failed = false;
-    const struct admin_own_option own[] = { { "--remote", &remote, NULL }, { "--failed", NULL, &failed }, { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", replication_help, admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "status") == 0 && options.argument_count <= 2 && remote == NULL && !failed) {
-        return journal_list_print(&options, "/admin/v1/replication", format_destinations);
-    }
-    if (strcmp(verb, "resync") == 0 && options.argument_count == 2) {
-        json_t *body = admin_body_text(json_pack("{s:b}", "failed", failed), "bucket", options.arguments[1]);
-        return admin_post_print(&options, "/admin/v1/replication/resync", remote != NULL ? admin_body_text(body, "remote", remote) : body,
-                                format_resync);
-    }
-    return admin_usage_fail("usage: cairn replication status [BUCKET]; resync BUCKET [--remote NAME] [--failed]");
+    return journal_list_print(call, "/admin/v1/replication", format_destinations);
+}
+
+int replication_resync_command(const struct command_call *call)
+{
+    json_t *body = json_pack("{s:b,s:s,s:s*}", "failed", command_has(call, "--failed"), "bucket", call->arguments[0], "remote",
+                             command_value(call, "--remote"));
+    return admin_post_print(call, "/admin/v1/replication/resync", body, format_resync);
 }

@@ -6,17 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char site_help[] =
-    "Usage: cairn site add REMOTE [OPTION]...\n"
-    "   or: cairn site status|remove [OPTION]...\n"
-    "   or: cairn site promote [--force] [OPTION]...\n"
-    "A second Cairn that stands by with all buckets, objects, users and policies of this one (docs/features/sites.md).\n"
-    "add      at the first site. REMOTE is an empty Cairn, with its root keys: see 'cairn remote add'\n"
-    "status   at either: the cursor, a time before which all that was acknowledged is at the stand-by\n"
-    "promote  at the stand-by: it takes writes of clients from now on, and nothing more from the first site. There is no undo\n"
-    "remove   at the first site: ends the mirror; the stand-by keeps what it has. At a promoted one: forgets the first\n\n"
-    "  --force              promote although the first copy has not ended\n";
-
 static bool role_is(const json_t *site, const char *role)
 {
     return strcmp(format_text(site, "role"), role) == 0;
@@ -88,30 +77,22 @@ void format_site_status(const json_t *status)
     }
 }
 
-int admin_site_run(int argc, char **argv)
+int site_add_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", site_help, admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 && !options.dry_run ? options.arguments[0] : "";
-    unsigned count = options.force && strcmp(verb, "promote") != 0 ? 0 : options.argument_count;
-    if (strcmp(verb, "add") == 0 && count == 2) {
-        return admin_post_print(&options, "/admin/v1/site", admin_body_text(json_object(), "remote", options.arguments[1]), format_site);
-    }
-    if (strcmp(verb, "status") == 0 && count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/site", NULL, format_site);
-    }
-    if (strcmp(verb, "promote") == 0 && count == 1) {
-        return admin_post_print(&options, "/admin/v1/site/promote", json_pack("{s:b}", "force", options.force), format_promoted);
-    }
-    if (strcmp(verb, "remove") == 0 && count == 1) {
-        return admin_post_print(&options, "/admin/v1/site/remove", json_object(), format_role);
-    }
-    return admin_usage_fail("usage: cairn site add REMOTE; status; promote [--force]; remove");
+    return admin_post_print(call, "/admin/v1/site", json_pack("{s:s}", "remote", call->arguments[0]), format_site);
+}
+
+int site_status_command(const struct command_call *call)
+{
+    return admin_request_print(call, "GET", "/admin/v1/site", NULL, format_site);
+}
+
+int site_promote_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/site/promote", json_pack("{s:b}", "force", command_has(call, "--force")), format_promoted);
+}
+
+int site_remove_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/site/remove", json_object(), format_role);
 }

@@ -15,32 +15,6 @@
 #define TEST_POLL_MS 200
 #define TEST_POLLS 450
 
-static const char help[] =
-    "Usage: cairn target add NAME KIND URL [SETTING=VALUE]... [--accounts A,B] [--replace] [OPTION]...\n"
-    "   or: cairn target list [OPTION]...\n"
-    "   or: cairn target test|remove NAME [OPTION]...\n"
-    "   or: cairn target skip NAME BUCKET [OPTION]...\n"
-    "Places that events of buckets go to. A bucket names one by its ARN in its notification configuration (docs/features/events.md).\n"
-    "add     it need not be there yet. SETTING=@FILE takes a secret from a file; --replace gives one that there is other settings\n"
-    "test    has a gateway send it a test message\n"
-    "skip    goes on without the event or test message of that bucket which it keeps refusing\n"
-    "remove  once no bucket names it; with the events that still wait for it. With --force, buckets that name it keep their\n"
-    "        rules, and their events wait for a target of that name\n\n"
-    "  KIND        URL                               SETTINGS\n"
-    "  webhook     http[s]://HOST/PATH               secret authorization ca-file proxy parallel\n"
-    "  lambda      http[s]://HOST                    function invocation=RequestResponse|Event access-key secret-key region\n"
-    "                                                session-token authorization ca-file proxy parallel\n"
-    "  kafka       kafka[s]://HOST:PORT/TOPIC        brokers sasl=PLAIN|SCRAM-SHA-256|SCRAM-SHA-512 user password ca-file\n"
-    "                                                cert-file key-file record-key=object|path\n"
-    "  nats        nats|tls://HOST:PORT/SUBJECT      user password token credentials-file ca-file\n"
-    "  amqp        amqp[s]://HOST:PORT[/VHOST]       exchange routing-key user password ca-file\n"
-    "  redis       redis://HOST:PORT[/DATABASE]      stream max-length user password\n"
-    "  postgresql  postgresql://HOST:PORT/DATABASE   table user password sslmode ca-file\n"
-    "  mqtt        mqtt[s]://HOST:PORT/TOPIC         user password ca-file\n"
-    "  purge       http[s]://HOST:PORT               also=URL,... authorization ca-file proxy parallel (caches: docs/features/caching.md)\n"
-    "  each                                          format=aws|minio|cloudevents timeout=SECONDS\n"
-    "Files whose setting ends in -file are read where the gateways run.\n\n" ACCOUNTS_OPTION_HELP;
-
 /* ---- add ---- */
 
 /* Without a byte order mark, and without the end of its line. */
@@ -77,17 +51,17 @@ static void format_added(const json_t *json)
                  format_text(json, "name"));
 }
 
-static json_t *name_body(const struct admin_options *options)
+static json_t *name_body(const struct command_call *call)
 {
-    return admin_body_text(json_object(), "name", options->arguments[1]);
+    return admin_body_text(json_object(), "name", call->arguments[0]);
 }
 
-enum errc target_settings_read(const struct admin_options *options, unsigned url_index, json_t **ret_settings, struct error *e)
+enum errc target_settings_read(const struct command_call *call, unsigned url_index, json_t **ret_settings, struct error *e)
 {
     json_t *settings = json_object();
-    enum errc rc = setting_add(settings, "url", options->arguments[url_index], e);
-    for (unsigned i = url_index + 1; rc == ERRC_OK && i < options->argument_count; i++) {
-        const char *word = options->arguments[i];
+    enum errc rc = setting_add(settings, "url", call->arguments[url_index], e);
+    for (unsigned i = url_index + 1; rc == ERRC_OK && i < call->argument_count; i++) {
+        const char *word = call->arguments[i];
         char *name = mem_strndup(word, strcspn(word, "="));
         rc = word[strlen(name)] == '=' ? setting_add(settings, name, word + strlen(name) + 1, e)
                                        : error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE", i + 1);
@@ -101,17 +75,17 @@ enum errc target_settings_read(const struct admin_options *options, unsigned url
     return ERRC_OK;
 }
 
-static int add_run(const struct admin_options *options, bool replaces, const char *accounts)
+int target_add_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_t *settings;
-    if (target_settings_read(options, 3, &settings, &e) != ERRC_OK) {
+    if (target_settings_read(call, 2, &settings, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    json_t *body = admin_body_text(name_body(options), "kind", options->arguments[2]);
-    (void)json_object_set_new(body, "replace", json_boolean(replaces));
+    json_t *body = admin_body_text(name_body(call), "kind", call->arguments[1]);
+    (void)json_object_set_new(body, "replace", json_boolean(command_has(call, "--replace")));
     (void)json_object_set_new(body, "settings", settings);
-    return admin_post_print(options, "/admin/v1/targets", accounts_option_add(body, accounts), format_added);
+    return admin_post_print(call, "/admin/v1/targets", accounts_option_add(body, command_value(call, "--accounts")), format_added);
 }
 
 /* ---- list ---- */
@@ -153,13 +127,13 @@ static void format_targets(const json_t *json)
 /* ---- test ---- */
 
 /* *ret_row: the target, once a gateway has made that test; else it stays NULL. Gives. */
-static enum errc test_look(const struct admin_options *options, const char *path, long long test, json_t **ret_row, struct error *e)
+static enum errc test_look(const struct command_call *call, const char *path, long long test, json_t **ret_row, struct error *e)
 {
     json_t *list = NULL, *row;
     size_t index;
-    enum errc rc = admin_request(options, "GET", path, NULL, &list, e);
+    enum errc rc = admin_request(&call->connection, "GET", path, NULL, &list, e);
     json_array_foreach(json_object_get(list, strrchr(path, '/') + 1), index, row) {
-        if (strcmp(format_text(row, "name"), options->arguments[1]) == 0 && format_number(row, "tests_made") >= test) {
+        if (strcmp(format_text(row, "name"), call->arguments[0]) == 0 && format_number(row, "tests_made") >= test) {
             *ret_row = json_incref(row);
         }
     }
@@ -174,29 +148,25 @@ static void format_tested(const json_t *row)
     }
 }
 
-int target_test_run(const struct admin_options *options, const char *list, void (*format)(const json_t *row))
+int target_test_run(const struct command_call *call, const char *list, void (*format)(const json_t *row))
 {
     struct error e = ERROR_INIT;
     char path[32], test_path[40];
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
     (void)snprintf(path, sizeof(path), "/admin/v1/%s", list);
     (void)snprintf(test_path, sizeof(test_path), "%s/test", path);
-    json_t *body = name_body(options), *asked = NULL, *row = NULL;
+    json_t *body = name_body(call), *asked = NULL, *row = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
-    enum errc rc = admin_request(options, "POST", test_path, text, &asked, &e);
+    enum errc rc = admin_request(&call->connection, "POST", test_path, text, &asked, &e);
     for (unsigned polls = 0; rc == ERRC_OK && row == NULL; polls++) {
         (void)nanosleep(&(struct timespec){ .tv_nsec = TEST_POLL_MS * 1000000 }, NULL);
-        rc = polls < TEST_POLLS ? test_look(options, path, format_number(asked, "tests_asked"), &row, &e)
+        rc = polls < TEST_POLLS ? test_look(call, path, format_number(asked, "tests_asked"), &row, &e)
                                 : error_set(&e, ERRC_TIMEOUT, "no gateway has made the test in 90 s: does one run? See 'cairn node list'");
     }
     if (json_is_string(json_object_get(row, "test_error"))) {
         rc = error_set(&e, ERRC_UNAVAILABLE, "%s: %s", format_text(row, "url"), format_text(row, "test_error"));
     }
     if (row != NULL) {
-        (void)admin_answer_print(options, row, format);
+        (void)admin_answer_print(call, row, format);
     }
     json_decref(asked);
     json_decref(body);
@@ -223,43 +193,23 @@ static void format_removed(const json_t *json)
     (void)printf("The target %s is removed.\n", format_text(json, "name"));
 }
 
-static int verb_run(const struct admin_options *options, bool replaces, const char *accounts)
+int target_list_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    unsigned count = (replaces || accounts != NULL) && strcmp(verb, "add") != 0 ? 0 : options->argument_count;
-    if (strcmp(verb, "add") == 0 && count >= 4) {
-        return add_run(options, replaces, accounts);
-    }
-    if (strcmp(verb, "list") == 0 && count == 1) {
-        return admin_request_print(options, "GET", "/admin/v1/targets", NULL, format_targets);
-    }
-    if (strcmp(verb, "test") == 0 && count == 2) {
-        return target_test_run(options, "targets", format_tested);
-    }
-    if (strcmp(verb, "skip") == 0 && count == 3) {
-        return admin_post_print(options, "/admin/v1/targets/skip", admin_body_text(name_body(options), "bucket", options->arguments[2]),
-                                format_skipped);
-    }
-    if (strcmp(verb, "remove") == 0 && count == 2) {
-        json_t *body = admin_body_text(json_pack("{s:b}", "force", options->force), "name", options->arguments[1]);
-        return admin_post_print(options, "/admin/v1/targets/remove", body, format_removed);
-    }
-    return admin_usage_fail("usage: cairn target add NAME KIND URL [SETTING=VALUE]...; list; test | remove NAME; skip NAME BUCKET");
+    return admin_request_print(call, "GET", "/admin/v1/targets", NULL, format_targets);
 }
 
-int admin_target_run(int argc, char **argv)
+int target_test_command(const struct command_call *call)
 {
-    bool replaces = false;
-    const char *accounts = NULL;
-    const struct admin_own_option own[] = { { "--accounts", &accounts, NULL }, { "--replace", NULL, &replaces }, { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    return verb_run(&options, replaces, accounts);
+    return target_test_run(call, "targets", format_tested);
+}
+
+int target_skip_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/targets/skip", admin_body_text(name_body(call), "bucket", call->arguments[1]), format_skipped);
+}
+
+int target_remove_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/targets/remove",
+                            json_pack("{s:b,s:s}", "force", command_has(call, "--force"), "name", call->arguments[0]), format_removed);
 }

@@ -1,5 +1,4 @@
-#include "tools/cli/buckets/transform_verb.h"
-
+/* `cairn transform` */
 #include "common/base/duration.h"
 #include "common/base/mem.h"
 #include "tools/cli/accounts_option.h"
@@ -9,31 +8,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-static const char help[] =
-    "Usage: cairn transform add NAME URL [SETTING=VALUE]... [LIMIT]... [--accounts A,B] [--replace] [OPTION]...\n"
-    "   or: cairn transform bind|unbind NAME BUCKET[/PREFIX] [OPTION]...\n"
-    "   or: cairn transform list [OPTION]...\n"
-    "   or: cairn transform remove NAME [OPTION]...\n"
-    "Functions that a GET passes through: the object is POSTed to the URL, and the client gets the answer (docs/features/transforms.md).\n"
-    "add     clients ask for it with ?transform=NAME. Settings: secret, authorization, ca-file, proxy; SETTING=@FILE takes one from a "
-    "file.\n"
-    "        --replace gives one that there is another URL, other settings and limits, and keeps its paths\n"
-    "bind    every GET below the path passes through it; HEAD, ranges, copies and renames from there are refused.\n"
-    "        --replace takes the path from another transform\n"
-    "unbind  what is stored there is handed out as it is again\n"
-    "remove  once no path is bound to it\n\n"
-    "Limits:\n"
-    "  --timeout TIME        for a call, without its waits for the client and the disks (60s; up to 15m)\n"
-    "  --max-object SIZE     larger objects are refused (5GiB)\n"
-    "  --max-answer SIZE     longer answers are refused, or cut (5GiB)\n"
-    "  --parallel COUNT      calls at a time from each gateway; further ones get SlowDown (32; up to 256)\n"
-    "\n" ACCOUNTS_OPTION_HELP;
-
-struct transform_words {
-    const char *timeout, *max_object, *max_answer, *parallel, *accounts;
-    bool replaces;
-};
 
 static void format_transform(const json_t *row)
 {
@@ -73,9 +47,9 @@ static void format_removed(const json_t *json)
     (void)printf("The transform %s is removed.\n", format_text(json, "name"));
 }
 
-static json_t *name_body(const struct admin_options *options, bool replaces)
+static json_t *name_body(const struct command_call *call)
 {
-    return admin_body_text(json_pack("{s:b}", "replace", replaces), "name", options->arguments[1]);
+    return admin_body_text(json_pack("{s:b}", "replace", command_has(call, "--replace")), "name", call->arguments[0]);
 }
 
 static bool seconds_read(const char *text, uint64_t *ret_seconds)
@@ -84,13 +58,14 @@ static bool seconds_read(const char *text, uint64_t *ret_seconds)
     return *ret_seconds > 0;
 }
 
-static enum errc limits_add(json_t *body, const struct transform_words *words, struct error *e)
+static enum errc limits_add(json_t *body, const struct command_call *call, struct error *e)
 {
-    const struct { const char *name, *text, *form; bool (*read)(const char *text, uint64_t *ret); } limits[] = {
-        { "timeout_seconds", words->timeout, "--timeout takes a time like 30s or 5m", seconds_read },
-        { "max_object_bytes", words->max_object, "--max-object takes a size like 100MiB", amount_text_read_size },
-        { "max_answer_bytes", words->max_answer, "--max-answer takes a size like 100MiB", amount_text_read_size },
-        { "parallel", words->parallel, "--parallel takes a whole number", amount_text_read_count },
+    const struct { const char *name, *text, *form; bool (*read)(const char *text, uint64_t *ret);
+    } limits[] = {
+        { "timeout_seconds", command_value(call, "--timeout"), "--timeout takes a time like 30s or 5m", seconds_read },
+        { "max_object_bytes", command_value(call, "--max-object"), "--max-object takes a size like 100MiB", amount_text_read_size },
+        { "max_answer_bytes", command_value(call, "--max-answer"), "--max-answer takes a size like 100MiB", amount_text_read_size },
+        { "parallel", command_value(call, "--parallel"), "--parallel takes a whole number", amount_text_read_count },
     };
     for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
         uint64_t value;
@@ -105,71 +80,36 @@ static enum errc limits_add(json_t *body, const struct transform_words *words, s
     return ERRC_OK;
 }
 
-static int add_run(const struct admin_options *options, const struct transform_words *words)
+int transform_add_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
-    json_t *body = name_body(options, words->replaces), *settings = NULL;
-    if (limits_add(body, words, &e) != ERRC_OK || target_settings_read(options, 2, &settings, &e) != ERRC_OK) {
+    json_t *body = name_body(call), *settings = NULL;
+    if (limits_add(body, call, &e) != ERRC_OK || target_settings_read(call, 1, &settings, &e) != ERRC_OK) {
         json_decref(body);
         return admin_fail(&e);
     }
     (void)json_object_set_new(body, "settings", settings);
-    return admin_post_print(options, "/admin/v1/transforms", accounts_option_add(body, words->accounts), format_transform);
+    return admin_post_print(call, "/admin/v1/transforms", accounts_option_add(body, command_value(call, "--accounts")), format_transform);
 }
 
-static int path_run(const struct admin_options *options, const char *target, bool replaces)
+int transform_bind_command(const struct command_call *call)
 {
-    const char *path = options->arguments[2] + (strncmp(options->arguments[2], "s3://", 5) == 0 ? 5 : 0);
+    const char *target = command_is(call, "bind") ? "/admin/v1/transforms/bind" : "/admin/v1/transforms/unbind";
+    const char *path = call->arguments[1] + (strncmp(call->arguments[1], "s3://", 5) == 0 ? 5 : 0);
     size_t len = strcspn(path, "/");
     char *bucket = mem_strndup(path, len);
-    json_t *body = admin_body_text(name_body(options, replaces), "bucket", bucket);
+    json_t *body = admin_body_text(name_body(call), "bucket", bucket);
     body = admin_body_text(body, "prefix", path + len + (path[len] == '/'));
     mem_free(bucket);
-    return admin_post_print(options, target, body, format_transform);
+    return admin_post_print(call, target, body, format_transform);
 }
 
-static int verb_run(const struct admin_options *options, const struct transform_words *words)
+int transform_list_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    bool has_limits = words->timeout != NULL || words->max_object != NULL || words->max_answer != NULL || words->parallel != NULL ||
-                      words->accounts != NULL;
-    if (strcmp(verb, "add") == 0 && options->argument_count >= 3) {
-        return add_run(options, words);
-    }
-    if (strcmp(verb, "bind") == 0 && options->argument_count == 3 && !has_limits) {
-        return path_run(options, "/admin/v1/transforms/bind", words->replaces);
-    }
-    unsigned count = has_limits || words->replaces ? 0 : options->argument_count;
-    if (strcmp(verb, "unbind") == 0 && count == 3) {
-        return path_run(options, "/admin/v1/transforms/unbind", false);
-    }
-    if (strcmp(verb, "list") == 0 && count == 1) {
-        return admin_request_print(options, "GET", "/admin/v1/transforms", NULL, format_transforms);
-    }
-    if (strcmp(verb, "remove") == 0 && count == 2) {
-        return admin_post_print(options, "/admin/v1/transforms/remove", name_body(options, false), format_removed);
-    }
-    return admin_usage_fail("usage: cairn transform add NAME URL [SETTING=VALUE]...; bind|unbind NAME BUCKET[/PREFIX]; list; remove NAME");
+    return admin_request_print(call, "GET", "/admin/v1/transforms", NULL, format_transforms);
 }
 
-int admin_transform_run(int argc, char **argv)
+int transform_remove_command(const struct command_call *call)
 {
-    struct transform_words words = { .replaces = false };
-    const struct admin_own_option own[] = { { "--timeout", &words.timeout, NULL },
-                                            { "--max-object", &words.max_object, NULL },
-                                            { "--max-answer", &words.max_answer, NULL },
-                                            { "--parallel", &words.parallel, NULL },
-                                            { "--accounts", &words.accounts, NULL },
-                                            { "--replace", NULL, &words.replaces },
-                                            { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    return verb_run(&options, &words);
+    return admin_post_print(call, "/admin/v1/transforms/remove", name_body(call), format_removed);
 }

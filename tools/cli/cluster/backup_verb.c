@@ -14,7 +14,6 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/backup_thin.h"
-#include "tools/cli/cluster/backup_verb.h"
 
 #include <string.h>
 #include <time.h>
@@ -24,7 +23,7 @@
 #define CHECKPOINT_POLLS 240 /* of half a second */
 
 struct backup_run {
-    const struct admin_options *options;
+    const struct command_call *call;
     struct s3_client client;
     struct backup backup; /* that is being made */
     struct backup known;  /* files that the bucket has */
@@ -35,7 +34,7 @@ struct backup_run {
 static enum errc checkpoint_ask(struct backup_run *run, uint64_t wanted, json_t **ret_json, struct error *e)
 {
     char *target = mem_format("/admin/v1/metadata/checkpoint?index=%llu", (unsigned long long)wanted);
-    enum errc rc = admin_request(run->options, "GET", target, NULL, ret_json, e);
+    enum errc rc = admin_request(&run->call->connection, "GET", target, NULL, ret_json, e);
     mem_free(target);
     return rc;
 }
@@ -45,7 +44,7 @@ static enum errc checkpoint_await(struct backup_run *run, json_t **ret_json, str
 {
     const struct timespec pause = { .tv_nsec = 500000000 };
     json_t *json = NULL;
-    enum errc rc = admin_request(run->options, "GET", "/admin/v1/metadata/checkpoint", NULL, &json, e);
+    enum errc rc = admin_request(&run->call->connection, "GET", "/admin/v1/metadata/checkpoint", NULL, &json, e);
     uint64_t wanted = (uint64_t)json_integer_value(json_object_get(json, "wanted"));
     for (unsigned i = 0; rc == ERRC_OK && !json_is_true(json_object_get(json, "ready")); i++) {
         json_decref(json);
@@ -89,7 +88,7 @@ static enum errc piece_take(struct backup_run *run, const char *name, uint64_t o
     char *escaped = admin_escape(name);
     char *target = mem_format("/admin/v1/metadata/checkpoint/piece?index=%llu&name=%s&offset=%llu",
                               (unsigned long long)run->backup.index, escaped, (unsigned long long)offset);
-    enum errc rc = admin_request(run->options, "GET", target, NULL, &json, e);
+    enum errc rc = admin_request(&run->call->connection, "GET", target, NULL, &json, e);
     const char *text = json_string_value(json_object_get(json, "bytes"));
     *ret_len = 0;
     run->behind = rc != ERRC_OK;
@@ -256,27 +255,24 @@ static int old_delete(const struct backup_run *run, time_t keep_s, json_t *json)
     return 0;
 }
 
-int backup_make_run(const struct admin_options *options)
+int metadata_backup_command(const struct command_call *call)
 {
-    struct backup_run run = { .options = options };
+    struct backup_run run = { .call = call };
     struct error e = ERROR_INIT;
     char *name = NULL;
-    time_t keep_s = options->keep != NULL ? (time_t)duration_seconds(options->keep, KEEP_S_MAX) : 0;
-    if (options->keep != NULL && keep_s < BACKUP_KEEP_MIN_S) {
+    int status;
+    time_t keep_s = command_has(call, "--keep") ? (time_t)duration_seconds(command_value(call, "--keep"), KEEP_S_MAX) : 0;
+    if (command_has(call, "--keep") && keep_s < BACKUP_KEEP_MIN_S) {
         return admin_usage_fail("--keep wants a time of a day at least, as 14d");
     }
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    enum errc rc = s3_client_init(&run.client, options->place, options->endpoint, &e);
+    enum errc rc = s3_client_init(&run.client, command_value(call, "--to"), command_value(call, "--endpoint"), &e);
     rc = rc == ERRC_OK ? backup_make(&run, &name, &e) : rc;
     if (rc == ERRC_OK) {
         json_t *json = backup_json(&run.backup, name);
         (void)json_object_set_new(json, "sent_files", json_integer((json_int_t)run.sent_files));
         (void)json_object_set_new(json, "sent_bytes", json_integer((json_int_t)run.sent_bytes));
-        int thinned = options->keep != NULL ? old_delete(&run, keep_s, json) : 0;
-        status = admin_answer_print(options, json, made_print);
+        int thinned = command_has(call, "--keep") ? old_delete(&run, keep_s, json) : 0;
+        status = admin_answer_print(call, json, made_print);
         status = status == 0 ? thinned : status;
     } else {
         status = admin_fail(&e);
@@ -332,17 +328,17 @@ static void list_print(const json_t *json)
     }
 }
 
-int backup_list_run(const struct admin_options *options)
+int metadata_backups_command(const struct command_call *call)
 {
     struct s3_client client;
     struct error e = ERROR_INIT;
     struct backup_walk walk = { &client, json_array(), ERRC_OK, &e };
-    enum errc rc = s3_client_init(&client, options->place, options->endpoint, &e);
+    enum errc rc = s3_client_init(&client, command_value(call, "--from"), command_value(call, "--endpoint"), &e);
     rc = rc == ERRC_OK ? s3_client_list(&client, "", on_key, &walk, &e) : rc;
     rc = rc == ERRC_OK ? walk.rc : rc;
     if (rc != ERRC_OK) {
         json_decref(walk.backups);
         return admin_fail(&e);
     }
-    return admin_answer_print(options, json_pack("{s:o}", "backups", walk.backups), list_print);
+    return admin_answer_print(call, json_pack("{s:o}", "backups", walk.backups), list_print);
 }

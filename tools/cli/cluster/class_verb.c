@@ -1,10 +1,8 @@
 /* `cairn class` */
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static void format_classes(const json_t *json)
 {
@@ -31,34 +29,18 @@ static void format_removed(const json_t *json)
                  json_string_value(json_object_get(json, "name")));
 }
 
-int admin_class_run(int argc, char **argv)
+int class_list_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn class list [OPTION]...\n"
-                     "   or: cairn class set CLASS K+M [OPTION]...\n"
-                     "   or: cairn class remove CLASS [OPTION]...\n"
-                     "Storage classes: names of S3's x-amz-storage-class with an erasure code of their own. 1+2 is three copies.\n"
-                     "STANDARD is each bucket's own code ('cairn bucket class'); names of S3 that have no code here are kept as labels.\n"
-                     "list    classes, the disks that each needs at least, how many of them may be lost\n"
-                     "set     make a class, or change its code; objects that there are stay as they are until they are copied\n"
-                     "remove  the name has no code of its own any more\n%s", admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/classes", NULL, format_classes);
-    }
-    if (strcmp(verb, "set") == 0 && options.argument_count == 3) {
-        return admin_post_print(&options, "/admin/v1/classes",
-                                json_pack("{s:s,s:s}", "name", options.arguments[1], "erasure", options.arguments[2]), format_set);
-    }
-    if (strcmp(verb, "remove") == 0 && options.argument_count == 2) {
-        return admin_post_print(&options, "/admin/v1/classes/remove", json_pack("{s:s}", "name", options.arguments[1]), format_removed);
-    }
-    return admin_usage_fail("usage: cairn class list | set CLASS K+M | remove CLASS");
+    return admin_request_print(call, "GET", "/admin/v1/classes", NULL, format_classes);
+}
+
+int class_set_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/classes", json_pack("{s:s,s:s}", "name", call->arguments[0], "erasure", call->arguments[1]),
+                            format_set);
+}
+
+int class_remove_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/classes/remove", json_pack("{s:s}", "name", call->arguments[0]), format_removed);
 }

@@ -16,40 +16,33 @@
 
 #define PROVEN_LOOK_S 5
 
-static const char help[] =
-    "Usage: cairn cluster attend --data DIR --beacon ADDR:PORT [OPTION]...\n"
-    "Run beside the voter or storage node that has DIR, until stopped. A stand-by is promoted. A process of the same name\n"
-    "that was there before, and has lost its folder, is drained and removed. ADDR:PORT takes connections while this one is\n"
-    "ready: it is in service, and the cluster has been at full strength since this command began.\n"
-    "For a storage node, CAIRN_STORAGE_KEY_FILE can replace the keys: see cairn-cluster(1).\n";
-
 struct attendant {
-    struct admin_options options;
+    struct admin_connection connection;
     const char *data;
     struct beacon beacon;
     unsigned strong_looks; /* in a row, up to CLUSTER_STEADY_LOOKS; there it stays */
 };
 
 /* It votes, and somebody leads. */
-static enum errc voter_check(const struct admin_options *options, const json_t *self, struct error *e)
+static enum errc voter_check(const struct admin_connection *connection, const json_t *self, struct error *e)
 {
     json_t *answer = NULL, *member;
     size_t index;
     bool votes = false, is_led = false;
-    enum errc rc = cluster_request(options, "GET", "/admin/v1/metadata", NULL, &answer, e);
+    enum errc rc = cluster_request(connection, "GET", "/admin/v1/metadata", NULL, &answer, e);
     json_array_foreach(json_object_get(answer, "members"), index, member) {
         votes = votes || (cluster_is(member, "node", format_text(self, "id")) && cluster_is(member, "role", "voter"));
         is_led = is_led || format_flag(member, "leads");
     }
     json_decref(answer);
     if (rc == ERRC_OK && !votes) {
-        rc = cluster_post(options, "/admin/v1/metadata/promote", json_pack("{s:s}", "node", format_text(self, "id")), NULL, e);
+        rc = cluster_post(connection, "/admin/v1/metadata/promote", json_pack("{s:s}", "node", format_text(self, "id")), NULL, e);
     }
     return rc == ERRC_OK && !is_led ? error_set(e, ERRC_UNAVAILABLE, "no voter leads") : rc;
 }
 
 /* It is heard, and so is a disk of it. One that has lost some serves with the others. */
-static enum errc storage_check(const struct admin_options *options, const json_t *self, struct error *e)
+static enum errc storage_check(const struct admin_connection *connection, const json_t *self, struct error *e)
 {
     json_t *answer = NULL, *disk;
     size_t index;
@@ -57,7 +50,7 @@ static enum errc storage_check(const struct admin_options *options, const json_t
     if (!cluster_node_runs(self)) {
         return error_set(e, ERRC_UNAVAILABLE, "the voters do not hear it");
     }
-    enum errc rc = cluster_request(options, "GET", "/admin/v1/disks", NULL, &answer, e);
+    enum errc rc = cluster_request(connection, "GET", "/admin/v1/disks", NULL, &answer, e);
     json_array_foreach(json_object_get(answer, "disks"), index, disk) {
         serves = serves || (cluster_is(disk, "node", format_text(self, "name")) &&
                             (cluster_is(disk, "state", "online") || cluster_is(disk, "state", "full")));
@@ -76,7 +69,7 @@ static bool is_predecessor(const json_t *node, const json_t *self)
 }
 
 /* Draining has its shards rebuilt at once; removing is refused until they are. */
-static enum errc predecessors_retire(const struct admin_options *options, const json_t *nodes, const json_t *self, struct error *e)
+static enum errc predecessors_retire(const struct admin_connection *connection, const json_t *nodes, const json_t *self, struct error *e)
 {
     enum errc rc = ERRC_OK;
     size_t index;
@@ -84,7 +77,7 @@ static enum errc predecessors_retire(const struct admin_options *options, const 
     json_array_foreach(json_object_get(nodes, "nodes"), index, node) {
         if (rc == ERRC_OK && is_predecessor(node, self)) {
             bool drains = cluster_is(node, "role", "storage-node") && !cluster_is(node, "state", "draining");
-            rc = cluster_node_change(options, node, drains ? "draining" : "removed", e);
+            rc = cluster_node_change(connection, node, drains ? "draining" : "removed", e);
             rc = rc == ERRC_OK && drains ? error_set(e, ERRC_UNAVAILABLE, "what its predecessor had is rebuilt") : rc;
         }
     }
@@ -92,10 +85,10 @@ static enum errc predecessors_retire(const struct admin_options *options, const 
 }
 
 /* A voter does not wait for stripes: their repair needs it. */
-static enum errc strength_check(const struct admin_options *options, bool is_voter, struct error *e)
+static enum errc strength_check(const struct admin_connection *connection, bool is_voter, struct error *e)
 {
     json_t *status = NULL;
-    enum errc rc = cluster_request(options, "GET", "/admin/v1/status", NULL, &status, e);
+    enum errc rc = cluster_request(connection, "GET", "/admin/v1/status", NULL, &status, e);
     if (rc == ERRC_OK && !is_voter) {
         rc = cluster_strength_check(status, e);
     } else if (rc == ERRC_OK && format_number(status, "metadata_replicas_behind") > 0) {
@@ -107,7 +100,7 @@ static enum errc strength_check(const struct admin_options *options, bool is_vot
 
 static enum errc member_look(const struct attendant *attendant, const json_t *nodes, const json_t *self, struct error *e)
 {
-    const struct admin_options *options = &attendant->options;
+    const struct admin_connection *connection = &attendant->connection;
     bool is_voter = cluster_is(self, "role", "metadata");
     if (self == NULL) {
         return error_set(e, ERRC_NOT_FOUND, "'%s' belongs to another cluster than these voters", attendant->data);
@@ -115,14 +108,14 @@ static enum errc member_look(const struct attendant *attendant, const json_t *no
     if (cluster_is(self, "state", "removed")) {
         return error_set(e, ERRC_NOT_FOUND, "it was removed from the cluster: after 'cairn cluster enter' it joins anew");
     }
-    enum errc rc = is_voter ? voter_check(options, self, e) : storage_check(options, self, e);
+    enum errc rc = is_voter ? voter_check(connection, self, e) : storage_check(connection, self, e);
     if (rc != ERRC_OK || attendant->strong_looks == CLUSTER_STEADY_LOOKS) {
         return rc;
     }
-    rc = predecessors_retire(options, nodes, self, e);
-    rc = rc == ERRC_OK ? strength_check(options, is_voter, e) : rc;
+    rc = predecessors_retire(connection, nodes, self, e);
+    rc = rc == ERRC_OK ? strength_check(connection, is_voter, e) : rc;
     bool is_last = attendant->strong_looks == CLUSTER_STEADY_LOOKS - 1;
-    return rc == ERRC_OK && is_last && !is_voter ? cluster_spread_check(options, e) : rc;
+    return rc == ERRC_OK && is_last && !is_voter ? cluster_spread_check(connection, e) : rc;
 }
 
 static enum errc readiness_check(struct attendant *attendant, struct error *e)
@@ -133,7 +126,7 @@ static enum errc readiness_check(struct attendant *attendant, struct error *e)
         return rc;
     }
     json_t *nodes = NULL;
-    rc = cluster_request(&attendant->options, "GET", "/admin/v1/nodes", NULL, &nodes, e);
+    rc = cluster_request(&attendant->connection, "GET", "/admin/v1/nodes", NULL, &nodes, e);
     if (rc == ERRC_OK) {
         rc = member_look(attendant, nodes, cluster_node_find(nodes, self.node), e);
     }
@@ -162,20 +155,15 @@ static void on_stop(int number)
     _exit(0);
 }
 
-int cluster_attend_run(int argc, char **argv)
+int cluster_attend_command(const struct command_call *call)
 {
-    struct attendant attendant = { .beacon = { .line = "ready\n", .fd = -1 } };
-    const struct admin_own_option own[] = {
-        { "--data", &attendant.data, NULL }, { "--beacon", &attendant.beacon.address, NULL }, { NULL, NULL, NULL },
-    };
+    struct attendant attendant = { .data = command_value(call, "--data"),
+                                   .beacon = { .address = command_value(call, "--beacon"), .line = "ready\n", .fd = -1 } };
     const struct sigaction stop = { .sa_handler = on_stop };
     struct error e = ERROR_INIT;
-    int status = cluster_verb_begin(argc, argv, own, help, &attendant.options);
-    if (status >= 0) {
+    const int status = cluster_verb_begin(call, &attendant.connection);
+    if (status != 0) {
         return status;
-    }
-    if (attendant.data == NULL || attendant.beacon.address == NULL || attendant.options.argument_count != 1 || attendant.options.json) {
-        return admin_usage_fail("usage: cairn cluster attend --data DIR --beacon ADDR:PORT; no --json");
     }
     (void)sigaction(SIGTERM, &stop, NULL);
     for (;;) {

@@ -21,21 +21,11 @@
 #define TOKEN_MINUTES (24 * 60) /* its process may have to wait for its image, or for a voter */
 #define ENDS_SOON_S 3600        /* a certificate that may not last until its process has started */
 
-static const char help[] =
-    "Usage: cairn cluster enter --role ROLE --data DIR --token-file FILE [OPTION]... [DISK]... [-- INIT-OPTION...]\n"
-    "Prepare the start of a process of a cluster. If DIR has not joined, or its certificate has ended, wait for a voter\n"
-    "and write a token to FILE. If its node was removed, rename DIR and each DISK to NAME.removed-ID first.\n"
-    "For a storage node, CAIRN_STORAGE_KEY_FILE can replace the keys: see cairn-cluster(1).\n"
-    "  --role ROLE          metadata, storage-node or gateway\n"
-    "  --beacon ADDR:PORT   of a voter: say there, while it waits, that it belongs to no cluster\n"
-    "  --name NAME          of this process\n"
-    "  --founder NAME       the voter of this name runs 'cairn cluster init INIT-OPTION...' when all others say so\n"
-    "  --others HOST:PORT,...  their beacons\n";
-
 struct entry {
-    struct admin_options options;
+    struct admin_connection connection;
     const char *role, *data, *token_file, *name, *founder, *others;
     struct beacon beacon;
+    char *const *disks; /* ends with NULL */
     int init_argc;
     char **init_argv;
 };
@@ -64,7 +54,7 @@ static bool is_removed(const struct entry *entry, struct node_id node)
 {
     json_t *nodes = NULL;
     struct error ignored = ERROR_INIT;
-    bool removed = cluster_request(&entry->options, "GET", "/admin/v1/nodes", NULL, &nodes, &ignored) == ERRC_OK &&
+    bool removed = cluster_request(&entry->connection, "GET", "/admin/v1/nodes", NULL, &nodes, &ignored) == ERRC_OK &&
                    cluster_is(cluster_node_find(nodes, node), "state", "removed");
     json_decref(nodes);
     return removed;
@@ -74,8 +64,8 @@ static bool is_removed(const struct entry *entry, struct node_id node)
 static enum errc all_set_aside(const struct entry *entry, struct node_id node, struct error *e)
 {
     enum errc rc = ERRC_OK;
-    for (unsigned i = 1; i < entry->options.argument_count && rc == ERRC_OK; i++) {
-        rc = set_aside(entry->options.arguments[i], node, e);
+    for (unsigned i = 0; entry->disks[i] != NULL && rc == ERRC_OK; i++) {
+        rc = set_aside(entry->disks[i], node, e);
     }
     return rc == ERRC_OK ? set_aside(entry->data, node, e) : rc;
 }
@@ -129,14 +119,14 @@ static enum errc token_await(struct entry *entry, struct error *e)
         struct error why = ERROR_INIT;
         json_t *answer = NULL;
         json_t *body = json_pack("{s:s,s:i}", "role", entry->role, "expires_minutes", TOKEN_MINUTES);
-        enum errc asked = cluster_post(&entry->options, "/admin/v1/tokens", body, &answer, &why);
+        enum errc asked = cluster_post(&entry->connection, "/admin/v1/tokens", body, &answer, &why);
         if (asked == ERRC_OK) {
             rc = token_write(entry, answer, e);
             json_decref(answer);
             cluster_say(rc == ERRC_OK ? "it has a token to join with" : "its token cannot be written");
             return rc;
         }
-        if (asked == ERRC_DENIED && cluster_has_storage_key(&entry->options)) {
+        if (asked == ERRC_DENIED && cluster_has_storage_key(&entry->connection)) {
             return error_set(e, asked, "%s: do the voters have the same CAIRN_STORAGE_KEY_FILE?", why.text);
         }
         if (asked == ERRC_DENIED) {
@@ -174,29 +164,26 @@ static enum errc enter(struct entry *entry, enum cluster_role role, struct error
     return rc;
 }
 
-int cluster_enter_run(int argc, char **argv)
+int cluster_enter_command(const struct command_call *call)
 {
-    struct entry entry = { .beacon = { .line = EMPTY_LINE, .fd = -1 } };
-    const struct admin_own_option own[] = {
-        { "--role", &entry.role, NULL },       { "--data", &entry.data, NULL },     { "--token-file", &entry.token_file, NULL },
-        { "--name", &entry.name, NULL },       { "--others", &entry.others, NULL }, { "--beacon", &entry.beacon.address, NULL },
-        { "--founder", &entry.founder, NULL }, { NULL, NULL, NULL },
-    };
+    struct entry entry = { .role = command_value(call, "--role"),
+                           .data = command_value(call, "--data"),
+                           .token_file = command_value(call, "--token-file"),
+                           .name = command_value(call, "--name"),
+                           .founder = command_value(call, "--founder"),
+                           .others = command_value(call, "--others"),
+                           .beacon = { .address = command_value(call, "--beacon"), .line = EMPTY_LINE, .fd = -1 },
+                           .disks = call->arguments,
+                           .init_argc = call->argc - call->tail_at,
+                           .init_argv = call->argv + call->tail_at };
     struct error e = ERROR_INIT;
     enum cluster_role role = ROLE_NONE;
-    int own_argc = 1;
-    while (own_argc < argc && strcmp(argv[own_argc], "--") != 0) {
-        own_argc++;
-    }
-    entry.init_argc = own_argc < argc ? argc - own_argc - 1 : 0;
-    entry.init_argv = argv + argc - entry.init_argc;
-    int status = cluster_verb_begin(own_argc, argv, own, help, &entry.options);
-    if (status >= 0) {
+    const int status = cluster_verb_begin(call, &entry.connection);
+    if (status != 0) {
         return status;
     }
-    if (entry.role == NULL || !cluster_role_from_name(slice_str(entry.role), &role) || role == ROLE_ADMIN || entry.data == NULL ||
-        entry.token_file == NULL || entry.options.json) {
-        return admin_usage_fail("usage: cairn cluster enter --role metadata|storage-node|gateway --data DIR --token-file FILE; no --json");
+    if (!cluster_role_from_name(slice_str(entry.role), &role) || role == ROLE_ADMIN) {
+        return admin_usage_fail("--role must be metadata, storage-node or gateway");
     }
     if (entry.founder != NULL && (role != ROLE_METADATA || entry.name == NULL || entry.others == NULL || entry.init_argc == 0)) {
         return admin_usage_fail("--founder is for voters, with --name, --others (empty: there are none), and the options of "

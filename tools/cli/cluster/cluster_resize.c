@@ -4,7 +4,6 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/cluster/cluster_verb.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,14 +11,6 @@
 #define WAIT_S_MAX (365 * 86400)
 #define NS_PER_S UINT64_C(1000000000)
 #define NUMBER_DIGITS_MAX 6
-
-static const char help[] =
-    "Usage: cairn cluster resize --voters NAME=N --storage-nodes NAME=N [--full-strength] [--remove] [--wait TIME] [OPTION]...\n"
-    "Of the processes called NAME-0, NAME-1, ... the first N are to stay. The other storage nodes are drained, then the other\n"
-    "voters removed; it returns when all of these may be stopped. A drain of one that stays is ended. Other names are left alone.\n"
-    "  --full-strength    wait for that first\n"
-    "  --remove           also wait until the drained nodes have been stopped, and remove them\n"
-    "  --wait TIME        fail after TIME, as 90s, 10m, 2h (default 1h); run again, it goes on\n";
 
 /* NAME=N */
 struct series {
@@ -29,7 +20,7 @@ struct series {
 };
 
 struct resize {
-    struct admin_options options;
+    struct admin_connection connection;
     struct series voters, storage_nodes;
     bool wants_strength; /* until it has been seen */
     bool removes;
@@ -59,11 +50,11 @@ static long series_place(const struct series *series, const char *role, const js
     return is_of ? number_of(name + series->name_len + 1) : -1;
 }
 
-static enum errc empty_check(const struct admin_options *options, const json_t *node, struct error *e)
+static enum errc empty_check(const struct admin_connection *connection, const json_t *node, struct error *e)
 {
     json_t *answer = NULL;
     json_t *body = json_pack("{s:s,s:s,s:b}", "node", format_text(node, "id"), "state", "draining", "dry_run", 1);
-    enum errc rc = cluster_post(options, "/admin/v1/nodes/state", body, &answer, e);
+    enum errc rc = cluster_post(connection, "/admin/v1/nodes/state", body, &answer, e);
     long long shards = format_number(answer, "shards_on_it");
     json_decref(answer);
     return shards > 0 ? error_set(e, ERRC_UNAVAILABLE, "%s still has %lld shards", format_text(node, "name"), shards) : rc;
@@ -79,7 +70,7 @@ static enum errc drains_set(const struct resize *resize, const json_t *nodes, st
         long place = series_place(&resize->storage_nodes, "storage-node", node);
         bool goes = place >= resize->storage_nodes.count;
         if (rc == ERRC_OK && place >= 0 && goes != cluster_is(node, "state", "draining") && (goes || cluster_node_runs(node))) {
-            rc = cluster_node_change(&resize->options, node, goes ? "draining" : "in", e);
+            rc = cluster_node_change(&resize->connection, node, goes ? "draining" : "in", e);
         }
     }
     return rc;
@@ -94,12 +85,12 @@ static enum errc surplus_see_off(const struct resize *resize, const json_t *node
     json_array_foreach(nodes, index, node) {
         if (rc == ERRC_OK && series_place(&resize->storage_nodes, "storage-node", node) >= resize->storage_nodes.count) {
             *ret_has_surplus = true;
-            rc = resize->removes ? cluster_node_change(&resize->options, node, "removed", e) : empty_check(&resize->options, node, e);
+            rc = resize->removes ? cluster_node_change(&resize->connection, node, "removed", e) : empty_check(&resize->connection, node, e);
         }
     }
     json_array_foreach(nodes, index, node) {
         if (rc == ERRC_OK && series_place(&resize->voters, "metadata", node) >= resize->voters.count) {
-            rc = cluster_node_change(&resize->options, node, "removed", e);
+            rc = cluster_node_change(&resize->connection, node, "removed", e);
         }
     }
     return rc;
@@ -110,12 +101,12 @@ static enum errc step(struct resize *resize, bool *ret_has_surplus, struct error
     json_t *status = NULL, *nodes = NULL;
     enum errc rc = ERRC_OK;
     if (resize->wants_strength) {
-        rc = admin_request(&resize->options, "GET", "/admin/v1/status", NULL, &status, e);
+        rc = admin_request(&resize->connection, "GET", "/admin/v1/status", NULL, &status, e);
         rc = rc == ERRC_OK ? cluster_strength_check(status, e) : rc;
-        rc = rc == ERRC_OK ? cluster_spread_check(&resize->options, e) : rc;
+        rc = rc == ERRC_OK ? cluster_spread_check(&resize->connection, e) : rc;
         resize->wants_strength = rc != ERRC_OK;
     }
-    rc = rc == ERRC_OK ? admin_request(&resize->options, "GET", "/admin/v1/nodes", NULL, &nodes, e) : rc;
+    rc = rc == ERRC_OK ? admin_request(&resize->connection, "GET", "/admin/v1/nodes", NULL, &nodes, e) : rc;
     rc = rc == ERRC_OK ? drains_set(resize, json_object_get(nodes, "nodes"), e) : rc;
     rc = rc == ERRC_OK ? surplus_see_off(resize, json_object_get(nodes, "nodes"), ret_has_surplus, e) : rc;
     json_decref(status);
@@ -144,21 +135,20 @@ static enum errc resize_await(struct resize *resize, uint64_t seconds, struct er
     }
 }
 
-int cluster_resize_run(int argc, char **argv)
+int cluster_resize_command(const struct command_call *call)
 {
-    struct resize resize = { .removes = false };
-    const char *wait = NULL;
-    const struct admin_own_option own[] = {
-        { "--voters", &resize.voters.text, NULL }, { "--storage-nodes", &resize.storage_nodes.text, NULL }, { "--wait", &wait, NULL },
-        { "--remove", NULL, &resize.removes },     { "--full-strength", NULL, &resize.wants_strength },     { NULL, NULL, NULL },
-    };
+    struct resize resize = { .voters.text = command_value(call, "--voters"),
+                             .storage_nodes.text = command_value(call, "--storage-nodes"),
+                             .wants_strength = command_has(call, "--full-strength"),
+                             .removes = command_has(call, "--remove") };
+    const char *wait = command_value(call, "--wait");
     struct error e = ERROR_INIT;
-    int status = cluster_verb_begin(argc, argv, own, help, &resize.options);
-    if (status >= 0) {
+    const int status = cluster_verb_begin(call, &resize.connection);
+    if (status != 0) {
         return status;
     }
-    if (!series_parse(&resize.voters) || !series_parse(&resize.storage_nodes) || resize.options.argument_count != 1) {
-        return admin_usage_fail("usage: cairn cluster resize --voters NAME=N --storage-nodes NAME=N, each N at least 1");
+    if (!series_parse(&resize.voters) || !series_parse(&resize.storage_nodes)) {
+        return admin_usage_fail("--voters and --storage-nodes must be NAME=N, with N at least 1");
     }
     uint64_t seconds = duration_seconds(wait != NULL ? wait : "1h", WAIT_S_MAX);
     if (seconds == 0) {
@@ -167,5 +157,5 @@ int cluster_resize_run(int argc, char **argv)
     if (resize_await(&resize, seconds, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    return admin_request_print(&resize.options, "GET", "/admin/v1/nodes", NULL, format_nodes);
+    return node_list_command(call);
 }

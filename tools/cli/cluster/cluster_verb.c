@@ -20,39 +20,32 @@ static void on_signal(int number)
     _exit(EXIT_SIGNAL + number);
 }
 
-int cluster_verb_begin(int argc, char **argv, const struct admin_own_option *own, const char *help, struct admin_options *ret_options)
+int cluster_verb_begin(const struct command_call *call, struct admin_connection *ret_connection)
 {
     const struct sigaction end = { .sa_handler = on_signal };
     struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, ret_options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (ret_options->help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
+    *ret_connection = call->connection;
     (void)sigaction(SIGTERM, &end, NULL); /* the first process of a container gets no signal that it has no handler for */
     (void)sigaction(SIGINT, &end, NULL);
-    if (ret_options->access_key[0] == '\0' && storage_key_path() != NULL) {
-        memcpy(ret_options->access_key, STORAGE_KEY_ID, sizeof(STORAGE_KEY_ID));
-        return storage_key_read(ret_options->secret_key, &e) == ERRC_OK ? -1 : admin_fail(&e);
+    if (ret_connection->access_key[0] == '\0' && storage_key_path() != NULL) {
+        memcpy(ret_connection->access_key, STORAGE_KEY_ID, sizeof(STORAGE_KEY_ID));
+        return storage_key_read(ret_connection->secret_key, &e) == ERRC_OK ? 0 : admin_fail(&e);
     }
-    int status = admin_keys_check(ret_options);
-    return status != 0 ? status : -1;
+    return admin_keys_check(call);
 }
 
-bool cluster_has_storage_key(const struct admin_options *options)
+bool cluster_has_storage_key(const struct admin_connection *connection)
 {
-    return strcmp(options->access_key, STORAGE_KEY_ID) == 0;
+    return strcmp(connection->access_key, STORAGE_KEY_ID) == 0;
 }
 
-enum errc cluster_request(const struct admin_options *options, const char *method, const char *target, const char *body, json_t **ret_json,
-                          struct error *e)
+enum errc cluster_request(const struct admin_connection *connection, const char *method, const char *target, const char *body,
+                          json_t **ret_json, struct error *e)
 {
-    if (!cluster_has_storage_key(options)) {
-        return admin_request(options, method, target, body, ret_json, e);
+    if (!cluster_has_storage_key(connection)) {
+        return admin_request(connection, method, target, body, ret_json, e);
     }
-    struct admin_options current = *options;
+    struct admin_connection current = *connection;
     enum errc rc = storage_key_read(current.secret_key, e);
     if (rc != ERRC_OK) {
         return rc;
@@ -114,23 +107,23 @@ bool cluster_node_runs(const json_t *node)
     return json_is_integer(age) && json_integer_value(age) <= RUNS_AGE_S_MAX;
 }
 
-enum errc cluster_post(const struct admin_options *options, const char *target, json_t *body, json_t **ret_answer, struct error *e)
+enum errc cluster_post(const struct admin_connection *connection, const char *target, json_t *body, json_t **ret_answer, struct error *e)
 {
     json_t *answer = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    enum errc rc = cluster_request(options, "POST", target, text, ret_answer != NULL ? ret_answer : &answer, e);
+    enum errc rc = cluster_request(connection, "POST", target, text, ret_answer != NULL ? ret_answer : &answer, e);
     json_decref(answer);
     free(text);
     return rc;
 }
 
-enum errc cluster_node_change(const struct admin_options *options, const json_t *node, const char *state, struct error *e)
+enum errc cluster_node_change(const struct admin_connection *connection, const json_t *node, const char *state, struct error *e)
 {
     const char *id = format_text(node, "id");
     enum errc rc = cluster_is(node, "role", "metadata")
-                       ? cluster_post(options, "/admin/v1/metadata/remove", json_pack("{s:s}", "node", id), NULL, e)
-                       : cluster_post(options, "/admin/v1/nodes/state", json_pack("{s:s,s:s}", "node", id, "state", state), NULL, e);
+                       ? cluster_post(connection, "/admin/v1/metadata/remove", json_pack("{s:s}", "node", id), NULL, e)
+                       : cluster_post(connection, "/admin/v1/nodes/state", json_pack("{s:s,s:s}", "node", id, "state", state), NULL, e);
     if (rc != ERRC_OK) {
         return error_wrap(e, "%s (%.8s) is not %s yet", format_text(node, "name"), id, state);
     }
@@ -156,10 +149,10 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
     return ERRC_OK;
 }
 
-enum errc cluster_spread_check(const struct admin_options *options, struct error *e)
+enum errc cluster_spread_check(const struct admin_connection *connection, struct error *e)
 {
     json_t *answer = NULL;
-    enum errc rc = cluster_request(options, "GET", "/admin/v1/durability", NULL, &answer, e);
+    enum errc rc = cluster_request(connection, "GET", "/admin/v1/durability", NULL, &answer, e);
     long long crowded = format_number(answer, "crowded_stripes");
     json_decref(answer);
     return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full strength: %lld stripes are crowded, and have to move: "

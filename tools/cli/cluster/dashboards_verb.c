@@ -1,5 +1,4 @@
-#include "tools/cli/cluster/dashboards_verb.h"
-
+/* `cairn support dashboards` */
 #include "common/base/mem.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/monitoring_files.h"
@@ -53,15 +52,15 @@ static void written_print(const char *folder)
     (void)fprintf(stderr, "\nGive Prometheus what cairn-prometheus.example.yml has, and import the *.json into Grafana: docs/operate/monitoring.md.\n");
 }
 
-int dashboards_verb_run(const struct admin_options *options)
+int support_dashboards_command(const struct command_call *call)
 {
-    const char *folder = options->output != NULL ? options->output : DEFAULT_FOLDER;
+    const char *folder = command_has(call, "--output") ? command_value(call, "--output") : DEFAULT_FOLDER;
     struct error e = ERROR_INIT;
     json_t *json = json_pack("{s:[]}", "files");
     enum errc rc = files_write(folder, json_object_get(json, "files"), &e);
     if (rc != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
-    } else if (options->json) {
+    } else if (call->json) {
         terminal_json_print(json, stdout, JSON_COMPACT);
         (void)putchar('\n');
     } else {

@@ -1,23 +1,9 @@
 /* `cairn disk` */
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-
-static const char usage[] = "usage: cairn disk list | add NODE DIR | replace [DIR] [--for DISK] | drain DISK | in DISK | remove DISK";
-
-static int post(const struct admin_options *options, const char *target, json_t *body, void (*format)(const json_t *json))
-{
-    char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
-    json_decref(body);
-    int status = text != NULL ? admin_request_print(options, "POST", target, text, format)
-                              : admin_usage_fail("a name or path is not valid UTF-8");
-    free(text);
-    return status;
-}
 
 static void format_added(const json_t *json)
 {
@@ -72,73 +58,40 @@ static json_t *path_json(const char *path)
     return json;
 }
 
-static int replace(const struct admin_options *options)
+int disk_replace_command(const struct command_call *call)
 {
-    json_t *body = json_pack("{s:b}", "dry_run", options->dry_run);
-    if (options->argument_count == 2) {
-        (void)json_object_set_new(body, "path", path_json(options->arguments[1]));
+    if (call->argument_count == 0 && !command_has(call, "--for")) {
+        return admin_usage_fail("give the new directory, or name the lost disk with --for DISK");
     }
-    if (options->for_disk != NULL) {
-        (void)json_object_set_new(body, "for", json_string(options->for_disk));
+    if (admin_keys_check(call) != 0) {
+        return EXIT_USAGE;
     }
-    return post(options, "/admin/v1/disks/replace", body, format_replaced);
+    json_t *body = json_pack("{s:b}", "dry_run", command_has(call, "--dry-run"));
+    if (call->argument_count == 1) {
+        (void)json_object_set_new(body, "path", path_json(call->arguments[0]));
+    }
+    if (command_has(call, "--for")) {
+        (void)json_object_set_new(body, "for", json_string(command_value(call, "--for")));
+    }
+    return admin_post_print(call, "/admin/v1/disks/replace", body, format_replaced);
 }
 
-static int state_set(const struct admin_options *options, const char *state)
+int disk_state_command(const struct command_call *call)
 {
-    return post(options, "/admin/v1/disks/state", json_pack("{s:s,s:s,s:b}", "disk", options->arguments[1], "state", state, "dry_run",
-                                                            options->dry_run), format_state);
+    return admin_post_print(call, "/admin/v1/disks/state",
+                            json_pack("{s:s,s:s,s:b}", "disk", call->arguments[0], "state", admin_action_state(call), "dry_run",
+                                      command_has(call, "--dry-run")),
+                            format_state);
 }
 
-/* The state that a verb puts a disk into; NULL: no such verb. */
-static const char *state_of(const char *verb)
+int disk_list_command(const struct command_call *call)
 {
-    return strcmp(verb, "drain") == 0 ? "draining" : strcmp(verb, "in") == 0 ? "in" : strcmp(verb, "remove") == 0 ? "removed" : NULL;
+    return admin_request_print(call, "GET", "/admin/v1/disks", NULL, format_disks);
 }
 
-static void help(void)
+int disk_add_command(const struct command_call *call)
 {
-    (void)printf("Usage: cairn disk list [OPTION]...\n"
-                 "   or: cairn disk replace DIR [--for DISK] [OPTION]...\n"
-                 "   or: cairn disk replace [DIR] --for DISK [--dry-run] [OPTION]...     (of a cluster)\n"
-                 "   or: cairn disk add NODE DIR [--dry-run] [OPTION]...\n"
-                 "   or: cairn disk drain|in|remove DISK [--dry-run] [OPTION]...\n"
-                 "list     the disks\n"
-                 "replace  take the empty directory DIR in place of a lost disk: of a server the one recorded at that path, the\n"
-                 "         one named with --for, or the only one that is missing; of a cluster the one named with --for, at\n"
-                 "         its node, and at its path where no DIR is given. What it held is rebuilt in the background.\n");
-    (void)printf("add      have a node that runs take one more empty directory as a disk\n"
-                 "drain    take no new shards, and move those that are there to other disks\n"
-                 "in       end that\n"
-                 "remove   take a disk on which no shard stands out for good\n"
-                 "DISK is an id, 8 digits of it at least, or NODE:PATH; the last four are for clusters. With --dry-run nothing is\n"
-                 "changed: it says what would be moved or rebuilt, or why it is refused.\n%s", admin_common_help);
-}
-
-int admin_disk_run(int argc, char **argv)
-{
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        help();
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "list") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/disks", NULL, format_disks);
-    }
-    if (strcmp(verb, "replace") == 0 && (options.argument_count == 2 || (options.argument_count == 1 && options.for_disk != NULL))) {
-        return replace(&options);
-    }
-    if (strcmp(verb, "add") == 0 && options.argument_count == 3) {
-        return post(&options, "/admin/v1/disks/add", json_pack("{s:s,s:s,s:b}", "node", options.arguments[1], "path",
-                                                                options.arguments[2], "dry_run", options.dry_run), format_added);
-    }
-    if (state_of(verb) != NULL && options.argument_count == 2) {
-        return state_set(&options, state_of(verb));
-    }
-    return admin_usage_fail(usage);
+    json_t *body =
+        json_pack("{s:s,s:s,s:b}", "node", call->arguments[0], "path", call->arguments[1], "dry_run", command_has(call, "--dry-run"));
+    return admin_post_print(call, "/admin/v1/disks/add", body, format_added);
 }

@@ -1,5 +1,4 @@
 /* `cairn durability` */
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -37,24 +36,7 @@ static void format_durability(const json_t *json)
     }
 }
 
-int admin_durability_run(int argc, char **argv)
+int durability_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn durability [OPTION]...\n"
-                     "Count every stripe once: at full strength, in a smaller code than its class, with one, two or more\n"
-                     "shards missing or away, unreadable; and those that stand in fewer failure domains than could be\n"
-                     "(degraded_placement) or with more shards in one than the parity bears to lose (crowded). By class,\n"
-                     "with the age of the oldest verification. It looks at every extent: about a second for a million.\n%s",
-                     admin_common_help);
-        return 0;
-    }
-    if (options.argument_count != 0) {
-        return admin_usage_fail("durability takes no argument");
-    }
-    return admin_request_print(&options, "GET", "/admin/v1/durability", NULL, format_durability);
+    return admin_request_print(call, "GET", "/admin/v1/durability", NULL, format_durability);
 }

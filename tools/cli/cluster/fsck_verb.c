@@ -1,6 +1,5 @@
 /* `cairn fsck`: begins a run on the server, shows how far it is, prints what it found. */
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -56,28 +55,22 @@ static void pause_ms(long ms)
 }
 
 /* At the first address that begins one (the voter that leads); it alone is asked from then on. Gives. */
-static enum errc run_begin(struct admin_options *options, json_t **ret_json, struct error *e)
+static enum errc run_begin(const struct command_call *call, struct admin_connection *one, json_t **ret_json, struct error *e)
 {
-    struct admin_options *one = mem_alloc(sizeof(*one));
     enum errc rc = ERRC_UNAVAILABLE;
-    *one = *options;
-    one->admin_count = 1;
-    for (unsigned i = 0; rc != ERRC_OK && i < options->admin_count; i++) {
-        memcpy(one->admins[0], options->admins[i], sizeof(one->admins[0]));
+    for (unsigned i = 0; rc != ERRC_OK && i < call->connection.admin_count; i++) {
+        *one = admin_connection_only(&call->connection, i);
         error_clear(e);
         rc = admin_request(one, "POST", "/admin/v1/fsck", "{}", ret_json, e);
     }
-    *options = *one;
-    mem_wipe(one, sizeof(*one));
-    mem_free(one);
     return rc;
 }
 
 /* Asks until the run has ended, or a later one: the server begins some by itself, also between two questions. Gives. */
-static enum errc run_await(const struct admin_options *options, json_t **json, struct error *e)
+static enum errc run_await(const struct command_call *call, const struct admin_connection *one, json_t **json, struct error *e)
 {
     long long started_ms = format_number(*json, "started_ms");
-    bool bar = isatty(2) != 0 && !options->json;
+    bool bar = isatty(2) != 0 && !call->json;
     while (strcmp(format_text(*json, "state"), "running") == 0) {
         if (bar) {
             bar_show(*json);
@@ -85,7 +78,7 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
         pause_ms(POLL_MS);
         json_decref(*json);
         *json = NULL;
-        enum errc rc = admin_request(options, "GET", "/admin/v1/fsck", NULL, json, e);
+        enum errc rc = admin_request(one, "GET", "/admin/v1/fsck", NULL, json, e);
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -99,37 +92,19 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
     return ERRC_OK;
 }
 
-int admin_fsck_run(int argc, char **argv)
+int fsck_command(const struct command_call *call)
 {
-    struct admin_options options;
+    struct admin_connection leader;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn fsck [OPTION]...\n"
-                     "Prove, while the system serves, that counters are exact, that references and indexes of the metadata\n"
-                     "agree, and that every shard is where the metadata says and none is without a record. Nothing is deleted.\n"
-                     "What it finds is printed with what to do. Exit status 0: clean; 1: findings, or it could not finish.\n"
-                     "Bytes are not read: 'cairn explain' and the scrub verify those.\n%s", admin_common_help);
-        return 0;
-    }
-    if (options.argument_count != 0) {
-        return admin_usage_fail("fsck takes no argument");
-    }
     json_t *json = NULL;
-    int status = admin_keys_check(&options);
-    if (status != 0) {
-        return status;
-    }
-    enum errc rc = run_begin(&options, &json, &e);
-    rc = rc == ERRC_OK ? run_await(&options, &json, &e) : rc;
+    enum errc rc = run_begin(call, &leader, &json, &e);
+    rc = rc == ERRC_OK ? run_await(call, &leader, &json, &e) : rc;
     if (rc != ERRC_OK) {
         json_decref(json);
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
     bool clean = json_is_true(json_object_get(json, "clean"));
-    (void)admin_answer_print(&options, json, format_fsck);
+    (void)admin_answer_print(call, json, format_fsck);
     return clean ? 0 : EXIT_FAILED;
 }

@@ -1,5 +1,4 @@
 /* `cairn repair` */
-#include "tools/cli/admin.h"
 
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
@@ -72,35 +71,12 @@ static void format_repair_change(const json_t *json)
     format_forecast(json);
 }
 
-int admin_repair_run(int argc, char **argv)
+int repair_status_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn repair status|pause|resume [OPTION]...\n"
-                     "   or: cairn repair run [--dry-run] [OPTION]...\n"
-                     "status  what waits to be rebuilt, how long it will take, who works at it, which disks are away and when they are\n"
-                     "        given up\n"
-                     "pause   rebuild and move nothing, until it is resumed; also after restarts\n"
-                     "resume  go on\n"
-                     "run     look at once, and give up the disks that are away now, without waiting (--repair-wait) and however\n"
-                     "        many they are; disks of nodes in maintenance are waited for. With --dry-run only say how much\n"
-                     "        would be rebuilt.\n%s",
-                     admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count == 1 ? options.arguments[0] : "";
-    if (strcmp(verb, "status") == 0) {
-        return admin_request_print(&options, "GET", "/admin/v1/repair", NULL, format_repair);
-    }
-    if ((strcmp(verb, "pause") == 0 || strcmp(verb, "resume") == 0) && !options.dry_run) {
-        return admin_post_print(&options, "/admin/v1/repair", admin_action_body(&options, verb), format_repair_change);
-    }
-    if (strcmp(verb, "run") == 0) {
-        return admin_post_print(&options, "/admin/v1/repair", admin_action_body(&options, verb), format_repair_change);
-    }
-    return admin_usage_fail("usage: cairn repair status | pause | resume | run [--dry-run]");
+    return admin_request_print(call, "GET", "/admin/v1/repair", NULL, format_repair);
+}
+
+int repair_change_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/repair", admin_action_body(call), format_repair_change);
 }

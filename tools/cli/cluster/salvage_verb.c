@@ -1,5 +1,4 @@
-#include "tools/cli/cluster/salvage_verb.h"
-
+/* `cairn metadata salvage` */
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
@@ -78,7 +77,7 @@ static bool is_running(const json_t *json)
     return state != NULL && strcmp(state, "running") == 0;
 }
 
-static enum errc run_await(const struct admin_options *options, json_t **json, struct error *e)
+static enum errc run_await(const struct command_call *call, json_t **json, struct error *e)
 {
     const struct timespec pause = { .tv_nsec = 300000000 };
     long long run = format_number(*json, "run");
@@ -87,7 +86,7 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
         (void)nanosleep(&pause, NULL);
         json_decref(*json);
         *json = NULL;
-        rc = admin_request(options, "GET", "/admin/v1/metadata/salvage", NULL, json, e);
+        rc = admin_request(&call->connection, "GET", "/admin/v1/metadata/salvage", NULL, json, e);
         if (rc == ERRC_OK && format_number(*json, "run") != run) {
             rc = error_set(e, ERRC_IO, "the voter that ran it was started anew, or another one leads: run it again");
         }
@@ -97,14 +96,15 @@ static enum errc run_await(const struct admin_options *options, json_t **json, s
 }
 
 /* A run that the leader began by itself does not have the operator's options, so this waits for its end. */
-static enum errc run_begin(const struct admin_options *options, json_t **ret_json, struct error *e)
+static enum errc run_begin(const struct command_call *call, json_t **ret_json, struct error *e)
 {
     const struct timespec pause = { .tv_sec = 1 };
     char body[96];
-    (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s,\"existing_only\":%s}", options->partial ? "true" : "false",
-                   options->discard ? "true" : "false", options->existing_only ? "true" : "false");
+    (void)snprintf(body, sizeof(body), "{\"partial\":%s,\"discard\":%s,\"existing_only\":%s}",
+                   command_has(call, "--partial") ? "true" : "false", command_has(call, "--discard") ? "true" : "false",
+                   command_has(call, "--existing-only") ? "true" : "false");
     for (;;) {
-        const enum errc rc = admin_request(options, "POST", "/admin/v1/metadata/salvage", body, ret_json, e);
+        const enum errc rc = admin_request(&call->connection, "POST", "/admin/v1/metadata/salvage", body, ret_json, e);
         if (rc != ERRC_OK || !json_is_true(json_object_get(*ret_json, "automatic"))) {
             return rc;
         }
@@ -115,10 +115,10 @@ static enum errc run_begin(const struct admin_options *options, json_t **ret_jso
 }
 
 /* An older voter would ignore --existing-only, and adopt objects. */
-static enum errc existing_only_check(const struct admin_options *options, struct error *e)
+static enum errc existing_only_check(const struct command_call *call, struct error *e)
 {
     json_t *json = NULL;
-    enum errc rc = admin_request(options, "GET", "/admin/v1/metadata/salvage", NULL, &json, e);
+    enum errc rc = admin_request(&call->connection, "GET", "/admin/v1/metadata/salvage", NULL, &json, e);
     if (rc == ERRC_OK && json_object_get(json, "existing_only") == NULL) {
         rc = error_set(e, ERRC_UNSUPPORTED, "the leading voter does not know --existing-only: upgrade it");
     }
@@ -126,22 +126,18 @@ static enum errc existing_only_check(const struct admin_options *options, struct
     return rc;
 }
 
-int salvage_run(const struct admin_options *options)
+int metadata_salvage_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    if (options->existing_only && existing_only_check(options, &e) != ERRC_OK) {
+    if (command_has(call, "--existing-only") && existing_only_check(call, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    enum errc rc = run_begin(options, &json, &e);
-    rc = rc == ERRC_OK ? run_await(options, &json, &e) : rc;
+    enum errc rc = run_begin(call, &json, &e);
+    rc = rc == ERRC_OK ? run_await(call, &json, &e) : rc;
     if (rc != ERRC_OK) {
         json_decref(json);
         return admin_fail(&e);
     }
-    return admin_answer_print(options, json, format_salvage);
+    return admin_answer_print(call, json, format_salvage);
 }

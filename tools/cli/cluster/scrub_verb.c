@@ -1,11 +1,8 @@
 /* `cairn scrub` */
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void format_scrub(const json_t *json)
 {
@@ -32,39 +29,12 @@ static void format_started(const json_t *json)
                  json_array_size(json_object_get(json, "disks")));
 }
 
-static int start(const struct admin_options *options)
+int scrub_status_command(const struct command_call *call)
 {
-    json_t *body = options->argument_count == 2 ? json_pack("{s:s}", "disk", options->arguments[1]) : json_object();
-    char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
-    json_decref(body);
-    int status = text != NULL ? admin_request_print(options, "POST", "/admin/v1/scrub", text, format_started)
-                              : admin_usage_fail("the disk's id is not valid UTF-8");
-    free(text);
-    return status;
+    return admin_request_print(call, "GET", "/admin/v1/scrub", NULL, format_scrub);
 }
 
-int admin_scrub_run(int argc, char **argv)
+int scrub_start_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn scrub status [OPTION]...\n"
-                     "   or: cairn scrub start [DISK-ID] [OPTION]...\n"
-                     "Every disk is read all the time, shard by shard, at 8 MiB/s, and what is damaged is rebuilt.\n"
-                     "status  when the last whole pass ended, how far this one is, how many shards were found damaged since\n"
-                     "        the disk's process began\n"
-                     "start   begin the pass anew: of all disks, or of that one\n%s", admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "status") == 0 && options.argument_count == 1) {
-        return admin_request_print(&options, "GET", "/admin/v1/scrub", NULL, format_scrub);
-    }
-    if (strcmp(verb, "start") == 0 && options.argument_count <= 2) {
-        return start(&options);
-    }
-    return admin_usage_fail("usage: cairn scrub status | start [DISK-ID]");
+    return admin_post_print(call, "/admin/v1/scrub", admin_body_text(json_object(), "disk", call->arguments[0]), format_started);
 }

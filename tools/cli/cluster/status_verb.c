@@ -1,13 +1,11 @@
 /* `cairn status`: once, or until all is whole. */
 #include "common/base/duration.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
 #include "tools/cli/terminal.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -42,8 +40,30 @@ static const char *awaited_problem(const json_t *json)
     return "";
 }
 
+static void shell_word_print(const char *word)
+{
+    static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:,=";
+    const char *quote = word[strspn(word, safe)] != '\0' ? "'" : "";
+    (void)printf(" %s", quote);
+    for (const char *at = word; *at != '\0'; at++) {
+        (void)printf("%c%s", *at, *at == '\'' ? "\\''" : "");
+    }
+    (void)printf("%s", quote);
+}
+
+static void connection_print(const struct command_call *call)
+{
+    for (unsigned i = 0; i < call->given_count; i++) {
+        const struct command_given *given = &call->given[i];
+        if (command_option_find(command_table, slice_str(given->option->name)) == given->option) {
+            shell_word_print(given->option->name);
+            shell_word_print(given->value);
+        }
+    }
+}
+
 /* A command can be pasted: it names the server and the credentials as this one did. */
-static void advice_print(const struct admin_options *options, const char *label, const json_t *list)
+static void advice_print(const struct command_call *call, const char *label, const json_t *list)
 {
     size_t index;
     json_t *advice;
@@ -52,38 +72,34 @@ static void advice_print(const struct admin_options *options, const char *label,
         const char *command = format_text(advice, "command");
         (void)printf("\n%s: %s\n  %s", label, format_text(advice, "text"), command);
         if (strncmp(command, "cairn ", strlen("cairn ")) == 0) {
-            admin_options_print_connection(options);
+            connection_print(call);
         }
         (void)printf("\n");
     }
 }
 
-static int status_print(const struct admin_options *options, json_t *json)
+static int status_print(const struct command_call *call, json_t *json)
 {
-    const int status = admin_answer_print(options, json_incref(json), format_status);
-    if (!options->json) {
+    const int status = admin_answer_print(call, json_incref(json), format_status);
+    if (!call->json) {
         json_t *shown = terminal_escaped(json);
-        advice_print(options, "Notice", json_object_get(shown, "notices"));
-        advice_print(options, "Problem", json_object_get(shown, "problems"));
+        advice_print(call, "Notice", json_object_get(shown, "notices"));
+        advice_print(call, "Problem", json_object_get(shown, "problems"));
         json_decref(shown);
     }
     json_decref(json);
     return status;
 }
 
-static int status_show(const struct admin_options *options)
+static int status_show(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    const int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    if (admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e) != ERRC_OK) {
+    if (admin_request(&call->connection, "GET", "/admin/v1/status", NULL, &json, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
-    return status_print(options, json);
+    return status_print(call, json);
 }
 
 /* What is waited for, in words; empty: nothing. */
@@ -105,7 +121,7 @@ static void lack_text(const json_t *json, char *text, size_t size)
     }
 }
 
-static int status_await(const struct admin_options *options, time_t seconds, bool wants_spread)
+static int status_await(const struct command_call *call, time_t seconds, bool wants_spread)
 {
     struct timespec now;
     bool terminal = isatty(STDERR_FILENO) == 1;
@@ -116,7 +132,7 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
         struct timespec poll = { .tv_sec = POLL_S };
         struct error e = ERROR_INIT;
         json_t *json = NULL;
-        enum errc rc = admin_request(options, "GET", "/admin/v1/status", NULL, &json, &e);
+        enum errc rc = admin_request(&call->connection, "GET", "/admin/v1/status", NULL, &json, &e);
         if (rc == ERRC_DENIED || rc == ERRC_INVALID) {
             return admin_fail(&e);
         }
@@ -127,7 +143,7 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
         } else { /* voters that start anew answer in a while */
             (void)snprintf(lack, sizeof(lack), "%s", e.text);
         }
-        if (lack[0] == '\0' && wants_spread && cluster_spread_check(options, &e) != ERRC_OK) {
+        if (lack[0] == '\0' && wants_spread && cluster_spread_check(&call->connection, &e) != ERRC_OK) {
             (void)snprintf(lack, sizeof(lack), "%s", e.text);
             poll.tv_sec = SPREAD_POLL_S;
         }
@@ -135,7 +151,7 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
             (void)fprintf(stderr, "\r\033[K%s", lack);
         }
         if (lack[0] == '\0') {
-            return status_print(options, json);
+            return status_print(call, json);
         }
         json_decref(json);
         (void)clock_gettime(CLOCK_MONOTONIC, &now);
@@ -147,37 +163,17 @@ static int status_await(const struct admin_options *options, time_t seconds, boo
     }
 }
 
-int admin_status_run(int argc, char **argv)
+int status_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    bool wants_spread = false;
-    const struct admin_own_option own[] = { { "--spread", NULL, &wants_spread }, { NULL, NULL, NULL } };
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn status [--wait TIME [--spread]] [OPTION]...\nShow what a running server stores: objects, strength of the "
-                     "stripes, repair, disks, metadata.\n"
-                     "  --wait TIME        return when nothing is degraded and every disk is in service; fail after TIME, as 90s,\n"
-                     "                     10m, 2h\n"
-                     "  --spread           and when no stripe is crowded: before the next node of a cluster is stopped\n%s",
-                     admin_common_help);
-        return 0;
-    }
-    if (options.argument_count != 0) {
-        return admin_usage_fail("status takes no argument");
-    }
-    if (options.wait == NULL && wants_spread) {
+    if (!command_has(call, "--wait") && command_has(call, "--spread")) {
         return admin_usage_fail("--spread goes with --wait; 'cairn durability' counts crowded stripes");
     }
-    if (options.wait == NULL) {
-        return status_show(&options);
+    if (!command_has(call, "--wait")) {
+        return status_show(call);
     }
-    time_t seconds = (time_t)duration_seconds(options.wait, WAIT_S_MAX);
+    time_t seconds = (time_t)duration_seconds(command_value(call, "--wait"), WAIT_S_MAX);
     if (seconds == 0) {
         return admin_usage_fail("--wait wants a time, as 90s, 10m or 2h");
     }
-    int status = admin_keys_check(&options);
-    return status != 0 ? status : status_await(&options, seconds, wants_spread);
+    return status_await(call, seconds, command_has(call, "--spread"));
 }

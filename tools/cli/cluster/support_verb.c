@@ -5,9 +5,7 @@
  */
 #include "common/base/codec.h"
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/cluster/dashboards_verb.h"
 #include "tools/cli/terminal.h"
 
 #include <errno.h>
@@ -37,19 +35,18 @@ static const struct { const char *target, *file; bool voters; } questions[] = {
 #define QUESTION_COUNT (sizeof(questions) / sizeof(questions[0]))
 
 struct bundle {
-    const struct admin_options *options;
+    const struct command_call *call;
     char *base;            /* temporary, 0700 */
     FILE *notes;           /* what could not be had */
     unsigned answered;     /* addresses */
 };
 
 /* Blanks the secret key wherever it stands. */
-static void secret_blank(const struct admin_options *options, struct enc *text)
+static void secret_blank(const struct command_call *call, struct enc *text)
 {
-    size_t len = strlen(options->secret_key);
+    size_t len = strlen(call->connection.secret_key);
     uint8_t *at = text->data;
-    while (len > 0 && text->len > 0 &&
-           (at = memmem(at, text->len - (size_t)(at - text->data), options->secret_key, len)) != NULL) {
+    while (len > 0 && text->len > 0 && (at = memmem(at, text->len - (size_t)(at - text->data), call->connection.secret_key, len)) != NULL) {
         memset(at, '*', len);
         at += len;
     }
@@ -115,7 +112,7 @@ static enum errc file_write(const char *path, const char *name, const struct enc
 }
 
 /* One address: its folder, a file for each answer, a note for each that failed. */
-static enum errc address_ask(struct bundle *bundle, const struct admin_options *one, struct error *e)
+static enum errc address_ask(struct bundle *bundle, const struct admin_connection *one, struct error *e)
 {
     char name[NAME_BYTES];
     (void)snprintf(name, sizeof(name), "%s", strstr(one->admins[0], "://") + 3);
@@ -131,7 +128,7 @@ static enum errc address_ask(struct bundle *bundle, const struct admin_options *
         struct error failed = ERROR_INIT;
         if (admin_fetch(one, questions[i].target, &answer, &failed) == ERRC_OK) {
             char *path = mem_format("%s/%s", folder, questions[i].file);
-            secret_blank(bundle->options, &answer);
+            secret_blank(bundle->call, &answer);
             rc = file_write(path, questions[i].file, &answer, e);
             mem_free(path);
             had++;
@@ -148,16 +145,11 @@ static enum errc address_ask(struct bundle *bundle, const struct admin_options *
 
 static enum errc addresses_ask(struct bundle *bundle, struct error *e)
 {
-    struct admin_options *one = mem_alloc(sizeof(*one));
     enum errc rc = ERRC_OK;
-    *one = *bundle->options;
-    one->admin_count = 1;
-    for (unsigned i = 0; i < bundle->options->admin_count && rc == ERRC_OK; i++) {
-        memcpy(one->admins[0], bundle->options->admins[i], sizeof(one->admins[0]));
-        rc = address_ask(bundle, one, e);
+    for (unsigned i = 0; i < bundle->call->connection.admin_count && rc == ERRC_OK; i++) {
+        const struct admin_connection one = admin_connection_only(&bundle->call->connection, i);
+        rc = address_ask(bundle, &one, e);
     }
-    mem_wipe(one, sizeof(*one));
-    mem_free(one);
     if (rc == ERRC_OK && bundle->answered == 0) {
         rc = error_set(e, ERRC_UNAVAILABLE, "no address of --admin answered, or the keys are wrong: nothing was written");
     }
@@ -211,10 +203,10 @@ static enum errc bundle_fill(struct bundle *bundle, struct error *e)
     return rc;
 }
 
-static enum errc bundle_make(const struct admin_options *options, const char *output, struct error *e)
+static enum errc bundle_make(const struct command_call *call, const char *output, struct error *e)
 {
     const char *temporary = getenv("TMPDIR");
-    struct bundle bundle = { .options = options };
+    struct bundle bundle = { .call = call };
     (void)umask(077);
     if (access(output, F_OK) == 0) {
         return error_set(e, ERRC_EXISTS, "'%s' is there already", output);
@@ -231,47 +223,20 @@ static enum errc bundle_make(const struct admin_options *options, const char *ou
     return rc;
 }
 
-int admin_support_run(int argc, char **argv)
+int support_bundle_command(const struct command_call *call)
 {
-    struct admin_options options;
     struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn support bundle [--output FILE.tar.gz] [OPTION]...\n"
-                     "       cairn support dashboards [--output DIR] [--json]\n"
-                     "bundle writes what somebody needs who is to help into one file: of every address of --admin the version,\n"
-                     "configuration, metrics and recent log lines, of voters also status, durability, disks, nodes, placement\n"
-                     "groups and the last fsck. No keys, tokens or certificates, no names of objects; names of hosts, paths,\n"
-                     "buckets and accounts may stand in it. Look at it before you send it.\n"
-                     "dashboards writes dashboards for Grafana, rules for Prometheus and examples of their configuration, in\n"
-                     "place of those that it wrote before. It needs no server and no keys.\n\n"
-                     "  --output FILE|DIR  where to (default cairn-support-TIME.tar.gz, or cairn-monitoring, in this folder)\n%s",
-                     admin_common_help);
-        return 0;
-    }
-    if (options.argument_count == 1 && strcmp(options.arguments[0], "dashboards") == 0) {
-        return dashboards_verb_run(&options);
-    }
-    if (options.argument_count != 1 || strcmp(options.arguments[0], "bundle") != 0) {
-        return admin_usage_fail("usage: cairn support bundle [--output FILE.tar.gz] | dashboards [--output DIR]");
-    }
-    int status = admin_keys_check(&options);
-    if (status != 0) {
-        return status;
-    }
     char name[64];
     struct tm parts;
     time_t now = time(NULL);
     (void)gmtime_r(&now, &parts);
     (void)strftime(name, sizeof(name), "cairn-support-%Y%m%dT%H%M%SZ.tar.gz", &parts);
-    const char *output = options.output != NULL ? options.output : name;
-    if (bundle_make(&options, output, &e) != ERRC_OK) {
+    const char *output = command_has(call, "--output") ? command_value(call, "--output") : name;
+    if (bundle_make(call, output, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
-    if (options.json) {
+    if (call->json) {
         json_t *json = json_pack("{s:s}", "file", output);
         terminal_json_print(json, stdout, JSON_COMPACT);
         (void)putchar('\n');

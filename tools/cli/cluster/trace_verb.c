@@ -1,6 +1,5 @@
 /* `cairn trace`: asks every gateway that --admin names, again and again, for the access lines behind the last one seen. */
 #include "common/base/mem.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/terminal.h"
@@ -16,7 +15,8 @@
 static atomic_bool stopped;
 
 struct source {
-    struct admin_options options; /* with one address */
+    const struct command_call *call;
+    struct admin_connection connection; /* with one address */
     bool begun, silent, more;
     json_int_t instance, last;
 };
@@ -66,10 +66,10 @@ static void line_print(const json_t *line)
 
 static void dropped_print(const struct source *source, long long dropped)
 {
-    if (source->options.json) {
-        (void)printf("{\"gateway\":\"%s\",\"dropped\":%lld}\n", source->options.admins[0], dropped);
+    if (source->call->json) {
+        (void)printf("{\"gateway\":\"%s\",\"dropped\":%lld}\n", source->connection.admins[0], dropped);
     } else {
-        (void)printf("# %s: %lld lines were dropped: they came faster than they were read\n", source->options.admins[0], dropped);
+        (void)printf("# %s: %lld lines were dropped: they came faster than they were read\n", source->connection.admins[0], dropped);
     }
 }
 
@@ -81,8 +81,8 @@ static void lines_print(const struct source *source, const json_t *answer)
         dropped_print(source, format_number(answer, "dropped"));
     }
     json_array_foreach(json_object_get(answer, "lines"), index, line) {
-        if (source->options.json) {
-            (void)json_object_set_new(line, "gateway", json_string(source->options.admins[0]));
+        if (source->call->json) {
+            (void)json_object_set_new(line, "gateway", json_string(source->connection.admins[0]));
             terminal_json_print(line, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
             (void)putchar('\n');
         } else {
@@ -94,8 +94,8 @@ static void lines_print(const struct source *source, const json_t *answer)
 /* `begin`: no line of before. */
 static char *target_of(const struct source *source, bool begin)
 {
-    char *bucket = source->options.bucket != NULL ? admin_escape(source->options.bucket) : NULL;
-    char *status = source->options.status != NULL ? admin_escape(source->options.status) : NULL;
+    char *bucket = command_has(source->call, "--bucket") ? admin_escape(command_value(source->call, "--bucket")) : NULL;
+    char *status = command_has(source->call, "--status") ? admin_escape(command_value(source->call, "--status")) : NULL;
     char *after = begin ? mem_strdup("") : mem_format("after=%lld&", (long long)source->last);
     char *target = mem_format("/admin/v1/trace?%s%s%s%s%s%s", after, bucket != NULL ? "bucket=" : "", bucket != NULL ? bucket : "",
                               bucket != NULL && status != NULL ? "&" : "", status != NULL ? "status=" : "",
@@ -110,7 +110,7 @@ static enum errc source_ask(struct source *source, struct error *e)
 {
     json_t *answer = NULL;
     char *target = target_of(source, !source->begun);
-    enum errc rc = admin_request(&source->options, "GET", target, NULL, &answer, e);
+    enum errc rc = admin_request(&source->connection, "GET", target, NULL, &answer, e);
     mem_free(target);
     if (rc != ERRC_OK) {
         return rc;
@@ -149,14 +149,13 @@ static bool sources_ask(struct source *sources, unsigned count, bool *ret_more)
     return answered > 0 || atomic_load(&stopped);
 }
 
-static int trace_run(const struct admin_options *options)
+int trace_command(const struct command_call *call)
 {
     const struct timespec span = { .tv_nsec = POLL_MS * 1000000 };
-    struct source *sources = mem_zalloc(options->admin_count * sizeof(*sources));
-    for (unsigned i = 0; i < options->admin_count; i++) {
-        sources[i].options = *options;
-        sources[i].options.admin_count = 1;
-        memcpy(sources[i].options.admins[0], options->admins[i], sizeof(options->admins[i]));
+    struct source *sources = mem_zalloc(call->connection.admin_count * sizeof(*sources));
+    for (unsigned i = 0; i < call->connection.admin_count; i++) {
+        sources[i].call = call;
+        sources[i].connection = admin_connection_only(&call->connection, i);
     }
     const struct sigaction action = { .sa_handler = on_signal };
     (void)sigaction(SIGINT, &action, NULL);
@@ -164,35 +163,12 @@ static int trace_run(const struct admin_options *options)
     bool ok = true;
     while (ok && !atomic_load(&stopped)) {
         bool more;
-        ok = sources_ask(sources, options->admin_count, &more);
+        ok = sources_ask(sources, call->connection.admin_count, &more);
         if (ok && !more) {
             (void)nanosleep(&span, NULL); /* woken early: it is asked a little sooner */
         }
     }
-    mem_wipe(sources, options->admin_count * sizeof(*sources));
+    mem_wipe(sources, call->connection.admin_count * sizeof(*sources));
     mem_free(sources);
     return ok && ferror(stdout) == 0 ? 0 : EXIT_FAILED;
-}
-
-int admin_trace_run(int argc, char **argv)
-{
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse(argc, argv, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("Usage: cairn trace [--bucket B] [--status 5xx] [OPTION]...\n"
-                     "Show requests as they end, until it is interrupted. --admin names the admin ports of gateways, all of\n"
-                     "which are followed, or that of 'cairn server'. Lines that came faster than they were read are dropped,\n"
-                     "and how many is said. With --json each line is an object.\n\n"
-                     "  --bucket B         only requests of this bucket\n"
-                     "  --status S         only these: three digits, or one digit and xx\n%s", admin_common_help);
-        return 0;
-    }
-    if (options.argument_count != 0) {
-        return admin_usage_fail("trace takes no argument");
-    }
-    int status = admin_keys_check(&options);
-    return status != 0 ? status : trace_run(&options);
 }

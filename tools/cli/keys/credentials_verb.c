@@ -4,7 +4,6 @@
 #include "server/cluster/keys/voter_shares.h"
 #include "server/datadir/recovery_file.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/keys/key_verbs.h"
 #include "tools/cli/terminal.h"
 
 #include <stdio.h>
@@ -12,50 +11,13 @@
 
 #define GIVEN_UP_GENERATION 1000000 /* what was given up never wins, should its shares come back */
 
-static const char help[] =
-    "Usage: cairn credentials [OPTION]... DIR...\n"
-    "Print the root keys that rest in these directories: those of a 'cairn server', or the --data of a cluster's voters. As many\n"
-    "must be given as open the master key. Their server may run.\n"
-    "  --master-key-file FILE  the key file that they are sealed under, if there is one\n"
-    "  --export FILE           make a recovery file instead: root keys and cluster secret in clear, for --recovery-file.\n"
-    "                          Keep it as you would keep all data\n"
-    "  --i-accept-data-loss    with --export, where they will never open again: a recovery file with new ones. After a start\n"
-    "                          with it encrypted objects and users' keys are gone for good, and all else is served\n"
-    "  --json                  print for programs\n"
-    "  --help                  print this text\n";
-
 struct request {
     struct key_files files;
     const char *export;
-    bool json, help, gives_up;
+    bool json, gives_up;
     unsigned dir_count;
-    const char *dirs[KEY_HOLDERS_MAX];
+    char *const *dirs;
 };
-
-/* NULL: all is understood. */
-static const char *request_parse(int argc, char **argv, struct request *ret)
-{
-    *ret = (struct request){ .export = NULL };
-    for (int i = 1; i < argc; i++) {
-        const char **value = strcmp(argv[i], "--master-key-file") == 0 ? &ret->files.master_key
-                             : strcmp(argv[i], "--export") == 0        ? &ret->export
-                                                                       : NULL;
-        if (value != NULL && i + 1 < argc) {
-            *value = argv[++i];
-        } else if (strcmp(argv[i], "--json") == 0) {
-            ret->json = true;
-        } else if (strcmp(argv[i], "--i-accept-data-loss") == 0) {
-            ret->gives_up = true;
-        } else if (strcmp(argv[i], "--help") == 0) {
-            ret->help = true;
-        } else if (argv[i][0] == '-' || ret->dir_count == KEY_HOLDERS_MAX) {
-            return argv[i];
-        } else {
-            ret->dirs[ret->dir_count++] = argv[i];
-        }
-    }
-    return NULL;
-}
 
 /* A file that cannot be read is named, and the others may do. */
 static enum errc holder_add(struct key_holders *holders, const char *dir, const char *name, struct error *e)
@@ -161,21 +123,18 @@ static void answer_print(const struct request *request, const struct credentials
     }
 }
 
-int credentials_run(int argc, char **argv)
+int credentials_command(const struct command_call *call)
 {
-    struct request request;
+    const struct request request = { .files.master_key = command_value(call, "--master-key-file"),
+                                     .export = command_value(call, "--export"),
+                                     .json = call->json,
+                                     .gives_up = command_has(call, "--i-accept-data-loss"),
+                                     .dir_count = call->argument_count,
+                                     .dirs = call->arguments };
     struct credentials credentials;
     struct error e = ERROR_INIT;
-    const char *odd = request_parse(argc, argv, &request);
-    if (request.help) {
-        (void)fputs(help, stdout);
-        return 0;
-    }
-    if (odd != NULL || request.dir_count == 0) {
-        (void)fprintf(stderr, "cairn credentials: %s%s%s\nTry 'cairn credentials --help'.\n",
-                      odd != NULL ? "unknown or incomplete option '" : "no directory is given", odd != NULL ? odd : "",
-                      odd != NULL ? "'" : "");
-        return EXIT_USAGE;
+    if (request.dir_count > KEY_HOLDERS_MAX) {
+        return admin_usage_fail("too many directories: give only as many as the master key needs");
     }
     if (request.gives_up && request.export == NULL) {
         return admin_usage_fail("--i-accept-data-loss goes with --export FILE");

@@ -5,18 +5,8 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
-#include "tools/cli/keys/key_verbs.h"
 
 #include <stdio.h>
-#include <string.h>
-
-static const char help[] =
-    "Usage: cairn recovery export|check FILE [OPTION]...\n"
-    "The recovery file holds the secrets that no backup contains. It is needed when all voters are lost, or too many key shares.\n"
-    "It stays valid when encryption keys or the certificate authority are rotated. Export it again after changing the root keys,\n"
-    "since a restore brings back those in the file. Both commands require the root keys.\n"
-    "export  write it to FILE, which must not exist. Whoever has this file and the disks can read all data\n"
-    "check   verify that FILE is intact and belongs to this store. The file itself is not sent\n";
 
 static void format_checked(const json_t *json)
 {
@@ -28,19 +18,19 @@ static void format_checked(const json_t *json)
     }
 }
 
-static enum errc file_export(const struct admin_options *options, const char *path, struct error *e)
+static enum errc file_export(const struct command_call *call, const char *path, struct error *e)
 {
     struct recovery_file file;
     json_t *answer = NULL;
-    enum errc rc = cluster_post(options, "/admin/v1/recovery/export", json_object(), &answer, e);
-    rc = rc == ERRC_OK ? recovery_file_unwrap(format_text(answer, "file"), options->secret_key, &file, e) : rc;
+    enum errc rc = cluster_post(&call->connection, "/admin/v1/recovery/export", json_object(), &answer, e);
+    rc = rc == ERRC_OK ? recovery_file_unwrap(format_text(answer, "file"), call->connection.secret_key, &file, e) : rc;
     rc = rc == ERRC_OK ? recovery_file_create(path, &file, e) : rc;
     mem_wipe(&file, sizeof(file));
     json_decref(answer);
     return rc;
 }
 
-static enum errc file_check(const struct admin_options *options, const char *path, json_t **ret_answer, struct error *e)
+static enum errc file_check(const struct command_call *call, const char *path, json_t **ret_answer, struct error *e)
 {
     struct recovery_file file;
     char proof[MASTER_KEY_ID_TEXT_BYTES];
@@ -52,30 +42,21 @@ static enum errc file_check(const struct admin_options *options, const char *pat
     json_t *body = json_pack("{s:s,s:b,s:I}", "proof", proof, "has_ca", file.ca_pem[0] != '\0', "generation",
                              (json_int_t)file.credentials.generation);
     mem_wipe(&file, sizeof(file));
-    return cluster_post(options, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK ? ERRC_OK
-                                                                                             : error_wrap(e, "checking '%s'", path);
+    return cluster_post(&call->connection, "/admin/v1/recovery/check", body, ret_answer, e) == ERRC_OK
+               ? ERRC_OK
+               : error_wrap(e, "checking '%s'", path);
 }
 
-int recovery_command_run(int argc, char **argv)
+int recovery_command(const struct command_call *call)
 {
-    struct admin_options options;
     struct error e = ERROR_INIT;
-    int status = cluster_verb_begin(argc, argv, (const struct admin_own_option[]){ { NULL, NULL, NULL } }, help, &options);
-    if (status >= 0) {
-        return status;
-    }
-    const char *action = options.argument_count == 2 ? options.arguments[0] : "";
-    bool exports = strcmp(action, "export") == 0;
-    if (!exports && strcmp(action, "check") != 0) {
-        return admin_usage_fail("usage: cairn recovery export FILE | check FILE");
-    }
     /* An export is checked too: `cairn status` stops asking only for a file that was read back from the disk. */
-    const char *path = options.arguments[1];
+    const char *path = call->arguments[0];
     json_t *answer = NULL;
-    if ((exports && file_export(&options, path, &e) != ERRC_OK) || file_check(&options, path, &answer, &e) != ERRC_OK) {
+    if ((command_is(call, "export") && file_export(call, path, &e) != ERRC_OK) || file_check(call, path, &answer, &e) != ERRC_OK) {
         (void)fprintf(stderr, "cairn: %s\n", e.text);
         return EXIT_FAILED;
     }
     (void)json_object_set_new(answer, "file", json_string(path));
-    return admin_answer_print(&options, answer, format_checked);
+    return admin_answer_print(call, answer, format_checked);
 }

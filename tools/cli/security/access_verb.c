@@ -3,7 +3,6 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/security/identity_verbs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -113,65 +112,33 @@ static void format_report(const json_t *json)
     }
 }
 
-static enum errc part_add(const struct admin_options *options, const char *path, const char *value, json_t *report, struct error *e)
+static enum errc part_add(const struct command_call *call, const char *path, const char *value, json_t *report, struct error *e)
 {
     json_t *part = NULL;
     char *escaped = admin_escape(value);
     char *target = mem_format("/admin/v1/access/%s%s", path, escaped);
-    const enum errc rc = admin_pages_join(options, target, &part, e);
+    const enum errc rc = admin_pages_join(&call->connection, target, &part, e);
     (void)json_object_update_new(report, part);
     mem_free(target);
     mem_free(escaped);
     return rc;
 }
 
-static int report(const struct admin_options *options, const char *unused_for, bool broad)
+int access_report_command(const struct command_call *call)
 {
+    const char *unused_for = command_value(call, "--unused-for");
+    const bool broad = command_has(call, "--broad");
     struct error e = ERROR_INIT;
-    const bool is_usual = options->bucket == NULL && unused_for == NULL && !broad;
-    const int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
+    const bool is_usual = !command_has(call, "--bucket") && unused_for == NULL && !broad;
     json_t *json = json_object();
-    enum errc rc = options->bucket != NULL ? part_add(options, "bucket?name=", options->bucket, json, &e) : ERRC_OK;
+    enum errc rc = command_has(call, "--bucket") ? part_add(call, "bucket?name=", command_value(call, "--bucket"), json, &e) : ERRC_OK;
     if (rc == ERRC_OK && (is_usual || unused_for != NULL)) {
-        rc = part_add(options, "unused?since=", is_usual ? "90d" : unused_for, json, &e);
+        rc = part_add(call, "unused?since=", is_usual ? "90d" : unused_for, json, &e);
     }
-    rc = rc == ERRC_OK && (is_usual || broad) ? part_add(options, "broad", "", json, &e) : rc;
+    rc = rc == ERRC_OK && (is_usual || broad) ? part_add(call, "broad", "", json, &e) : rc;
     if (rc != ERRC_OK) {
         json_decref(json);
         return admin_fail(&e);
     }
-    return admin_answer_print(options, json, format_report);
-}
-
-static const char access_help[] =
-    "Usage: cairn access report [--bucket BUCKET] [--unused-for 90d] [--broad] [OPTION]...\n"
-    "Who may do what, by the decision that requests get. Without options: --unused-for 90d --broad.\n"
-    "  --bucket BUCKET    who can read, list, write or delete in it or set its policy, with the statement or grant that allows it\n"
-    "  --unused-for DAYS  access keys and roles that were not used for so long (1d or more)\n"
-    "  --broad            policies that reach any bucket, hand out rights or are as good as root; roles that trust every account;\n"
-    "                     buckets that are open to everybody; targets, remotes and transforms that are open to every account;\n"
-    "                     policies and replication rules that an earlier release stored, and Denies that cannot match\n";
-
-int admin_access_run(int argc, char **argv)
-{
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    const char *unused_for = NULL;
-    bool broad = false;
-    const struct admin_own_option own[] = { { "--unused-for", &unused_for, NULL }, { "--broad", NULL, &broad }, { NULL, NULL, NULL } };
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", access_help, admin_common_help);
-        return 0;
-    }
-    const char *verb = options.argument_count > 0 ? options.arguments[0] : "";
-    if (strcmp(verb, "report") == 0 && options.argument_count == 1) {
-        return report(&options, unused_for, broad);
-    }
-    return admin_usage_fail("usage: cairn access report [--bucket BUCKET] [--unused-for 90d] [--broad]");
+    return admin_answer_print(call, json, format_report);
 }

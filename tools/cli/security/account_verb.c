@@ -6,7 +6,6 @@
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/limit_options.h"
 #include "tools/cli/security/identity_format.h"
-#include "tools/cli/security/identity_verbs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -57,28 +56,29 @@ static void format_state(const json_t *json)
     }
 }
 
-static int create(const struct admin_options *options)
+int account_create_command(const struct command_call *call)
 {
-    json_t *body = json_pack("{s:s,s:s,s:s*,s:s*}", "name", options->arguments[1], "policy", "aws/AdministratorAccess", "display_name",
-                             options->display_name, "email", options->email);
-    return admin_post_print(options, "/admin/v1/users", body, format_created);
+    json_t *body = json_pack("{s:s,s:s,s:s*,s:s*}", "name", call->arguments[0], "policy", "aws/AdministratorAccess", "display_name",
+                             command_value(call, "--display-name"), "email", command_value(call, "--email"));
+    return admin_post_print(call, "/admin/v1/users", body, format_created);
 }
 
 /* With the user whose it is, who may have been named by its number. */
-static int account_delete(const struct admin_options *options)
+int account_delete_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
     json_t *account = NULL;
-    char *name = admin_escape(options->arguments[1]);
+    char *name = admin_escape(call->arguments[0]);
     char *target = mem_format("/admin/v1/accounts/show?name=%s", name);
-    int status = admin_keys_check(options);
-    if (status == 0 && admin_request(options, "GET", target, NULL, &account, &e) != ERRC_OK) {
+    int status = 0;
+    if (admin_request(&call->connection, "GET", target, NULL, &account, &e) != ERRC_OK) {
         status = admin_fail(&e);
-    } else if (status == 0 && strcmp(format_text(account, "name"), "root") == 0) {
+    } else if (strcmp(format_text(account, "name"), "root") == 0) {
         status = admin_usage_fail("root's account stays");
-    } else if (status == 0) {
-        status = admin_post_print(options, "/admin/v1/users/delete",
-                                  json_pack("{s:s,s:b}", "name", format_text(account, "name"), "force", options->force), format_deleted);
+    } else {
+        status = admin_post_print(call, "/admin/v1/users/delete",
+                                  json_pack("{s:s,s:b}", "name", format_text(account, "name"), "force", command_has(call, "--force")),
+                                  format_deleted);
     }
     json_decref(account);
     mem_free(target);
@@ -114,57 +114,27 @@ static void format_limits(const json_t *json)
     }
 }
 
-static int limits_run(const struct admin_options *options, json_t *limits)
+int account_limits_command(const struct command_call *call)
 {
     static const char path[] = "/admin/v1/accounts/limits";
-    if (json_object_size(limits) == 0) {
-        return admin_show_print(options, path, format_limits);
+    if (!limit_options_given(call, limit_rows)) {
+        return admin_show_print(call, path, format_limits);
     }
-    return admin_post_print(options, path, admin_body_text(json_copy(limits), "name", options->arguments[1]), format_limits);
+    return limit_options_post(call, limit_rows, path, json_pack("{s:s}", "name", call->arguments[0]), format_limits);
 }
 
-static const char account_help[] =
-    "Usage: cairn account create NAME [--display-name TEXT] [--email ADDRESS] [OPTION]...\n"
-    "   or: cairn account list | show ACCOUNT | suspend ACCOUNT | resume ACCOUNT | delete ACCOUNT [--force] [OPTION]...\n"
-    "   or: cairn account limits ACCOUNT [--buckets N] [--delete-markers N] [--empty-versions N] [--uploads N] [--parts N]\n"
-    "                            [--readers N] [--configurations N] [--destinations N] [OPTION]...\n"
-    "Tenants: each has its own buckets, users, roles and policies, and sees no other's. ACCOUNT is a name or a number.\n"
-    "create   make an account and its administrator, the user NAME with aws/AdministratorAccess, whose secret key is shown once.\n"
-    "         What he makes through IAM is called NUMBER/NAME in 'cairn user', 'role', 'group' and 'policy'\n"
-    "limits   show or change how many of these it may have (docs/features/quotas.md). N is a number, such as 500 or 20k, or 'none'\n"
-    "suspend  refuse all of its keys and sessions, and close its buckets to everybody except root. Nothing is deleted\n"
-    "resume   undo that\n"
-    "delete   once nobody else is in it; one that has buckets only with --force: then they are root's to look after\n";
-
-static int command_run(const struct admin_options *options, json_t *limits)
+int account_list_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    if (strcmp(verb, "limits") == 0 && options->argument_count == 2) {
-        return limits_run(options, limits);
-    }
-    if (json_object_size(limits) > 0) {
-        return admin_usage_fail("limits go with 'cairn account limits ACCOUNT'");
-    }
-    if (strcmp(verb, "list") == 0 && options->argument_count == 1) {
-        return admin_joined_print(options, "/admin/v1/accounts", format_accounts);
-    }
-    if (strcmp(verb, "create") == 0 && options->argument_count == 2) {
-        return create(options);
-    }
-    if (strcmp(verb, "show") == 0 && options->argument_count == 2) {
-        return admin_show_print(options, "/admin/v1/accounts/show", format_account);
-    }
-    if ((strcmp(verb, "suspend") == 0 || strcmp(verb, "resume") == 0) && options->argument_count == 2) {
-        json_t *body = admin_body_text(json_pack("{s:b}", "suspended", strcmp(verb, "suspend") == 0), "name", options->arguments[1]);
-        return admin_post_print(options, "/admin/v1/accounts/state", body, format_state);
-    }
-    if (strcmp(verb, "delete") == 0 && options->argument_count == 2) {
-        return account_delete(options);
-    }
-    return admin_usage_fail("usage: cairn account create NAME; list; show | limits | suspend | resume | delete ACCOUNT");
+    return admin_joined_print(call, "/admin/v1/accounts", format_accounts);
 }
 
-int admin_account_run(int argc, char **argv)
+int account_show_command(const struct command_call *call)
 {
-    return limit_verb_run(argc, argv, limit_rows, account_help, command_run);
+    return admin_show_print(call, "/admin/v1/accounts/show", format_account);
+}
+
+int account_state_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/accounts/state",
+                            json_pack("{s:b,s:s}", "suspended", command_is(call, "suspend"), "name", call->arguments[0]), format_state);
 }

@@ -4,7 +4,6 @@
 #include "common/base/safe_text.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/buckets/journal_verb.h"
 #include "tools/cli/terminal.h"
 
 #include <ctype.h>
@@ -22,22 +21,8 @@
 #define LINE_BYTES_MAX (1u << 20)
 #define FOUND_MAX 100000
 
-static const char help[] =
-    "Usage: cairn audit find [--key KEY] [--bucket NAME] [--user NAME] [--operation TEXT] [--since TIME] [--until TIME] [--refused]\n"
-    "                        [OPTION]... [FILE]...\n"
-    "Say who did what: print the audit records that match all that is given, the oldest first (docs/features/audit.md).\n\n"
-    "A FILE is one of --audit-file, plain or gzipped; '-' is the standard input. Without any: the file that CAIRN_AUDIT_FILE names, else\n"
-    "that of the server at --admin, with its rotated ones. Each gateway of a cluster has its own: name them all.\n\n"
-    "  --key KEY          of this object\n"
-    "  --bucket NAME      in this bucket\n"
-    "  --user NAME        by this user or access key; 'root', 'anonymous'\n"
-    "  --operation TEXT   whose operation has this in its name, in any case: delete, PutObject\n"
-    "  --since TIME       from this time on, in UTC: 2026-11-23, 2026-11-23T03:20\n"
-    "  --until TIME       before this time\n"
-    "  --refused          that failed or were not allowed\n";
-
 struct search {
-    struct admin_options options;
+    const struct command_call *call;
     const char *key, *bucket, *user, *operation, *since, *until;
     bool refused;
     char *key_text;       /* as a line of the file spells it; NULL: any line may match */
@@ -166,17 +151,17 @@ static enum errc rotated_read(struct search *search, const char *path, struct er
 
 static enum errc files_read(struct search *search, struct error *e)
 {
-    const struct admin_options *options = &search->options;
+    const struct command_call *call = search->call;
     const char *path = getenv("CAIRN_AUDIT_FILE");
     json_t *answer = NULL;
     enum errc rc = ERRC_OK;
-    if (options->argument_count > 1) {
-        for (unsigned i = 1; rc == ERRC_OK && i < options->argument_count; i++) {
-            rc = file_read(search, options->arguments[i], e);
+    if (call->argument_count > 0) {
+        for (unsigned i = 0; rc == ERRC_OK && i < call->argument_count; i++) {
+            rc = file_read(search, call->arguments[i], e);
         }
         return rc;
     }
-    if (path == NULL && (rc = admin_request(options, "GET", "/admin/v1/config", NULL, &answer, e)) == ERRC_OK) {
+    if (path == NULL && (rc = admin_request(&call->connection, "GET", "/admin/v1/config", NULL, &answer, e)) == ERRC_OK) {
         path = json_string_value(json_object_get(answer, "audit_file"));
     }
     if (rc == ERRC_OK) {
@@ -237,7 +222,7 @@ static void found_print(struct search *search)
         if (i > 0 && json_equal(search->found[i], search->found[i - 1])) { /* a repeat after a failure */
             continue;
         }
-        if (search->options.json) {
+        if (search->call->json) {
             terminal_json_print(search->found[i], stdout, JSON_COMPACT);
             (void)putchar('\n');
         } else {
@@ -296,25 +281,16 @@ static bool time_valid(const char *text)
     return text == NULL || is_valid;
 }
 
-int admin_audit_run(int argc, char **argv)
+int audit_find_command(const struct command_call *call)
 {
-    struct search search = { .key = NULL };
-    const struct admin_own_option own[] = {
-        { "--key", &search.key, NULL }, { "--bucket", &search.bucket, NULL }, { "--user", &search.user, NULL },
-        { "--operation", &search.operation, NULL }, { "--since", &search.since, NULL },
-        { "--until", &search.until, NULL }, { "--refused", NULL, &search.refused }, { NULL, NULL, NULL },
-    };
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &search.options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (search.options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    if (search.options.argument_count == 0 || strcmp(search.options.arguments[0], "find") != 0) {
-        return admin_usage_fail("usage: cairn audit find [--key KEY] [--bucket NAME] [--user NAME] ... [FILE]...");
-    }
+    struct search search = { .call = call,
+                             .key = command_value(call, "--key"),
+                             .bucket = command_value(call, "--bucket"),
+                             .user = command_value(call, "--user"),
+                             .operation = command_value(call, "--operation"),
+                             .since = command_value(call, "--since"),
+                             .until = command_value(call, "--until"),
+                             .refused = command_has(call, "--refused") };
     if (!time_valid(search.since) || !time_valid(search.until)) {
         return admin_usage_fail("a time is in UTC, as 2026-11-23 or 2026-11-23T03:20:00Z");
     }

@@ -1,5 +1,4 @@
-#include "tools/cli/security/idp_verb.h"
-
+/* `cairn idp` */
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
@@ -10,30 +9,6 @@
 #include <string.h>
 
 #define SHOWN_BYTES_MAX 200
-
-static const char help[] =
-    "Usage: cairn idp add NAME oidc ISSUER-URL client-id=ID[,ID]... [SETTING=VALUE]... [--account USER] [OPTION]...\n"
-    "   or: cairn idp add NAME ldap URL[,URL]... user-base=DN [SETTING=VALUE]... [OPTION]...\n"
-    "   or: cairn idp add NAME certificate ca=@FILE [SETTING=VALUE]... [OPTION]...\n"
-    "   or: cairn idp set NAME SETTING=[VALUE]... [OPTION]...\n"
-    "   or: cairn idp list [OPTION]...\n"
-    "   or: cairn idp show|disable|enable|remove NAME [OPTION]...\n"
-    "   or: cairn idp test NAME [--user NAME] [OPTION]...\n"
-    "   or: cairn idp attach|detach NAME POLICY... --user WHO | --group WHO [OPTION]...\n"
-    "Identity providers: on their word people and programs get temporary keys (docs/features/federation.md).\n"
-    "add      it need not be there yet. SETTING=@FILE takes the value from a file\n"
-    "set      changes settings; one without a value has its default again\n"
-    "test     asks it now, from the process at --admin; with --user it shows what a directory says of him\n"
-    "disable  nobody gets keys by it, and the keys that it gave are refused until 'enable'; after 'remove' for good\n"
-    "attach   gives policies to a token's sub, a DN or a certificate's CN, or to a group's name or DN\n\n"
-    "  TYPE         SETTINGS\n"
-    "  oidc         client-id policy-claim groups-claim name-claim claims session-groups login-client login-scopes\n"
-    "               discovery-url keys-url keys keys-seconds refetch-seconds token-file ca-file proxy timeout\n"
-    "  ldap         url bind-dn bind-password user-base user-filter group-base group-filter nesting\n"
-    "               session-groups=all|mapped tls=required|none ca-file timeout\n"
-    "  certificate  ca name-is-policy=yes|no\n"
-    "  each         policy max-seconds\n"
-    "Files whose setting ends in -file are read where the gateways run.\n";
 
 /* ---- answers ---- */
 
@@ -128,56 +103,55 @@ static void format_tested(const json_t *json)
 
 /* ---- requests ---- */
 
-static json_t *name_body(const struct admin_options *options)
+static json_t *name_body(const struct command_call *call)
 {
-    return admin_body_text(json_object(), "name", options->arguments[1]);
+    return admin_body_text(json_object(), "name", call->arguments[0]);
 }
 
-static int settings_run(const struct admin_options *options, bool adds)
+int idp_settings_command(const struct command_call *call)
 {
+    const bool adds = command_is(call, "add");
     struct error e = ERROR_INIT;
-    const bool has_url = adds && strcmp(options->arguments[2], "certificate") != 0;
-    json_t *settings = admin_body_text(json_object(), "url", has_url ? options->arguments[3] : NULL);
-    if (setting_words_read(options, has_url ? 4 : adds ? 3 : 2, settings, &e) != ERRC_OK) {
+    const bool has_url = adds && strcmp(call->arguments[1], "certificate") != 0;
+    json_t *settings = admin_body_text(json_object(), "url", has_url ? call->arguments[2] : NULL);
+    if (setting_words_read(call, 1u + adds + has_url, settings, &e) != ERRC_OK) {
         json_decref(settings);
         return admin_fail(&e);
     }
-    json_t *body =
-        admin_body_text(admin_body_text(name_body(options), "type", adds ? options->arguments[2] : NULL), "account", options->account);
+    json_t *body = admin_body_text(admin_body_text(name_body(call), "type", adds ? call->arguments[1] : NULL), "account",
+                                   command_value(call, "--account"));
     (void)json_object_set_new(body, "settings", settings);
-    return admin_post_print(options, adds ? "/admin/v1/idps" : "/admin/v1/idps/set", body, adds ? format_added : format_provider);
+    return admin_post_print(call, adds ? "/admin/v1/idps" : "/admin/v1/idps/set", body, adds ? format_added : format_provider);
 }
 
-static int state_run(const struct admin_options *options, bool enables)
+int idp_state_command(const struct command_call *call)
 {
-    json_t *body = name_body(options);
-    (void)json_object_set_new(body, "enabled", json_boolean(enables));
-    return admin_post_print(options, "/admin/v1/idps/set", body, format_provider);
+    json_t *body = name_body(call);
+    (void)json_object_set_new(body, "enabled", json_boolean(command_is(call, "enable")));
+    return admin_post_print(call, "/admin/v1/idps/set", body, format_provider);
 }
 
-static int policies_run(const struct admin_options *options, const char *path)
+int idp_policies_command(const struct command_call *call)
 {
-    json_t *body = admin_body_text(admin_body_text(name_body(options), "user", options->user), "group", options->group);
+    json_t *body =
+        admin_body_text(admin_body_text(name_body(call), "user", command_value(call, "--user")), "group", command_value(call, "--group"));
     json_t *policies = json_array();
-    for (unsigned i = 2; i < options->argument_count; i++) {
-        (void)json_array_append_new(policies, json_string(options->arguments[i]));
+    for (unsigned i = 1; i < call->argument_count; i++) {
+        (void)json_array_append_new(policies, json_string(call->arguments[i]));
     }
     (void)json_object_set_new(body, "policies", policies);
-    return admin_post_print(options, path, body, format_mapping);
+    return admin_post_print(call, command_is(call, "attach") ? "/admin/v1/idps/attach" : "/admin/v1/idps/detach", body, format_mapping);
 }
 
 /* Fails if one server does. */
-static int test_run(const struct admin_options *options)
+int idp_test_command(const struct command_call *call)
 {
+    int status = 0;
     struct error e = ERROR_INIT;
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    json_t *body = admin_body_text(name_body(options), "user", options->user), *answer = NULL, *server;
+    json_t *body = admin_body_text(name_body(call), "user", command_value(call, "--user")), *answer = NULL, *server;
     char *text = json_dumps(body, JSON_COMPACT);
     size_t index;
-    const enum errc rc = admin_request(options, "POST", "/admin/v1/idps/test", text, &answer, &e);
+    const enum errc rc = admin_request(&call->connection, "POST", "/admin/v1/idps/test", text, &answer, &e);
     json_decref(body);
     free(text);
     if (rc != ERRC_OK) {
@@ -187,61 +161,23 @@ static int test_run(const struct admin_options *options)
     json_array_foreach(json_object_get(answer, "servers"), index, server) {
         status = json_is_string(json_object_get(server, "error")) ? EXIT_FAILED : status;
     }
-    (void)admin_answer_print(options, answer, format_tested);
+    (void)admin_answer_print(call, answer, format_tested);
     return status;
 }
 
-static int verb_run(const struct admin_options *options)
+int idp_list_command(const struct command_call *call)
 {
-    const char *verb = options->argument_count > 0 ? options->arguments[0] : "";
-    const bool moves = strcmp(verb, "attach") == 0 || strcmp(verb, "detach") == 0;
-    const bool has_stray = (options->account != NULL && strcmp(verb, "add") != 0) || (options->group != NULL && !moves) ||
-                           (options->user != NULL && !moves && strcmp(verb, "test") != 0);
-    const unsigned count = has_stray ? 0 : options->argument_count;
-    if ((strcmp(verb, "add") == 0 && count >= 4) || (strcmp(verb, "set") == 0 && count >= 3)) {
-        return settings_run(options, *verb == 'a');
-    }
-    if (strcmp(verb, "list") == 0 && count == 1) {
-        return admin_pages_print(options, &(struct admin_pages){ "/admin/v1/idps?", "providers",
-                                                                 "NAME                     TYPE         STATE     URL",
-                                                                 "There are no identity providers.", format_row, NULL });
-    }
-    if (strcmp(verb, "show") == 0 && count == 2) {
-        return admin_show_print(options, "/admin/v1/idps/show", format_provider);
-    }
-    if (strcmp(verb, "test") == 0 && count == 2) {
-        return test_run(options);
-    }
-    if ((strcmp(verb, "enable") == 0 || strcmp(verb, "disable") == 0) && count == 2) {
-        return state_run(options, *verb == 'e');
-    }
-    if (strcmp(verb, "remove") == 0 && count == 2) {
-        return admin_post_print(options, "/admin/v1/idps/remove", name_body(options), format_removed);
-    }
-    if (moves && count >= 3) {
-        return policies_run(options, *verb == 'a' ? "/admin/v1/idps/attach" : "/admin/v1/idps/detach");
-    }
-    return admin_usage_fail(
-        "usage: cairn idp add | set | list | show | test | disable | enable | remove | attach | detach: see 'cairn idp --help'");
+    return admin_pages_print(call,
+                             &(struct admin_pages){ "/admin/v1/idps?", "providers", "NAME                     TYPE         STATE     URL",
+                                                    "There are no identity providers.", format_row, NULL });
 }
 
-int admin_idp_run(int argc, char **argv)
+int idp_show_command(const struct command_call *call)
 {
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    const char *account = NULL, *user = NULL, *group = NULL;
-    const struct admin_own_option own[] = {
-        { "--account", &account, NULL }, { "--user", &user, NULL }, { "--group", &group, NULL }, { NULL, NULL, NULL }
-    };
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    options.account = account;
-    options.user = user;
-    options.group = group;
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    return verb_run(&options);
+    return admin_show_print(call, "/admin/v1/idps/show", format_provider);
+}
+
+int idp_remove_command(const struct command_call *call)
+{
+    return admin_post_print(call, "/admin/v1/idps/remove", name_body(call), format_removed);
 }

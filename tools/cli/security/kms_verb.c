@@ -17,42 +17,6 @@
 #define ROUTES "/admin/v1/kms"
 #define COUNT_NS_MAX UINT64_C(10000000000) /* a key that has leaked must not stay enabled while a large store is counted */
 
-static const char help[] = "Usage: cairn kms status [OPTION]...\n"
-                           "   or: cairn kms key create [ALIAS] [--description TEXT] [--policy FILE] [--account USER] [--region NAME]\n"
-                           "                            [--service NAME --remote-key KEY] [OPTION]...\n"
-                           "   or: cairn kms key list [OPTION]...\n"
-                           "   or: cairn kms key show|enable|cancel-delete KEY [OPTION]...\n"
-                           "   or: cairn kms key disable KEY [--dry-run] [OPTION]...\n"
-                           "   or: cairn kms key rotate KEY [--every DAYS|never] [OPTION]...\n"
-                           "   or: cairn kms key schedule-delete KEY [--days 7..30] [--dry-run] [OPTION]...\n"
-                           "   or: cairn kms key policy KEY [FILE] [OPTION]...\n"
-                           "   or: cairn kms alias set ALIAS KEY | remove ALIAS [--account USER] [OPTION]...\n"
-                           "   or: cairn kms service add NAME vault|aws URL SETTING=VALUE... [--replace] [OPTION]...\n"
-                           "   or: cairn kms service list | test NAME | remove NAME [OPTION]...\n"
-                           "   or: cairn kms cluster-key show|rotate [OPTION]...\n"
-                           "The keys of SSE-KMS and of the KMS protocol, and the cluster key of SSE-S3 (docs/features/kms.md).\n"
-                           "KEY is an id, an ARN, or an alias of root's account.\n"
-                           "create           a built-in key; with --service one that needs a key of that service too.\n"
-                           "                 --region is for its ARN: that of the gateways, if it is not us-east-1\n"
-                           "rotate           new material for what is written from now on; the old stays for reading.\n"
-                           "                 With --every (90 to 2560) not now, but regularly\n"
-                           "disable          nothing is read or written under the key until 'enable'\n"
-                           "schedule-delete  disables it, and destroys it after --days (30): all objects under it are lost\n"
-                           "                 Both first say how many versions under Object Lock depend on the key, and count for up to\n"
-                           "                 10 seconds. --dry-run counts all of them and changes nothing\n"
-                           "policy           prints the key's policy, or replaces it by FILE (-: the standard input)\n"
-                           "service test     asks the service now, from the voter that leads, and tries the keys that are made with it\n\n"
-                           "  KIND   SETTINGS (SETTING=@FILE takes the value from a file)\n"
-                           "  vault  token | token-file | role-id and secret-id or secret-id-file; approle-mount mount namespace\n"
-                           "  aws    region access-key secret-key; session-token\n"
-                           "  both   ca-file proxy\n"
-                           "OpenBao is of the kind vault. Files whose setting ends in -file are read where gateways and voters run.\n";
-
-struct own {
-    const char *description, *policy, *account, *region, *service, *remote_key, *every, *days;
-    bool replace, dry_run;
-};
-
 /* ---- answers ---- */
 
 static bool has(const json_t *json, const char *name)
@@ -207,12 +171,12 @@ static void format_tested(const json_t *json)
 /* ---- requests ---- */
 
 /* body: taken; NULL: a GET. Returns the exit status. */
-static int ask(const struct admin_options *options, const char *target, json_t *body, json_t **ret_json)
+static int ask(const struct command_call *call, const char *target, json_t *body, json_t **ret_json)
 {
     struct error e = ERROR_INIT;
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
-    int status = admin_keys_check(options);
-    if (status == 0 && admin_request(options, text != NULL ? "POST" : "GET", target, text, ret_json, &e) != ERRC_OK) {
+    int status = 0;
+    if (admin_request(&call->connection, text != NULL ? "POST" : "GET", target, text, ret_json, &e) != ERRC_OK) {
         (void)admin_fail(&e);
         status = EXIT_FAILED;
     }
@@ -221,61 +185,68 @@ static int ask(const struct admin_options *options, const char *target, json_t *
     return status;
 }
 
-static int create_run(const struct admin_options *options, const struct own *own)
+int kms_key_create_command(const struct command_call *call)
 {
-    const char *const members[][2] = { { "alias", options->argument_count > 2 ? options->arguments[2] : NULL }, { "region", own->region },
-                                       { "description", own->description }, { "account", own->account }, { "service", own->service },
-                                       { "remote_key", own->remote_key } };
+    const char *const members[][2] = { { "alias", call->argument_count > 0 ? call->arguments[0] : NULL },
+                                       { "region", command_value(call, "--region") },
+                                       { "description", command_value(call, "--description") },
+                                       { "account", command_value(call, "--account") },
+                                       { "service", command_value(call, "--service") },
+                                       { "remote_key", command_value(call, "--remote-key") } };
     struct error e = ERROR_INIT;
     json_t *body = json_object();
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
         body = admin_body_text(body, members[i][0], members[i][1]);
     }
-    return policy_file_add(&body, "policy", own->policy, &e) == ERRC_OK ? admin_post_print(options, ROUTES "/keys", body, format_kms_key)
-                                                                        : admin_fail(&e);
+    return policy_file_add(&body, "policy", command_value(call, "--policy"), &e) == ERRC_OK
+               ? admin_post_print(call, ROUTES "/keys", body, format_kms_key)
+               : admin_fail(&e);
 }
 
 /* days: NULL, or what the action takes. Returns the exit status. */
-static int change_body(const struct admin_options *options, const char *action, const char *days, json_t **ret_body)
+static int change_body(const struct command_call *call, const char *action, const char *days, json_t **ret_body)
 {
     if (days != NULL && (*days == '\0' || strlen(days) > 4 || days[strspn(days, "0123456789")] != '\0')) {
         return admin_usage_fail("--days and --every take a number of days");
     }
-    *ret_body = admin_body_text(json_pack("{s:s}", "action", action), "key", options->arguments[2]);
+    *ret_body = admin_body_text(json_pack("{s:s}", "action", action), "key", call->arguments[0]);
     if (days != NULL) {
         (void)json_object_set_new(*ret_body, "days", json_integer(strtol(days, NULL, 10)));
     }
     return *ret_body != NULL ? 0 : admin_usage_fail("a name is not valid UTF-8");
 }
 
-static int change_run(const struct admin_options *options, const char *action, const char *days, void (*format)(const json_t *json))
+static int change_run(const struct command_call *call, const char *action, const char *days, void (*format)(const json_t *json))
 {
     json_t *body = NULL;
-    const int status = change_body(options, action, days, &body);
-    return status != 0 ? status : admin_post_print(options, ROUTES "/keys/change", body, format);
+    const int status = change_body(call, action, days, &body);
+    return status != 0 ? status : admin_post_print(call, ROUTES "/keys/change", body, format);
 }
 
 /* Returns the exit status. */
-static int key_ask(const struct admin_options *options, json_t **ret_json)
+static int key_ask(const struct command_call *call, json_t **ret_json)
 {
-    char *name = admin_escape(options->arguments[2]), *target = mem_format(ROUTES "/keys/show?name=%s", name);
-    const int status = ask(options, target, NULL, ret_json);
+    char *name = admin_escape(call->arguments[0]), *target = mem_format(ROUTES "/keys/show?name=%s", name);
+    const int status = ask(call, target, NULL, ret_json);
     mem_free(target);
     mem_free(name);
     return status;
 }
 
-static int rotate_run(const struct admin_options *options, const struct own *own)
+int kms_key_rotate_command(const struct command_call *call)
 {
-    return own->every == NULL                 ? change_run(options, "rotate", NULL, format_rotated)
-           : strcmp(own->every, "never") == 0 ? change_run(options, "rotate-never", NULL, format_kms_key)
-                                              : change_run(options, "rotate-every", own->every, format_kms_key);
+    const char *every = command_value(call, "--every");
+    if (every == NULL) {
+        return change_run(call, "rotate", NULL, format_rotated);
+    }
+    return strcmp(every, "never") == 0 ? change_run(call, "rotate-never", NULL, format_kms_key)
+                                       : change_run(call, "rotate-every", every, format_kms_key);
 }
 
-static int state_run(const struct admin_options *options, const struct own *own)
+int kms_key_state_command(const struct command_call *call)
 {
-    const char *word = options->arguments[1];
-    return change_run(options, word, own->days, strcmp(word, "cancel-delete") == 0 ? format_kept : format_kms_key);
+    const char *word = call->action;
+    return change_run(call, word, command_value(call, "--days"), strcmp(word, "cancel-delete") == 0 ? format_kept : format_kms_key);
 }
 
 struct locked {
@@ -283,14 +254,14 @@ struct locked {
     bool is_complete;
 };
 
-static enum errc locked_count(const struct admin_options *options, uint64_t until_ns, struct locked *locked, struct error *e)
+static enum errc locked_count(const struct command_call *call, uint64_t until_ns, struct locked *locked, struct error *e)
 {
-    char *name = admin_escape(options->arguments[2]), *after = mem_strdup("");
+    char *name = admin_escape(call->arguments[0]), *after = mem_strdup("");
     enum errc rc = ERRC_OK;
     while (rc == ERRC_OK && !locked->is_complete && env_now_ns(env_real()) < until_ns) {
         json_t *page = NULL;
         char *target = mem_format(ROUTES "/keys/locked?name=%s&after=%s", name, after);
-        rc = admin_request(options, "GET", target, NULL, &page, e);
+        rc = admin_request(&call->connection, "GET", target, NULL, &page, e);
         locked->count += format_number(page, "locked_versions");
         locked->is_complete = rc == ERRC_OK && !has(page, "next");
         mem_free(after);
@@ -304,10 +275,10 @@ static enum errc locked_count(const struct admin_options *options, uint64_t unti
 }
 
 /* A count that fails does not stop the change: the server may be older, or the operator may have only cairn:KmsWrite. */
-static void locked_warn(const struct admin_options *options, struct locked *locked)
+static void locked_warn(const struct command_call *call, struct locked *locked)
 {
     struct error e = ERROR_INIT;
-    const enum errc rc = locked_count(options, env_now_ns(env_real()) + COUNT_NS_MAX, locked, &e);
+    const enum errc rc = locked_count(call, env_now_ns(env_real()) + COUNT_NS_MAX, locked, &e);
     if (locked->count > 0) {
         (void)fprintf(stderr,
                       "cairn: warning: locked versions that depend on this key: %lld. "
@@ -320,117 +291,111 @@ static void locked_warn(const struct admin_options *options, struct locked *lock
     }
 }
 
-static int retire_preview(const struct admin_options *options, struct locked *locked, json_t **ret_key)
+static int retire_preview(const struct command_call *call, struct locked *locked, json_t **ret_key)
 {
     struct error e = ERROR_INIT;
-    if (locked_count(options, UINT64_MAX, locked, &e) != ERRC_OK) {
+    if (locked_count(call, UINT64_MAX, locked, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    return key_ask(options, ret_key);
+    return key_ask(call, ret_key);
 }
 
-static int retire(const struct admin_options *options, const struct own *own, struct locked *locked, json_t **ret_key)
+static int retire(const struct command_call *call, struct locked *locked, json_t **ret_key)
 {
     json_t *body = NULL;
-    const int status = change_body(options, options->arguments[1], own->days, &body);
+    const int status = change_body(call, call->action, command_value(call, "--days"), &body);
     if (status != 0) {
         return status;
     }
-    locked_warn(options, locked);
-    return ask(options, ROUTES "/keys/change", body, ret_key);
+    locked_warn(call, locked);
+    return ask(call, ROUTES "/keys/change", body, ret_key);
 }
 
 /* `disable` and `schedule-delete`. */
-static int retire_run(const struct admin_options *options, const struct own *own)
+int kms_key_retire_command(const struct command_call *call)
 {
     struct locked locked = { 0 };
     json_t *key = NULL;
-    int status = admin_keys_check(options);
-    if (status != 0) {
-        return status;
-    }
-    status = own->dry_run ? retire_preview(options, &locked, &key) : retire(options, own, &locked, &key);
+    const int status = command_has(call, "--dry-run") ? retire_preview(call, &locked, &key) : retire(call, &locked, &key);
     if (status != 0) {
         return status;
     }
     (void)json_object_set_new(key, "locked_versions", json_integer(locked.count));
     (void)json_object_set_new(key, "locked_versions_complete", json_boolean(locked.is_complete));
-    return admin_answer_print(options, key, format_kms_key);
+    return admin_answer_print(call, key, format_kms_key);
 }
 
-static int key_show_run(const struct admin_options *options, const struct own *own)
+int kms_key_show_command(const struct command_call *call)
 {
     json_t *key = NULL;
-    const int status = key_ask(options, &key);
-    (void)own;
-    return status != 0 ? status : admin_answer_print(options, key, format_kms_key);
+    const int status = key_ask(call, &key);
+    return status != 0 ? status : admin_answer_print(call, key, format_kms_key);
 }
 
-static int policy_put(const struct admin_options *options, json_t **ret_key)
+static int policy_put(const struct command_call *call, json_t **ret_key)
 {
     struct error e = ERROR_INIT;
-    json_t *body = admin_body_text(json_pack("{s:s}", "action", "policy"), "key", options->arguments[2]);
-    if (policy_file_add(&body, "policy", options->arguments[3], &e) != ERRC_OK) {
+    json_t *body = admin_body_text(json_pack("{s:s}", "action", "policy"), "key", call->arguments[0]);
+    if (policy_file_add(&body, "policy", call->arguments[1], &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    return body != NULL ? ask(options, ROUTES "/keys/change", body, ret_key) : admin_usage_fail("a name is not valid UTF-8");
+    return body != NULL ? ask(call, ROUTES "/keys/change", body, ret_key) : admin_usage_fail("a name is not valid UTF-8");
 }
 
-static int policy_run(const struct admin_options *options, const struct own *own)
+int kms_key_policy_command(const struct command_call *call)
 {
     json_t *key = NULL;
-    const int status = options->argument_count > 3 ? policy_put(options, &key) : key_ask(options, &key);
-    (void)own;
+    const int status = call->argument_count > 1 ? policy_put(call, &key) : key_ask(call, &key);
     if (status != 0) {
         return status;
     }
-    if (!options->json) { /* the policy comes as a string, which could not be parsed once it is escaped */
+    if (!call->json) { /* the policy comes as a string, which could not be parsed once it is escaped */
         (void)json_object_set_new(key, "policy", json_loads(format_text(key, "policy"), 0, NULL));
     }
-    return admin_answer_print(options, key, format_policy);
+    return admin_answer_print(call, key, format_policy);
 }
 
-static int keys_run(const struct admin_options *options, const struct own *own)
+int kms_key_list_command(const struct command_call *call)
 {
-    (void)own;
-    return admin_pages_print(options, &(struct admin_pages){ ROUTES "/keys?", "keys",
-                                                             "ID                                    ACCOUNT       STATE             SERVICE       ALIASES",
-                                                             "There are no keys: 'cairn kms key create NAME' makes one.", format_key_row, NULL });
+    return admin_pages_print(
+        call, &(struct admin_pages){ ROUTES "/keys?", "keys",
+                                     "ID                                    ACCOUNT       STATE             SERVICE       ALIASES",
+                                     "There are no keys: 'cairn kms key create NAME' makes one.", format_key_row, NULL });
 }
 
-static int alias_run(const struct admin_options *options, const struct own *own)
+int kms_alias_command(const struct command_call *call)
 {
-    const bool sets = options->argument_count > 3;
-    json_t *body = admin_body_text(admin_body_text(json_object(), "alias", options->arguments[2]), "account", own->account);
-    return sets ? admin_post_print(options, ROUTES "/aliases", admin_body_text(body, "key", options->arguments[3]), format_kms_key)
-                : admin_post_print(options, ROUTES "/aliases/remove", body, format_alias_removed);
+    const bool sets = call->argument_count > 1;
+    json_t *body =
+        admin_body_text(admin_body_text(json_object(), "alias", call->arguments[0]), "account", command_value(call, "--account"));
+    return sets ? admin_post_print(call, ROUTES "/aliases", admin_body_text(body, "key", call->arguments[1]), format_kms_key)
+                : admin_post_print(call, ROUTES "/aliases/remove", body, format_alias_removed);
 }
 
-static int service_add_run(const struct admin_options *options, const struct own *own)
+int kms_service_add_command(const struct command_call *call)
 {
     struct error e = ERROR_INIT;
-    json_t *settings = admin_body_text(json_object(), "url", options->arguments[4]);
-    if (setting_words_read(options, 5, settings, &e) != ERRC_OK) {
+    json_t *settings = admin_body_text(json_object(), "url", call->arguments[2]);
+    if (setting_words_read(call, 3, settings, &e) != ERRC_OK) {
         json_decref(settings);
         return admin_fail(&e);
     }
-    return admin_post_print(options, ROUTES "/services",
-                            json_pack("{s:s,s:s,s:b,s:o}", "name", options->arguments[2], "kind", options->arguments[3], "replace",
-                                      own->replace, "settings", settings), format_service_added);
+    return admin_post_print(call, ROUTES "/services",
+                            json_pack("{s:s,s:s,s:b,s:o}", "name", call->arguments[0], "kind", call->arguments[1], "replace",
+                                      command_has(call, "--replace"), "settings", settings),
+                            format_service_added);
 }
 
-static int service_remove_run(const struct admin_options *options, const struct own *own)
+int kms_service_remove_command(const struct command_call *call)
 {
-    (void)own;
-    return admin_post_print(options, ROUTES "/services/remove", json_pack("{s:s}", "name", options->arguments[2]), format_service_removed);
+    return admin_post_print(call, ROUTES "/services/remove", json_pack("{s:s}", "name", call->arguments[0]), format_service_removed);
 }
 
 /* Fails if one key does. */
-static int service_test_run(const struct admin_options *options, const struct own *own)
+int kms_service_test_command(const struct command_call *call)
 {
-    json_t *body = json_pack("{s:s}", "name", options->arguments[2]), *json = NULL;
-    int status = body != NULL ? ask(options, ROUTES "/services/test", body, &json) : admin_usage_fail("a name is not valid UTF-8");
-    (void)own;
+    json_t *body = json_pack("{s:s}", "name", call->arguments[0]), *json = NULL;
+    int status = body != NULL ? ask(call, ROUTES "/services/test", body, &json) : admin_usage_fail("a name is not valid UTF-8");
     if (status != 0) {
         return status;
     }
@@ -439,105 +404,34 @@ static int service_test_run(const struct admin_options *options, const struct ow
     for (size_t i = 0; i < json_array_size(rows); i++) {
         fails = fails || has(json_array_get(rows, i), "error");
     }
-    (void)admin_answer_print(options, json, format_tested);
+    (void)admin_answer_print(call, json, format_tested);
     return fails ? EXIT_FAILED : 0;
 }
 
-/* All of it, or the part that the first word names. */
-static int status_run(const struct admin_options *options, const struct own *own)
+/* All of it, or the part for 'service list' or 'cluster-key show'. */
+int kms_status_command(const struct command_call *call)
 {
     json_t *json = NULL;
-    const int status = ask(options, ROUTES, NULL, &json);
-    const char *word = options->arguments[0];
-    (void)own;
+    const int status = ask(call, ROUTES, NULL, &json);
+    const char *word = call->action;
     if (status != 0 || strcmp(word, "status") == 0) {
-        return status != 0 ? status : admin_answer_print(options, json, format_whole);
+        return status != 0 ? status : admin_answer_print(call, json, format_whole);
     }
-    const bool of_services = strcmp(word, "service") == 0;
+    const bool of_services = strcmp(word, "list") == 0;
     json_t *part =
         of_services ? json_pack("{s:O}", "services", json_object_get(json, "services")) : json_incref(json_object_get(json, "cluster_key"));
     json_decref(json);
-    return admin_answer_print(options, part, of_services ? format_services : format_cluster_key);
+    return admin_answer_print(call, part, of_services ? format_services : format_cluster_key);
 }
 
-static int cluster_key_rotate_run(const struct admin_options *options, const struct own *own)
+int kms_cluster_key_rotate_command(const struct command_call *call)
 {
     json_t *json = NULL;
-    const int status = ask(options, ROUTES "/cluster-key/rotate", json_object(), &json);
+    const int status = ask(call, ROUTES "/cluster-key/rotate", json_object(), &json);
     const long long ms = status == 0 ? format_number(json, "in_force_in_ms") : 0;
     struct timespec left = { .tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000 };
-    (void)own;
     while (ms > 0 && nanosleep(&left, &left) != 0) {
     }
     (void)json_object_del(json, "in_force_in_ms");
-    return status != 0 ? status : admin_answer_print(options, json, format_cluster_key_rotated);
-}
-
-static const struct form {
-    const char *noun, *verb;  /* verb NULL: none */
-    unsigned least, most;     /* of all its words */
-    const char *takes;        /* options of its own, with a space behind each */
-    int (*run)(const struct admin_options *options, const struct own *own);
-} forms[] = {
-    { "status", NULL, 1, 1, "", status_run },
-    { "key", "create", 2, 3, "--description --policy --account --region --service --remote-key ", create_run },
-    { "key", "list", 2, 2, "", keys_run },
-    { "key", "show", 3, 3, "", key_show_run },
-    { "key", "rotate", 3, 3, "--every ", rotate_run },
-    { "key", "disable", 3, 3, "--dry-run ", retire_run },
-    { "key", "enable", 3, 3, "", state_run },
-    { "key", "schedule-delete", 3, 3, "--days --dry-run ", retire_run },
-    { "key", "cancel-delete", 3, 3, "", state_run },
-    { "key", "policy", 3, 4, "", policy_run },
-    { "alias", "set", 4, 4, "--account ", alias_run },
-    { "alias", "remove", 3, 3, "--account ", alias_run },
-    { "service", "add", 5, ADMIN_ARGUMENTS_MAX, "--replace ", service_add_run },
-    { "service", "list", 2, 2, "", status_run },
-    { "service", "test", 3, 3, "", service_test_run },
-    { "service", "remove", 3, 3, "", service_remove_run },
-    { "cluster-key", "show", 2, 2, "", status_run },
-    { "cluster-key", "rotate", 2, 2, "", cluster_key_rotate_run },
-};
-
-static bool form_fits(const struct form *form, const struct admin_options *options, const struct admin_own_option *own)
-{
-    bool fits = options->argument_count >= form->least && options->argument_count <= form->most &&
-                strcmp(options->arguments[0], form->noun) == 0 && (form->verb == NULL || strcmp(options->arguments[1], form->verb) == 0);
-    for (; fits && own->name != NULL; own++) {
-        fits = !(own->value != NULL ? *own->value != NULL : *own->flag) || strstr(form->takes, own->name) != NULL;
-    }
-    return fits;
-}
-
-int admin_kms_run(int argc, char **argv)
-{
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    struct own own = { .replace = false };
-    const struct admin_own_option list[] = {
-        { "--description", &own.description, NULL },
-        { "--policy", &own.policy, NULL },
-        { "--account", &own.account, NULL },
-        { "--region", &own.region, NULL },
-        { "--service", &own.service, NULL },
-        { "--remote-key", &own.remote_key, NULL },
-        { "--every", &own.every, NULL },
-        { "--days", &own.days, NULL },
-        { "--replace", NULL, &own.replace },
-        { "--dry-run", NULL, &own.dry_run },
-        { NULL, NULL, NULL },
-    };
-    if (admin_options_parse_own(argc, argv, list, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
-    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        if (form_fits(&forms[i], &options, list)) {
-            return forms[i].run(&options, &own);
-        }
-    }
-    return admin_usage_fail("usage: cairn kms status | key ... | alias ... | service ... | cluster-key ...: see 'cairn kms --help'");
+    return status != 0 ? status : admin_answer_print(call, json, format_cluster_key_rotated);
 }

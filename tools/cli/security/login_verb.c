@@ -2,7 +2,6 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
-#include "tools/cli/security/idp_verb.h"
 #include "tools/cli/security/login_keys.h"
 #include "tools/cli/security/login_oidc.h"
 #include "tools/cli/terminal.h"
@@ -13,27 +12,6 @@
 
 #define ENDPOINT_USUAL "http://127.0.0.1:9000"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@-"
-
-static const char help[] =
-    "Usage: cairn login [--device | --ldap USER | --token-file FILE | --cert FILE] [OPTION]...\n"
-    "Get temporary keys from an identity provider, and print them for a shell:  eval \"$(cairn login)\"\n"
-    "Without a way named, you log in with the browser ($BROWSER) at the provider that the server tells (docs/features/federation.md).\n\n"
-    "  --endpoint URL         the S3 port (default $AWS_ENDPOINT_URL, else " ENDPOINT_USUAL ")\n"
-    "  --provider NAME        which one, where there are several\n"
-    "  --device               log in on another device, with a code\n"
-    "  --ldap USER            with a password: typed, or the first line of standard input\n"
-    "  --token-file FILE      with a token that you have\n"
-    "  --cert FILE            with a client certificate; --key FILE has its key\n"
-    "  --role ARN             be this role (not with --ldap or --cert)\n"
-    "  --duration SECONDS     how long the keys last (default 3600)\n"
-    "  --issuer URL           with --client-id ID, and maybe --scopes 'A B': instead of what the server tells.\n"
-    "                         With them, a client's secret is taken from $CAIRN_CLIENT_SECRET\n"
-    "  --port N               of 127.0.0.1, that the browser comes back to (default any)\n"
-    "  --ca FILE              trust these certificate authorities\n"
-    "  --aws-profile NAME     write the keys to this profile of ~/.aws/credentials\n"
-    "  --json                 print them as JSON\n"
-    "  --credential-process   the same for credential_process of ~/.aws/config; keeps them in ~/.cache/cairn while they last\n"
-    "  --help                 print this text\n";
 
 struct login {
     const char *endpoint, *provider, *user, *token_file, *role, *duration, *port, *profile;
@@ -199,12 +177,11 @@ static enum errc keys_give(const struct login *login, const char *command, bool 
 }
 
 /* NULL: nothing. */
-static const char *words_wrong(const struct login *login, const struct admin_options *options)
+static const char *words_wrong(const struct login *login, const struct command_call *call)
 {
     const bool is_web = login->user == NULL && login->tls.cert_file == NULL;
-    if (options->argument_count > 0 ||
-        login->oidc.by_device + (login->user != NULL) + (login->token_file != NULL) + (login->tls.cert_file != NULL) > 1) {
-        return "usage: cairn login [--device | --ldap USER | --token-file FILE | --cert FILE] [OPTION]...";
+    if (login->oidc.by_device + (login->user != NULL) + (login->token_file != NULL) + (login->tls.cert_file != NULL) > 1) {
+        return "give only one of --device, --ldap, --token-file and --cert";
     }
     if ((login->oidc.issuer == NULL) != (login->oidc.client_id == NULL) ||
         (!is_web && (login->role != NULL || login->oidc.issuer != NULL))) {
@@ -216,50 +193,46 @@ static const char *words_wrong(const struct login *login, const struct admin_opt
     if (login->port != NULL && (login->port[strspn(login->port, "0123456789")] != '\0' || strtoul(login->port, NULL, 10) > UINT16_MAX)) {
         return "--port is a number up to 65535";
     }
-    if (login->profile != NULL && (login->profile[strspn(login->profile, NAME_CHARACTERS)] != '\0' || login->is_process || options->json)) {
+    if (login->profile != NULL && (login->profile[strspn(login->profile, NAME_CHARACTERS)] != '\0' || login->is_process || call->json)) {
         return "--aws-profile is a name of letters, digits and _+=,.@- and goes with neither --json nor --credential-process";
     }
     return NULL;
 }
 
-int login_run(int argc, char **argv)
+int login_command(const struct command_call *call)
 {
-    struct login login = { .oidc.client_secret = getenv("CAIRN_CLIENT_SECRET") };
-    const struct admin_own_option own[] = {
-        { "--endpoint", &login.endpoint, NULL },       { "--provider", &login.provider, NULL },
-        { "--device", NULL, &login.oidc.by_device },   { "--ldap", &login.user, NULL },
-        { "--token-file", &login.token_file, NULL },   { "--cert", &login.tls.cert_file, NULL },
-        { "--key", &login.tls.key_file, NULL },        { "--role", &login.role, NULL },
-        { "--duration", &login.duration, NULL },       { "--issuer", &login.oidc.issuer, NULL },
-        { "--client-id", &login.oidc.client_id, NULL }, { "--scopes", &login.oidc.scopes, NULL },
-        { "--port", &login.port, NULL },               { "--aws-profile", &login.profile, NULL },
-        { "--credential-process", NULL, &login.is_process }, { NULL, NULL, NULL },
-    };
-    struct admin_options options;
+    struct login login = { .endpoint = command_value(call, "--endpoint"),
+                           .provider = command_value(call, "--provider"),
+                           .user = command_value(call, "--ldap"),
+                           .token_file = command_value(call, "--token-file"),
+                           .role = command_value(call, "--role"),
+                           .duration = command_value(call, "--duration"),
+                           .port = command_value(call, "--port"),
+                           .profile = command_value(call, "--aws-profile"),
+                           .is_process = command_has(call, "--credential-process"),
+                           .tls = { .cert_file = command_value(call, "--cert"), .key_file = command_value(call, "--key") },
+                           .oidc = { .by_device = command_has(call, "--device"),
+                                     .issuer = command_value(call, "--issuer"),
+                                     .client_id = command_value(call, "--client-id"),
+                                     .scopes = command_value(call, "--scopes"),
+                                     .client_secret = getenv("CAIRN_CLIENT_SECRET") } };
     struct error e = ERROR_INIT;
     struct enc command = ENC_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s", help);
-        return 0;
-    }
-    if (words_wrong(&login, &options) != NULL) {
-        return admin_usage_fail(words_wrong(&login, &options));
+    if (words_wrong(&login, call) != NULL) {
+        return admin_usage_fail(words_wrong(&login, call));
     }
     FILE *terminal = login.is_process ? fopen("/dev/tty", "we") : NULL; /* SDKs swallow standard error */
     login.endpoint = login.endpoint != NULL               ? login.endpoint
                      : getenv("AWS_ENDPOINT_URL") != NULL ? getenv("AWS_ENDPOINT_URL")
                                                           : ENDPOINT_USUAL;
-    login.tls.ca_file = login.oidc.tls.ca_file = options.ca_file;
+    login.tls.ca_file = login.oidc.tls.ca_file = call->connection.ca_file;
     login.oidc.port = login.port != NULL ? (uint16_t)strtoul(login.port, NULL, 10) : 0;
     login.oidc.person = terminal != NULL ? terminal : stderr;
-    for (int i = 0; i < argc; i++) {
-        enc_format(&command, "%s\n", i > 0 ? argv[i] : login.endpoint);
+    for (int i = 0; i < call->argc; i++) {
+        enc_format(&command, "%s\n", i > 0 ? call->argv[i] : login.endpoint);
     }
     enc_u8(&command, 0);
-    const enum errc rc = keys_give(&login, (const char *)command.data, options.json, &e);
+    const enum errc rc = keys_give(&login, (const char *)command.data, call->json, &e);
     enc_free(&command);
     if (terminal != NULL) {
         (void)fclose(terminal);

@@ -1,5 +1,4 @@
-#include "tools/cli/top/top_verb.h"
-
+/* `cairn top` */
 #include "common/base/duration.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
@@ -16,15 +15,8 @@
 #define INTERVAL_S 2
 #define INTERVAL_S_MAX 3600
 
-static const char help[] =
-    "Usage: cairn top [--interval TIME] [--once] [OPTION]...\n"
-    "Show health, requests, disks and jobs in 80 columns, anew every two seconds; q ends it. Of a cluster give --admin the admin\n"
-    "ports of voters and of all gateways: requests are the sum of those that it names.\n"
-    "  --interval TIME    between two pictures, as 5s or 1m\n"
-    "  --once             print one picture after one interval, and end; so does --json, and output that goes to no terminal\n";
-
 struct top {
-    const struct admin_options *options;
+    const struct command_call *call;
     unsigned interval_s;
     json_t *sample, *picture;
     char time[32];
@@ -35,7 +27,7 @@ static enum errc picture_renew(struct top *top, struct error *e)
 {
     json_t *sample = NULL;
     struct tm parts;
-    enum errc rc = top_sample_take(top->options, &sample, e);
+    enum errc rc = top_sample_take(&top->call->connection, &sample, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -55,8 +47,8 @@ static int once_print(struct top *top)
     if (picture_renew(top, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    if (top->options->json) {
-        return admin_answer_print(top->options, json_incref(top->picture), NULL);
+    if (top->call->json) {
+        return admin_answer_print(top->call, json_incref(top->picture), NULL);
     }
     top_lines_make(top->picture, top->time, TOP_LINES_MAX, &top->lines);
     for (size_t i = 0; i < top->lines.count; i++) {
@@ -133,32 +125,17 @@ static int top_run(struct top *top, bool once)
     return once ? once_print(top) : screen_run(top);
 }
 
-int admin_top_run(int argc, char **argv)
+int top_command(const struct command_call *call)
 {
-    const char *interval = NULL;
-    bool once = false;
-    const struct admin_own_option own[] = { { "--interval", &interval, NULL }, { "--once", NULL, &once }, { NULL, NULL, NULL } };
-    struct admin_options options;
-    struct error e = ERROR_INIT;
-    if (admin_options_parse_own(argc, argv, own, &options, &e) != ERRC_OK) {
-        return admin_fail(&e);
-    }
-    if (options.help) {
-        (void)printf("%s%s", help, admin_common_help);
-        return 0;
-    }
+    const char *interval = command_value(call, "--interval");
     unsigned interval_s = interval != NULL ? (unsigned)duration_seconds(interval, INTERVAL_S_MAX) : INTERVAL_S;
-    if (options.argument_count != 0 || interval_s == 0) {
-        return admin_usage_fail(interval_s == 0 ? "--interval wants a time from 1s to 1h" : "top takes no argument");
-    }
-    int status = admin_keys_check(&options);
-    if (status != 0) {
-        return status;
+    if (interval_s == 0) {
+        return admin_usage_fail("--interval must be a duration from 1s to 1h");
     }
     struct top *top = mem_zalloc(sizeof(*top));
-    top->options = &options;
+    top->call = call;
     top->interval_s = interval_s;
-    status = top_run(top, once || options.json || isatty(STDOUT_FILENO) != 1 || isatty(STDIN_FILENO) != 1);
+    const int status = top_run(top, command_has(call, "--once") || call->json || isatty(STDOUT_FILENO) != 1 || isatty(STDIN_FILENO) != 1);
     json_decref(top->sample);
     json_decref(top->picture);
     mem_free(top);
