@@ -318,10 +318,10 @@ static const struct family {
     const char *name, *help;
     unsigned first, end; /* its figures */
 } families[] = {
-    { "cairn_bucket_requests_total", "Requests that a metrics configuration of a bucket covers, by kind.", 0, METERED_KINDS },
-    { "cairn_bucket_errors_total", "Those of them that were answered with 4xx or 5xx.", FIGURE_4XX, FIGURE_RECEIVED },
-    { "cairn_bucket_received_bytes_total", "Bytes of their bodies.", FIGURE_RECEIVED, FIGURE_SENT },
-    { "cairn_bucket_sent_bytes_total", "Bytes of the bodies of their answers.", FIGURE_SENT, FIGURES },
+    { "cairn_bucket_requests_total", "Requests matching a bucket's metrics configuration, by kind.", 0, METERED_KINDS },
+    { "cairn_bucket_errors_total", "4xx and 5xx responses, per metrics configuration.", FIGURE_4XX, FIGURE_RECEIVED },
+    { "cairn_bucket_received_bytes_total", "Request body bytes, per metrics configuration.", FIGURE_RECEIVED, FIGURE_SENT },
+    { "cairn_bucket_sent_bytes_total", "Response body bytes, per metrics configuration.", FIGURE_SENT, FIGURES },
 };
 
 static const char *const labels[FIGURES] = {
@@ -364,7 +364,7 @@ void bucket_meters_write(struct bucket_meters *meters, struct enc *out)
         family_write(&families[i], enc_slice(&copy), out);
     }
     if (ever) {
-        metric_text_family(out, "cairn_bucket_metrics_evicted_total", "counter", "Buckets whose counters gave way to those of others.");
+        metric_text_family(out, "cairn_bucket_metrics_evicted_total", "counter", "Buckets whose request counters were evicted.");
         enc_format(out, "cairn_bucket_metrics_evicted_total %" PRIu64 "\n", evicted);
     }
     enc_free(&copy);

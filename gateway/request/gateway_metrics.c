@@ -121,7 +121,7 @@ static void write_latency(struct enc *out, enum s3_operation operation, const st
 
 static void write_quota_refusals(struct gateway *gateway, struct enc *out)
 {
-    metric_text_family(out, "cairn_s3_quota_refused_total", "counter", "Writes answered with QuotaExceeded, by whose quota it was.");
+    metric_text_family(out, "cairn_s3_quota_refused_total", "counter", "Writes rejected with QuotaExceeded, by scope.");
     for (uint8_t scope = META_QUOTA_BUCKET; scope <= META_QUOTA_USER; scope++) {
         enc_format(out, "cairn_s3_quota_refused_total{scope=\"%s\"} %" PRIu64 "\n", quota_scope_text(scope),
                    atomic_load(&gateway->quota_refused[scope]));
@@ -146,18 +146,18 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
                "# TYPE cairn_s3_sent_bytes_total counter\ncairn_s3_sent_bytes_total %" PRIu64 "\n",
                stats.sent_bytes);
     enc_format(out,
-               "# HELP cairn_s3_requests_active Requests being worked on.\n"
+               "# HELP cairn_s3_requests_active Requests in progress.\n"
                "# TYPE cairn_s3_requests_active gauge\ncairn_s3_requests_active %" PRIu64 "\n",
                stats.active);
     enc_format(out,
-               "# HELP cairn_s3_requests_refused_total New requests answered with SlowDown because others wait too long.\n"
+               "# HELP cairn_s3_requests_refused_total Requests rejected with SlowDown because of overload.\n"
                "# TYPE cairn_s3_requests_refused_total counter\ncairn_s3_requests_refused_total %" PRIu64 "\n",
                stats.refused);
     enc_format(out,
-               "# HELP cairn_s3_ignored_headers_total Unknown x-amz- headers of reads; a write that has one is refused.\n"
+               "# HELP cairn_s3_ignored_headers_total Unknown x-amz- headers ignored on reads. Writes with one are rejected.\n"
                "# TYPE cairn_s3_ignored_headers_total counter\ncairn_s3_ignored_headers_total %" PRIu64 "\n",
                stats.ignored_headers);
-    metric_text_family(out, "cairn_s3_requests_failed_total", "counter", "Requests that got 5xx or were cut for a reason inside the store.");
+    metric_text_family(out, "cairn_s3_requests_failed_total", "counter", "Requests that failed because of an internal error.");
     enc_format(out, "cairn_s3_requests_failed_total %" PRIu64 "\n", atomic_load(&gateway->failed));
     metric_text_family(out, "cairn_s3_read_events_lost_total", "counter",
                        "Read events that could not be written to their bucket's journal.");
@@ -173,7 +173,7 @@ void gateway_metrics_write(struct gateway *gateway, struct enc *out)
         gateway_operation_stats(gateway, (enum s3_operation)i, &by[i]);
         write_requests(out, (enum s3_operation)i, &by[i]);
     }
-    enc_format(out, "# HELP cairn_s3_request_seconds From the end of the head to the end of the answer.\n"
+    enc_format(out, "# HELP cairn_s3_request_seconds Time from receiving the headers to finishing the response.\n"
                     "# TYPE cairn_s3_request_seconds histogram\n");
     for (int i = 0; i < S3_OPERATION_COUNT; i++) {
         if (by[i].requests > 0) {

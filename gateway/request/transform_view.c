@@ -50,7 +50,7 @@ void transform_view_done(struct transform_view *view)
 void transform_view_metrics_write(struct transform_view *view, struct enc *out)
 {
     static const char *const names[TRANSFORM_RESULTS] = { "ok", "refused", "failed", "busy", "abandoned" };
-    metric_text_family(out, "cairn_transforms_active", "gauge", "Transformed GETs under way.");
+    metric_text_family(out, "cairn_transforms_active", "gauge", "Transformed GETs in progress.");
     enc_format(out, "cairn_transforms_active %" PRIu64 "\n", atomic_load(&view->active));
     metric_text_family(out, "cairn_transforms_total", "counter", "Transformed GETs, by how they ended.");
     for (int i = 0; i < TRANSFORM_RESULTS; i++) {

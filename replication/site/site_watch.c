@@ -396,12 +396,11 @@ static void metrics_set(struct site_watch *watch, const struct site_state *state
     (void)pthread_mutex_lock(&watch->lock);
     enc_reset(out);
     if (state->role != META_SITE_NONE) {
-        metric_text_family(out, "cairn_site_role", "gauge", "1 for what this site is to the other one.");
+        metric_text_family(out, "cairn_site_role", "gauge", "Always 1. The label gives this site's role.");
         enc_format(out, "cairn_site_role{role=\"%s\"} 1\n", site_role_word(state, report));
-        gauge_write(out, "cairn_site_cursor_seconds", "What was acknowledged before then is at the stand-by; since 1970, 0: none yet.",
-                    report->cursor_ms / 1000);
-        gauge_write(out, "cairn_site_pending_objects", "Versions that wait for the stand-by.", report->pending);
-        gauge_write(out, "cairn_site_failed_objects", "Versions that were passed over, and hold the cursor.", report->failed);
+        gauge_write(out, "cairn_site_cursor_seconds", "Unix time up to which the standby has all writes, or 0.", report->cursor_ms / 1000);
+        gauge_write(out, "cairn_site_pending_objects", "Versions not yet sent to the standby.", report->pending);
+        gauge_write(out, "cairn_site_failed_objects", "Failed versions that hold the standby's cursor back.", report->failed);
     }
     (void)pthread_mutex_unlock(&watch->lock);
 }

@@ -162,7 +162,7 @@ static void on_map(struct meta_op *op)
     struct name_watch *watch = op->data;
     if (op->status == ERRC_OK) {
         struct enc text = ENC_INIT;
-        metric_text_family(&text, "cairn_disk_info", "gauge", "1, with the node and the path of a disk; at the voter that leads.");
+        metric_text_family(&text, "cairn_disk_info", "gauge", "Always 1. The labels give a disk's node and path.");
         for (uint32_t i = 0; i < op->cluster.disk_count; i++) {
             if (op->cluster.disks[i].state != META_DISK_REMOVED) {
                 disk_write(&op->cluster, &op->cluster.disks[i], &text);

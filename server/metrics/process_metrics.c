@@ -60,7 +60,7 @@ static void memory_write(struct enc *out)
     double pages[2], page_bytes = (double)sysconf(_SC_PAGESIZE);
     if (pair_read("/proc/self/statm", pages)) {
         single(out, "process_virtual_memory_bytes", "gauge", "Address space of this process.", pages[0] * page_bytes);
-        single(out, "process_resident_memory_bytes", "gauge", "Its memory that is in RAM.", pages[1] * page_bytes);
+        single(out, "process_resident_memory_bytes", "gauge", "Resident memory of this process.", pages[1] * page_bytes);
     }
 }
 
@@ -77,7 +77,7 @@ static void files_write(struct enc *out)
         single(out, "process_open_fds", "gauge", "Open files and sockets.", count - 1); /* all but the one of this walk */
     }
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-        single(out, "process_max_fds", "gauge", "How many it may have.", (double)limit.rlim_cur);
+        single(out, "process_max_fds", "gauge", "Limit on open files and sockets.", (double)limit.rlim_cur);
     }
 }
 
@@ -101,10 +101,10 @@ void process_metrics_write(struct enc *out)
 {
     struct timespec used;
     if (clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) == 0) {
-        single(out, "process_cpu_seconds_total", "counter", "Time on processors, of all threads, in user space and kernel.",
+        single(out, "process_cpu_seconds_total", "counter", "User and system CPU time of all threads.",
                (double)used.tv_sec + (double)used.tv_nsec / 1e9);
     }
-    single(out, "process_start_time_seconds", "gauge", "When this process began, seconds since 1970.", (double)started_s);
+    single(out, "process_start_time_seconds", "gauge", "Unix time at which this process started.", (double)started_s);
     memory_write(out);
     files_write(out);
     single(out, "cairn_process_cores", "gauge", "Cores that this process may use.", cores_count());

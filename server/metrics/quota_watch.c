@@ -94,12 +94,12 @@ static const struct gauge {
     const char *name, *help;
     size_t offset; /* of the uint64_t in struct meta_quota */
 } gauges[] = {
-    { "cairn_quota_used_bytes", "Bytes that count for a quota.", offsetof(struct meta_quota, used.bytes) },
-    { "cairn_quota_limit_bytes", "Its limit; absent where it has none.", offsetof(struct meta_quota, most.bytes) },
-    { "cairn_quota_soft_limit_bytes", "Its soft limit; absent where it has none.", offsetof(struct meta_quota, soft.bytes) },
-    { "cairn_quota_used_objects", "Objects that count for a quota.", offsetof(struct meta_quota, used.objects) },
-    { "cairn_quota_limit_objects", "Its limit; absent where it has none.", offsetof(struct meta_quota, most.objects) },
-    { "cairn_quota_soft_limit_objects", "Its soft limit; absent where it has none.", offsetof(struct meta_quota, soft.objects) },
+    { "cairn_quota_used_bytes", "Bytes counted against a quota.", offsetof(struct meta_quota, used.bytes) },
+    { "cairn_quota_limit_bytes", "Hard limit in bytes, if set.", offsetof(struct meta_quota, most.bytes) },
+    { "cairn_quota_soft_limit_bytes", "Soft limit in bytes, if set.", offsetof(struct meta_quota, soft.bytes) },
+    { "cairn_quota_used_objects", "Objects counted against a quota.", offsetof(struct meta_quota, used.objects) },
+    { "cairn_quota_limit_objects", "Hard limit on objects, if set.", offsetof(struct meta_quota, most.objects) },
+    { "cairn_quota_soft_limit_objects", "Soft limit on objects, if set.", offsetof(struct meta_quota, soft.objects) },
 };
 
 /* From the end: users and accounts are shown before buckets are. */

@@ -44,11 +44,11 @@ struct disk_gauge {
 static const struct disk_gauge disk_gauges[] = {
 #define GAUGE(name, type, field, help) { "cairn_disk_" name, type, help, offsetof(struct node_disk_status_entry, field) }
     GAUGE("total_bytes", "gauge", total_bytes, "Size of the file system."),
-    GAUGE("free_bytes", "gauge", free_bytes, "Free in the file system."),
+    GAUGE("free_bytes", "gauge", free_bytes, "Free space in the file system."),
     GAUGE("used_bytes", "gauge", used_bytes, "Live bytes in segments."),
-    GAUGE("dead_bytes", "gauge", dead_bytes, "Freed bytes that compaction has not given back yet."),
+    GAUGE("dead_bytes", "gauge", dead_bytes, "Deleted bytes that compaction has not yet reclaimed."),
     GAUGE("shards", "gauge", shard_count, "Shards on the disk."),
-    GAUGE("write_queue_bytes", "gauge", write_queue_bytes, "Bytes that wait for their sync."),
+    GAUGE("write_queue_bytes", "gauge", write_queue_bytes, "Bytes waiting to be synced."),
     GAUGE("fsyncs_total", "counter", fsync_count, "Syncs since the start."),
 #undef GAUGE
 };
@@ -66,8 +66,7 @@ static void disk_gauges_write(const struct server_poll_view *view, struct enc *t
             enc_format(text, "%s{disk=\"%s\"} %llu\n", gauge->name, id, (unsigned long long)value);
         }
     }
-    family(text, "cairn_disk_scrub_age_seconds", "gauge",
-           "Since the last complete scrub pass; absent before the first.");
+    family(text, "cairn_disk_scrub_age_seconds", "gauge", "Time since the last complete scrub. Absent before the first.");
     for (uint32_t i = 0; i < view->disk_count; i++) {
         id_hex(view->disks[i].disk.bytes, id);
         if (view->disks[i].scrub_age_ms != UINT64_MAX) {
@@ -84,9 +83,16 @@ static void disks_write(struct server *server, const struct server_poll_view *vi
     unsigned count = cluster_map_disks(server->map, disks, NODE_DISKS_MAX);
     count = count < NODE_DISKS_MAX ? count : NODE_DISKS_MAX;
     char id[ID_HEX_BYTES];
+    static const struct {
+        const char *name;
+        const char *help;
+    } families[] = {
+        { "cairn_disk_up", "1 while the disk serves reads." },
+        { "cairn_disk_writable", "1 while the disk accepts writes." },
+    };
     for (int writable = 0; writable < 2; writable++) {
-        const char *name = writable ? "cairn_disk_writable" : "cairn_disk_up";
-        family(text, name, "gauge", writable ? "1 while the disk takes writes." : "1 while the disk takes reads.");
+        const char *name = families[writable].name;
+        family(text, name, "gauge", families[writable].help);
         for (unsigned i = 0; i < count; i++) {
             enum disk_state state = server_disk_state(server, disks[i].id);
             if (disks[i].map_state != META_DISK_REMOVED) {
@@ -103,24 +109,23 @@ static void metadata_write(struct server *server, struct enc *text)
 {
     struct voter_status status;
     voter_status(server->voter, &status);
-    single(text, "cairn_metadata_leader", "gauge", "1 while this voter leads.", status.leading ? 1 : 0);
+    single(text, "cairn_metadata_leader", "gauge", "1 while this voter is the leader.", status.leading ? 1 : 0);
     single(text, "cairn_raft_term", "gauge", "Current raft term.", status.term);
     single(text, "cairn_raft_commit_index", "gauge", "Highest committed log index.", status.commit_index);
     single(text, "cairn_raft_applied_index", "gauge", "Highest applied log index.", status.applied_index);
-    single(text, "cairn_raft_log_bytes", "gauge", "Bytes of log behind the last checkpoint.", status.log_bytes);
+    single(text, "cairn_raft_log_bytes", "gauge", "Size of the log since the last checkpoint.", status.log_bytes);
     single(text, "cairn_metadata_follower_reads_total", "counter", "Queries that this voter has answered for the leader.",
            status.follower_reads);
-    single(text, "cairn_metadata_read_indexes_total", "counter", "Questions to the leader for those queries.", status.read_indexes);
-    single(text, "cairn_metadata_replicas", "gauge", "Metadata mirrors wanted.", status.replicas_wanted);
+    single(text, "cairn_metadata_read_indexes_total", "counter", "Round trips to the leader for follower reads.", status.read_indexes);
+    single(text, "cairn_metadata_replicas", "gauge", "Target number of metadata mirrors.", status.replicas_wanted);
     single(text, "cairn_metadata_replicas_behind", "gauge", "Metadata mirrors and, at the leader, other voters that are not current.",
            status.replicas_behind);
     struct kv_sizes sizes;
     voter_sizes(server->voter, &sizes);
-    single(text, "cairn_metadata_store_bytes", "gauge", "Files of the metadata state.", sizes.disk_bytes);
-    single(text, "cairn_metadata_compaction_pending_bytes", "gauge", "What compactions of the metadata state have yet to rewrite.",
+    single(text, "cairn_metadata_store_bytes", "gauge", "Size of the metadata database.", sizes.disk_bytes);
+    single(text, "cairn_metadata_compaction_pending_bytes", "gauge", "Bytes of the metadata database awaiting compaction.",
            sizes.compact_bytes);
-    single(text, "cairn_metadata_flushed_files", "gauge", "Tables of the metadata state that are merged with nothing yet.",
-           sizes.flushed_files);
+    single(text, "cairn_metadata_flushed_files", "gauge", "Metadata tables awaiting their first compaction.", sizes.flushed_files);
 }
 
 /* As the metadata state counts them: stripes on disks that are away but may come back count as whole here;
@@ -134,17 +139,16 @@ static void stored_write(const struct server_poll_view *view, struct enc *text)
     single(text, "cairn_buckets", "gauge", "Buckets.", meta->buckets);
     single(text, "cairn_objects", "gauge", "Current objects.", meta->objects);
     single(text, "cairn_object_bytes", "gauge", "Bytes of all versions.", meta->bytes);
-    single(text, "cairn_uploads", "gauge", "Multipart uploads under way.", meta->uploads);
+    single(text, "cairn_uploads", "gauge", "Multipart uploads in progress.", meta->uploads);
     single(text, "cairn_extents", "gauge", "Extents.", meta->extents);
     single(text, "cairn_stripes", "gauge", "Stripes.", meta->stripes);
     single(text, "cairn_stripes_to_repair", "gauge",
-           "Stripes with a shard marked missing or in a smaller code than their class.", meta->stripes_degraded);
-    single(text, "cairn_extents_unreadable", "gauge", "Extents with more shards marked missing than their code makes up for.",
-           meta->extents_unreadable);
+           "Stripes with a shard marked missing, or with a smaller erasure scheme than their class.", meta->stripes_degraded);
+    single(text, "cairn_extents_unreadable", "gauge", "Extents with too many shards marked missing to be read.", meta->extents_unreadable);
     single(text, "cairn_repair_queue_extents", "gauge", "Extents that wait for repair.",
            meta->extents - meta->extents_full);
     single(text, "cairn_gc_queue_items", "gauge", "Deleted extents and objects that wait to be freed.", meta->gc_items);
-    single(text, "cairn_sessions_open", "gauge", "Writing sessions.", meta->sessions_open);
+    single(text, "cairn_sessions_open", "gauge", "Open write sessions.", meta->sessions_open);
 }
 
 static void data_write(struct server *server, struct enc *text)
@@ -155,16 +159,16 @@ static void data_write(struct server *server, struct enc *text)
         background_progress(background, &progress);
     }
     single(text, "cairn_buffers_bytes", "gauge", "Payload buffers in use.", buffer_live_bytes());
-    single(text, "cairn_upload_budget_used_bytes", "gauge", "Of the memory budget of all uploads.",
+    single(text, "cairn_upload_budget_used_bytes", "gauge", "Memory budget in use by uploads.",
            data_budget_used(&server->store.write_budget));
-    single(text, "cairn_download_budget_used_bytes", "gauge", "Of the memory budget of all downloads.",
+    single(text, "cairn_download_budget_used_bytes", "gauge", "Memory budget in use by downloads.",
            data_budget_used(&server->store.read_budget) + data_budget_used(&server->store.small_read_budget));
     single(text, "cairn_reads_decoded_total", "counter", "Stripes that were read with the help of parity.",
            atomic_load(&server->store.reads_decoded));
-    single(text, "cairn_reads_hedged_total", "counter", "Reads that asked parity because a shard was slow.",
+    single(text, "cairn_reads_hedged_total", "counter", "Reads that fetched parity because a shard was slow.",
            atomic_load(&server->store.reads_hedged));
-    single(text, "cairn_extents_degraded_written_total", "counter",
-           "Extents written with a shard missing or in a smaller code.", atomic_load(&server->store.extents_degraded));
+    single(text, "cairn_extents_degraded_written_total", "counter", "Extents written with a missing shard or a smaller erasure scheme.",
+           atomic_load(&server->store.extents_degraded));
     single(text, "cairn_repair_extents_rebuilt_total", "counter", "Extents repaired.", progress.rebuilt_extents);
     single(text, "cairn_repair_rebuilt_bytes_total", "counter", "Bytes of shards written by repair.",
            progress.rebuilt_bytes);
@@ -176,10 +180,9 @@ static void data_write(struct server *server, struct enc *text)
            progress.freed_extents);
     single(text, "cairn_sweep_shards_freed_total", "counter", "Orphaned shards of ended sessions that were freed.",
            progress.swept_shards);
-    single(text, "cairn_objects_packed_total", "counter", "Small objects that left the metadata for extents that they share.",
+    single(text, "cairn_objects_packed_total", "counter", "Small objects moved from the metadata into shared extents.",
            progress.packed_objects);
-    single(text, "cairn_objects_unpacked_total", "counter", "Small objects taken out of extents that have lost half of theirs.",
-           progress.unpacked_objects);
+    single(text, "cairn_objects_unpacked_total", "counter", "Small objects moved out of half-deleted extents.", progress.unpacked_objects);
 }
 
 /* Of the last complete run of this process: the voter that led then. */
@@ -187,11 +190,11 @@ static void fsck_write(struct server *server, struct enc *text)
 {
     uint64_t age_s, findings;
     bool known = server->proof.fsck != NULL && fsck_last(server->proof.fsck, &age_s, &findings);
-    family(text, "cairn_fsck_age_seconds", "gauge", "Since metadata and shards were checked against each other; absent before.");
+    family(text, "cairn_fsck_age_seconds", "gauge", "Time since the last fsck. Absent before the first.");
     if (known) {
         enc_format(text, "cairn_fsck_age_seconds %llu\n", (unsigned long long)age_s);
     }
-    family(text, "cairn_fsck_findings", "gauge", "What that check found; absent before the first.");
+    family(text, "cairn_fsck_findings", "gauge", "Findings of the last fsck. Absent before the first.");
     if (known) {
         enc_format(text, "cairn_fsck_findings %llu\n", (unsigned long long)findings);
     }
@@ -208,7 +211,7 @@ static void cluster_write(struct server *server, struct enc *text)
     }
     mem_free(disks);
     single(text, "cairn_map_revision", "gauge", "Revision of the cluster map that this process uses.", cluster_map_revision(server->map));
-    single(text, "cairn_map_disks_absent", "gauge", "Disks of that map that this process considers absent.", absent);
+    single(text, "cairn_map_disks_absent", "gauge", "Disks that this process considers offline.", absent);
     single(text, "cairn_map_checks_total", "counter", "Times that the leader has compared the map with the nodes' reports.",
            atomic_load(&server->cluster->topology.checks));
     single(text, "cairn_metadata_follower_failures_total", "counter", "Reads of this process that a follower did not answer.",
@@ -225,18 +228,17 @@ static void front_write(struct server *server, struct enc *text)
     single(text, "cairn_http_connections", "gauge", "Open connections on the S3 port.", stats.connections_open);
     single(text, "cairn_http_connections_accepted_total", "counter", "Connections accepted.",
            stats.connections_accepted);
-    single(text, "cairn_http_connections_refused_total", "counter", "Connections over the limit.",
-           stats.connections_refused);
+    single(text, "cairn_http_connections_refused_total", "counter", "Connections rejected at the limit.", stats.connections_refused);
     single(text, "cairn_http_bad_requests_total", "counter", "Requests refused by the HTTP parser.",
            stats.bad_requests);
-    single(text, "cairn_http_timeouts_total", "counter", "Head, body and write deadlines that passed.", stats.timeouts);
+    single(text, "cairn_http_timeouts_total", "counter", "Header, body and write timeouts.", stats.timeouts);
 }
 
 static void process_write(struct server *server, struct enc *text)
 {
     char id[ID_HEX_BYTES];
     id_hex(server->dirs.cluster.bytes, id);
-    family(text, "cairn_process_info", "gauge", "1, with the role of this process and the id of its store.");
+    family(text, "cairn_process_info", "gauge", "Always 1. The labels give the process's role and the store's ID.");
     enc_format(text, "cairn_process_info{role=\"%s\",cluster_id=\"%s\"} 1\n", server_command_name(server->options.command), id);
     process_metrics_write(text);
 }
@@ -244,7 +246,7 @@ static void process_write(struct server *server, struct enc *text)
 static void price_write(double price, struct enc *text)
 {
     if (price > 0) {
-        family(text, "cairn_cost_per_gib_month", "gauge", "What a GiB costs for 730 hours: --cost-per-gib-month.");
+        family(text, "cairn_cost_per_gib_month", "gauge", "Price of one GiB for 730 hours, from --cost-per-gib-month.");
         enc_format(text, "cairn_cost_per_gib_month %.15g\n", price);
     }
 }
@@ -253,7 +255,7 @@ static void identities_write(struct users_directory *directory, struct enc *text
 {
     const struct users_directory_stats stats = users_directory_stats(directory);
     single(text, "cairn_identities_held", "gauge", "Records of identities and sessions in this process's memory.", stats.count);
-    single(text, "cairn_identities_held_bytes", "gauge", "What they take. Beyond 192 MiB they are forgotten, and read again.", stats.bytes);
+    single(text, "cairn_identities_held_bytes", "gauge", "Memory of cached identities, which are evicted above 192 MiB.", stats.bytes);
 }
 
 void server_metrics_write(struct server *server, bool for_root, struct enc *text)
@@ -283,16 +285,16 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         fsck_write(server, text);
         single(text, "cairn_disk_log_checks_total", "counter", "Checks after which the metadata recorded each disk's log position.",
                disk_logs_checks(server->proof.disk_logs));
-        single(text, "cairn_writes_refused", "gauge", "1 while a new object would find no place.", server_writes_refused(server) != NULL);
+        single(text, "cairn_writes_refused", "gauge", "1 while new objects cannot be stored.", server_writes_refused(server) != NULL);
         name_watch_write(server->admin.names, names, text);
         price_write(names ? server->options.cost_per_gib_month : 0, text);
         quota_watch_write(server->admin.quotas, names, text);
         site_watch_write(server->admin.site, text);
     }
     if (server->cluster != NULL) {
-        single(text, "cairn_certificate_expiry_seconds", "gauge", "When this process's certificate ends, seconds since 1970.",
+        single(text, "cairn_certificate_expiry_seconds", "gauge", "Unix time at which this process's certificate expires.",
                (uint64_t)atomic_load(&server->cluster->certificate_end_s));
-        single(text, "cairn_ca_expiry_seconds", "gauge", "When the cluster's certificate authority expires, seconds since 1970.",
+        single(text, "cairn_ca_expiry_seconds", "gauge", "Unix time at which the cluster's certificate authority expires.",
                (uint64_t)atomic_load(&server->cluster->authority.not_after_s));
     }
     if (server->cluster != NULL && atomic_load(&server->context.ready) && server->map != NULL) {

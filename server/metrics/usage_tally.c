@@ -98,11 +98,11 @@ static const struct family {
     bool of_accounts;
     enum figure figure;
 } families[] = {
-    { "cairn_account_bytes", "Bytes of all versions in the buckets of an account; of the largest accounts.", true, FIGURE_BYTES },
-    { "cairn_account_objects", "Current objects in them.", true, FIGURE_OBJECTS },
-    { "cairn_account_buckets", "How many buckets it has.", true, FIGURE_BUCKETS },
-    { "cairn_bucket_bytes", "Bytes of all versions in a bucket; of the largest buckets.", false, FIGURE_BYTES },
-    { "cairn_bucket_objects", "Current objects in it.", false, FIGURE_OBJECTS },
+    { "cairn_account_bytes", "Size of all versions in an account's buckets.", true, FIGURE_BYTES },
+    { "cairn_account_objects", "Current objects in an account's buckets.", true, FIGURE_OBJECTS },
+    { "cairn_account_buckets", "Buckets owned by an account.", true, FIGURE_BUCKETS },
+    { "cairn_bucket_bytes", "Size of all versions in a bucket.", false, FIGURE_BYTES },
+    { "cairn_bucket_objects", "Current objects in a bucket.", false, FIGURE_OBJECTS },
 };
 
 void usage_tally_write(struct usage_tally *tally, struct identity_set *set, struct enc *out)

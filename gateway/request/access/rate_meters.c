@@ -364,11 +364,11 @@ void rate_meters_share(struct rate_meters *meters, const struct slice *wants, si
 enum figure { FIGURE_LIMIT, FIGURE_SHARE, FIGURE_USED, FIGURE_REFUSED, FIGURE_WAITED, FIGURES };
 
 static const char *const families[FIGURES][3] = {
-    { "cairn_rate_limit", "gauge", "Requests or bytes a second that an account or access key may have in the whole cluster." },
-    { "cairn_rate_share", "gauge", "What this gateway gives of that now." },
-    { "cairn_rate_used_total", "counter", "Requests or bytes that this gateway has let pass under that rate." },
-    { "cairn_rate_refused_total", "counter", "Requests that were answered with SlowDown because of that rate." },
-    { "cairn_rate_waited_seconds_total", "counter", "How long transfers have waited for that rate, all together." },
+    { "cairn_rate_limit", "gauge", "Cluster-wide limit of an account or key, in requests or bytes per second." },
+    { "cairn_rate_share", "gauge", "This gateway's current share of a rate limit." },
+    { "cairn_rate_used_total", "counter", "Requests or bytes that this gateway admitted under a rate limit." },
+    { "cairn_rate_refused_total", "counter", "Requests rejected with SlowDown by a rate limit." },
+    { "cairn_rate_waited_seconds_total", "counter", "Total time that a rate limit delayed transfers." },
 };
 
 static double figure_of(const struct meter *meter, uint64_t per_second, enum figure figure)

@@ -193,13 +193,13 @@ static void kinds_write(struct enc *text, const char *name, const char *help, co
 
 static void worker_write(const struct job_metrics *metrics, struct enc *text)
 {
-    family_write(text, "cairn_job_ranges", "gauge", "Ranges of jobs that this process works on.");
+    family_write(text, "cairn_job_ranges", "gauge", "Job ranges that this process is working on.");
     enc_format(text, "cairn_job_ranges %u\n", atomic_load(&metrics->runs));
     family_write(text, "cairn_job_checks_total", "counter", "Times that this process has checked the list of jobs for work.");
     enc_format(text, "cairn_job_checks_total %llu\n", (unsigned long long)atomic_load(&metrics->checks));
-    kinds_write(text, "cairn_job_rows_seen_total", "Versions and uploads that jobs have looked at in this process.", metrics->seen);
-    kinds_write(text, "cairn_job_bytes_total", "Sizes of the versions that jobs have done something with in this process.", metrics->bytes);
-    family_write(text, "cairn_job_rows_total", "counter", "Versions that jobs had something to do about in this process, by what came of it.");
+    kinds_write(text, "cairn_job_rows_seen_total", "Versions and uploads examined by jobs.", metrics->seen);
+    kinds_write(text, "cairn_job_bytes_total", "Total size of the versions processed by jobs.", metrics->bytes);
+    family_write(text, "cairn_job_rows_total", "counter", "Versions processed by jobs, by result.");
     for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
         for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
             uint64_t count = atomic_load(&metrics->results[kind][result]);
@@ -217,8 +217,7 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
     family_write(text, "cairn_lifecycle_removed_total", "counter", "Versions and unfinished uploads that this process removed by a lifecycle rule.");
     enc_format(text, "cairn_lifecycle_removed_total %llu\n", metrics != NULL ? (unsigned long long)atomic_load(&metrics->lifecycle_removed) : 0);
     if (jobs != NULL && jobs->planner != NULL) {
-        family_write(text, "cairn_lifecycle_day_waits_seconds", "gauge",
-                     "How far the wall clock has jumped ahead of the day that lifecycle rules go by; 0: it has not.");
+        family_write(text, "cairn_lifecycle_day_waits_seconds", "gauge", "Size of the clock jump that has paused lifecycle rules, or 0.");
         enc_format(text, "cairn_lifecycle_day_waits_seconds %llu\n", (unsigned long long)server_jobs_day_waits_ms(jobs) / 1000);
         family_write(text, "cairn_job_planner_rounds_total", "counter",
                      "Times that this process has checked which scheduled jobs are due.");

@@ -134,25 +134,26 @@ void server_journal_metrics_write(struct server_journal *journal, struct enc *te
 {
     if (journal != NULL && journal->keeper != NULL) {
         const struct journal_figures *figures = journal_keeper_figures(journal->keeper);
-        single(text, "cairn_journal_bytes", "gauge", "Of the changes that journals keep; these gauges: at the voter that leads.", figures->bytes);
-        single(text, "cairn_journal_fullest_percent", "gauge", "How much of its limit the fullest journal has.", figures->fullest_percent);
+        single(text, "cairn_journal_bytes", "gauge", "Total size of all journals.", figures->bytes);
+        single(text, "cairn_journal_fullest_percent", "gauge", "Percentage of its limit that the fullest journal uses.",
+               figures->fullest_percent);
         single(text, "cairn_journal_readers", "gauge", "Targets, feeds and watches of all buckets.", figures->readers);
-        single(text, "cairn_journal_waiting", "gauge", "Changes that wait for a reader, once for each.", figures->waiting);
-        single(text, "cairn_journal_oldest_seconds", "gauge", "Age of the oldest change that waits.", figures->oldest_s);
-        single(text, "cairn_journal_readers_behind", "gauge", "Readers that have lost changes to the limits, and not gone on.", figures->readers_behind);
-        single(text, "cairn_journal_dropped_total", "counter", "Changes that this process removed before all had read them.", figures->dropped);
+        single(text, "cairn_journal_waiting", "gauge", "Unread changes, counted once per reader.", figures->waiting);
+        single(text, "cairn_journal_oldest_seconds", "gauge", "Age of the oldest unread change.", figures->oldest_s);
+        single(text, "cairn_journal_readers_behind", "gauge", "Readers that lost changes and have not resumed.", figures->readers_behind);
+        single(text, "cairn_journal_dropped_total", "counter", "Unread changes that this process dropped.", figures->dropped);
     }
     if (journal != NULL && journal->delivery != NULL) {
         const struct journal_metrics *metrics = &journal->shop.metrics;
         single(text, "cairn_event_targets", "gauge", "Targets that this process delivers to now.", metrics->duties);
-        single(text, "cairn_events_delivered_total", "counter", "Events that targets have taken from this process.", metrics->delivered);
-        single(text, "cairn_event_failures_total", "counter", "Attempts of this process that a target did not take.", metrics->failures);
-        single(text, "cairn_events_passed_over_total", "counter", "Events that a function failed on three times.", metrics->passed_over);
+        single(text, "cairn_events_delivered_total", "counter", "Events delivered to targets.", metrics->delivered);
+        single(text, "cairn_event_failures_total", "counter", "Failed attempts to deliver events.", metrics->failures);
+        single(text, "cairn_events_passed_over_total", "counter", "Events skipped after three function failures.", metrics->passed_over);
         metrics = &journal->remotes_shop.metrics;
         single(text, "cairn_replication_remotes", "gauge", "Remotes that this process copies to now.", metrics->duties);
-        single(text, "cairn_replication_copied_total", "counter", "Versions that remotes have taken from this process.", metrics->delivered);
-        single(text, "cairn_replication_copied_bytes_total", "counter", "Their bytes.", metrics->delivered_bytes);
-        single(text, "cairn_replication_waits_total", "counter", "Attempts of this process after which a destination had to wait.", metrics->failures);
+        single(text, "cairn_replication_copied_total", "counter", "Versions copied to remotes.", metrics->delivered);
+        single(text, "cairn_replication_copied_bytes_total", "counter", "Bytes copied to remotes.", metrics->delivered_bytes);
+        single(text, "cairn_replication_waits_total", "counter", "Replication attempts that had to be retried.", metrics->failures);
         single(text, "cairn_replication_failed_total", "counter", "Versions and deletes that a remote refused, or that cannot be read.", metrics->passed_over);
     }
 }

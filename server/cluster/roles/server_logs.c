@@ -111,25 +111,25 @@ void server_logs_metrics_write(const struct server_logs *logs, struct enc *text)
         metric_text_family(text, "cairn_access_log_lines_total", "counter", "Lines of buckets' access logs that were delivered, or lost.");
         enc_format(text, "cairn_access_log_lines_total{result=\"delivered\"} %llu\n", (unsigned long long)figures->delivered);
         enc_format(text, "cairn_access_log_lines_total{result=\"lost\"} %llu\n", (unsigned long long)figures->dropped);
-        metric_text_family(text, "cairn_access_log_lines_waiting", "gauge", "Lines that wait in this process for their file.");
+        metric_text_family(text, "cairn_access_log_lines_waiting", "gauge", "Access log lines waiting to be written.");
         enc_format(text, "cairn_access_log_lines_waiting %llu\n", (unsigned long long)figures->waiting);
     }
     if (logs != NULL && logs->collector != NULL) {
         const struct line_queue *queue = &logs->collector->queue;
-        metric_text_family(text, "cairn_spans_total", "counter", "Spans of traces that the collector has taken, or that were lost.");
+        metric_text_family(text, "cairn_spans_total", "counter", "Trace spans delivered or lost.");
         enc_format(text, "cairn_spans_total{result=\"delivered\"} %llu\n", (unsigned long long)queue->passed);
         enc_format(text, "cairn_spans_total{result=\"lost\"} %llu\n", (unsigned long long)queue->lost);
     }
     if (logs == NULL || !server_logs_audits(logs)) {
         return;
     }
-    metric_text_family(text, "cairn_audit_records_total", "counter", "Audit records that the file or the target has taken, or that were lost.");
+    metric_text_family(text, "cairn_audit_records_total", "counter", "Audit records delivered or lost.");
     for (size_t i = 0; i < logs->outlet_count; i++) {
         const struct line_queue *queue = &logs->outlets[i]->queue;
         enc_format(text, "cairn_audit_records_total{outlet=\"%s\",result=\"delivered\"} %llu\n", queue->name, (unsigned long long)queue->passed);
         enc_format(text, "cairn_audit_records_total{outlet=\"%s\",result=\"lost\"} %llu\n", queue->name, (unsigned long long)queue->lost);
     }
-    metric_text_family(text, "cairn_audit_records_waiting", "gauge", "Audit records that wait in this process.");
+    metric_text_family(text, "cairn_audit_records_waiting", "gauge", "Audit records waiting to be delivered.");
     for (size_t i = 0; i < logs->outlet_count; i++) {
         const struct line_queue *queue = &logs->outlets[i]->queue;
         enc_format(text, "cairn_audit_records_waiting{outlet=\"%s\"} %llu\n", queue->name, (unsigned long long)queue->waiting);
