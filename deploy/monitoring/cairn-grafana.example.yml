@@ -1,4 +1,4 @@
-# For /etc/grafana/provisioning/dashboards/: Grafana loads the *.json of `path`, and again when they change.
+# Copy this file to /etc/grafana/provisioning/dashboards/. Grafana loads the dashboards in `path`, and reloads them when they change.
 apiVersion: 1
 providers:
   - name: cairn

@@ -1,4 +1,4 @@
-# Kubernetes scales the gateways by the rules of cairn-rules.yml. It gets them from prometheus-adapter, whose configuration needs:
+# Scales the gateways on the recording rules in cairn-rules.yml. Add this to the configuration of prometheus-adapter:
 #
 #   externalRules:
 #     - seriesQuery: '{__name__=~"cairn:gateway_.*"}'
@@ -6,7 +6,7 @@
 #       name: {matches: '^cairn:(\w+):.*$', as: 'cairn_${1}'}
 #       metricsQuery: 'max(<<.Series>>{<<.LabelMatchers>>})'
 #
-# Yours to set: the target's kind and name, the store's name, the values.
+# Adjust the target's kind and name, the store's name, and the target values.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

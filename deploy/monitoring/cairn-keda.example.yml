@@ -1,5 +1,5 @@
-# KEDA scales the gateways by the rules of cairn-rules.yml; the signal that asks for most wins.
-# Yours to set: the target's kind and name, the address of Prometheus, the store's name, the thresholds.
+# KEDA scales the gateways on the recording rules in cairn-rules.yml, and uses the highest resulting replica count.
+# Adjust the target's kind and name, the address of Prometheus, the store's name, and the thresholds.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
@@ -12,12 +12,12 @@ spec:
   maxReplicaCount: 8
   triggers:
     - type: prometheus
-      metricType: Value  # the signal is an average already
+      metricType: Value  # The signal is already an average.
       metadata:
         serverAddress: http://prometheus.monitoring:9090
         query: cairn:gateway_requests_per_core:rate2m{cairn="main"}
         threshold: "2000"
-        ignoreNullValues: "false"  # no figure is no reason to scale down
+        ignoreNullValues: "false"  # Do not scale down when data is missing.
     - type: prometheus
       metricType: Value
       metadata:

@@ -1,4 +1,4 @@
-# A whole configuration of Prometheus. Copy it, or its two last parts into yours.
+# A complete Prometheus configuration. Use a copy of it, or add rule_files and scrape_configs to your own.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -12,7 +12,7 @@ scrape_configs:
     # scheme: https
     # tls_config: {ca_file: ca.pem}
     static_configs:
-      # The admin port of `cairn server`; of a cluster that of every voter and every gateway, not a balancer's.
+      # List the admin port of `cairn server`, or of every voter and gateway. Do not scrape through a load balancer.
       - targets: ["127.0.0.1:9001"]
         labels:
-          cairn: main  # the store's name: the same for all its processes, another for each store
+          cairn: main  # A unique name for the store, shared by all its processes.

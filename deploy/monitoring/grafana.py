@@ -61,8 +61,8 @@ def notice() -> Json:
     states = [
         ('absent(count(cairn_build_info{cairn!=""}))', "red", "No process of this store answers Prometheus, or its targets have no label cairn."),
         (f"group({q.OLDER_PROCESSES})", "orange", "A process is older than this dashboard: panels are empty or incomplete until it is upgraded."),
-        (f"group({q.STORES_MIXED})", "red", "Two stores have the same label cairn: give each its own."),
-        ("group(up == 0)", "orange", "A process does not answer Prometheus: what it counts is missing here."),
+        (f"group({q.STORES_MIXED})", "red", "Two stores have the same label cairn: give each store a unique value."),
+        ("group(up == 0)", "orange", "A process does not answer Prometheus, so its metrics are missing here."),
         ("vector(1)", "green", "Every process answers Prometheus."),
     ]
     shown = number("", "none", " or ".join(f"{i} * {query}" for i, (query, _, _) in enumerate(states)))

@@ -121,7 +121,7 @@ void cluster_recover_print(const struct server *server)
     (void)printf("Voter '%s' goes on alone. Delete the data of the voters that were lost; they must never run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
                  "Repair is paused until a salvage has run, which starts once every disk is online or given up.\n"
-                 "If this voter was behind, docs/operate/recovery.md says how to bring back newer objects.\n"
+                 "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
                  "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
                  identity->name, server->options.data, identity->address);
 }

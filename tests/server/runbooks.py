@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""The runbooks of docs/OPERATIONS.md, run as they stand there, on one cluster, in the order of the page.
+"""The cluster procedures of docs/operate, run as they are written, on one cluster.
 
     tests/server/runbooks.py [CASE...]
 
-Every block of the section is typed by `bash -euo pipefail` as its first line says: "# on v1", or "# on v2, v3 alike" (on each of these,
+Every block of a page is typed by `bash -euo pipefail` as its first line says: "# on v1", or "# on v2, v3 alike" (on each of these,
 with its own name, address and zone). A machine is a folder here: its /etc/cairn, /var/lib/cairn, /srv/cairn, /var/tmp and home lie in it,
 its addresses are ports of the loopback. Those are put in place of the page's, as are the keys that `cluster init` prints and those of
 the backup's bucket; "runuser -u cairn --", owners and chown are left out, there being one user. Stand-ins, for want of several machines
@@ -26,10 +26,13 @@ import threading
 from cluster import pattern
 from real_disks import RealDisk, offered
 from ports import free_ports
-from server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, has, run_cases, true
+from server_world import ROOT, S3, NeedsPrivilege, World, binary, equal, run_cases, true
 from waiting import until
 
-PAGE = os.path.join(ROOT, "docs", "OPERATIONS.md")
+FOLDER = os.path.join(ROOT, "docs", "operate")
+PAGES = {"First cluster": ["deploy-cluster.md"], "Add a node": ["add-capacity.md"], "Replace a disk": ["replace-disk.md"],
+         "Empty a node": ["remove-node.md"], "Lose a voter": ["replace-voter.md"], "Upgrade": ["upgrade.md"],
+         "Lose the majority": ["lost-majority.md"], "Restore the metadata": ["backup.md", "restore.md"]}
 PLACES = {"/etc/cairn": "etc", "/var/lib/cairn": "var", "/srv/cairn": "srv", "/var/tmp": "tmp", "~": "root"}
 NODES = [f"s{i}" for i in range(1, 8)]
 ADDRESSES = {**{f"v{i}": f"10.0.0.1{i}" for i in range(1, 5)}, **{f"s{i}": f"10.0.0.2{i}" for i in range(1, 8)},
@@ -117,16 +120,16 @@ for role in metadata storage-node gateway; do systemctl try-restart cairn-$role;
 """
 
 
+def blocks(page):
+    with open(os.path.join(FOLDER, page), encoding="utf-8") as file:
+        return re.findall(r"^```sh\n(.*?)^```$", file.read(), re.M | re.S)
+
+
 def runbooks():
-    """{title: [block, ...]} of the page's section."""
-    with open(PAGE, encoding="utf-8") as file:
-        section = file.read().partition("\n## Runbooks\n")[2].partition("\n## ")[0]
-    found = {}
-    for part in section.split("\n### ")[1:]:
-        title = part.partition("\n")[0]
-        found[title] = re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S)
-        true(found[title], f"the runbook '{title}' has no commands")
-    return found
+    """{title: [block, ...]}. Every page with a block that names a machine must belong to a runbook."""
+    equal({page for page in os.listdir(FOLDER) if any(block.startswith("# on ") for block in blocks(page))},
+          {page for pages in PAGES.values() for page in pages}, "pages with commands for the example cluster")
+    return {title: [block for page in pages for block in blocks(page)] for title, pages in PAGES.items()}
 
 
 class Site:
@@ -431,7 +434,6 @@ CASES = {case.__name__: case for case in (first_cluster, add_a_node, replace_a_d
                                           restore_the_metadata, every_runbook_is_run)}
 
 if __name__ == "__main__":
-    has("".join(runbooks()), "First cluster", "the section of the page")
     if sys.argv[1:] not in ([], ["--list"]) and "every_runbook_is_run" not in sys.argv:
         sys.argv.append("every_runbook_is_run")
     run_cases("runbooks", CASES)

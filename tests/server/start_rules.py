@@ -65,14 +65,14 @@ def first_and_second_start(world):
 
 
 def the_first_ten_minutes(world):
-    """What the banner and README.md say is typed as it stands, in one shell."""
+    """What the banner and the quick start say is typed as it stands, in one shell."""
     up = world.up([world.dir(f"disk{i}") for i in range(1, 7)])
     printed = up.out.partition("Try it in another terminal:\n")[2].splitlines()
     equal(len(printed), 3, "commands of the banner")
-    with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as file:
-        readme = file.read().partition("lose a disk under a running upload:\n\n")[2].partition("\n\n")[0]
-    script = "\n".join([*printed, "echo", readme]).replace("build/release/cairn", binary()).replace("cairn status", "cairn status --admin "
-                                                                                                   f"127.0.0.1:{up.admin_port}")
+    with open(os.path.join(ROOT, "docs", "start", "quick-start.md"), encoding="utf-8") as file:
+        typed = re.findall(r"^    (.+)$", file.read().partition("\n## Lose a disk\n")[2], re.M)
+    script = "\n".join([*printed, "echo", *typed])
+    script = re.sub(r"build/release/cairn (.*)", rf"{binary()} \1 --admin 127.0.0.1:{up.admin_port}", script)
     done = subprocess.run(["bash", "-c", script], cwd=world.base, env=world.environment(), capture_output=True, text=True, timeout=200,
                           check=False)
     has(done.stdout, ["it works\n", "nothing happened\n", "4+2 for new buckets"], f"what they print: {done.stderr}")

@@ -99,13 +99,12 @@ def dashboards_are_well_formed(world):
 
 def each_alert_has_its_runbook(world):
     folder = written(world)
-    sections = {title.lower().replace(" ", "-"): text for title, text in
-                re.findall(r"^#{2,3} (.+)\n((?:(?!#{2,3} ).*\n)*)", read(ROOT, "docs", "OPERATIONS.md"), re.MULTILINE)}
-    anchors = re.findall(r"runbook: OPERATIONS.md#(\S+)", read(folder, "cairn-rules.yml"))
-    for alert, anchor in zip(alert_names(folder), anchors, strict=True):
-        true(f"`{alert}`" in sections.get(anchor, ""), f"docs/OPERATIONS.md has no section #{anchor} that names {alert}")
-        has(read(ROOT, "docs", "operate", "monitoring.md"), f"`{alert}`", "docs/operate/monitoring.md")
-    pages = "".join(read(ROOT, "docs", page) for page in os.listdir(os.path.join(ROOT, "docs")) if page.endswith(".md"))
+    sections = re.findall(r"^### (\w+)\n\n\w", read(ROOT, "docs", "operate", "alerts.md"), re.MULTILINE)
+    equal(sorted(sections), sorted(alert_names(folder)), "sections of docs/operate/alerts.md")
+    equal(re.findall(r"runbook: (\S+)", read(folder, "cairn-rules.yml")),
+          [f"operate/alerts.md#{alert.lower()}" for alert in alert_names(folder)], "runbook annotations")
+    pages = "".join(read(parent, name) for parent, _, names in os.walk(os.path.join(ROOT, "docs"))
+                    for name in names if name.endswith(".md"))
     equal(set(re.findall(r"`(Cairn[A-Z]\w+)`", pages)) - set(alert_names(folder)), set(), "alerts of the pages that no rule has")
 
 

@@ -14,8 +14,8 @@ tests:
         exp_alerts:
           - exp_labels: {cairn: a, job: j, instance: v1, severity: warning}
             exp_annotations:
-              summary: "Compaction at v1 does not keep up: writes are slowed down."
-              runbook: OPERATIONS.md#voters-are-in-trouble
+              summary: "Compaction at v1 is falling behind, so writes are throttled."
+              runbook: operate/alerts.md#cairnmetadatadiskslow
 
   - name: ten days without a scrub are late for 1 GB, and not for 10 TB
     interval: 1m
@@ -33,8 +33,8 @@ tests:
         exp_alerts:
           - exp_labels: {cairn: a, disk: small, node: s1, path: /d1, severity: warning}
             exp_annotations:
-              summary: The disk s1:/d1 was last read completely 10d 0h 0m 0s ago.
-              runbook: OPERATIONS.md#a-check-is-late-or-has-findings
+              summary: The disk s1:/d1 last completed a scrub 10d 0h 0m 0s ago.
+              runbook: operate/alerts.md#cairnscrublate
 
   - name: a lost disk is one alert for two voters, and lasts through a minute without a leader
     interval: 1m
@@ -106,8 +106,8 @@ tests:
         exp_alerts:
           - exp_labels: {cairn: a, service: safe, severity: critical}
             exp_annotations:
-              summary: The key service safe is away, sealed, or refuses the credentials.
-              runbook: OPERATIONS.md#a-key-service-fails
+              summary: The key service safe is unreachable, is sealed, or rejects the credentials.
+              runbook: operate/alerts.md#cairnkeyservicefails
 
   - name: a certificate authority that expires in 100 days, and one that has years left
     interval: 1m

@@ -156,7 +156,7 @@ def a_quiet_night(world):
                       lambda store=store: not panels_without_numbers(prometheus, store), WAIT_S)
                 figures = [prometheus.panel(dashboard, title, store=store) for dashboard, title in (
                     ("overview", "Objects"), ("overview", "Stored"), ("disks", "Disks in service"), ("metadata", "Leaders"), ("tenant", "Stored"),
-                    ("tenant", "Cost a month"), ("tenant", "Of its quota"), ("disks", "In service"))]
+                    ("tenant", "Monthly cost"), ("tenant", "Quota used"), ("disks", "In service"))]
                 equal(figures, [[4], [4 * MIB], [3], [1], [4 * MIB], [4 / 1024 * 0.5], [0.4], [1, 1, 1]], f"nothing of {store} counts twice")
                 equal(len(prometheus.query(f'{{__name__=~"cairn:.*",cairn="{store}"}}')), 5, "signals")
                 has(prometheus.notice(store), "Every process answers")
@@ -204,7 +204,7 @@ def a_cluster_loses_processes(world):
 
 def certificates_are_short(world):
     with cluster_of(nodes=2, gateways=1, life="10d") as cluster, Prometheus(world, main=admins(cluster)) as prometheus:
-        has(prometheus.fires("CairnCertificateEnds")[0], "ends in 9d 23h")
+        has(prometheus.fires("CairnCertificateEnds")[0], "expires in 9d 23h")
 
 
 def the_authority_is_old(world):

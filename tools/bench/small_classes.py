@@ -6,6 +6,8 @@
 One server for each class runs at the same time (all through its hidden option --small-classes INLINE:COPIES); the classes
 take turns at every size, so that noise of the machine meets all of them. Syncs are counted by the kernel (perf stat on
 sys_enter_fdatasync), bytes written by the device (whoever wrote them: the machine should be quiet), CPU is the server's.
+It uses the server's hidden option --small-classes INLINE:COPIES, which is not meant for production. The option sets the sizes in
+bytes up to which new objects are stored in the metadata and as whole copies (default 8192:65536, at most 65536:131072).
 Writes docs/performance/small-classes.md; --dry: prints only.
 """
 import argparse

@@ -202,7 +202,7 @@ static void recovery_advise(const struct advice *advice)
     if (flag_of(status, "shards_kept")) {
         advise(advice->notices, "shards_kept", "cairn metadata salvage --existing-only",
                "Shards that no object refers to are kept since the recovery. The next command counts them. Add --discard to free them "
-               "if no object is missing; otherwise see docs/operate/recovery.md.");
+               "if no object is missing; otherwise see docs/operate/lost-majority.md.");
     }
     if (flag_of(status, "salvage_is_automatic")) {
         advise(advice->notices, "needs_salvage", salvage_command(status),

@@ -51,7 +51,7 @@ static void format_salvage(const json_t *json)
         (void)printf("            Those under another name are private to root, and have no object lock.\n");
     }
     (void)printf("No shards   record these changes after the backup, so they are lost: most objects up to 8 KiB, copies, clones,\n"
-                 "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/recovery.md.\n");
+                 "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
     const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
     if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
         (void)printf(
