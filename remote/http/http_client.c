@@ -333,6 +333,18 @@ static void tunnel_begin(struct http_transfer *transfer)
     phase_begin(transfer, TRANSFER_SENDING);
 }
 
+static enum http_trust trust_of(CURL *curl, CURLcode code)
+{
+    /* OpenSSL's X509_V_ERR numbers. A wrong host name is found by libcurl, which leaves 0 or 1. */
+    enum { UNSPECIFIED = 1, NOT_YET_VALID = 9, EXPIRED = 10 };
+    long result = 0;
+    if (code != CURLE_PEER_FAILED_VERIFICATION) {
+        return code == CURLE_SSL_CACERT_BADFILE ? HTTP_TRUST_BAD_CA_FILE : HTTP_TRUST_NO_PROBLEM;
+    }
+    (void)curl_easy_getinfo(curl, CURLINFO_SSL_VERIFYRESULT, &result);
+    return result <= UNSPECIFIED || result == NOT_YET_VALID || result == EXPIRED ? HTTP_TRUST_BAD_CERTIFICATE : HTTP_TRUST_UNKNOWN_ISSUER;
+}
+
 static void results_read(const struct http_transfer *transfer, CURLcode code)
 {
     struct http_call *call = transfer->call;
@@ -343,6 +355,7 @@ static void results_read(const struct http_transfer *transfer, CURLcode code)
     (void)curl_easy_getinfo(transfer->curl, CURLINFO_REQUEST_SIZE, &request_bytes);
     (void)curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     (void)curl_easy_getinfo(transfer->curl, CURLINFO_REDIRECT_URL, &location);
+    call->trust = trust_of(transfer->curl, code);
     call->was_sent = request_bytes > 0;
     /* libcurl reports no connection time after a failed TLS handshake, although someone has answered. */
     const bool has_peer = transfer->has_socket && code != CURLE_COULDNT_CONNECT && code != CURLE_OPERATION_TIMEDOUT;

@@ -49,6 +49,14 @@ enum http_outcome {
     HTTP_CALL_FAILED,   /* in any other way: no connection, a wrong certificate, not HTTP */
 };
 
+/* Why the server's certificate was not accepted. */
+enum http_trust {
+    HTTP_TRUST_NO_PROBLEM,
+    HTTP_TRUST_BAD_CA_FILE,
+    HTTP_TRUST_UNKNOWN_ISSUER,
+    HTTP_TRUST_BAD_CERTIFICATE, /* it is for another name, or for another time */
+};
+
 /* Zero what is not needed. It must not move while it runs, and borrows what it points to. */
 struct http_call {
     const char *method, *url;
@@ -79,6 +87,7 @@ struct http_call {
     /* results */
     enum http_outcome outcome;
     char problem[HTTP_PROBLEM_BYTES];
+    enum http_trust trust;
     bool was_connected, was_sent;
     long status;
     uint32_t retry_after_ms;           /* of a 429 or 5xx; at most RETRY_AFTER_MS_MAX */

@@ -1,6 +1,7 @@
 #include "server/config/default_things.h"
 
 #include "common/base/mem.h"
+#include "common/base/typed_text.h"
 #include "common/io/log.h"
 #include "gateway/access/identity_record.h"
 #include "gateway/s3/s3_name.h"
@@ -14,7 +15,6 @@
 #define MINIOS_BUCKETS    "MINIO_DEFAULT_BUCKETS"
 #define USERS             "CAIRN_DEFAULT_USERS"
 #define BUCKET_SEPARATORS ",; \t\r\n"
-#define USER_SEPARATORS   ",\r\n"
 
 /* Cuts the next entry off; NULL: there is none. */
 static char *entry_next(char **at, const char *separators)
@@ -26,6 +26,14 @@ static char *entry_next(char **at, const char *separators)
     return *entry != '\0' ? entry : NULL;
 }
 
+static char *blanks_cut(char *text)
+{
+    const struct slice kept = typed_text_trim(slice_str(text));
+    char *begin = text + ((const char *)kept.data - text);
+    begin[kept.len] = '\0';
+    return begin;
+}
+
 /* Cuts the text at the first colon; gives what is behind it, or NULL. */
 static char *colon_cut(char *text)
 {
@@ -34,7 +42,8 @@ static char *colon_cut(char *text)
         return NULL;
     }
     *colon = '\0';
-    return colon + 1;
+    (void)blanks_cut(text);
+    return blanks_cut(colon + 1);
 }
 
 /* ---- buckets ---- */
@@ -120,6 +129,19 @@ static enum errc user_add(struct default_things *things, char *entry, struct err
     return ERRC_OK;
 }
 
+static enum errc user_line_add(struct default_things *things, char *line, struct error *e)
+{
+    enum errc rc = ERRC_OK;
+    char *entry = NULL;
+    if (line[0] == '#') {
+        return ERRC_OK;
+    }
+    while (rc == ERRC_OK && (entry = entry_next(&line, ",")) != NULL) {
+        rc = user_add(things, blanks_cut(entry), e);
+    }
+    return rc;
+}
+
 static enum errc users_read(struct default_things *things, struct error *e)
 {
     enum errc rc = environment_secrets(USERS, &things->user_text, e);
@@ -128,8 +150,8 @@ static enum errc users_read(struct default_things *things, struct error *e)
         return rc;
     }
     things->user_text_len = strlen(things->user_text);
-    for (char *at = things->user_text; rc == ERRC_OK && (entry = entry_next(&at, USER_SEPARATORS)) != NULL;) {
-        rc = user_add(things, entry, e);
+    for (char *at = things->user_text; rc == ERRC_OK && (entry = entry_next(&at, "\r\n")) != NULL;) {
+        rc = user_line_add(things, blanks_cut(entry), e);
     }
     return rc;
 }

@@ -2,7 +2,8 @@
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
-#include "server/config/option_file.h"
+#include "common/io/option_file.h"
+#include "server/config/option_path.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,47 +13,12 @@
 
 #define FILE_VARIABLE  "MINIO_CONFIG_ENV_FILE"
 #define SECRETS_FOLDER "/run/secrets"
-#define LINE_BYTES_MAX 8192
-#define BLANKS         " \t\r\n"
 
 /* ---- a file of variables ---- */
-
-static char *trim(char *text)
-{
-    text += strspn(text, BLANKS);
-    size_t len = strlen(text);
-    while (len > 0 && strchr(BLANKS, text[len - 1]) != NULL) {
-        len--;
-    }
-    text[len] = '\0';
-    if (len >= 2 && (*text == '"' || *text == '\'') && text[len - 1] == *text) {
-        text[len - 1] = '\0';
-        text++;
-    }
-    return text;
-}
 
 static bool is_ours(const char *name)
 {
     return strncmp(name, "MINIO_", strlen("MINIO_")) == 0 || strncmp(name, "CAIRN_", strlen("CAIRN_")) == 0;
-}
-
-/* False: the line is neither empty, nor a comment, nor NAME=VALUE. */
-static bool line_take(char *line)
-{
-    static const char export[] = "export ";
-    char *text = line + strspn(line, BLANKS);
-    if (*text == '\0' || *text == '#') {
-        return true;
-    }
-    text += strncmp(text, export, strlen(export)) == 0 ? strlen(export) : 0;
-    char *equals = strchr(text, '=');
-    if (equals == NULL || equals == text) {
-        return false;
-    }
-    *equals = '\0';
-    const char *name = trim(text);
-    return !is_ours(name) || setenv(name, trim(equals + 1), 1) == 0;
 }
 
 enum errc environment_load(struct error *e)
@@ -61,24 +27,20 @@ enum errc environment_load(struct error *e)
     if (path == NULL || *path == '\0') {
         return ERRC_OK;
     }
-    FILE *in = fopen(path, "re");
-    if (in == NULL) {
-        return error_set(e, ERRC_INVALID, FILE_VARIABLE ": '%s': %s", path, strerror(errno));
+    struct option_file file;
+    if (option_file_open(path, OPTION_SYNTAX_SHELL, &file, e) != ERRC_OK) {
+        return error_wrap(e, FILE_VARIABLE);
     }
-    char *name = mem_strdup(path); /* a line may replace the variable itself */
-    char line[LINE_BYTES_MAX];
     enum errc rc = ERRC_OK;
-    for (unsigned number = 1; rc == ERRC_OK && fgets(line, sizeof(line), in) != NULL; number++) {
-        if (!line_take(line)) {
-            rc = error_set(e, ERRC_INVALID, "%s:%u: this is not NAME=VALUE", name, number);
+    for (unsigned i = 0; rc == ERRC_OK && i < file.count; i++) {
+        const struct option_entry *entry = &file.entries[i];
+        if (is_ours(entry->key) && setenv(entry->key, option_path_text(entry), 1) != 0) {
+            rc = error_set_sys(e, errno, "cannot set %s", entry->key);
+        } else if (!is_ours(entry->key) && (strncasecmp(entry->key, "MINIO_", 6) == 0 || strncasecmp(entry->key, "CAIRN_", 6) == 0)) {
+            LOG_WARN(log_event("setting_ignored"), log_text("name", entry->key), log_text("error", "variable names must be in upper case"));
         }
     }
-    if (rc == ERRC_OK && ferror(in) != 0) {
-        rc = error_set(e, ERRC_INVALID, "'%s' cannot be read", name);
-    }
-    (void)fclose(in); /* it was only read */
-    mem_wipe(line, sizeof(line));
-    mem_free(name);
+    option_file_close(&file);
     return rc;
 }
 
@@ -137,18 +99,10 @@ static const char *const pairs[][2] = {
 #define PAIR_COUNT  (sizeof(pairs) / sizeof(pairs[0]))
 #define PAIR_MINIOS 1 /* up to here half a pair is an error */
 
-static void secret_free(char *text)
-{
-    if (text != NULL) {
-        mem_wipe(text, strlen(text));
-    }
-    mem_free(text);
-}
-
 void environment_keys_free(struct environment_keys *keys)
 {
-    secret_free(keys->access_key);
-    secret_free(keys->secret_key);
+    option_secret_free(keys->access_key);
+    option_secret_free(keys->secret_key);
     *keys = (struct environment_keys){ 0 };
 }
 

@@ -6,6 +6,7 @@
 #include "server/config/default_things.h"
 #include "server/config/minio_options.h"
 #include "server/config/option_kinds.h"
+#include "server/config/option_path.h"
 #include "server/config/option_rows.h"
 
 #include <string.h>
@@ -150,7 +151,11 @@ static enum errc entry_apply(const struct section *section, const struct option_
     struct server_options other = { 0 }; /* of a role that shares the section: checked and dropped */
     const unsigned ignored_by = section == sections ? row->not_from_common : 0;
     bool is_ours = (row->commands & ~ignored_by & options->command) != 0;
-    enum errc rc = row_apply(row, entry->value, seen, is_ours ? options : &other, e);
+    const char *value = entry->value;
+    enum errc rc = is_ours && row->kind == OPTION_PATH ? option_path_read(&options->file, entry, &value, e) : ERRC_OK;
+    if (rc == ERRC_OK) {
+        rc = row_apply(row, value, seen, is_ours ? options : &other, e);
+    }
     return rc == ERRC_OK ? rc : error_wrap(e, "%s:%u: %s", options->config, entry->line, entry->key);
 }
 
@@ -164,7 +169,10 @@ static enum errc file_apply(struct server_options *options, struct error *e)
         for (unsigned i = 0; rc == ERRC_OK && i < file->count; i++) {
             const struct option_entry *entry = &file->entries[i];
             const struct section *section = section_find(entry->section);
-            if (section == NULL) {
+            if (entry->section[0] == '\0') {
+                rc =
+                    error_set(e, ERRC_INVALID, "%s:%u: a key must follow a section header, such as [common]", options->config, entry->line);
+            } else if (section == NULL) {
                 rc = error_set(e, ERRC_INVALID, "%s:%u: unknown section [%s]", options->config, entry->line, entry->section);
             } else if (entry->key != NULL && (section->commands & options->command) != 0 && (section == sections) == (pass == 0)) {
                 rc = entry_apply(section, entry, seen, options, e);
@@ -255,7 +263,7 @@ static enum errc options_read(int argc, char **argv, struct server_options *opti
     }
     options->config = first.config;
     if (first.config != NULL) {
-        rc = option_file_open(first.config, &options->file, e);
+        rc = option_file_open(first.config, OPTION_SYNTAX_INI, &options->file, e);
         rc = rc == ERRC_OK ? file_apply(options, e) : rc;
     }
     rc = rc == ERRC_OK ? line_apply(argc, argv, options, e) : rc;

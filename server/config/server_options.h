@@ -6,7 +6,7 @@
 #define SERVER_CONFIG_SERVER_OPTIONS_H
 
 #include "common/base/error.h"
-#include "server/config/option_file.h"
+#include "common/io/option_file.h"
 #include "server/config/server_address.h"
 
 #include <stdbool.h>

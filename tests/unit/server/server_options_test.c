@@ -148,7 +148,7 @@ static void wrong_lines_are_named(void **state)
     refused_at(SERVER_ALL, "[server]\nbucket-defaults = new\n", 2, "classic|aws");
     refused_at(SERVER_ALL, "[server]\nhelp = yes\n", 2, "'help'");
     refused_at(SERVER_ALL, "[server]\nconfig = /x\n", 2, "'config'");
-    refused_at(SERVER_ALL, "# as a Mac of old saves it\r[server]\rdir = /x\r", 1, "carriage return");
+    refused_at(SERVER_ALL, "# as a Mac of old saves it\r[server]\rdirs = /x\r", 3, "'dirs'");
     refused_at(SERVER_ALL, "[server]\nzone = a\n", 2, "'zone'");
     refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.1:1,no_where:2\n", 2, "numeric");
     refused_at(SERVER_GATEWAY, "[gateway]\njoin = 10.0.0.256:1\n", 2, "numeric");
@@ -243,15 +243,15 @@ static void bytes_that_are_no_text_are_refused(void **state)
     (void)state;
     struct option_file file;
     struct error e = ERROR_INIT;
-    assert_int_equal(option_file_parse("[a]\nb=\0c\n", 9, "f", &file, &e), ERRC_INVALID);
-    assert_string_equal(e.text, "f:2: a NUL byte: this is not a text");
+    assert_int_equal(option_file_parse("[a]\nb=\0c\n", 9, "f", OPTION_SYNTAX_INI, &file, &e), ERRC_INVALID);
+    assert_string_equal(e.text, "f:2: found a NUL byte: save the file as UTF-8 text, not as UTF-16");
     e = (struct error)ERROR_INIT;
     char *many = mem_zalloc(8 * OPTION_FILE_ENTRIES_MAX);
     memcpy(many, "[a]\n", 4);
     for (size_t i = 0; i < OPTION_FILE_ENTRIES_MAX; i++) {
         memcpy(many + 4 + 4 * i, "b=c\n", 4);
     }
-    assert_int_equal(option_file_parse(many, strlen(many), "f", &file, &e), ERRC_INVALID);
+    assert_int_equal(option_file_parse(many, strlen(many), "f", OPTION_SYNTAX_INI, &file, &e), ERRC_INVALID);
     assert_non_null(strstr(e.text, "too many"));
     mem_free(many);
 }
