@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Makes the tables of docs/reference/s3.md out of the operation table and the wire tests, so that they say nothing else.
+"""Makes the tables of docs/internals/s3-behaviors.md out of the operation table and the wire tests, so that they say nothing else.
 
     tools/s3_table.py           writes them
     tools/s3_table.py --check   fails when they are not up to date (tools/check/check_s3_table.py), or when docs/internals/s3-surface.md
-                                says "to come" of an operation that is answered, or does not of one that is not
+                                says "not implemented" of an operation that is answered, or does not of one that is not
 
 Operations: gateway/s3/s3_operations.h. Behaviours: the lines `@case(operation, behaviour, source, differs="...")` of
 tests/s3/s3_*.py.
@@ -16,7 +16,7 @@ import sys
 import unittest.mock
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-PAGE = os.path.join(ROOT, "docs", "reference", "s3.md")
+PAGE = os.path.join(ROOT, "docs", "internals", "s3-behaviors.md")
 BEGIN, END = "<!-- made by tools/s3_table.py -->", "<!-- end of what tools/s3_table.py makes -->"
 AWS = "https://docs.aws.amazon.com/"
 BOOKS = {"API_": "AmazonS3/latest/API/", "sigv4-": "AmazonS3/latest/API/", "REST": "AmazonS3/latest/API/",
@@ -55,7 +55,7 @@ def link(source):
 def made():
     by_operation, lines = CASES, []
     known = [name for name, _ in operations()]
-    lines += ["| operation | answered | behaviours tested |", "|---|---|---|"]
+    lines += ["| operation | supported | behaviours tested |", "|---|---|---|"]
     for name, offered in operations():
         lines.append(f"| {f'[{name}](#{name.lower()})' if name in by_operation else name} | {'yes' if offered else '501 NotImplemented'} "
                      f"| {len(by_operation.get(name, []))} |")
@@ -64,15 +64,15 @@ def made():
             lines += ["", f"### {name}", "", "| behaviour | source | test | where it differs from AWS |", "|---|---|---|---|"]
             for behaviour, source, differs, file, function in by_operation[name]:
                 cell = behaviour.replace("|", "\\|")
-                lines.append(f"| {cell} | {link(source)} | [{function}](../tests/s3/{file}) | {differs.replace('|', chr(92) + '|')} |")
+                lines.append(f"| {cell} | {link(source)} | [{function}](../../tests/s3/{file}) | {differs.replace('|', chr(92) + '|')} |")
     return "\n".join([BEGIN, "", *lines, "", END])
 
 
 def wrongly_marked() -> list[str]:
-    """Operations whose "(to come)" or "refused on purpose" in the specification is not what the operation table says."""
+    """Operations whose "(not implemented)" or "refused on purpose" in the specification is not what the operation table says."""
     with open(os.path.join(ROOT, "docs", "internals", "s3-surface.md"), encoding="utf-8") as file:
         rows = dict(re.findall(r"^\| (\w+) \|[^|]*\|[^|]*\| (.*)$", file.read(), re.M))
-    signs = ("(to come)", "refused on purpose")
+    signs = ("(not implemented)", "refused on purpose")
     return [name for name, offered in operations() if name in rows and offered == rows[name].startswith(signs)]
 
 
@@ -89,9 +89,9 @@ def main():
         if missing:
             sys.exit(f"tests/s3: no case for {', '.join(missing)}")
         if wrongly_marked():
-            sys.exit(f'docs/internals/s3-surface.md, "3. Operations": is it to come or answered? {", ".join(wrongly_marked())}')
+            sys.exit(f'docs/internals/s3-surface.md, "3. Operations": wrong "(not implemented)" mark: {", ".join(wrongly_marked())}')
         if wanted != page:
-            sys.exit("docs/reference/s3.md: its tables are not those of the tests: run tools/s3_table.py")
+            sys.exit("docs/internals/s3-behaviors.md: its tables are not those of the tests: run tools/s3_table.py")
         return
     with open(PAGE, "w", encoding="utf-8") as file:
         file.write(wanted)

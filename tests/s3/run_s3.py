@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every behaviour of the S3 port that docs/reference/s3.md names, over the wire.
+"""Every behaviour of the S3 port that docs/internals/s3-behaviors.md names, over the wire.
 
     tests/s3/run_s3.py [--cluster | --asan] [--list | NAME...]
 

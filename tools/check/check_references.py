@@ -49,7 +49,7 @@ def anchors(page: str) -> set[str]:
 
 @functools.cache
 def items(page: str) -> set[str]:
-    """Numbers of sections, and ids of behaviours: (E12), (A1, to come)."""
+    """Numbers of sections, and ids of behaviours: (E12), (B9, E26)."""
     ids = re.findall(r"\b[ABEPR]\d+\b", tree.text(page))
     return {title.split(" ")[0].rstrip(".") for title in headings(page)} | set(ids)
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""docs/reference/s3.md says what the wire tests say, and each operation that is answered has one; docs/internals/s3-surface.md marks the others."""
+"""Checks that docs/internals/s3-behaviors.md matches the wire tests, that every supported operation has a test, and that
+docs/internals/s3-surface.md marks the unsupported ones."""
 import os
 import subprocess
 import sys
