@@ -137,21 +137,21 @@ lake-test: ## PyIceberg and Spark write tables with temporary keys that are limi
 planted: ## which defects, put in on purpose, the tests find, and how; fails if one is found by nothing (long)
 	@tests/sim/run_planted.sh
 
-bench: build ## measure, and write docs/concepts/performance.md
+bench: build ## measure one server; benchmarks write their reports to build/bench-reports
 	@tools/bench/run_bench.py
 
-bench-growth: build ## one bucket at 10 thousand to 10 million objects: the sections "Growth" and "Cost of a PUT" of docs/concepts/performance.md (half an hour)
+bench-growth: build ## one bucket at 10 thousand to 10 million objects (half an hour)
 	@tools/bench/growth.py
 	@tools/bench/put_cost.py
 	@tools/bench/journal_cost.py
 
-bench-peers: ## Cairn beside other servers and the hardware, into docs/concepts/performance.md (about 40 minutes)
+bench-peers: ## Cairn beside other servers and the hardware (about 40 minutes)
 	@tools/install.sh build bench
 	@tools/build.sh release cairn bench_limits bench_echo
 	@tools/bench/bench_peers.py
 	@tools/bench/cluster_peers.py
 
-bench-tail: build ## p99 with a slow disk, and rates under overload: the section "Tail" of docs/concepts/performance.md (3 minutes)
+bench-tail: build ## p99 with a slow disk, and rates under overload (3 minutes)
 	@tools/bench/tail.py
 
 bench-latency: ## enforce the limits on time that tests only print: failover, upgrades, quotas, purges, slow clients
@@ -163,13 +163,13 @@ bench-repair: build ## a single server's rebuild beside its write rate, on a moc
 bench-tenants: build ## one tenant's latency beside another's costliest requests, and the memory of 20,000 half-sent bodies
 	@tests/tenants/bench.py
 
-bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches: the section "Jobs" of docs/concepts/performance.md (10 minutes)
+bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches (10 minutes)
 	@tools/bench/jobs.py
 
-bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO: the section "Encryption" of docs/concepts/performance.md (5 minutes)
+bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 minutes)
 	@tools/bench/encryption.py
 
-bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it: the section "Measured" of docs/concepts/scaling.md (13 minutes)
+bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it (13 minutes)
 	@tools/bench/scaling.py
 
 deb: build ## a Debian package in build/deb

@@ -19,7 +19,7 @@ export SOURCE_DATE_EPOCH
 
 rm -rf "$out"
 mkdir -p "$root/DEBIAN" "$root/usr/bin" "$root/usr/lib/systemd/system" "$root/usr/lib/systemd/system-generators" \
-    "$root/usr/share/doc/cairn/formats" "$root/usr/share/doc/cairn/performance" \
+    "$root/usr/share/doc/cairn/formats" \
     "$root/usr/share/doc/cairn/examples" "$root/etc/cairn" "$out/debian"
 strip --strip-unneeded -o "$root/usr/bin/cairn" "$binary"
 chmod 755 "$root/usr/bin/cairn"
@@ -28,7 +28,6 @@ install -m 755 deploy/systemd/cairn-mounts "$root/usr/lib/systemd/system-generat
 install -m 640 deploy/debian/cairn.ini "$root/etc/cairn"
 install -m 644 README.md deploy/debian/copyright "$root/usr/share/doc/cairn"
 (cd docs && find . -name '*.md') | while read -r page; do install -D -m 644 "docs/$page" "$root/usr/share/doc/cairn/$page"; done
-install -m 644 docs/performance/* "$root/usr/share/doc/cairn/performance"
 install -m 644 deploy/haproxy/haproxy.cfg "$root/usr/share/doc/cairn/examples"
 install -m 755 tests/encryption/open_object.py tests/encryption/open_credentials.py "$root/usr/share/doc/cairn/examples"
 for example in deploy/as-code/cairn.yaml deploy/as-code/opentofu*/*.tf deploy/as-code/ansible/*.yaml; do

@@ -1,6 +1,6 @@
 /*
- * What one decision of access costs with policies at their limits: bench_decide. Exit status 1: one that docs/concepts/performance.md
- * promises takes 20 microseconds or more.
+ * What one decision of access costs with policies at their limits: bench_decide. Exit status 1: a case that is expected to be
+ * fast takes 20 microseconds or more.
  *
  * Each policy is filled with what does not fit the request, and allows it with its last statement: all of it is looked at. The time is
  * the thread's own, of the median round, with warm caches.

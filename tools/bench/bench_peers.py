@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Cairn beside other S3 servers, and beside what the hardware allows: writes two sections of docs/concepts/performance.md, and docs/performance/peers.md.
+"""Cairn beside other S3 servers, and beside what the hardware allows: writes two sections of the summary report, and details/peers.md.
 
     tools/bench/bench_peers.py [--rounds N] [--seconds N] [--only TEXT] [--peer NAME]... [--data DIR] [--output FILE]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster of Cairn beside one of MinIO, six nodes each, 4+2: writes a section of docs/concepts/performance.md, and docs/performance/clusters.md.
+"""A cluster of Cairn beside one of MinIO, six nodes each, 4+2: writes a section of the summary report, and details/clusters.md.
 
     tools/bench/cluster_peers.py [--rounds N] [--seconds N] [--only TEXT] [--also PROGRAM] [--data DIR] [--output FILE]
 

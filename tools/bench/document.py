@@ -1,5 +1,5 @@
-"""docs/concepts/performance.md: a head and sections, each written by one tool, or by hand. A tool replaces its own and leaves the rest. What is too
-long for it goes to pages in docs/performance, each of which belongs to one tool.
+"""Writes benchmark reports under build/bench-reports. Each tool replaces its own section of the summary and leaves the others.
+Detailed figures go to one page per tool in the folder `details` beside the summary.
 """
 import datetime
 import functools
@@ -9,7 +9,8 @@ import re
 import subprocess
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PERFORMANCE = os.path.join(ROOT, "docs", "concepts", "performance.md")
+REPORTS = os.path.join(ROOT, "build", "bench-reports")
+PERFORMANCE = os.path.join(REPORTS, "summary.md")
 
 
 def replace(lines, path=PERFORMANCE):
@@ -21,19 +22,20 @@ def replace(lines, path=PERFORMANCE):
     parts = [part for part in re.split(r"^(?=## )", text, flags=re.M) if part]
     place = next((i for i, part in enumerate(parts) if part.startswith(lines[0] + "\n")), len(parts))
     parts[place:place + 1] = ["\n".join(lines)]
+    os.makedirs(os.path.dirname(os.path.abspath(path)), exist_ok=True)
     with open(path, "w", encoding="utf-8") as f:
         f.write("\n\n".join(part.strip("\n") for part in parts) + "\n")
     print(f"wrote {lines[0].lstrip('# ')!r} of {path}")
 
 
 def write_raw(name, lines, page=PERFORMANCE):
-    """The page performance/NAME.md beside `page`, all of it. Returns a link to it."""
-    path = os.path.join(os.path.dirname(page), "performance", f"{name}.md")
+    """The page details/NAME.md beside `page`, all of it. Returns a link to it."""
+    path = os.path.join(os.path.dirname(page), "details", f"{name}.md")
     os.makedirs(os.path.dirname(path), exist_ok=True)
     with open(path, "w", encoding="utf-8") as f:
         f.write("\n".join(lines) + "\n")
     print(f"wrote {path}")
-    return f"[performance/{name}.md](performance/{name}.md)"
+    return f"[details/{name}.md](details/{name}.md)"
 
 
 def source(command, data=None):
@@ -56,6 +58,6 @@ def machine(data):
 
 @functools.cache
 def commit():
-    """As it was before the first page was written, which makes the tree dirty."""
+    """The commit that is measured, with "-dirty" if the tree has local changes."""
     return subprocess.run(["git", "-C", ROOT, "describe", "--always", "--dirty", "--abbrev=12"], capture_output=True,
                           text=True).stdout.strip()

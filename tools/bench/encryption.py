@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What encryption costs, beside MinIO: the section "Encryption" of docs/concepts/performance.md.
+"""What encryption costs, beside MinIO: the section "Encryption" of the summary report.
 
     tools/bench/encryption.py [--rounds N] [--seconds N] [--alone] [--dry]
 

@@ -5,8 +5,8 @@
 
 Each size has a server of its own, on N directories (default 6) below DIR (default ./build/growth), and a bucket of ten folders.
 They are written and listed; the server is killed and started again; then nine of the ten folders are deleted, the first ones, as
-clients do it: a page is listed and goes into one DeleteObjects. Pages have 1,000 keys. Writes docs/performance/growth.md and growth.svg
-there, and the section "Growth" of docs/concepts/performance.md; --dry: prints only.
+clients do it: a page is listed and goes into one DeleteObjects. Pages have 1,000 keys. Writes details/growth.md and growth.svg
+there, and the section "Growth" of the summary report; --dry: prints only.
 """
 import argparse
 import concurrent.futures
@@ -168,7 +168,7 @@ def figures_page(options, rows):
 def section(link):
     return ["## Growth", "",
             f"{document.source('make bench-growth')} One bucket of up to 10 million objects of 10 bytes: {link}.", "",
-            "![Curves over the number of objects](performance/growth.svg)"]
+            "![Curves over the number of objects](details/growth.svg)"]
 
 
 def main():
@@ -192,7 +192,7 @@ def main():
         charts = {title: {name: [row[figure] for row in rows.values()] for name, figure in series.items()}
                   for title, series in CHARTS.items()}
         document.replace(section(document.write_raw("growth", lines)))
-        svg_chart.write(os.path.join(ROOT, "docs", "performance", "growth.svg"), list(rows), charts)
+        svg_chart.write(os.path.join(document.REPORTS, "details", "growth.svg"), list(rows), charts)
 
 
 main()

@@ -4,7 +4,7 @@ sent, in turns.
 
     tools/bench/idle_bench.py [--connections 10000] [--seconds 5] [--rounds 3] [--concurrency 8]
 
-Prints Markdown: p50 and p99 of each turn and their ratio (at most 2: docs/concepts/security.md). Half of the silent connections say
+Prints Markdown: p50 and p99 of each turn and their ratio (the goal is at most 2). Half of the silent connections say
 nothing, half stop in their head. The file limit must let both sides hold them.
 """
 import argparse

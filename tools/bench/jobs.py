@@ -3,7 +3,7 @@
 
     tools/bench/jobs.py [--objects N] [--data DIR] [--dry]
 
-Writes the section "Jobs" of docs/concepts/performance.md; --dry: prints only.
+Writes the section "Jobs" of the summary report; --dry: prints only.
 """
 import argparse
 import json

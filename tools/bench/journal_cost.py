@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a journal costs a PUT of 4 KiB, and a million changes that nobody reads: the section "The journal" of docs/concepts/performance.md.
+"""What a journal costs a PUT of 4 KiB, and a million changes that nobody reads: the section "The journal" of the summary report.
 
     tools/bench/journal_cost.py [--rounds N] [--also PROGRAM] [--dry]
 

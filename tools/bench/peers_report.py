@@ -1,4 +1,4 @@
-"""What bench_peers.py found, as a section of docs/concepts/performance.md and a page of all figures. seen[workload][server] has those of each round."""
+"""What bench_peers.py found, as a section of the summary report and a page of all figures. seen[workload][server] has those of each round."""
 import statistics
 
 import document

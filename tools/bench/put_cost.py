@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a PUT of 1 KiB costs each thread of `cairn server` as its store grows: the section "Cost of a PUT" of docs/concepts/performance.md.
+"""What a PUT of 1 KiB costs each thread of `cairn server` as its store grows: the section "Cost of a PUT" of the summary report.
 
     tools/bench/put_cost.py [--steps N] [--also PROGRAM] [--dry]
 

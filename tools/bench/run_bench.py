@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measure a release build on this machine: writes the head of docs/concepts/performance.md, and with costs and commands docs/performance/server.md.
+"""Measure a release build on this machine: writes the head of the summary report, and with costs and commands details/server.md.
 
     tools/bench/run_bench.py [--quick] [--disks N] [--data DIR] [--output FILE]
 
@@ -122,7 +122,7 @@ def table(names, rows):
 
 
 def write(path, bench, data, disks, syncs, quick):
-    """Each row in two halves: what was reached stands in the page, what it cost in performance/server.md."""
+    """Each row in two halves: what was reached stands in the page, what it cost in details/server.md."""
     command = f"tools/bench/run_bench.py{' --quick' if quick else ''}"
     link = document.write_raw("server", [
         "# One server: cost and latency", "", document.source(command, data), "",

@@ -5,8 +5,8 @@
 
 Clusters of deploy/local-cluster, each with six disks and 4+2, take turns; gateways spread their reads, as they do under load. Client and
 cluster share the processors, so rates say nothing here: what is counted is the CPU time of each thread. That of packing and freeing small
-objects, which comes later, is in it; what idle processes use, and the scrub, are not. Writes the costs to docs/performance/scaling.md,
-and what follows from them to the section "Measured" of docs/concepts/scaling.md, whose other sections quote it: look them over.
+objects, which comes later, is in it; what idle processes use, and the scrub, are not. Writes the costs to details/scaling.md,
+and what follows from them to build/bench-reports/scaling.md. docs/concepts/scaling.md quotes those figures.
 --dry: prints only.
 """
 import argparse
@@ -27,7 +27,7 @@ from scaling_model import DELETE, GET, GET_LARGE, LIST, PUT, PUT_LARGE, Shape  #
 from server import read_metric  # noqa: E402
 from usage import thread_seconds  # noqa: E402
 
-SCALING = os.path.join(ROOT, "docs", "concepts", "scaling.md")
+SCALING = os.path.join(document.REPORTS, "scaling.md")
 DISKS = 6
 IDLE_SECONDS = 3
 SETTLE_SECONDS = 60

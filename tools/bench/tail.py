@@ -6,7 +6,7 @@
 Small GETs beside a large upload, a scrub, a compaction and a repair, each after the same on a quiet server. The slow disk:
 tests/durability/slow_disk.c is preloaded into the server and makes each read of the last of six directories take 200 ms, in turns with
 none of it. Overload: rates and latencies of objects of 4 KiB at 32 to 10,000 connections. Writes the section "Tail" of
-docs/concepts/performance.md, and each round to docs/performance/tail.md; --dry: prints only.
+the summary report, and each round to details/tail.md; --dry: prints only.
 """
 import argparse
 import json
