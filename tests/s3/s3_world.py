@@ -2,8 +2,8 @@
 
 A case is a function with `@case(operation, behaviour, source)`: the operation as gateway/s3/s3_operations.h names it, one
 behaviour in words, the AWS page that says so (`API_PutObject`, `userguide/versioning-workflows`), or `Choice` where AWS leaves it
-open. `differs`: where we do it otherwise than AWS, and how. docs/internals/s3-behaviors.md is made from these lines (tools/s3_table.py), so they must
-say what the case checks, and no more. Many alike: decorate in a loop, `def f(world, name=name)`.
+open. `differs`: where we do it otherwise than AWS, and how. docs/internals/s3-behaviors.md is made from these lines
+(tools/s3_table.py), so they must say what the case checks, and no more. Many alike: decorate in a loop, `def f(world, name=name)`.
 """
 import os
 import secrets
