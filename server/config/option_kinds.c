@@ -208,7 +208,7 @@ static enum errc code_parse(const struct option_row *row, const char *value, str
     return rc;
 }
 
-/* INLINE:COPIES, both in bytes. An experiment, for measuring the classes against each other (docs/performance/small-classes.md). */
+/* INLINE:COPIES, both in bytes. An experiment, for measuring the classes against each other. */
 static enum errc small_classes_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
 {
     (void)row;
