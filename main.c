@@ -4,9 +4,11 @@
  * Exit status: 0 if the command succeeded, 1 if it failed, 2 if the command line is wrong.
  */
 #include "common/base/mem.h"
+#include "server/config/option_rows.h"
 #include "server/datadir/core_files.h"
 #include "server/start/server_command.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/command/command_completion.h"
 #include "tools/cli/command/command_help.h"
 
 #include <malloc.h>
@@ -31,6 +33,30 @@ int version_command(const struct command_call *call)
 {
     (void)call;
     (void)printf("cairn %s\n", CAIRN_VERSION);
+    return 0;
+}
+
+/* The options of server roles are in a table of their own, which tools/cli cannot see. */
+static void role_options_offer(enum server_command role, const char *typed)
+{
+    for (const struct option_row *row = option_rows; row->name != NULL; row++) {
+        if (row->help != NULL && row->place != OPTION_FILE && (row->commands & role) != 0) {
+            char *name = mem_format("--%s", row->name);
+            completion_offer(typed, slice_str(name), row->help);
+            mem_free(name);
+        }
+    }
+}
+
+int complete_command(const struct command_call *call)
+{
+    const char *typed = call->arguments[call->argument_count - 1];
+    const struct command *command = completion_candidates_print((int)call->argument_count, call->arguments);
+    for (unsigned role = SERVER_ALL; role <= SERVER_METADATA_REBUILD && typed[0] == '-'; role <<= 1) {
+        if (strcmp(server_command_name(role), command->name) == 0) {
+            role_options_offer(role, typed);
+        }
+    }
     return 0;
 }
 

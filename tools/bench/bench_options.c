@@ -1,5 +1,7 @@
 #include "tools/bench/bench_options.h"
 
+#include "common/base/duration.h"
+
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -55,11 +57,10 @@ static enum errc parse_duration(const char *text, uint64_t *ret_ms, struct error
 {
     char *end = NULL;
     unsigned long long number = strtoull(text, &end, 10);
-    uint64_t unit_ms = strcmp(end, "ms") == 0 ? 1 : strcmp(end, "s") == 0 ? 1000 : strcmp(end, "m") == 0 ? 60000 : 0;
-    if (!isdigit((unsigned char)text[0]) || unit_ms == 0 || number == 0 || number > 86400000) {
+    *ret_ms = strcmp(end, "ms") == 0 ? number : duration_seconds(text, UINT64_MAX / 1000) * 1000;
+    if (!isdigit((unsigned char)text[0]) || *ret_ms == 0 || number > 86400000) {
         return error_set(e, ERRC_INVALID, "'%s' is not a duration such as 30s, 500ms or 5m", text);
     }
-    *ret_ms = number * unit_ms;
     return ERRC_OK;
 }
 

@@ -1,5 +1,6 @@
 #include "tools/cli/admin_run.h"
 
+#include "common/base/duration.h"
 #include "common/base/mem.h"
 #include "tools/cli/command/command_help.h"
 #include "tools/cli/terminal.h"
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 int admin_fail(const struct error *e)
 {
@@ -103,4 +105,16 @@ const char *admin_action_state(const struct command_call *call)
         return "draining";
     }
     return command_is(call, "remove") ? "removed" : call->action;
+}
+
+const char *admin_time_value(const struct command_call *call, const char *name, char buffer[ADMIN_TIME_BYTES])
+{
+    const char *value = command_value(call, name);
+    const time_t now = time(NULL), age = value != NULL ? (time_t)duration_seconds(value, (uint64_t)now) : 0;
+    if (age == 0) {
+        return value;
+    }
+    struct tm parts;
+    (void)strftime(buffer, ADMIN_TIME_BYTES, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&(time_t){ now - age }, &parts));
+    return buffer;
 }

@@ -33,4 +33,8 @@ const char *admin_action_state(const struct command_call *call);
 /* As admin_request_print(), with a POST of this body, whose reference is taken; NULL: a text in it was not UTF-8. */
 int admin_post_print(const struct command_call *call, const char *target, json_t *body, void (*format)(const json_t *json));
 
+#define ADMIN_TIME_BYTES 32
+/* Like command_value(), but an age such as 1h becomes the UTC time that long ago. */
+const char *admin_time_value(const struct command_call *call, const char *name, char buffer[ADMIN_TIME_BYTES]);
+
 #endif

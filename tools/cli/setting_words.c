@@ -1,5 +1,6 @@
 #include "tools/cli/setting_words.h"
 
+#include "common/base/duration.h"
 #include "common/base/mem.h"
 
 #include <errno.h>
@@ -43,5 +44,18 @@ enum errc setting_words_read(const struct command_call *call, unsigned first, js
             return error_set(e, ERRC_INVALID, "argument %u is not UTF-8", i + 1);
         }
     }
+    setting_durations_convert(settings);
     return ERRC_OK;
+}
+
+void setting_durations_convert(json_t *settings)
+{
+    static const char *const names[] = { "timeout", "max-seconds", "keys-seconds", "refetch-seconds" };
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *text = json_string_value(json_object_get(settings, names[i]));
+        const uint64_t seconds = text != NULL ? duration_seconds(text, UINT32_MAX) : 0;
+        if (seconds > 0) {
+            (void)json_object_set_new(settings, names[i], json_sprintf("%u", (unsigned)seconds));
+        }
+    }
 }

@@ -8,5 +8,7 @@
 
 /* From the argument `first` on, into the object. */
 MUST_CHECK enum errc setting_words_read(const struct command_call *call, unsigned first, json_t *settings, struct error *e);
+/* Rewrites durations such as timeout=1m as the number of seconds that the server expects. */
+void setting_durations_convert(json_t *settings);
 
 #endif

@@ -140,7 +140,9 @@ static void format_removed(const json_t *json)
 
 int changes_command(const struct command_call *call)
 {
-    const struct feed feed = { call, command_value(call, "--reader"), command_value(call, "--since"), command_has(call, "--follow") };
+    char since[ADMIN_TIME_BYTES];
+    const struct feed feed = { call, command_value(call, "--reader"), admin_time_value(call, "--since", since),
+                               command_has(call, "--follow") };
     if (!command_has(call, "--remove")) {
         return feed_run(&feed);
     }

@@ -4,6 +4,7 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/journal_verb.h"
+#include "tools/cli/setting_words.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -71,6 +72,7 @@ enum errc target_settings_read(const struct command_call *call, unsigned url_ind
         json_decref(settings);
         return rc;
     }
+    setting_durations_convert(settings);
     *ret_settings = settings;
     return ERRC_OK;
 }

@@ -95,7 +95,7 @@ int transform_add_command(const struct command_call *call)
 int transform_bind_command(const struct command_call *call)
 {
     const char *target = command_is(call, "bind") ? "/admin/v1/transforms/bind" : "/admin/v1/transforms/unbind";
-    const char *path = call->arguments[1] + (strncmp(call->arguments[1], "s3://", 5) == 0 ? 5 : 0);
+    const char *path = call->arguments[1];
     size_t len = strcspn(path, "/");
     char *bucket = mem_strndup(path, len);
     json_t *body = admin_body_text(name_body(call), "bucket", bucket);

@@ -1,10 +1,12 @@
 /* `cairn usage` */
+#include "common/base/duration.h"
 #include "common/base/mem.h"
 #include "common/base/safe_text.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/buckets/inventory_verb.h"
+#include "tools/cli/command/command_spelling.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -68,10 +70,22 @@ static void line_print(const json_t *row)
 
 enum { ASK_BY, ASK_NAME, ASK_SINCE, ASK_UNTIL, ASK_EVERY, ASK_COUNT };
 
+static const char *period_name(const char *every)
+{
+    switch (every != NULL ? duration_seconds(every, UINT32_MAX) : 0) {
+    case 3600:
+        return "hour";
+    case 86400:
+        return "day";
+    default:
+        return every;
+    }
+}
+
 int usage_command(const struct command_call *call)
 {
     const char *asked[ASK_COUNT] = { command_value(call, "--by"), command_value(call, "--name"), command_value(call, "--since"),
-                                     command_value(call, "--until"), command_value(call, "--every") };
+                                     command_value(call, "--until"), period_name(command_value(call, "--every")) };
     const bool as_csv = command_has(call, "--csv");
     if (as_csv && call->json) {
         return admin_usage_fail("give --csv or --json, not both");
@@ -81,7 +95,7 @@ int usage_command(const struct command_call *call)
     enc_format(&target, "/admin/v1/usage?");
     for (unsigned i = 0; i < ASK_COUNT; i++) {
         if (asked[i] != NULL) {
-            char *value = admin_escape(asked[i] + (i == ASK_NAME && strncmp(asked[i], SCHEME, strlen(SCHEME)) == 0 ? strlen(SCHEME) : 0));
+            char *value = admin_escape(i == ASK_NAME ? command_without_scheme(asked[i]) : asked[i]);
             enc_format(&target, "%s=%s&", names[i], value);
             mem_free(value);
         }

@@ -3,6 +3,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "tools/cli/command/command_spelling.h"
 
 #include <string.h>
 
@@ -16,33 +17,12 @@ static struct slice option_name(const char *word)
     return slice_of(word, strcspn(word, "="));
 }
 
-static enum errc unknown_option(const struct command *command, const char *word, struct error *e)
-{
-    (void)command;
-    return error_set(e, ERRC_INVALID, "unknown option '%.*s'", (int)option_name(word).len, word);
-}
-
-static const struct command *child_find(const struct command *parent, const char *word)
-{
-    if (parent == command_table && command_list_has(slice_str("--help -h"), ' ', word)) {
-        word = "help";
-    } else if (parent == command_table && command_list_has(slice_str("--version -V"), ' ', word)) {
-        word = "version";
-    }
-    for (const struct command *child = NULL; (child = command_next_child(parent, child)) != NULL;) {
-        if (strcmp(command_last_word(child), word) == 0) {
-            return child;
-        }
-    }
-    return NULL;
-}
-
 /* Marks the words of the command's name in `is_name`. Returns the word that should have been a subcommand but is none, or NULL. */
 static const char *command_locate(struct command_call *call, bool *is_name)
 {
     for (int at = 0; at < call->argc && command_next_child(call->command, NULL) != NULL; at++) {
         const char *word = call->argv[at];
-        const struct command *child = child_find(call->command, word);
+        const struct command *child = command_child_find(call->command, word);
         if (child != NULL) {
             call->command = child;
             is_name[at] = true;
@@ -84,7 +64,7 @@ static enum errc option_take(struct command_call *call, int *at, struct error *e
     const struct command_option *own = command_option_find(command, option_name(word));
     const struct command_option *option = own != NULL ? own : command_family_option_find(command, option_name(word));
     if (option == NULL || (own == NULL && command->kind == COMMAND_KIND_PARSED && !is_tolerated(command, option->name))) {
-        return unknown_option(command, word, e);
+        return command_option_unknown(command, option_name(word), e);
     }
     const bool is_switch = option->value[0] == '\0';
     if (is_switch && equals != NULL) {
@@ -154,6 +134,25 @@ static enum errc call_check(const struct command_call *call, struct error *e)
     return ERRC_OK;
 }
 
+static enum errc values_normalize(struct command_call *call, struct error *e)
+{
+    bool names_bucket = false; /* as in `quota set bucket NAME` */
+    for (unsigned i = 0; i < call->argument_count; i++) {
+        const struct command_argument argument = command_argument_at(call->command, i);
+        if (command_value_normalize(names_bucket ? slice_str("BUCKET") : argument.placeholder, &call->arguments[i], e) != ERRC_OK) {
+            return ERRC_INVALID;
+        }
+        names_bucket = argument.is_choice && strcmp(call->arguments[i], "bucket") == 0;
+    }
+    for (unsigned i = 0; i < call->given_count; i++) {
+        struct command_given *given = &call->given[i];
+        if (command_value_normalize(slice_str(given->option->value), &given->value, e) != ERRC_OK) {
+            return error_wrap(e, "%s", given->option->name);
+        }
+    }
+    return ERRC_OK;
+}
+
 /* A program reads its own options, which all have to follow its name. */
 static enum errc program_take(struct command_call *call, const bool *is_name, struct error *e)
 {
@@ -182,9 +181,12 @@ static enum errc line_take(struct command_call *call, bool *is_name, struct erro
         return ERRC_OK;
     }
     if (unknown != NULL) {
-        return error_set(e, ERRC_INVALID, "unknown command '%.64s'", unknown);
+        return command_unknown(call->command, unknown, e);
     }
-    return rc == ERRC_OK ? call_check(call, e) : rc;
+    if (rc != ERRC_OK || call_check(call, e) != ERRC_OK) {
+        return ERRC_INVALID;
+    }
+    return values_normalize(call, e);
 }
 
 enum errc command_call_parse(struct command_call *call, int argc, char **argv, struct error *e)

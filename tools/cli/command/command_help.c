@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#define LINE_COLUMNS   80
+#define LINE_COLUMNS   79
 #define OPTION_COLUMNS 26
 #define NAME_COLUMNS   16
 #define DETAIL_COLUMNS 6
@@ -55,12 +55,13 @@ static void text_print(struct slice text)
     }
 }
 
-/* The first sentence, without its full stop. */
-static struct slice summary_of(const struct command *command)
+struct slice command_summary(const char *help)
 {
-    const size_t len = strcspn(command->help, "\n");
-    const char *end = memmem(command->help, len, ". ", 2);
-    return slice_of(command->help, end != NULL ? (size_t)(end - command->help) : len - 1);
+    size_t len = 0;
+    while (help[len] != '\0' && !(help[len] == '.' && strchr(" \n", help[len + 1]) != NULL)) {
+        len++;
+    }
+    return slice_of(help, len);
 }
 
 void command_synopsis_print(FILE *out, const char *label, const struct command *command)
@@ -98,7 +99,7 @@ void command_subcommands_print(const struct command *command)
     for (const struct command *row = command + 1; command_is_below(row, command); row++) {
         if (row->kind != COMMAND_KIND_TOPIC && (row->flags & COMMAND_HIDDEN) == 0) {
             command_synopsis_print(stdout, "  ", row);
-            paragraph_print((struct flow){ stdout, DETAIL_COLUMNS, 0 }, summary_of(row));
+            paragraph_print((struct flow){ stdout, DETAIL_COLUMNS, 0 }, command_summary(row->help));
         }
     }
 }
@@ -139,7 +140,9 @@ void command_usage_print(const struct command *command)
 
 static const struct command *next_in_group(const struct command *row)
 {
-    row = command_next_child(command_table, row);
+    do {
+        row = command_next_child(command_table, row);
+    } while (row != NULL && (row->flags & COMMAND_HIDDEN) != 0);
     return row != NULL && row->group == NULL ? row : NULL;
 }
 
@@ -148,7 +151,7 @@ static void group_print(FILE *out, const struct command *first, bool describes_a
     (void)fprintf(out, "\n%s:\n", first->group);
     for (const struct command *row = first; row != NULL; row = next_in_group(row)) {
         if (describes_all || (row->flags & COMMAND_FEATURED) != 0) {
-            paragraph_print((struct flow){ out, NAME_COLUMNS, fprintf(out, "  %s", row->name) }, summary_of(row));
+            paragraph_print((struct flow){ out, NAME_COLUMNS, fprintf(out, "  %s", row->name) }, command_summary(row->help));
         }
     }
     struct flow others = { out, (int)strlen("  Also: "), 0 };

@@ -8,6 +8,7 @@
 
 /* `cairn --help`. Unless `describes_all` is set, only the featured commands get a line of their own. */
 void command_overview_print(FILE *out, bool describes_all);
+struct slice command_summary(const char *help); /* its first sentence, without the full stop */
 void command_help_print(const struct command *command);
 void command_subcommands_print(const struct command *command);
 void command_synopsis_print(FILE *out, const char *label, const struct command *command);

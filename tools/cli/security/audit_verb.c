@@ -283,13 +283,14 @@ static bool time_valid(const char *text)
 
 int audit_find_command(const struct command_call *call)
 {
+    char since[ADMIN_TIME_BYTES], until[ADMIN_TIME_BYTES];
     struct search search = { .call = call,
                              .key = command_value(call, "--key"),
                              .bucket = command_value(call, "--bucket"),
                              .user = command_value(call, "--user"),
                              .operation = command_value(call, "--operation"),
-                             .since = command_value(call, "--since"),
-                             .until = command_value(call, "--until"),
+                             .since = admin_time_value(call, "--since", since),
+                             .until = admin_time_value(call, "--until", until),
                              .refused = command_has(call, "--refused") };
     if (!time_valid(search.since) || !time_valid(search.until)) {
         return admin_usage_fail("a time is in UTC, as 2026-11-23 or 2026-11-23T03:20:00Z");

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_pages.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/command/command_spelling.h"
 #include "tools/cli/security/identity_format.h"
 #include "tools/cli/security/policy_file.h"
 
@@ -117,7 +118,7 @@ int policy_simulate_command(const struct command_call *call)
     json_t *body = json_pack("{s:o}", "context", context);
     body = admin_body_text(body, "user", call->arguments[0]);
     body = admin_body_text(body, "action", call->arguments[1]);
-    body = admin_body_text(body, "resource", call->arguments[2]);
+    body = admin_body_text(body, "resource", command_without_scheme(call->arguments[2]));
     return admin_post_print(call, "/admin/v1/policies/simulate", body, format_simulation);
 }
 

@@ -4,6 +4,7 @@
 #include "tools/cli/admin_run.h"
 #include "tools/cli/security/identity_format.h"
 #include "tools/cli/security/policy_file.h"
+#include "tools/cli/security/policy_reach.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,7 +71,11 @@ int user_create_command(const struct command_call *call)
     body = admin_body_text(body, "account", command_value(call, "--account"));
     body = admin_body_text(body, "policy", command_value(call, "--policy"));
     body = admin_body_text(body, "boundary", boundary);
-    return create(call, boundary != NULL ? "/admin/v1/users/limited" : "/admin/v1/users", body, format_user_created);
+    const int status = create(call, boundary != NULL ? "/admin/v1/users/limited" : "/admin/v1/users", body, format_user_created);
+    if (status == 0 && command_has(call, "--policy")) {
+        policy_reach_warn(call, call->arguments[0], command_value(call, "--policy"));
+    }
+    return status;
 }
 
 int user_list_command(const struct command_call *call)
