@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Each folder of the program has a README with a table "file, what it does", made from the first sentence of each file.
+"""Each folder of the program has a README with a table that describes its files.
 
-check_rooms.py --write brings the tables up to date, and begins a README where a folder has none.
+check_rooms.py --write adds and removes rows, and creates a README where a folder has none. A new row starts with the first sentence of
+its file. Existing descriptions are kept, so they can be edited in the README.
 """
 import collections
 import os
@@ -27,16 +28,22 @@ def purpose(path: str) -> str:
     return (sentence.group(0) if sentence else text).rstrip(".:")
 
 
-def table(paths: list[str]) -> str:
+def descriptions(rows: str) -> dict[str, str]:
+    """The descriptions in an existing table, by file name without its suffix."""
+    return dict(re.findall(r"^\| `(\w+)(?:\.[ch])?` \| (.+) \|$", rows, re.M))
+
+
+def table(paths: list[str], kept: dict[str, str]) -> str:
     """Of the files of one folder: a header and its .c file are one row."""
     stems = collections.defaultdict(list)
     for path in paths:
         stems[path[:-2]].append(path)
     rows = ["| file | what it does |", "|---|---|"]
     for stem, files in sorted(stems.items()):
-        what = next((text for text in map(purpose, sorted(files, reverse=True)) if text), "")
+        comments = (text.replace("|", "\\|") for text in map(purpose, sorted(files, reverse=True)) if text)
+        what = kept.get(os.path.basename(stem)) or next(comments, "")
         name = os.path.basename(stem) + (files[0][-2:] if len(files) == 1 else "")
-        rows.append(f"| `{name}` | {what.replace('|', chr(92) + '|')} |")
+        rows.append(f"| `{name}` | {what} |")
     return "\n".join(rows) + "\n"
 
 
@@ -53,14 +60,15 @@ def main() -> None:
         if BEGIN not in text:
             text = text.rstrip("\n") + f"\n\n## Files\n{BEGIN}{END}"
         head, rest = text.split(BEGIN, 1)
-        rows = table(paths)
-        new = head + BEGIN + rows + END + rest.split(END, 1)[1]
-        findings += [(readme, 1, f"no file begins with what it does: {row}") for row in rows.splitlines() if re.search(r"->|\|  \|$", row)]
+        old_rows, tail = rest.split(END, 1)
+        rows = table(paths, descriptions(old_rows))
+        new = head + BEGIN + rows + END + tail
+        findings += [(readme, 1, f"this row needs a description: {row}") for row in rows.splitlines() if re.search(r"->|\|  \|$", row)]
         if "--write" in sys.argv:
             with open(full, "w", encoding="utf-8") as file:
                 file.write(new)
         elif not os.path.isfile(full) or new != tree.text(readme):
-            findings.append((readme, 1, "its table of files is not today's: tools/check/check_rooms.py --write"))
+            findings.append((readme, 1, "its table of files is out of date: run tools/check/check_rooms.py --write"))
     tree.finish(findings)
 
 
