@@ -163,7 +163,7 @@ def refuses_bad_files(place):
         ("  bob:\n    policies:\n      - nowhere", 5, "no policy nowhere"),
         ("  bob: {access_key: '0123456789', secret_key_file: ann.secret}", 3, "that of ann"),
         ("  bob: {account: backup}", 3, "account of its own"),
-        ("buckets:\n  vault: {object_lock: false}", 4, "can ever end"),
+        ("buckets:\n  vault: {object_lock: false}", 4, "can be turned off"),
         ("buckets:\n  logs: {owner: root}", 4, "belongs to the account of ann"),
         ("cluster: " + "0" * 32, 3, place.server.cli("status")["cluster_id"]),
     ]:

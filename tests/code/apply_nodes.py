@@ -113,13 +113,13 @@ def refuses_what_cannot_be(place):
         (EXAMPLE.replace(M3, M3.replace("d2", "d3")), 2, "cairn.yaml:10: /srv/cairn/d3 of m3 is not empty"),
         (EXAMPLE.replace(M3, M3.replace("d2", "d4")), 2, "symbolic link"),
         (EXAMPLE.replace(M3, ""), 2, "4+2 needs 6 disks"),
-        (EXAMPLE.replace("package: cairn.deb", ""), 2, "m1 has not got Cairn's package"),
-        (EXAMPLE + "cluster: " + "ab" * 16, 2, "none of its machines has that"),
-        (EXAMPLE + "ssh: {user: stranger, config: ssh_config}", 1, "ssh to 10.0.0.1 has failed"),
+        (EXAMPLE.replace("package: cairn.deb", ""), 2, "m1 does not have Cairn's package"),
+        (EXAMPLE + "cluster: " + "ab" * 16, 2, "none of its machines belongs to that cluster"),
+        (EXAMPLE + "ssh: {user: stranger, config: ssh_config}", 1, "ssh to 10.0.0.1 failed"),
     ]:
         said = place.apply(text, "--yes", status=status)
         true(words in said, said)
-    true("makes a new cluster" in place.apply(EXAMPLE, "--dry-run"), "it shows what it would do")
+    true("creates a new cluster" in place.apply(EXAMPLE, "--dry-run"), "it shows what it would do")
     true(not os.path.exists(f"{place.base}/home") and
          place.machines.run("m1", "[ ! -e /etc/cairn ] || ls /etc/cairn") == "",
          "nothing is changed")
@@ -140,7 +140,7 @@ def goes_on_after_a_kill(place):
         return "another 'cairn apply'" not in said and said
 
     said = until("the turn of the killed run is over", has_its_turn, WAIT_S, pause_seconds=2)
-    true("Done:" in said and "makes a new cluster" not in said, said)
+    true("Done:" in said and "creates a new cluster" not in said, said)
     equal(place.voters(), ["m1", "m2", "m3"])
     equal(place.disks(), [f"m{machine}:d{disk}" for machine in (1, 2, 3) for disk in (1, 2)])
     equal(S3("10.0.0.2", 9000, "ANNKEY123456", SECRET).put("photos", "first", b"x").status, 200, "ann's write at the second gateway")
@@ -191,9 +191,9 @@ def nothing_is_lost(place):
 
 
 def knows_other_clusters(place):
-    true("was taken out" in place.apply(SHRUNK.replace(M4, M4 + M3), "--yes", status=2), "a machine that comes back with its old files")
-    true("another cluster" in place.apply(SHRUNK.replace("10.0.0.2", "10.0.0.3"), "--yes", status=2), "a name with another address")
-    true("file of another" in place.apply(re.sub(r"  m(\d):", r"  x\1:", SHRUNK), "--yes", "--remove", status=2), "other names")
+    true("was removed" in place.apply(SHRUNK.replace(M4, M4 + M3), "--yes", status=2), "a machine that comes back with its old files")
+    true("cannot be changed" in place.apply(SHRUNK.replace("10.0.0.2", "10.0.0.3"), "--yes", status=2), "a name with another address")
+    true("none of these machines" in place.apply(re.sub(r"  m(\d):", r"  x\1:", SHRUNK), "--yes", "--remove", status=2), "other names")
     place.machines.run("m3", "rm -r /var/lib/cairn/*; runuser -u cairn -- cairn cluster init --data /var/lib/cairn/metadata "
                              "--listen 10.0.0.3:7000 2>&1")
     true("m3 belongs to another cluster" in place.apply(SHRUNK.replace(M4, M4 + M3), "--yes", status=2), "a machine of another cluster")

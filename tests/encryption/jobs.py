@@ -79,7 +79,7 @@ def copies_get_the_default_or_say_so(world):
     ok(default_put(s3, "bucket"), "default")
     job = ask(up, "bucket", "clone", "bucket", "clone", "--wait")
     equal((counts(job), job["as_is"], told(put(s3, "clone/new", b"x", PLAIN))), (("done", 3 * each, {}), each, S3_MODE.told), "clone")
-    has(up.cli("job", "show", str(job["id"]), json_wanted=False)[1], f"{each} of those done are not encrypted", "job show")
+    has(up.cli("job", "show", str(job["id"]), json_wanted=False)[1], f"{each} of the processed objects do not use their", "job show")
     equal(counts(batch(up, "rename", "s3://clone/c/", "s3://clone/renamed/")), ("done", each, {}), "rename")
     same(s3, wanted[CUSTOMER], CUSTOMER, "bucket/c/", "clone/renamed/")
     same(s3, wanted[first], first, "bucket/", "clone/")
@@ -120,7 +120,7 @@ def reencrypt_moves_no_bytes(world):
     equal((ask(up, "explain", "bucket", "s/large")["encryption"], ask(up, "explain", "bucket", "k/large")["encryption"]),
           ({"mode": "SSE-S3", "key": None, "bucket_key": False, "generation": 2},
            {"mode": "SSE-KMS", "key": first.arn, "bucket_key": False, "generation": None}), "explain")
-    has(up.cli("explain", "bucket", "k/large", json_wanted=False)[1], ["SSE-KMS, key " + first.arn, "(sealed)"], "explain")
+    has(up.cli("explain", "bucket", "k/large", json_wanted=False)[1], ["SSE-KMS, key " + first.arn, "(encrypted)"], "explain")
 
     ok(default_put(s3, "bucket", "aws:kms", "alias/second"), "default")
     for words, mode in (((), second), (("--bucket-key",), shared), (("--mode", "dsse"), double), (("--key", first.arn), first),

@@ -188,7 +188,8 @@ def a_key_is_destroyed_by_a_guarded_clock(world):
         verb(up, "kms", "key", word, "doomed")
         has(get(root, "doomed"), wanted, word)
         has(put(root, "more", "doomed"), wanted, word)
-    has(up.cli("kms", "key", "schedule-delete", "doomed", "--days", "7", json_wanted=False)[1], ["lost for good", "default it is: lake"])
+    has(up.cli("kms", "key", "schedule-delete", "doomed", "--days", "7", json_wanted=False)[1],
+        ["lost permanently", "this key by default: lake"])
     verb(up, "kms", "key", "show", "kept", "--days", "7", code=2)
     up.stop(signal.SIGKILL)
 
@@ -261,7 +262,7 @@ def another_cairn_is_a_key_service(world):
     has(get(root, "own"), ["503", "'far' is not available"])
     has(get(user(up, "ann", "--account", "root", "--policy", "readwrite"), "shared4"), "kms:Decrypt", "rights count for cached keys")
     equal(metric(up, 'cairn_key_service_failing{service="far"}'), 1, "the metric")
-    until("the status tells", lambda: "Key service   far fails since" in up.cli("status", json_wanted=False)[1])
+    until("the status tells", lambda: "Key service   far has been failing since" in up.cli("status", json_wanted=False)[1])
     equal(up.cli("kms", "service", "test", "far")[0], 1, "its test")
     equal(up.stop(), 0, "exit status")
 

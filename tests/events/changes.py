@@ -101,7 +101,7 @@ def follow_outlives_the_server(world):
     puts(s3, "a")
     until("it is printed", lambda: '"key":"a"' in follower.out)
     up.kill_group()
-    until("it says so", lambda: "trying on" in follower.log)
+    until("it says so", lambda: "retrying" in follower.log)
     puts(world.up(world.dirs(3), admin=admin).s3(), "b")
     until("it goes on", lambda: '"key":"b"' in follower.out)
     equal(follower.stop(), 0, "exit status")

@@ -185,7 +185,7 @@ def rules_are_those_of_the_changes_time(world):
         ok(s3.delete("bucket", key))
     ok(s3.request("DELETE", "/bucket"))
     has(until("it is said", lambda: up.status()["targets_failing"])[0]["error"], "connect")
-    has(text(up, "status"), "Target        hook fails since")
+    has(text(up, "status"), "Target        hook has been failing since")
     verb(up, "fsck")
     up.kill_group()
     up = world.up(world.dirs(3))
@@ -239,7 +239,7 @@ def the_verbs(world):
     has(text(up, "target", "test", "t", status=1), "connect")
     has(text(up, "target", "add", "t", "webhook", hook.url, status=1), "--replace")
     verb(up, "target", "add", "t", "webhook", hook.url, "--replace")
-    has(text(up, "target", "test", "t"), "has taken a test message")
+    has(text(up, "target", "test", "t"), "accepted a test message")
     equal([message["Event"] for message in hook.taken], ["s3:TestEvent"], "messages")
     has(text(up, "target", "test", "nobody", status=1), "no target 'nobody'")
     with open(f"/proc/{up.process.pid}/maps") as maps:

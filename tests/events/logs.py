@@ -258,7 +258,7 @@ def who_deleted_this_key(world):
     ok(up.s3().put("bucket", key, b"last"))
     equal(up.stop(), 0, "exit status")
     status, out, err = up.cli("audit", "find", "--key", key, path, json_wanted=False)
-    equal((status, len(out.splitlines()), err), (0, 2, "cairn: lines that are no audit records: 1\n"), "after a crash, without a server")
+    equal((status, len(out.splitlines()), err), (0, 2, "cairn: lines that are not audit records: 1\n"), "after a crash, without a server")
     world.refused(dirs, "--audit-file", "--audit-file", os.path.join(world.base, "no", "folder"))
 
 

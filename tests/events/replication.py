@@ -87,7 +87,7 @@ def of_every_kind(s3):
 
 def a_version_is_the_same_there(world):
     here, there, link = pair(world, lock=True)
-    has(text(here.up, "remote", "test", "far"), "knows the keys")
+    has(text(here.up, "remote", "test", "far"), "accepts the keys")
     put(here.s3, "older")
     link.cut()
     replicate(here.up.s3(), rule("far", everything=True))
@@ -371,7 +371,7 @@ def a_refusal_holds_up_no_other(world):
         put(here.s3, key)
     shown = here.becomes("incomplete")
     equal((shown["failed"], shown["reason"], keys(there.s3), state(here.s3, "no/1")), (2, "denied", ["yes/1", "yes/2"], "FAILED"), "refused")
-    has(text(here.up, "replication", "status"), ["2 objects; to try them now", "denied: 403 AccessDenied"])
+    has(text(here.up, "replication", "status"), ["2 objects; to retry them now", "denied: 403 AccessDenied"])
     until("a retry is planned", lambda: here.shown()["retry"])
     there.s3.delete_bucket_policy(**B)
     here.verb("replication", "resync", "bucket", "--failed")

@@ -114,7 +114,7 @@ def voters_find_one_another_by_name(world):
         founder = first.enter(first, second)
         proxy.settimeout(60)
         proxy.accept()[0].close()
-    until_said(founder, "no cluster is made until")
+    until_said(founder, "no cluster will be created until")
     true(not os.path.exists(first.data), "a cluster was made")
     joiner = second.enter(first, second)
     equal(founder.process.wait(60), 0, founder.log)

@@ -486,7 +486,7 @@ def old_backups_are_deleted(world):
         fill(site.cluster, "b")
         young = site.backup()
         fill(site.cluster, "c")
-        has(site.cairn("metadata", "backup", "--to", PLACE, "--keep", "20h", status=2), "a day at least", "too short a time")
+        has(site.cairn("metadata", "backup", "--to", PLACE, "--keep", "20h", status=2), "at least one day", "too short a time")
         newest = json.loads(site.cairn("metadata", "backup", "--to", PLACE, "--keep", "1d", "--json"))
         equal(newest["deleted_backups"], 1, "deleted backups")
         true(newest["deleted_files"] > 0, f"files that only the old one had: {newest}")

@@ -65,7 +65,7 @@ def users_are_made_and_shown(world):
     equal((carl["account"], carl["display_name"]), ("000000000000", "root"), "root's account")
     status, out, _ = up.cli("user", "create", "dora", json_wanted=False)
     equal(status, 0, "user create for a person")
-    has(out, ["may do nothing yet", "cairn policy attach readwrite --user dora", "shown only now"])
+    has(out, ["has no permissions yet", "cairn policy attach readwrite --user dora", "shown only now"])
     for words, wanted in (
             (("user", "create", "ANN"), "there is a user 'ANN' already"),
             (("user", "create", "eve", "--email", "ANN@example.com"), "another user has this e-mail address"),

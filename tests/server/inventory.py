@@ -199,9 +199,9 @@ def as_the_list_of_a_batch(world):
         ("s3://reports/bucket/no/time/manifest.json", ["--bucket", "bucket"], "no such object"), (stale, ["--bucket", "bucket"], "MD5"),
         (forged("open", checksum=False), ["--bucket", "bucket"], "manifest.checksum"),
         (forged("bad", spoil=b"x"), ["--bucket", "bucket"], "MD5"),
-        (forged("source", lambda manifest: manifest | {"sourceBucket": "reports"}), ["--bucket", "bucket"], "which its key names"),
-        (forged("line", lines=b'"reports","k"\n'), ["--bucket", "bucket"], "another bucket"),
-        (forged("late", lines=b'"bucket","later"\n"bucket"'), ["--bucket", "bucket"], "a line is wrong"),
+        (forged("source", lambda manifest: manifest | {"sourceBucket": "reports"}), ["--bucket", "bucket"], "bucket in its path"),
+        (forged("line", lines=b'"reports","k"\n'), ["--bucket", "bucket"], "bucket differs"),
+        (forged("late", lines=b'"bucket","later"\n"bucket"'), ["--bucket", "bucket"], "invalid line"),
     ):
         code, _, err = up.cli("batch", "delete", "--from", source, *more, "--wait")
         true(code != 0, f"delete from {source} {more} is fine")

@@ -80,22 +80,22 @@ def the_verbs(world):
     equal((verb(up, "quota", "list")["quotas"], verb(up, "bucket", "show", "photos")["quotas"]), ([quota], [quota]), "the others stay")
     for words in (("quota", "show", "bucket", "photos"), ("bucket", "show", "photos")):
         has(text(up, *words), "bucket photos: 1.5 KiB of 1.5 GiB (soft limit 953.7 MiB), 1 objects\n", words[0])
-    has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes go on"], "too low")
+    has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes still work"], "too low")
     user(up, "bob", "--account", "root")
     for status, words, said in (
             (2, "quota set bucket photos", "name a limit"), (2, "quota set bucket photos --size lots", "500MiB"),
             (2, "quota set bucket photos --objects 1.5", "a number"), (2, "quota set photos --size 1", "usage"),
-            (2, "quota show bucket photos --size 1", "quota set"), (1, "quota set bucket photos --soft-size 1TB", "never warn"),
+            (2, "quota show bucket photos --size 1", "option '--size'"), (1, "quota set bucket photos --soft-size 1TB", "never warn"),
             (1, "quota set bucket none --size 1", "no bucket 'none'"), (1, "quota show user nobody", "no user 'nobody'"),
             (1, "quota set account bob --size 1", "in the account 'root'"), (1, "quota set user root --size 1", "account root"),
             (1, "quota remove user bob", "has no quota"), (1, "quota remove account nobody", "no account"),
             (1, "quota assign photos nobody", "no user"), (2, "rate set account root", "name a limit"),
-            (2, "rate set account root --requests 0", "'none'"), (2, "rate set account root --bytes-in 10", "1024 bytes at least"),
+            (2, "rate set account root --requests 0", "'none'"), (2, "rate set account root --bytes-in 10", "at least 1024 bytes"),
             (1, "rate set key NOKEY --requests 1", "no access key"), (1, "rate set account bob --requests 1", "in the account 'root'"),
             (1, "rate remove account root", "has no rate"), (1, "quota show user x" + "é" * 40, "no user 'x")):
         has(text(up, *words.split(), status=status), said, words)
     verb(up, "rate", "set", "account", "000000000000", "--bytes-in", "1MiB")
-    has(text(up, "rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in a second", "rate set")
+    has(text(up, "rate", "set", "account", "root", "--requests", "9k"), "account root: 9000 requests, 1.0 MiB in per second", "rate set")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1))
     equal(sample(metrics_of(up), 'cairn_rate_limit{scope="account",name="root",kind="requests"}'), 9000, "from the start on")
@@ -181,7 +181,7 @@ def soft_limits_warn(world):
         until("the gateway knows that there are quotas", is_refused_by_its_head)
     equal((up.status()["quota_warnings"], "Quotas" in text(up, "status")), ([], False), "at the soft limit")
     equal(ann.put("bucket", "more", b"x").status, 200, "beyond it")
-    has(text(up, "status"), ["State         ok", "Quotas        account ann is beyond its soft limit: 101 B of 8.0 MiB"], "status")
+    has(text(up, "status"), ["State         ok", "Quotas        account ann is over its soft limit: 101 B of 8.0 MiB"], "status")
     with latency.limit("the log line of a soft limit", 10):
         until("the log", lambda: "level=warn event=quota_soft_limit_passed scope=account name=ann bytes=101 " in up.log)
     equal(refused_by(ann.raw(ann.head("PUT", "/bucket/large", head), "PUT")), "account", "without a byte of its body")

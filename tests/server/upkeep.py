@@ -54,7 +54,7 @@ def paused(cluster):
     shown = repair(cluster)
     equal((shown["paused"], shown["rebuilt_extents"]), (True, 0), "under the next leader")
     true(cluster.status()["degraded_stripes"] > 0, "rebuilt while paused")
-    has(cluster.cli("repair", "status"), ["paused: 'cairn repair resume'", node], "repair status")
+    has(cluster.cli("repair", "status"), ["paused: run 'cairn repair resume'", node], "repair status")
     cluster.tool("start", old)
     cluster.cli("repair", "resume")  # also by the one that has just started
     cluster.await_nothing_on({node}, "a")

@@ -145,7 +145,7 @@ def refusals(world):
     for words, message in (
         ("--by colour", "bucket, account or prefix"), ("--since yesterday", "a time is"), ("--since 2999-01", "before now"),
         ("--since 1d --until 2d", "before --until"), ("--since 398d", "13 months"), ("--every week", "hour or day"),
-        ("--by account --name nobody", "no such user"), ("--csv", "not both"), ("bucket --since 1d", "--name"), ("track bucket/a", "s3://"),
+        ("--by account --name nobody", "no such user"), ("--csv", "not both"), ("bucket --since 1d", "--name"), ("track /bucket/a", "s3://"),
         ("track s3://bucket", "name a prefix"), ("track s3://nope/a", "no such bucket"), ("untrack s3://bucket/a", "not tracked"),
         (f"track s3://bucket/{'a' * 901}", "900"),
     ):

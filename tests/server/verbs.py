@@ -350,7 +350,7 @@ def buckets_are_shown(world):
     status, out, _ = up.cli("bucket", "list", json_wanted=False)
     equal((status, len(out.splitlines())), (0, 1 + 5 + len(names)), "lines for a person")
     status, out, _ = up.cli("bucket", "show", "by-acl", json_wanted=False)
-    has(out, ["owner FULL_CONTROL, AllUsers READ", "ignore_public_acls", "only of uploads that ask for it", "New buckets: classic"],
+    has(out, ["owner FULL_CONTROL, AllUsers READ", "ignore_public_acls", "only for uploads that request it", "New buckets: classic"],
         "bucket show for a person")
     equal(up.stop(), 0, "stop")
     up = world.up(world.dirs(1), "--bucket-defaults", "aws")
@@ -551,7 +551,7 @@ def buckets_of_a_cluster(_world):
 def buckets_in_cluster(cluster):
     buckets_check(cluster.s3(0), lambda *words: cluster_ask(cluster, *words), None)  # each gateway has its own defaults
     has(cluster.cli("bucket", "show", "nothing", status=1), "there is no bucket 'nothing'", "a bucket that is not there")
-    has(cluster.cli("bucket", "show", "plain"), "--bucket-defaults of the gateway", "bucket show for a person")
+    has(cluster.cli("bucket", "show", "plain"), "--bucket-defaults on the gateway", "bucket show for a person")
 
 
 def verbs_of_a_cluster(_world):

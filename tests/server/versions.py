@@ -257,7 +257,7 @@ def level_6_waits(upgrade, new_leads):
     admins, cluster.shown["admin"] = cluster.shown["admin"], leader_of(cluster)["admin"]  # older voters do not know the route
     older = sorted({process["name"] for process in cluster.state()["processes"]} - set(upgrade.upgraded))
     until("the status names the older processes", lambda: sorted(cluster.status()["links"]["older"]) == older)
-    has(cluster.cli("status"), ["reads by the leader alone", "the slower way of an older release with"], "status")
+    has(cluster.cli("status"), ["reads by the leader alone", "the slower protocol of an older release with"], "status")
     has(cluster.cli("bucket", "etag", "first", "opaque", status=1), ["need level 6", "upgrade every process"], "bucket etag")
     cluster.shown["admin"] = admins
 

@@ -75,7 +75,7 @@ def watched(cluster):
 
     for change, words, said in (({"CAIRN_SECRET_KEY": "wrong-wrong"}, ["--admin", cluster.shown["admin"]], "key"),
                                 ({}, ["--admin", f"127.0.0.1:{free_ports(1)[0]}"], "is the server running"),
-                                ({}, ["--interval", "soon"], "--interval wants")):
+                                ({}, ["--interval", "soon"], "--interval must be")):
         done = subprocess.run([BINARY, "top", *words], env=env | change, capture_output=True, text=True, check=False)
         true(done.returncode != 0 and done.stdout == "", f"{words} is refused")
         has(done.stderr, said, "the reason")

@@ -139,7 +139,7 @@ static enum connection_progress connect_start(struct bench_connection *connectio
     int one = 1;
     connection->fd = socket(address->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (connection->fd < 0) {
-        return fail(connection, "cannot make a socket (too few file descriptors?)");
+        return fail(connection, "cannot create a socket (too few file descriptors?)");
     }
     (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)); /* only slower without */
     if (connect(connection->fd, (const struct sockaddr *)&address->address, address->len) != 0 && errno != EINPROGRESS) {

@@ -68,7 +68,7 @@ static enum errc apply_endpoint(struct bench_options *options, const char *value
 {
     static const char scheme[] = "http://";
     if (strncmp(value, scheme, sizeof(scheme) - 1) != 0) {
-        return error_set(e, ERRC_INVALID, "'%s': the endpoint must be http://HOST:PORT (bench speaks no TLS)", value);
+        return error_set(e, ERRC_INVALID, "'%s': the endpoint must be http://HOST:PORT (bench does not support TLS)", value);
     }
     const char *authority = value + sizeof(scheme) - 1;
     size_t len = strcspn(authority, "/");
@@ -165,7 +165,7 @@ static enum errc apply_sign(struct bench_options *options, const char *value, st
     } else if (strcmp(value, "unsigned") == 0) {
         options->sign = BENCH_SIGN_UNSIGNED;
     } else {
-        return error_set(e, ERRC_INVALID, "--sign is 'payload' or 'unsigned', not '%s'", value);
+        return error_set(e, ERRC_INVALID, "--sign must be 'payload' or 'unsigned', not '%s'", value);
     }
     return ERRC_OK;
 }
@@ -212,7 +212,7 @@ static enum errc keys_find(struct bench_options *options, struct error *e)
     options->access_key = first_of_environment("CAIRN_ACCESS_KEY", "AWS_ACCESS_KEY_ID");
     options->secret_key = first_of_environment("CAIRN_SECRET_KEY", "AWS_SECRET_ACCESS_KEY");
     if (options->access_key == NULL || options->secret_key == NULL) {
-        return error_set(e, ERRC_INVALID, "CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY must hold the keys");
+        return error_set(e, ERRC_INVALID, "no keys: set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY");
     }
     return ERRC_OK;
 }

@@ -56,7 +56,7 @@ void bench_report_text(const struct bench_report *report)
         }
     }
     if (result->keys > 0) {
-        (void)printf("  listed     %" PRIu64 " keys, %.1f a page\n", result->keys,
+        (void)printf("  listed     %" PRIu64 " keys, %.1f per page\n", result->keys,
                      (double)result->keys / (double)(result->ok[BENCH_LIST] > 0 ? result->ok[BENCH_LIST] : 1));
     }
     (void)printf("  client     %.2f s CPU\n", report->client_cpu_seconds);

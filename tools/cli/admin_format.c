@@ -130,14 +130,14 @@ static void format_lifecycle(const json_t *json)
     size_t count = json_array_size(asleep);
     long long waits = format_number(json, "lifecycle_day_waits_seconds");
     if (count > 0) {
-        (void)printf("Lifecycle     rules of %zu buckets sleep until they are woken:", count);
+        (void)printf("Lifecycle     the rules of %zu buckets are inactive until you start them:", count);
         for (size_t i = 0; i < count && i < ASLEEP_SHOWN; i++) {
             (void)printf(" %s", json_string_value(json_array_get(asleep, i)));
         }
         (void)printf("%s. See 'cairn lifecycle --help'\n", count > ASLEEP_SHOWN ? " ..." : "");
     }
     if (waits > 0) {
-        (void)printf("Lifecycle     the clock has jumped by %s: is it right? Then 'cairn lifecycle confirm-day'\n",
+        (void)printf("Lifecycle     the clock has jumped by %s. If it is correct, run 'cairn lifecycle confirm-day'\n",
                      format_duration(waits, amount));
     }
 }
@@ -179,7 +179,8 @@ static void format_links(const json_t *links)
     (void)printf("Links         TLS 1.3 in %s, %s at the leader; reads by %s\n", format_text(links, "tls"), format_text(links, "cipher"),
                  format_flag(links, "follower_reads") ? "all voters" : "the leader alone");
     json_array_foreach(older, index, name) {
-        (void)printf("%s%s", index == 0 ? "              the slower way of an older release with " : ", ", json_string_value(name));
+        (void)printf("%s%s", index == 0 ? "              using the slower protocol of an older release with " : ", ",
+                     json_string_value(name));
     }
     (void)printf("%s", json_array_size(older) > 0 ? "\n" : "");
 }
@@ -199,13 +200,13 @@ void format_master_key(const json_t *json)
         return; /* an older server */
     }
     if (strcmp(kept, "shares") == 0) {
-        (void)printf("Master key    %s, in shares: any %lld of %lld %s open it\n", format_text(json, "id"), format_number(json, "threshold"),
-                     format_number(json, "holders"), format_text(json, "held_by"));
+        (void)printf("Master key    %s, in shares: any %lld of %lld %s can reconstruct it\n", format_text(json, "id"),
+                     format_number(json, "threshold"), format_number(json, "holders"), format_text(json, "held_by"));
     } else if (strcmp(kept, "file") == 0 || strcmp(kept, "service") == 0) {
-        (void)printf("Master key    %s, %s %s\n", format_text(json, "id"), kept[0] == 'f' ? "in the file" : "with the key service of",
-                     format_text(json, "file"));
+        (void)printf("Master key    %s, %s %s\n", format_text(json, "id"),
+                     kept[0] == 'f' ? "in the file" : "protected by the key service in", format_text(json, "file"));
     } else {
-        (void)printf("Master key    %s\n", strcmp(kept, "clear") == 0 ? "none" : "with the voters");
+        (void)printf("Master key    %s\n", strcmp(kept, "clear") == 0 ? "none" : "stored on the voters");
     }
     if (advice != NULL) {
         (void)printf("              %s\n", advice);
@@ -232,16 +233,16 @@ void format_status(const json_t *json)
                  refused != NULL ? refused : "");
     (void)printf("Version       %s\n", format_text(json, "version"));
     (void)printf("Cluster       %s\n", format_text(json, "cluster_id"));
-    (void)printf("Code          %s for new buckets\n", format_text(json, "erasure"));
+    (void)printf("Erasure       %s for new buckets\n", format_text(json, "erasure"));
     if (json_object_get(json, "compat") != NULL) {
         (void)printf("Compatibility %s\n", format_text(json, "compat"));
     }
     (void)printf("Buckets       %lld\n", format_number(json, "buckets"));
-    (void)printf("Objects       %lld (%lld versions, %lld uploads under way)\n", format_number(json, "objects"),
+    (void)printf("Objects       %lld (%lld versions, %lld uploads in progress)\n", format_number(json, "objects"),
                  format_number(json, "versions"), format_number(json, "uploads"));
     (void)printf("Data          %s\n", format_bytes(format_number(json, "bytes"), amount));
     format_strength(json);
-    (void)printf("Repair        %lld extents wait, %s rebuilt, ETA ", format_number(repair, "queued_extents"),
+    (void)printf("Repair        %lld extents pending, %s rebuilt, ETA ", format_number(repair, "queued_extents"),
                  format_bytes(format_number(repair, "rebuilt_bytes"), amount));
     const json_t *eta = json_object_get(repair, "eta_seconds");
     (void)printf("%s\n", format_duration(json_is_integer(eta) ? (long long)json_integer_value(eta) : -1, amount));
@@ -253,8 +254,8 @@ void format_status(const json_t *json)
     json_t *clock;
     json_array_foreach(json_object_get(json, "clocks_off"), index, clock) {
         long long seconds = format_number(clock, "seconds");
-        (void)printf("Clock         %s is %lld s %s the voters: from 900 s on it refuses every client\n", format_text(clock, "node"),
-                     seconds > 0 ? seconds : -seconds, seconds > 0 ? "ahead of" : "behind");
+        (void)printf("Clock         %s is %lld s %s the voters. Correct its clock: at 900 s it refuses every client\n",
+                     format_text(clock, "node"), seconds > 0 ? seconds : -seconds, seconds > 0 ? "ahead of" : "behind");
     }
     format_lifecycle(json);
     format_quota_warnings(json);
@@ -275,7 +276,7 @@ void format_forecast(const json_t *json)
     const json_t *eta = json_object_get(json, "eta_seconds");
     char amount[AMOUNT_BYTES];
     if (json_is_integer(eta) && json_integer_value(eta) > 0 && json_is_true(json_object_get(json, "dry_run"))) {
-        (void)printf("At the rate of the last moves it takes %s.\n", format_duration((long long)json_integer_value(eta), amount));
+        (void)printf("At the rate of recent moves, this would take %s.\n", format_duration((long long)json_integer_value(eta), amount));
     }
     if (!json_is_object(domains)) {
         return;
@@ -292,17 +293,18 @@ void format_forecast(const json_t *json)
         long long worse = format_number(level, "groups_worse");
         long long better = format_number(level, "groups_better");
         if (exposed != exposed_now) {
-            (void)printf("Of %lld placement groups %lld would not bear the loss of one %s, now %lld.\n", groups, exposed, levels[i],
-                         exposed_now);
+            (void)printf("Of %lld placement groups, %lld would not tolerate the loss of one %s (currently %lld).\n", groups, exposed,
+                         levels[i], exposed_now);
         }
         if (worse > 0 || better > 0) {
-            (void)printf("Of %lld placement groups %lld would have more shards of an extent in one %s, %lld fewer: at most %lld, now %lld.\n",
+            (void)printf("Of %lld placement groups, %lld would have more shards of an extent in one %s, and %lld fewer. The maximum would "
+                         "be %lld (currently %lld).\n",
                          groups, worse, levels[i], better, format_number(level, "most_after"), format_number(level, "most_before"));
         }
         same = same && exposed == exposed_now && worse == 0 && better == 0;
     }
     if (same) {
-        (void)printf("Failure domains: every rule holds as it does now.\n");
+        (void)printf("Failure domains: the tolerance of failures does not change.\n");
     }
 }
 
@@ -349,7 +351,7 @@ void format_explain(const json_t *json)
     (void)printf("Modified      %s\n", format_text(json, "last_modified"));
     (void)printf("Class         %s\n", format_text(json, "storage_class"));
     (void)printf("Checksum      %s %s\n", format_text(json, "checksum_algorithm"),
-                 json_is_null(json_object_get(json, "checksum")) ? "(sealed)" : format_text(json, "checksum"));
+                 json_is_null(json_object_get(json, "checksum")) ? "(encrypted)" : format_text(json, "checksum"));
     format_encryption(json_object_get(json, "encryption"));
     (void)printf("Data          %s\n", format_text(json, "data"));
     json_array_foreach(json_object_get(json, "extents"), index, item) {
@@ -381,8 +383,8 @@ void format_nodes(const json_t *json)
     json_t *nodes = sorted(json_object_get(json, "nodes"), by_role);
     size_t index;
     json_t *node;
-    (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %s\n", "NAME", "ROLE", "STATE", "ADDRESS", "ZONE",
-                 "RACK", "HEARD OF", "VERSION", "LEVEL", "NODE");
+    (void)printf("%-16s  %-12s  %-11s  %-21s  %-8s  %-8s  %-10s  %-8s  %5s  %s\n", "NAME", "ROLE", "STATE", "ADDRESS", "ZONE", "RACK",
+                 "LAST SEEN", "VERSION", "LEVEL", "NODE");
     json_array_foreach(nodes, index, node) {
         char heard[AMOUNT_BYTES];
         char level[AMOUNT_BYTES];
@@ -424,8 +426,8 @@ void format_node_state(const json_t *json)
     (void)printf("Node %s %s %s%s.\n", format_text(json, "name"), dry_run ? "would be" : "is", strcmp(state, "maintenance") == 0 ? "in " : "",
                  state);
     if (moves > 0) {
-        (void)printf("%lld shards, %s, %s other nodes. 'cairn node remove' is possible when none is left.\n", (long long)moves,
-                     format_bytes(format_number(json, "bytes_to_move"), amount), dry_run ? "would move to" : "move to");
+        (void)printf("%lld shards, %s, %s other nodes. When none are left, run 'cairn node remove'.\n", (long long)moves,
+                     format_bytes(format_number(json, "bytes_to_move"), amount), dry_run ? "would move to" : "will move to");
     }
     format_forecast(json);
 }
@@ -433,5 +435,5 @@ void format_node_state(const json_t *json)
 void format_member(const json_t *json)
 {
     (void)printf("Node %s is %s.\n", format_text(json, "name"),
-                 strcmp(format_text(json, "role"), "voter") == 0 ? "a voter now" : "in the metadata service no more");
+                 strcmp(format_text(json, "role"), "voter") == 0 ? "now a voter" : "no longer part of the metadata service");
 }

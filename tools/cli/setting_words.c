@@ -26,7 +26,9 @@ static enum errc file_read(const char *path, json_t **ret_text, struct error *e)
     *ret_text = fits && len > 0 ? json_stringn(text, len) : NULL;
     mem_wipe(text, len);
     mem_free(text);
-    return *ret_text != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is no text of 1 byte to %u KiB", path, FILE_BYTES_MAX >> 10);
+    return *ret_text != NULL
+               ? ERRC_OK
+               : error_set(e, ERRC_INVALID, "'%s' must contain between 1 byte and %u KiB of UTF-8 text", path, FILE_BYTES_MAX >> 10);
 }
 
 enum errc setting_words_read(const struct command_call *call, unsigned first, json_t *settings, struct error *e)
@@ -35,7 +37,7 @@ enum errc setting_words_read(const struct command_call *call, unsigned first, js
         const char *word = call->arguments[i], *equals = strchr(word, '=');
         json_t *value = NULL;
         if (equals == NULL || json_object_getn(settings, word, (size_t)(equals - word)) != NULL) {
-            return error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE, or that setting is given twice", i + 1);
+            return error_set(e, ERRC_INVALID, "argument %u is not of the form SETTING=VALUE, or that setting is given twice", i + 1);
         }
         if (equals[1] == '@' && file_read(equals + 2, &value, e) != ERRC_OK) {
             return e->code;

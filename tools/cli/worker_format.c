@@ -12,7 +12,7 @@ static bool has_worked(const json_t *worker)
 static void format_worker(const json_t *worker)
 {
     char amount[FORMAT_AMOUNT_BYTES];
-    (void)printf("  %-13s %-12s  %lld under way; done %lld extents, %s; %lld attempts failed\n", format_text(worker, "name"),
+    (void)printf("  %-13s %-12s  %lld in progress; completed %lld extents, %s; %lld attempts failed\n", format_text(worker, "name"),
                  format_text(worker, "role"), format_number(worker, "extents_under_way"), format_number(worker, "done_extents"),
                  format_bytes(format_number(worker, "done_bytes"), amount), format_number(worker, "failed_extents"));
 }

@@ -145,7 +145,7 @@ static bool is_role(const char *text)
     return strcmp(text, "metadata") == 0 || strcmp(text, "storage-node") == 0 || strcmp(text, "gateway") == 0;
 }
 
-#define CODE_FORM "a code K+M, as \"4+2\": K from 1 to 16, M from 1 to 6"
+#define CODE_FORM "an erasure scheme K+M, such as \"4+2\": K from 1 to 16, M from 1 to 6"
 static const struct shape any_text = { .kind = SHAPE_TEXT };
 static const struct shape document = { .kind = SHAPE_DOCUMENT };
 static const struct shape code = { NULL, SHAPE_TEXT, NULL, is_code, CODE_FORM };
@@ -167,7 +167,7 @@ static const struct shape user_keys[] = {
     { "access_key", SHAPE_TEXT, NULL, is_access_key, ACCESS_KEY_FORM },
     { .key = "access_key_file", .kind = SHAPE_TEXT },
     { .key = "secret_key_file", .kind = SHAPE_TEXT },
-    { .key = "secret_key", .kind = SHAPE_REFUSED, .wants = "a secret lies in a file of its own, which secret_key_file names" },
+    { .key = "secret_key", .kind = SHAPE_REFUSED, .wants = "put the secret in a separate file, and name that file in secret_key_file" },
     { .key = "quota", .kind = SHAPE_RECORD, .inner = quota_keys },
     { .key = NULL },
 };
@@ -198,12 +198,12 @@ static const struct shape bucket_keys[] = {
     { .key = NULL },
 };
 
-static const struct shape role_shape = { NULL, SHAPE_TEXT, NULL, is_role, "some of metadata (a voter), storage-node and gateway" };
+static const struct shape role_shape = { NULL, SHAPE_TEXT, NULL, is_role, "one or more of metadata (a voter), storage-node and gateway" };
 static const struct shape disk_shape = { NULL, SHAPE_TEXT, NULL, is_disk,
-                                         "paths as /srv/cairn/d1: letters, digits and -_./, no '/' at the end" };
+                                         "paths such as /srv/cairn/d1: letters, digits and -_./, no '/' at the end" };
 
 static const struct shape machine_keys[] = {
-    { "address", SHAPE_TEXT, NULL, is_address, "the machine's IP address, without a port; one of IPv6 in its shortest form" },
+    { "address", SHAPE_TEXT, NULL, is_address, "the machine's IP address, without a port; an IPv6 address must be in its shortest form" },
     { .key = "roles", .kind = SHAPE_LIST, .inner = &role_shape },
     { .key = "disks", .kind = SHAPE_LIST, .inner = &disk_shape },
     { "zone", SHAPE_TEXT, NULL, is_label, LABEL_FORM },
@@ -226,15 +226,17 @@ static const struct shape bucket_shape = { .kind = SHAPE_RECORD, .inner = bucket
 static const struct shape file_keys[] = {
     { "cluster", SHAPE_TEXT, NULL, is_cluster, "the 32 digits of cluster_id in 'cairn status --json'" },
     { "s3", SHAPE_TEXT, NULL, is_endpoint, "http://HOST:PORT or https://HOST" },
-    { "nodes", SHAPE_TABLE, &machine_shape, is_label, "a machine has " LABEL_FORM },
+    { "nodes", SHAPE_TABLE, &machine_shape, is_label, "a machine name has " LABEL_FORM },
     { .key = "ssh", .kind = SHAPE_RECORD, .inner = ssh_keys },
     { .key = "package", .kind = SHAPE_TEXT },
     { "erasure", SHAPE_TEXT, NULL, is_code, CODE_FORM },
-    { "classes", SHAPE_TABLE, &code, is_own_class, "a class has 1 to 32 of A-Z, 0-9, '_' and '-', and is not STANDARD" },
-    { "policies", SHAPE_TABLE, &document, is_policy, "a policy has up to 128 " IAM_NAME },
-    { "users", SHAPE_TABLE, &user_shape, is_user, "a user has up to 64 " IAM_NAME ", and is not root" },
-    { "groups", SHAPE_TABLE, &group_shape, is_policy, "a group has up to 128 " IAM_NAME },
-    { "buckets", SHAPE_TABLE, &bucket_shape, is_bucket, "a bucket has 3 to 63 of a-z, 0-9, '.' and '-', as S3 wants them" },
+    { "classes", SHAPE_TABLE, &code, is_own_class,
+      "a class name has 1 to 32 of the characters A-Z, 0-9, '_' and '-', and is not STANDARD" },
+    { "policies", SHAPE_TABLE, &document, is_policy, "a policy name has up to 128 " IAM_NAME },
+    { "users", SHAPE_TABLE, &user_shape, is_user, "a user name has up to 64 " IAM_NAME ", and is not root" },
+    { "groups", SHAPE_TABLE, &group_shape, is_policy, "a group name has up to 128 " IAM_NAME },
+    { "buckets", SHAPE_TABLE, &bucket_shape, is_bucket,
+      "a bucket name has 3 to 63 of the characters a-z, 0-9, '.' and '-', and follows S3's rules" },
     { .key = NULL },
 };
 static const struct shape file_shape = { .key = "the file", .kind = SHAPE_RECORD, .inner = file_keys };
@@ -279,9 +281,9 @@ static enum errc key_read(const struct apply_file *file, json_t *user, bool is_s
     const char *key = failure == 0 ? trimmed((char *)text.data, text.len) : "";
     enum errc rc = ERRC_OK;
     if (failure != 0) { /* without the path: it may be the secret itself */
-        rc = apply_file_fail(file, named, e, "what %s names cannot be read: %s", member, strerror(failure));
+        rc = apply_file_fail(file, named, e, "the file in %s cannot be read: %s", member, strerror(failure));
     } else if (!(is_secret ? is_secret_key : is_access_key)(key)) {
-        rc = apply_file_fail(file, named, e, "what %s names must hold %s", member,
+        rc = apply_file_fail(file, named, e, "the file in %s must contain %s", member,
                              is_secret ? "8 to 128 printable characters without space" : ACCESS_KEY_FORM);
     } else {
         (void)json_object_set_new(user, is_secret ? "secret_key" : "access_key", json_string(key));
@@ -311,7 +313,8 @@ static enum errc user_check(const struct apply_file *file, const char *name, jso
 {
     int access_count = (apply_text(user, "access_key") != NULL) + (apply_text(user, "access_key_file") != NULL);
     if (access_count != (apply_text(user, "secret_key_file") != NULL)) {
-        return apply_file_fail(file, user, e, "%s: secret_key_file goes with one of access_key and access_key_file", name);
+        return apply_file_fail(file, user, e, "%s: secret_key_file must be combined with exactly one of access_key and access_key_file",
+                               name);
     }
     enum errc rc = key_read(file, user, false, e);
     rc = rc == ERRC_OK ? key_read(file, user, true, e) : rc;
@@ -353,7 +356,8 @@ static enum errc tags_check(const struct apply_file *file, json_t *table, struct
         tags[count++] = (struct s3_tag){ slice_str(key), slice_str(json_string_value(value)) };
         if (s3_tags_check(tags, count, S3_BUCKET_TAGS_MAX, S3_ERROR_INVALID_TAG, &why) != S3_ERROR_NONE) {
             return apply_file_fail(file, value, e,
-                                   "a tag has up to 128 and 256 of letters, digits, spaces and +-=._:/@, and no aws: in front");
+                                   "a tag's key has up to 128 and its value up to 256 letters, digits, spaces and +-=._:/@, and the key "
+                                   "cannot begin with aws:");
         }
     }
     return ERRC_OK;
@@ -384,14 +388,14 @@ static enum errc machine_check(const struct apply_file *file, const char *name, 
         return apply_file_fail(file, machine, e, "%s needs 'address' and 'roles'", name);
     }
     if (apply_listed(json_object_get(machine, "roles"), "storage-node") != (json_array_size(json_object_get(machine, "disks")) > 0)) {
-        return apply_file_fail(file, machine, e, "%s: 'disks' and the role storage-node go together", name);
+        return apply_file_fail(file, machine, e, "%s: 'disks' and the role storage-node must be given together", name);
     }
     json_object_foreach(json_object_get(file->root, "nodes"), other_name, other) {
         if (other == machine) {
             break;
         }
         if (apply_same(apply_text(other, "address"), apply_text(machine, "address"))) {
-            return apply_file_fail(file, machine, e, "%s has the address of %s: a machine stands here once, with all its roles", name,
+            return apply_file_fail(file, machine, e, "%s has the address of %s: list each machine once, with all its roles", name,
                                    other_name);
         }
     }
@@ -409,11 +413,13 @@ static enum errc voters_check(const struct apply_file *file, struct error *e)
     }
     for (size_t i = 0; nodes == NULL && i < sizeof(companions) / sizeof(companions[0]); i++) {
         if (json_object_get(file->root, companions[i]) != NULL) {
-            return apply_file_fail(file, json_object_get(file->root, companions[i]), e, "'%s' goes with 'nodes'", companions[i]);
+            return apply_file_fail(file, json_object_get(file->root, companions[i]), e, "'%s' requires 'nodes'", companions[i]);
         }
     }
     bool is_fine = nodes == NULL || (count > 0 && count <= VOTERS_MAX);
-    return is_fine ? ERRC_OK : apply_file_fail(file, nodes, e, "1 to %d machines have the role metadata; best three, or five", VOTERS_MAX);
+    return is_fine
+               ? ERRC_OK
+               : apply_file_fail(file, nodes, e, "1 to %d machines must have the role metadata; three or five are recommended", VOTERS_MAX);
 }
 
 static enum errc table_check(const struct apply_file *file, const char *table_name,
@@ -423,7 +429,7 @@ static enum errc table_check(const struct apply_file *file, const char *table_na
     const char *name;
     json_object_foreach(table, name, entry) {
         if (apply_named(table, name) != entry) {
-            return apply_file_fail(file, entry, e, "'%s' is given twice: the case of letters makes no difference", name);
+            return apply_file_fail(file, entry, e, "'%s' is given twice: names are not case-sensitive", name);
         }
         if (check != NULL && check(file, name, entry, e) != ERRC_OK) {
             return ERRC_INVALID;

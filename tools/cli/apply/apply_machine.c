@@ -13,23 +13,23 @@
     "id_of() { sed -n \"s/^$2=//p\" \"/var/lib/cairn/$1/identity\" 2>/dev/null || true; }\n"
 
 /* `ini_set ROLE KEYS VALUE LINES`: LINES take the place of that section's KEYS; with a VALUE only of those that have it. */
-#define SCRIPT_CHANGE                                                                                                                 \
-    SCRIPT_HEAD                                                                                                                       \
-    "exec 9>/run/cairn-apply.lock\n"                                                                                                  \
-    "flock -n 9 || { echo \"another 'cairn apply' is at work on this machine: run this again when it has ended\" >&2; exit 1; }\n"    \
-    "ini_set() {\n"                                                                                                                   \
-    "  cp -p $ini $ini.new\n"                                                                                                         \
-    "  S=\"[$1]\" K=\" $2 \" V=$3 L=$4 awk '\n"                                                                                       \
-    "    { key = tolower($0); sub(/=.*/, \"\", key); gsub(/[ \\t\\r]/, \"\", key)\n"                                                  \
-    "      value = $0; sub(/^[^=]*=[ \\t\"\\047]*/, \"\", value); sub(/[ \\t\\r\"\\047\\/]*$/, \"\", value) }\n"                      \
-    "    key ~ /^\\[/ { inside = key == ENVIRON[\"S\"]; print; if (inside && !seen++) printf \"%s\", ENVIRON[\"L\"]; next }\n"        \
-    "    inside && key != \"\" && index(ENVIRON[\"K\"], \" \" key \" \") &&\n"                                                        \
-    "      (ENVIRON[\"V\"] == \"\" || value == ENVIRON[\"V\"]) { next }\n"                                                            \
-    "    { print }\n"                                                                                                                 \
-    "    END { if (!seen) printf \"%s\\n%s\", ENVIRON[\"S\"], ENVIRON[\"L\"] }' $ini >$ini.new\n"                                     \
-    "  sync $ini.new\n"                                                                                                               \
-    "  mv $ini.new $ini\n"                                                                                                            \
-    "  systemctl daemon-reload 9>&-\n"                                                                                                \
+#define SCRIPT_CHANGE                                                                                                                      \
+    SCRIPT_HEAD                                                                                                                            \
+    "exec 9>/run/cairn-apply.lock\n"                                                                                                       \
+    "flock -n 9 || { echo \"another 'cairn apply' is running on this machine: run this again when it has ended\" >&2; exit 1; }\n"         \
+    "ini_set() {\n"                                                                                                                        \
+    "  cp -p $ini $ini.new\n"                                                                                                              \
+    "  S=\"[$1]\" K=\" $2 \" V=$3 L=$4 awk '\n"                                                                                            \
+    "    { key = tolower($0); sub(/=.*/, \"\", key); gsub(/[ \\t\\r]/, \"\", key)\n"                                                       \
+    "      value = $0; sub(/^[^=]*=[ \\t\"\\047]*/, \"\", value); sub(/[ \\t\\r\"\\047\\/]*$/, \"\", value) }\n"                           \
+    "    key ~ /^\\[/ { inside = key == ENVIRON[\"S\"]; print; if (inside && !seen++) printf \"%s\", ENVIRON[\"L\"]; next }\n"             \
+    "    inside && key != \"\" && index(ENVIRON[\"K\"], \" \" key \" \") &&\n"                                                             \
+    "      (ENVIRON[\"V\"] == \"\" || value == ENVIRON[\"V\"]) { next }\n"                                                                 \
+    "    { print }\n"                                                                                                                      \
+    "    END { if (!seen) printf \"%s\\n%s\", ENVIRON[\"S\"], ENVIRON[\"L\"] }' $ini >$ini.new\n"                                          \
+    "  sync $ini.new\n"                                                                                                                    \
+    "  mv $ini.new $ini\n"                                                                                                                 \
+    "  systemctl daemon-reload 9>&-\n"                                                                                                     \
     "}\n"
 
 static const char look_script[] =
@@ -88,10 +88,9 @@ static const char disk_script[] =
     "ini_set storage-node dir \"$disk\" \"$line\"\n";
 
 static const char stop_script[] =
-    SCRIPT_CHANGE
-    "[ \"$(id_of $role node)\" = $id ] ||\n"
-    "  { echo \"/var/lib/cairn/$role is not that of the process $id: stop that one by hand\" >&2; exit 1; }\n"
-    "said=$(systemctl disable --now cairn-$role 2>&1 9>&-) || { echo \"$said\" >&2; exit 1; }\n";
+    SCRIPT_CHANGE "[ \"$(id_of $role node)\" = $id ] ||\n"
+                  "  { echo \"/var/lib/cairn/$role does not belong to the process $id: stop that process manually\" >&2; exit 1; }\n"
+                  "said=$(systemctl disable --now cairn-$role 2>&1 9>&-) || { echo \"$said\" >&2; exit 1; }\n";
 
 bool apply_machine_has(const json_t *machine, const char *role)
 {
@@ -232,7 +231,8 @@ static enum errc join_find(const struct apply *apply, char **ret_join, struct er
     }
     json_decref(answer);
     *ret_join = text_end(&text);
-    return rc == ERRC_OK && **ret_join == '\0' ? error_set(e, ERRC_UNAVAILABLE, "no voter leads: see 'cairn metadata list'") : rc;
+    return rc == ERRC_OK && **ret_join == '\0' ? error_set(e, ERRC_UNAVAILABLE, "the voters have no leader: see 'cairn metadata list'")
+                                               : rc;
 }
 
 enum errc apply_machine_start(const struct apply *apply, const char *name, const char *role, const char *token, struct error *e)

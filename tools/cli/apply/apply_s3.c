@@ -65,8 +65,10 @@ enum errc apply_s3_check(const struct apply *apply, struct error *e)
     bool is_foreign = strcmp(element(text, "<ArgumentName>", argument), CLUSTER_HEADER) == 0;
     mem_free(text);
     if (is_foreign) {
-        return error_set(e, ERRC_INVALID, "%s is the S3 port of another cluster than %s, and nothing was changed there: correct 's3:' or "
-                         "--endpoint", apply->s3.endpoint, apply->cluster_id);
+        return error_set(e, ERRC_INVALID,
+                         "%s is the S3 port of another cluster, not of %s. Nothing was changed there: correct 's3:' or "
+                         "--endpoint",
+                         apply->s3.endpoint, apply->cluster_id);
     }
     return rc == ERRC_OK ? rc : error_set(e, rc, "%s", why.text);
 }

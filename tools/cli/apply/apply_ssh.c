@@ -88,10 +88,10 @@ static enum errc ssh_await(pid_t pid, const char *destination, struct error *e)
         }
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) == SSH_FAILED) {
-        return error_set(e, ERRC_UNAVAILABLE, "ssh to %s has failed: it must get in by a key, as root or as a user who may sudo",
+        return error_set(e, ERRC_UNAVAILABLE, "ssh to %s failed: set up key-based login, as root or as a user who can run sudo",
                          destination);
     }
-    return WEXITSTATUS(status) == 0 ? ERRC_OK : error_set(e, ERRC_IO, "a command on %s has failed; its words stand above", destination);
+    return WEXITSTATUS(status) == 0 ? ERRC_OK : error_set(e, ERRC_IO, "a command on %s failed; see its output above", destination);
 }
 
 enum errc apply_ssh_run(const struct apply_file *file, const char *destination, const char *script, json_t *values, char **ret_text,

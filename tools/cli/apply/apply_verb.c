@@ -44,7 +44,7 @@ static enum errc cluster_check(struct run *run, struct apply_plan *plan, struct 
     }
     if (rc != ERRC_OK) {
         bool has_keys = apply->admin.access_key[0] != '\0';
-        const char *words = has_keys ? "these keys are not this cluster's" : "set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY";
+        const char *words = has_keys ? "the cluster rejected these keys" : "set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY";
         return rc == ERRC_DENIED ? error_wrap(e, "%s", words) : rc;
     }
     (void)snprintf(run->apply.cluster_id, sizeof(run->apply.cluster_id), "%s", format_text(plan->status, "cluster_id"));
@@ -79,11 +79,11 @@ static void plan_print(const struct run *run, const struct apply_plan *plan)
         (void)printf("  note: %s\n", json_string_value(note));
     }
     if (plan->count == 0) {
-        (void)printf("Nothing to do: the cluster %s is as %s says.\n", run->apply.cluster_id, run->apply.file.path);
+        (void)printf("Nothing to do: the cluster %s matches %s.\n", run->apply.cluster_id, run->apply.file.path);
     } else {
         (void)printf("\n%zu change%s to %s%s%s.\n", plan->count, plan->count == 1 ? "" : "s",
                      run->apply.is_new ? "machines on which no cluster runs" : "the cluster ", run->apply.cluster_id,
-                     run->dry_run ? "; none is made (--dry-run)" : "");
+                     run->dry_run ? "; nothing was changed (--dry-run)" : "");
     }
     (void)fflush(stdout); /* before whatever goes to the standard error */
 }
@@ -97,9 +97,11 @@ static enum errc consent_get(const struct run *run, struct error *e)
         return ERRC_OK;
     }
     if (run->call->json || !isatty(STDIN_FILENO) || strcmp(run->apply.file.path, "-") == 0) {
-        return error_set(e, ERRC_INVALID, "nothing was changed: there is no terminal to ask at. --yes does it, --dry-run only shows it");
+        return error_set(
+            e, ERRC_INVALID,
+            "nothing was changed: confirmation needs a terminal. Use --yes to apply the changes, or --dry-run to only show them");
     }
-    (void)fprintf(stderr, "Make them? [y/N] ");
+    (void)fprintf(stderr, "Apply these changes? [y/N] ");
     answer[fgets(answer, sizeof(answer), stdin) != NULL ? strcspn(answer, "\r\n") : 0] = '\0';
     return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0 ? ERRC_OK : error_set(e, ERRC_CANCELED, "nothing was changed");
 }
@@ -143,8 +145,10 @@ static enum errc result_check(struct run *run, struct error *e)
     struct apply_plan left;
     enum errc rc = plan_make(run, &left, e);
     if (rc == ERRC_OK && left.count > 0) {
-        rc = error_set(e, ERRC_CONFLICT, "%s %s still differs from the file: somebody else changes it, or 's3' is another cluster's",
-                       left.steps[0].kind, left.steps[0].name);
+        rc = error_set(
+            e, ERRC_CONFLICT,
+            "%s %s still differs from the file: check whether something else is changing it, or whether 's3' points to another cluster",
+            left.steps[0].kind, left.steps[0].name);
     }
     apply_plan_done(&left);
     return rc;
@@ -163,7 +167,7 @@ static enum errc plan_run(struct run *run, const struct apply_plan *plan, struct
     rc = rc == ERRC_OK ? result_check(run, e) : rc;
     apply_turn_end(run->turn);
     if (rc == ERRC_OK && !run->call->json) {
-        (void)printf("Done: the cluster %s is as %s says.\n", run->apply.cluster_id, run->apply.file.path);
+        (void)printf("Done: the cluster %s matches %s.\n", run->apply.cluster_id, run->apply.file.path);
     }
     return rc;
 }
@@ -204,7 +208,7 @@ static enum errc run_prepare(struct run *run, struct error *e)
         return rc;
     }
     if (run->apply.removes && json_object_get(run->apply.file.root, "nodes") == NULL) {
-        return error_set(e, ERRC_INVALID, "--remove takes out nodes and disks, and this file has no 'nodes'");
+        return error_set(e, ERRC_INVALID, "--remove applies to nodes and disks, but this file has no 'nodes'");
     }
     voters_choose(run);
     return endpoint_choose(run, e);
@@ -232,7 +236,7 @@ static int file_apply(struct run *run)
     }
     int status = rc == ERRC_OK ? 0 : admin_fail(&e);
     if (rc != ERRC_OK && run->done_count > 0) {
-        (void)fprintf(stderr, "cairn: %zu of %zu changes were made; the same command goes on from there\n", run->done_count, plan.count);
+        (void)fprintf(stderr, "cairn: %zu of %zu changes were made; run the same command again to continue\n", run->done_count, plan.count);
         status = EXIT_FAILED;
     }
     apply_plan_done(&plan);

@@ -71,14 +71,14 @@ static json_t *text_read(struct reading *reading, const yaml_node_t *node, const
 {
     const char *text = is_nothing(node) ? NULL : text_of(node);
     json_t *json = text != NULL && (shape->valid == NULL || shape->valid(text)) ? json_string(text) : NULL;
-    return json != NULL ? json : fail(reading, node, "'%s' wants %s", key, shape->wants != NULL ? shape->wants : "a text");
+    return json != NULL ? json : fail(reading, node, "'%s' must be %s", key, shape->wants != NULL ? shape->wants : "a string");
 }
 
 static json_t *flag_read(struct reading *reading, const yaml_node_t *node, const char *key)
 {
     bool is_true = is_word(node, "true") || is_word(node, "yes") || is_word(node, "on");
     bool is_false = is_word(node, "false") || is_word(node, "no") || is_word(node, "off");
-    return is_true || is_false ? json_boolean(is_true) : fail(reading, node, "'%s' wants true or false, without quotes", key);
+    return is_true || is_false ? json_boolean(is_true) : fail(reading, node, "'%s' must be true or false, without quotes", key);
 }
 
 /* Tools that keep numbers as floats write a million as 1e+06. */
@@ -101,7 +101,8 @@ static json_t *amount_read(struct reading *reading, const yaml_node_t *node, boo
     if ((is_size ? amount_text_read_size : amount_text_read_count)(text, &value) || exponent_read(text, &value)) {
         return json_integer((json_int_t)value);
     }
-    return fail(reading, node, "'%s' wants %s, or none", key, is_size ? "a size, as 500MiB, 10GB or 1.5TiB" : "a number, as 500 or 20k");
+    return fail(reading, node, "'%s' must be %s, or none", key,
+                is_size ? "a size such as 500MiB, 10GB or 1.5TiB" : "a number such as 500 or 20k");
 }
 
 static json_t *free_scalar_read(struct reading *reading, const yaml_node_t *node, const char *key)
@@ -131,7 +132,7 @@ static bool text_is_in(const json_t *list, const json_t *value)
 static json_t *list_read(struct reading *reading, const yaml_node_t *node, const struct shape *inner, const char *key)
 {
     if (node->type != YAML_SEQUENCE_NODE) {
-        return fail(reading, node, "'%s' wants a list: [a, b], or [] for an empty one", key);
+        return fail(reading, node, "'%s' must be a list: [a, b], or [] for an empty one", key);
     }
     json_t *list = json_array();
     for (const yaml_node_item_t *at = node->data.sequence.items.start; at < node->data.sequence.items.top; at++) {
@@ -159,7 +160,7 @@ static const struct shape *field_find(struct reading *reading, const yaml_node_t
             (void)snprintf(known + strlen(known), sizeof(known) - strlen(known), "%s%s", known[0] != '\0' ? ", " : "", field->key);
         }
     }
-    (void)fail(reading, name, "unknown key '%s'; here may stand: %s", shown(text_of(name), text), known);
+    (void)fail(reading, name, "unknown key '%s'; the valid keys are: %s", shown(text_of(name), text), known);
     return NULL;
 }
 
@@ -168,8 +169,9 @@ static json_t *member_read(struct reading *reading, const yaml_node_pair_t *pair
     const yaml_node_t *name = yaml_document_get_node(&reading->document, pair->key);
     char key[SHOWN_BYTES];
     if (text_of(name) == NULL || is_word(name, "") || is_word(name, "<<")) {
-        return fail(reading, name, "%s", is_word(name, "<<") ? "'<<' is not taken: write the keys out, or use an alias for a whole value"
-                                                             : "a key is a text; is this a template that was not filled in?");
+        return fail(reading, name, "%s",
+                    is_word(name, "<<") ? "'<<' is not supported: write the keys out, or use an alias for a whole value"
+                                        : "a key must be a string; is this a template that was not filled in?");
     }
     (void)shown(text_of(name), key);
     reading->text_bytes += name->data.scalar.length;
@@ -177,7 +179,7 @@ static json_t *member_read(struct reading *reading, const yaml_node_pair_t *pair
         return fail(reading, name, "'%s' is given twice", key);
     }
     if (shape->kind == SHAPE_TABLE && shape->valid != NULL && !shape->valid(text_of(name))) {
-        return fail(reading, name, "'%s' is no name here: %s", key, shape->wants);
+        return fail(reading, name, "'%s' is not a valid name: %s", key, shape->wants);
     }
     const struct shape *inner = shape->kind == SHAPE_RECORD ? field_find(reading, name, shape)
                                 : shape->kind == SHAPE_TABLE ? shape->inner : &free_form;
@@ -196,7 +198,7 @@ static void line_note(struct reading *reading, const json_t *value, const yaml_n
 static json_t *mapping_read(struct reading *reading, const yaml_node_t *node, const struct shape *shape, const char *key)
 {
     if (node->type != YAML_MAPPING_NODE) {
-        return is_nothing(node) ? json_object() : fail(reading, node, "'%s' wants lines of the form KEY: VALUE", key);
+        return is_nothing(node) ? json_object() : fail(reading, node, "'%s' must contain lines of the form KEY: VALUE", key);
     }
     json_t *mapping = json_object();
     for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start; pair < node->data.mapping.pairs.top; pair++) {
@@ -231,7 +233,7 @@ static json_t *document_read(struct reading *reading, const yaml_node_t *node, c
     }
     bool is_empty = json_is_object(json), is_told = json == NULL && text == NULL;
     json_decref(json);
-    return is_empty ? json_null() : is_told ? NULL : fail(reading, node, "'%s' wants a document: a mapping, or JSON in a text", key);
+    return is_empty ? json_null() : is_told ? NULL : fail(reading, node, "'%s' must be a document: a mapping, or JSON in a string", key);
 }
 
 static json_t *shape_read(struct reading *reading, const yaml_node_t *node, const struct shape *shape, const char *key)
@@ -247,7 +249,7 @@ static json_t *shape_read(struct reading *reading, const yaml_node_t *node, cons
     case SHAPE_RECORD: return mapping_read(reading, node, shape, key);
     case SHAPE_REFUSED: break;
     }
-    return fail(reading, node, "'%s' is not taken: %s", key, shape->wants);
+    return fail(reading, node, "'%s' is not supported: %s", key, shape->wants);
 }
 
 /* Gives; NULL with the error set. */
@@ -255,7 +257,7 @@ static json_t *value_read(struct reading *reading, const yaml_node_t *node, cons
 {
     reading->text_bytes += text_of(node) != NULL ? node->data.scalar.length : 0;
     if (reading->depth == DEPTH_MAX || ++reading->value_count > VALUES_MAX || reading->text_bytes > TEXT_BYTES_MAX) {
-        return fail(reading, node, "too deep or too much; does an alias hold itself?");
+        return fail(reading, node, "the document is too deep or too large; check for an alias that refers to itself");
     }
     reading->depth++;
     json_t *value = shape_read(reading, node, shape, key);
@@ -273,8 +275,8 @@ static const char *hint_for(struct slice text)
 {
     static const char *const hints[][2] = {
         { "\n\t", "; indent with spaces, not with tabs" },
-        { "```", "; take the lines with ``` away" },
-        { "\xc2\xa0", "; the file has no-break spaces: put plain ones" },
+        { "```", "; remove the lines with ```" },
+        { "\xc2\xa0", "; the file has no-break spaces: replace them with ordinary spaces" },
     };
     for (size_t i = 0; text.len > 0 && i < sizeof(hints) / sizeof(hints[0]); i++) {
         if (memmem(text.data, text.len, hints[i][0], strlen(hints[i][0])) != NULL) {
@@ -287,7 +289,7 @@ static const char *hint_for(struct slice text)
 static enum errc syntax_fail(const yaml_parser_t *parser, struct slice text, struct error *e)
 {
     size_t line = parser->problem_mark.line + 1;
-    const char *problem = parser->problem != NULL ? parser->problem : "no memory";
+    const char *problem = parser->problem != NULL ? parser->problem : "out of memory";
     if (parser->error == YAML_READER_ERROR) {
         for (size_t i = 0; i < parser->problem_offset && i < text.len; i++) {
             line += text.data[i] == '\n';
@@ -308,7 +310,7 @@ static const char *event_flaw(const yaml_event_t *event, unsigned *depth, unsign
     if (event->type == YAML_SCALAR_EVENT) {
         tag = event->data.scalar.tag;
         if (strlen((const char *)event->data.scalar.value) != event->data.scalar.length) {
-            return "a text has a zero byte in it";
+            return "a string contains a zero byte";
         }
         if (*depth == 0 && event->data.scalar.length == 0) {
             return NULL; /* behind a last "---" */
@@ -321,8 +323,10 @@ static const char *event_flaw(const yaml_event_t *event, unsigned *depth, unsign
     }
     *document_count += *depth == 0;
     *depth += event->type != YAML_SCALAR_EVENT;
-    return tag != NULL ? "a tag (!name) means nothing here; a text that begins with '!' needs quotes"
-           : *document_count > 1 ? "a second document; one file has one" : *depth > DEPTH_MAX ? "nested too deeply" : NULL;
+    return tag != NULL           ? "a tag (!name) is not supported; a string that begins with '!' needs quotes"
+           : *document_count > 1 ? "a second document begins here, but the file can contain only one"
+           : *depth > DEPTH_MAX  ? "nested too deeply"
+                                 : NULL;
 }
 
 static void parser_open(yaml_parser_t *parser, struct slice text)

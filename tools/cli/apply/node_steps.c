@@ -108,7 +108,7 @@ enum errc node_keys_step(struct apply *apply, const json_t *data, struct error *
     char *voters = apply_machine_voters(&apply->file, MACHINE_ADMIN_PORT), *path = mem_strdup(apply_text(data, "path"));
     char *text = mem_format("admin = %s\naccess_key = %s\nsecret_key = %s\n", voters, apply->admin.access_key, apply->admin.secret_key);
     int failure = profile_write(path, text);
-    enum errc rc = failure != 0 ? error_set_sys(e, failure, "cannot make %s", path) : ERRC_OK;
+    enum errc rc = failure != 0 ? error_set_sys(e, failure, "cannot create %s", path) : ERRC_OK;
     mem_wipe(text, strlen(text));
     mem_free(text);
     mem_free(path);
@@ -127,7 +127,8 @@ static enum errc process_check(struct apply *apply, const json_t *data, struct e
     enum errc rc = apply_ask(apply, "nodes", NULL, &answer, e);
     const json_t *process = node_process_find(json_object_get(answer, "nodes"), apply_text(data, "name"), apply_text(data, "role"));
     if (rc == ERRC_OK && !node_is_heard(process)) {
-        rc = error_set(e, ERRC_TIMEOUT, "it runs, but the voters do not hear of it: see 'journalctl -u cairn-%s' there",
+        rc = error_set(e, ERRC_TIMEOUT,
+                       "the process is running, but has not contacted the voters: see 'journalctl -u cairn-%s' on its machine",
                        apply_text(data, "role"));
     }
     json_decref(answer);
@@ -144,7 +145,7 @@ static enum errc disks_check(struct apply *apply, const json_t *data, struct err
         bool is_meant = json_object_get(data, "path") == NULL || json_equal(path, json_object_get(data, "path"));
         const json_t *disk = node_disk_find(json_object_get(status, "disks"), apply_text(data, "name"), json_string_value(path));
         if (rc == ERRC_OK && is_meant && !apply_same(apply_text(disk, "state"), "online")) {
-            rc = error_set(e, ERRC_TIMEOUT, "%s does not come into service: see 'cairn disk list'", json_string_value(path));
+            rc = error_set(e, ERRC_TIMEOUT, "%s did not enter service: see 'cairn disk list'", json_string_value(path));
         }
     }
     if (rc == ERRC_OK && json_is_true(json_object_get(data, "is_last")) && format_number(status, "placement_groups") == 0) {
@@ -206,7 +207,8 @@ static enum errc drain_await(struct apply *apply, const char *holder, const json
             return rc;
         }
         if (left != 0 && poll % DRAIN_TELL_POLLS == 0) {
-            (void)fprintf(stderr, "  %lld shards are still to move ('cairn rebalance status'). They go on moving if this is ended.\n",
+            (void)fprintf(stderr,
+                          "  %lld shards remain to be moved (see 'cairn rebalance status'). They keep moving if you stop this command.\n",
                           left);
         }
         (void)sleep(DRAIN_POLL_SECONDS);

@@ -69,8 +69,8 @@ static enum errc owner_plan(struct bucket *bucket, struct error *e)
         return apply_file_fail(bucket->file, named, e, "there is no user %s, in the file or in the cluster", owner);
     }
     if (owner != NULL && bucket->there != NULL && !apply_same(apply_account_of(plan, owner), there)) {
-        return apply_file_fail(bucket->file, named, e, "%s belongs to the account of %s, and a bucket stays with its account", plan->name,
-                               there != NULL ? there : "a deleted user");
+        return apply_file_fail(bucket->file, named, e, "%s belongs to the account of %s, and a bucket cannot move to another account",
+                               plan->name, there != NULL ? there : "a deleted user");
     }
     if (bucket->there == NULL) {
         apply_plan_add(plan, APPLY_ADD, bucket_make, json_pack("{s:o,s:s*}", "target", json_sprintf("/%s", plan->name), "owner", user),
@@ -91,7 +91,7 @@ static enum errc versions_plan(struct bucket *bucket, struct error *e)
     bool is_locked = json_is_true(json_object_get(bucket->there, "object_lock"));
     bool has_versions = apply_same(apply_text(bucket->there, "versioning"), "enabled");
     if (is_locked && (json_is_false(lock) || json_is_false(versioning))) {
-        return apply_file_fail(bucket->file, bucket->wanted, e, "%s has object lock: neither that nor its versioning can ever end",
+        return apply_file_fail(bucket->file, bucket->wanted, e, "%s has object lock: neither object lock nor versioning can be turned off",
                                plan->name);
     }
     if (has_versions ? json_is_false(versioning) : json_is_true(versioning) || json_is_true(lock)) {
@@ -102,7 +102,7 @@ static enum errc versions_plan(struct bucket *bucket, struct error *e)
     }
     if (json_is_true(lock) && !is_locked) {
         const char *body = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>";
-        apply_plan_add(plan, APPLY_ADD, document_put, document_data(plan, "object-lock", body), "object lock, for good");
+        apply_plan_add(plan, APPLY_ADD, document_put, document_data(plan, "object-lock", body), "object lock (permanent)");
     }
     return ERRC_OK;
 }
@@ -123,7 +123,7 @@ static enum errc class_plan(struct bucket *bucket, struct error *e)
     if (!apply_same(apply_text(bucket->there, "erasure"), code)) {
         apply_plan_add(plan, bucket->there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
                        apply_post_data("buckets/class", json_pack("{s:s,s:s}", "bucket", plan->name, "class", name)),
-                       "new objects in %s, the code of %s", code, name);
+                       "new objects in %s, the erasure scheme of %s", code, name);
     }
     return ERRC_OK;
 }
@@ -286,7 +286,7 @@ enum errc apply_buckets_plan(struct apply_plan *plan, struct error *e)
     }
     if (apply->s3.endpoint[0] == '\0') {
         return apply_file_fail(&apply->file, buckets, e,
-                               "buckets are made through S3: say where, with 's3: http://HOST:PORT' or --endpoint");
+                               "creating buckets needs the S3 endpoint: set 's3: http://HOST:PORT' or --endpoint");
     }
     /* A wrong address is to show before anything changes. */
     enum errc rc = plan->s3_is_to_come ? ERRC_OK : apply_s3_check(apply, e);

@@ -32,7 +32,7 @@ static enum errc policy_plan(struct identities *all, const char *name, const jso
     const json_t *listed = apply_named(all->policies, name);
     json_t *shown = NULL;
     if (json_is_true(json_object_get(listed, "built_in")) || policy_canned(slice_str(name)) != NULL) {
-        return apply_file_fail(all->file, wanted, e, "the policy %s is built in and stays as it is: choose another name", name);
+        return apply_file_fail(all->file, wanted, e, "the policy %s is built in and cannot be changed: choose another name", name);
     }
     enum errc rc = apply_same(apply_text(listed, "state"), "ok") ? apply_ask(all->plan->apply, "policies/show", name, &shown, e) : ERRC_OK;
     if (rc == ERRC_OK && !json_equal(json_object_get(shown, "policy"), wanted)) {
@@ -137,7 +137,7 @@ static void user_add(struct apply_plan *plan, const json_t *user, const char *ac
     json_t *body = json_pack("{s:s,s:s*,s:s*,s:s*}", "name", plan->name, "account", account, "access_key", key, "secret_key",
                              apply_text(user, "secret_key"));
     apply_plan_add(plan, APPLY_ADD, user_make, body, "%s%s, %s%s", account != NULL ? "in the account of " : "an account of its own",
-                   account != NULL ? account : "", key != NULL ? "access key " : "no key ('cairn key create' makes one)",
+                   account != NULL ? account : "", key != NULL ? "access key " : "no key ('cairn key create' creates one)",
                    key != NULL ? key : "");
 }
 
@@ -148,7 +148,8 @@ static void other_keys_note(struct identities *all, const char *key)
     json_object_foreach(all->keys, other, entry) {
         if (strcmp(other, key) != 0 && apply_same(apply_text(entry, "user"), all->plan->name) && apply_same(apply_text(entry, "state"),
                                                                                                       "enabled")) {
-            apply_plan_note(all->plan, "user %s also has the access key %s, which stays ('cairn key delete')", all->plan->name, other);
+            apply_plan_note(all->plan, "user %s also has the access key %s, which is kept (see 'cairn key delete')", all->plan->name,
+                            other);
         }
     }
 }
@@ -175,9 +176,9 @@ static enum errc key_plan(struct identities *all, const json_t *user, const json
     bool fits = listed != NULL && !(comes_back && is_live);
     enum errc rc = ERRC_OK;
     if (fits && !is_live) {
-        apply_plan_note(plan, "the access key %s of user %s is %s, and stays so", key, plan->name, apply_text(listed, "state"));
+        apply_plan_note(plan, "the access key %s of user %s is %s, and is left unchanged", key, plan->name, apply_text(listed, "state"));
     } else if (fits && plan->apply->s3.endpoint[0] == '\0') {
-        apply_plan_note(plan, "the secret of user %s is not compared: that takes 's3:' or --endpoint", plan->name);
+        apply_plan_note(plan, "the secret of user %s is not compared: that requires 's3:' or --endpoint", plan->name);
     } else if (fits && apply_same(apply_text(there, "state"), "enabled")) {
         rc = apply_s3_secret_fits(plan->apply, key, secret, &fits, e);
     }
@@ -200,11 +201,12 @@ static enum errc user_check(struct identities *all, const char *name, const json
                                account);
     }
     if (account != NULL && !apply_same(apply_account_of(all->plan, name), account)) {
-        return apply_file_fail(all->file, user, e, "%s is in the account of %s, and a user stays in his", name,
+        return apply_file_fail(all->file, user, e, "%s is in the account of %s, and a user cannot move to another account", name,
                                apply_account_of(all->plan, name));
     }
     if (key != NULL && ((holder != NULL && !apply_same(holder, name)) || strcmp(key, all->plan->apply->admin.access_key) == 0)) {
-        return apply_file_fail(all->file, user, e, "the access key of %s is that of %s", name, holder != NULL ? holder : ACCOUNT_ROOT_NAME);
+        return apply_file_fail(all->file, user, e, "the access key of %s already belongs to %s", name,
+                               holder != NULL ? holder : ACCOUNT_ROOT_NAME);
     }
     return ERRC_OK;
 }

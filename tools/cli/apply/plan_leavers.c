@@ -45,12 +45,12 @@ static void disk_plan(struct apply_plan *plan, const json_t *disk, enum pass pas
     char *words = mem_format("%s:%s", name, path);
     apply_plan_about(plan, "disk", words);
     if (!plan->apply->removes && pass == PASS_DRAIN) {
-        apply_plan_note(plan, "the disk %s is not in the file, and stays; --remove drains it and takes it out", words);
+        apply_plan_note(plan, "the disk %s is not in the file, and is kept; --remove drains it and removes it", words);
     } else if (plan->apply->removes && pass == PASS_DRAIN && !apply_same(apply_text(disk, "placement"), "draining")) {
         drain_add(plan, "disk", id, "its shards move to other disks");
     } else if (plan->apply->removes && pass == PASS_LEAVE) {
         apply_plan_add(plan, APPLY_REMOVE, node_disk_leave_step, json_pack("{s:s,s:s,s:s}", "name", name, "path", path, "id", id),
-                       "taken out when it is empty");
+                       "removed when it is empty");
     }
     mem_free(words);
 }
@@ -68,17 +68,19 @@ static void process_plan(struct apply_plan *plan, const json_t *process, enum pa
     apply_plan_about(plan, is_gateway ? "gateway" : is_storage ? "storage-node" : "metadata", name);
     if (pass == PASS_DRAIN && machine == NULL) {
         apply_plan_note(plan,
-                        "%s %s is not in the file, and stays: its address is not known. To stop it, list its machine with 'roles: []'",
+                        "%s %s is not in the file, and is kept: its address is not known. To stop it, list its machine with 'roles: []'",
                         role, name);
     } else if (pass == PASS_DRAIN && !plan->apply->removes) {
-        apply_plan_note(plan, "%s %s is not in the file, and stays; --remove %stakes it out", role, name,
+        apply_plan_note(plan, "%s %s is not in the file, and is kept; --remove %sremoves it", role, name,
                         is_storage ? "drains it and " : "");
     } else if (pass == PASS_DRAIN && is_storage && !apply_same(apply_text(process, "state"), "draining")) {
         drain_add(plan, "node", id, "its shards move to other nodes");
     } else if (pass == PASS_LEAVE && plan->apply->removes && machine != NULL) {
         json_t *data = json_pack("{s:s,s:s,s:O,s:b}", "role", role, "id", id, "machine", machine, "was_heard", node_is_heard(process));
         apply_plan_add(plan, APPLY_REMOVE, node_leave_step, data, "%s",
-                       is_storage ? "stopped and taken out when it is empty" : is_gateway ? "stopped" : "taken out and stopped");
+                       is_storage   ? "stopped and removed when it is empty"
+                       : is_gateway ? "stopped"
+                                    : "removed and stopped");
     }
     json_decref(machine);
 }

@@ -56,8 +56,9 @@ static enum errc package_plan(struct nodes *all, const char *name, json_t *seen,
         return ERRC_OK;
     }
     if (package == NULL) {
-        return apply_file_fail(all->file, json_object_get(all->machines, name), e,
-                               "%s has not got Cairn's package: install it, or name it, 'package: FILE.deb' ('make deb' makes one)", name);
+        return apply_file_fail(
+            all->file, json_object_get(all->machines, name), e,
+            "%s does not have Cairn's package: install it, or add 'package: FILE.deb' to the file ('make deb' builds one)", name);
     }
     char *path = apply_file_path(all->file, json_string_value(package));
     bool is_there = access(path, R_OK) == 0;
@@ -65,8 +66,8 @@ static enum errc package_plan(struct nodes *all, const char *name, json_t *seen,
     apply_plan_about(all->plan, "machine", name);
     apply_plan_add(all->plan, APPLY_ADD, node_install_step, step_data(name, ""), "the package %s", json_string_value(package));
     (void)json_object_set_new(seen, "package", json_string("planned"));
-    return is_there ? ERRC_OK : apply_file_fail(all->file, package, e,
-                                                "the package cannot be read; its path counts from the file's folder");
+    return is_there ? ERRC_OK
+                    : apply_file_fail(all->file, package, e, "the package cannot be read; its path is relative to this file's directory");
 }
 
 /* ---- a new cluster ---- */
@@ -82,9 +83,10 @@ static enum errc machines_are_new(struct nodes *all, struct error *e)
         }
         for (size_t i = strcmp(name, all->founder) == 0; i < ROLE_COUNT; i++) {
             if (seen_id(seen, "cluster", roles[i]) != NULL) {
-                return error_set(e, ERRC_UNAVAILABLE, "%s belongs to the cluster %s, but no voter answers at %s or the others: start them, "
-                                 "or say where they are with --admin", name, seen_id(seen, "cluster", roles[i]),
-                                 all->plan->apply->admin.admins[0]);
+                return error_set(e, ERRC_UNAVAILABLE,
+                                 "%s belongs to the cluster %s, but no voter answers at %s or the others: start them, "
+                                 "or give their addresses with --admin",
+                                 name, seen_id(seen, "cluster", roles[i]), all->plan->apply->admin.admins[0]);
             }
         }
     }
@@ -102,7 +104,7 @@ static enum errc keys_plan(struct nodes *all, bool is_made, struct error *e)
         rc = error_set(e, ERRC_INVALID, "no keys: set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY to the root keys");
     } else {
         apply_plan_about(all->plan, "keys", "root");
-        apply_plan_add(all->plan, APPLY_ADD, node_keys_step, json_pack("{s:s}", "path", path), "made, and written to %s", path);
+        apply_plan_add(all->plan, APPLY_ADD, node_keys_step, json_pack("{s:s}", "path", path), "generated, and written to %s", path);
     }
     mem_free(path);
     return rc;
@@ -120,17 +122,19 @@ static enum errc founding_plan(struct nodes *all, struct error *e)
     json_t *seen = json_object_get(all->seen, all->founder);
     const char *made = seen_id(seen, "cluster", "metadata");
     if (rc == ERRC_OK && named != NULL && !apply_same(made, json_string_value(named))) {
-        return apply_file_fail(all->file, named, e, "this file is for the cluster %s, and none of its machines has that. For a new one "
-                               "take this line out", json_string_value(named));
+        return apply_file_fail(
+            all->file, named, e,
+            "this file is for the cluster %s, and none of its machines belongs to that cluster. To create a new cluster, remove this line",
+            json_string_value(named));
     }
     rc = rc == ERRC_OK ? keys_plan(all, made != NULL, e) : rc;
     rc = rc == ERRC_OK ? package_plan(all, all->founder, seen, e) : rc;
     apply_plan_about(all->plan, "metadata", all->founder);
     if (made != NULL) {
-        apply_plan_add(all->plan, APPLY_CHANGE, node_found_step, step_data(all->founder, "metadata"), "started; it has the cluster %s",
-                       made);
+        apply_plan_add(all->plan, APPLY_CHANGE, node_found_step, step_data(all->founder, "metadata"),
+                       "started; it belongs to the cluster %s", made);
     } else {
-        apply_plan_add(all->plan, APPLY_ADD, node_found_step, step_data(all->founder, "metadata"), "makes a new cluster, %s%s%s",
+        apply_plan_add(all->plan, APPLY_ADD, node_found_step, step_data(all->founder, "metadata"), "creates a new cluster, %s%s%s",
                        apply_file_erasure(all->file), *key != '\0' ? ", whose root keys are those of the access key " : "", key);
     }
     all->plan->founding_count = all->plan->count;
@@ -143,7 +147,7 @@ static enum errc new_disk_check(struct nodes *all, const char *name, const json_
 {
     const char *path = json_string_value(disk), *state = apply_text(seen, path);
     if (strncmp(path, MACHINE_DISKS_FOLDER, strlen(MACHINE_DISKS_FOLDER)) != 0) {
-        return apply_file_fail(all->file, disk, e, "mount %s below " MACHINE_DISKS_FOLDER ": elsewhere the service may not write", path);
+        return apply_file_fail(all->file, disk, e, "mount %s below " MACHINE_DISKS_FOLDER ": the service cannot write anywhere else", path);
     }
     if (state == NULL || apply_same(state, "missing")) {
         return apply_file_fail(all->file, disk, e, "%s has no directory %s: mount the disk there", name, path);
@@ -155,7 +159,7 @@ static enum errc new_disk_check(struct nodes *all, const char *name, const json_
         return apply_file_fail(all->file, disk, e, "%s of %s is not empty, and only an empty directory becomes a disk", path, name);
     }
     if (apply_same(state, "empty-on-root")) {
-        apply_plan_note(all->plan, "%s:%s lies on the root file system: is its disk not mounted?", name, path);
+        apply_plan_note(all->plan, "%s:%s is on the root file system: check that its disk is mounted", name, path);
     }
     return ERRC_OK;
 }
@@ -177,10 +181,10 @@ static enum errc stranger_check(struct nodes *all, const char *name, const char 
             continue;
         }
         return apply_same(apply_text(process, "state"), "removed")
-                   ? apply_file_fail(all->file, machine, e, "the %s process of %s was taken out: delete /var/lib/cairn/%s there", role,
-                                     name, role)
-                   : apply_file_fail(all->file, machine, e, "the cluster knows this %s process as %s, and a name stays", role,
-                                     format_text(process, "name"));
+                   ? apply_file_fail(all->file, machine, e, "the %s process of %s was removed: delete /var/lib/cairn/%s there", role, name,
+                                     role)
+                   : apply_file_fail(all->file, machine, e, "the cluster knows this %s process as %s, and a process cannot be renamed",
+                                     role, format_text(process, "name"));
     }
     return ERRC_OK;
 }
@@ -219,14 +223,14 @@ static enum errc process_check(struct nodes *all, const char *name, const json_t
         const json_t *wanted = json_object_get(machine, keys[i]), *is = json_object_get(i == 0 ? there : process, keys[i]);
         if (wanted != NULL && is != NULL && !json_equal(wanted, is)) {
             rc = apply_file_fail(all->file, wanted, e,
-                                 "the %s process %s has the %s '%s', which this does not change. Is it the file of another cluster?",
+                                 "the %s process %s has the %s '%s', which cannot be changed. Check that the file is for this cluster",
                                  role, name, keys[i], json_string_value(is));
         }
     }
     if (!apply_same(apply_text(process, "state"), "in")) {
-        apply_plan_note(all->plan, "%s %s is %s, and stays so ('cairn node in')", role, name, format_text(process, "state"));
+        apply_plan_note(all->plan, "%s %s is %s, and is left unchanged ('cairn node in')", role, name, format_text(process, "state"));
     } else if (!node_is_heard(process)) {
-        apply_plan_note(all->plan, "%s %s is silent ('systemctl enable --now cairn-%s' there)", role, name, role);
+        apply_plan_note(all->plan, "%s %s is not responding (run 'systemctl enable --now cairn-%s' on its machine)", role, name, role);
     }
     json_decref(there);
     return rc;
@@ -240,7 +244,8 @@ static enum errc disks_plan(struct nodes *all, const char *name, const json_t *m
         const json_t *disk = node_disk_find(json_object_get(all->plan->status, "disks"), name, json_string_value(path));
         const char *state = apply_text(disk, "state");
         if (apply_same(apply_text(disk, "placement"), "draining")) {
-            apply_plan_note(all->plan, "the disk %s:%s is draining, and stays so ('cairn disk in')", name, json_string_value(path));
+            apply_plan_note(all->plan, "the disk %s:%s is draining, and is left unchanged ('cairn disk in')", name,
+                            json_string_value(path));
         } else if (node_is_heard(process) && (apply_same(state, "absent") || apply_same(state, "fenced"))) {
             apply_plan_note(all->plan, "the disk %s:%s is out of service ('cairn disk list')", name, json_string_value(path));
         }
@@ -305,7 +310,8 @@ static enum errc code_check(struct nodes *all, const char *code, struct error *e
         count += json_array_size(json_object_get(machine, "disks"));
     }
     if (code != NULL && storage_class_code_parse(code, &k, &m, NULL) == ERRC_OK && count < (size_t)k + m) {
-        return apply_file_fail(all->file, all->machines, e, "the code %s needs %d disks, and these nodes have %zu", code, k + m, count);
+        return apply_file_fail(all->file, all->machines, e, "the erasure scheme %s needs %d disks, and these nodes have %zu", code, k + m,
+                               count);
     }
     return ERRC_OK;
 }
@@ -318,7 +324,9 @@ static enum errc codes_check(struct nodes *all, struct error *e)
     const char *erasure = apply->is_new ? apply_file_erasure(all->file) : format_text(all->plan->status, "erasure"), *name;
     json_t *code;
     if (named != NULL && !apply_same(erasure, json_string_value(named))) {
-        return apply_file_fail(all->file, named, e, "the cluster was made with %s, and that stays; 'classes' are for other codes", erasure);
+        return apply_file_fail(all->file, named, e,
+                               "the cluster was created with %s, which cannot be changed; use 'classes' for other erasure schemes",
+                               erasure);
     }
     if (!apply->is_new && !apply->removes) {
         return ERRC_OK;
@@ -339,8 +347,10 @@ static enum errc kinship_check(struct nodes *all, struct error *e)
             return ERRC_OK;
         }
     }
-    return apply_file_fail(all->file, all->machines, e, "none of these is a voter of the cluster %s: is this the file of another? Nothing "
-                           "was changed", format_text(all->plan->status, "cluster_id"));
+    return apply_file_fail(all->file, all->machines, e,
+                           "none of these machines is a voter of the cluster %s: check that the file is for this cluster. Nothing "
+                           "was changed",
+                           format_text(all->plan->status, "cluster_id"));
 }
 
 /* Without `s3`: a gateway of the file, if possible one that runs. */

@@ -57,7 +57,7 @@ static enum errc piece_fetch(struct reading *r, const char *escaped, struct enc 
     if (rc == ERRC_OK && *ret_size > FILE_BYTES_MAX) {
         rc = error_set(r->e, ERRC_LIMIT, "it is larger than 1 GiB");
     } else if (rc == ERRC_OK && (!base64_decode((const char *)text.data, text.len, room, &len) || (len == 0 && before < *ret_size))) {
-        rc = error_set(r->e, ERRC_CORRUPT, "the server's answer does not have its bytes");
+        rc = error_set(r->e, ERRC_CORRUPT, "the server's response contains no valid data");
     }
     bytes->len = before + len;
     json_decref(piece);
@@ -114,7 +114,8 @@ static enum errc line_take(struct reading *r)
     }
     const char *wrong = key_line_parse(r->line.data, bare.len, &line);
     if (wrong != NULL || !slice_equal(line.bucket, r->source)) {
-        return error_set(r->e, ERRC_INVALID, "a line is wrong: %s", wrong != NULL ? wrong : "it names another bucket than the manifest");
+        return error_set(r->e, ERRC_INVALID, "invalid line: %s",
+                         wrong != NULL ? wrong : "its bucket differs from the bucket in the manifest");
     }
     bool names_version = r->has_versions && r->take != TAKE_CURRENT;
     line.version = !names_version ? SLICE_EMPTY : line.version.len > 0 ? line.version : slice_str("null");
@@ -129,7 +130,9 @@ static bool text_take(void *data, struct slice text)
         size_t len = end != NULL ? (size_t)(end - text.data) + 1 : text.len;
         enc_raw(&r->line, text.data, len);
         text = slice_skip(text, len);
-        r->rc = r->line.len > LINE_BYTES_MAX ? error_set(r->e, ERRC_INVALID, "a line has no end") : end != NULL ? line_take(r) : ERRC_OK;
+        r->rc = r->line.len > LINE_BYTES_MAX ? error_set(r->e, ERRC_INVALID, "a line is longer than 1 MiB")
+                : end != NULL                ? line_take(r)
+                                             : ERRC_OK;
     }
     return r->rc == ERRC_OK;
 }
@@ -140,9 +143,9 @@ static enum errc data_read(struct reading *r, const json_t *file)
     const char *key = format_text(file, "key");
     enum errc rc = file_fetch(r, key, NULL, &bytes);
     if (rc == ERRC_OK && !has_md5(enc_slice(&bytes), slice_str(format_text(file, "MD5checksum")))) {
-        rc = error_set(r->e, ERRC_CORRUPT, "it does not have the MD5 that the manifest says");
+        rc = error_set(r->e, ERRC_CORRUPT, "its MD5 does not match the manifest");
     } else if (rc == ERRC_OK && !gzip_unpack(enc_slice(&bytes), text_take, r)) {
-        rc = r->rc != ERRC_OK ? r->rc : error_set(r->e, ERRC_CORRUPT, "it is no whole gzip file");
+        rc = r->rc != ERRC_OK ? r->rc : error_set(r->e, ERRC_CORRUPT, "it is not a complete gzip file");
     }
     rc = rc == ERRC_OK ? line_take(r) : rc; /* a last line without an end */
     enc_free(&bytes);
@@ -159,9 +162,9 @@ static enum errc manifest_fetch(struct reading *r, const char *key, json_t **ret
     if (rc != ERRC_OK) {
         rc = error_wrap(r->e, "manifest.json");
     } else if ((rc = file_fetch(r, sum_key, NULL, &sum)) != ERRC_OK) {
-        rc = error_wrap(r->e, "manifest.checksum, which says that an inventory is whole");
+        rc = error_wrap(r->e, "manifest.checksum, which marks an inventory as complete");
     } else if (!has_md5(enc_slice(&text), enc_slice(&sum))) {
-        rc = error_set(r->e, ERRC_CORRUPT, "manifest.json does not have the MD5 that manifest.checksum says");
+        rc = error_set(r->e, ERRC_CORRUPT, "manifest.json does not match the MD5 in manifest.checksum");
     } else {
         *ret_manifest = json_loadb((const char *)text.data, text.len, 0, NULL);
     }
@@ -175,7 +178,7 @@ static enum errc manifest_check(struct reading *r, const json_t *manifest)
 {
     struct slice schema = slice_str(format_text(manifest, "fileSchema"));
     if (!json_is_array(json_object_get(manifest, "files")) || !slice_equal_str(r->source, format_text(manifest, "sourceBucket"))) {
-        return error_set(r->e, ERRC_INVALID, "manifest.json is not that of an inventory of the bucket which its key names");
+        return error_set(r->e, ERRC_INVALID, "manifest.json does not describe an inventory of the bucket in its path");
     }
     if (strcmp(format_text(manifest, "fileFormat"), "CSV") != 0 || !slice_starts(schema, slice_str(SCHEMA))) {
         return error_set(r->e, ERRC_INVALID, "a job reads inventories in CSV only, and this one is in %.20s: "

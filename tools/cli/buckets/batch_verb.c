@@ -41,7 +41,7 @@ static bool is_inventory(const struct batch *b)
 static void place_set(struct batch *b, const char *name, const char *text)
 {
     if (text != NULL && !is_place(text)) {
-        b->wrong = "a place is written s3://BUCKET or s3://BUCKET/PREFIX";
+        b->wrong = "a location must have the form s3://BUCKET or s3://BUCKET/PREFIX";
     } else if (text != NULL) {
         const char *bucket = text + strlen(SCHEME), *slash = strchrnul(bucket, '/');
         member_set(b, name, json_pack("{s:s%,s:s}", "bucket", bucket, (size_t)(slash - bucket), "prefix", slash + (*slash != '\0')));
@@ -57,7 +57,8 @@ static void tags_set(struct batch *b)
         if (equals != NULL) {
             (void)json_object_setn_new(tags, at, (size_t)(equals - at), json_stringn(equals + 1, (size_t)(end - equals - 1)));
         }
-        b->wrong = json_object_size(tags) == before ? "--tags is KEY=VALUE&KEY=VALUE, in UTF-8, each key once" : b->wrong;
+        b->wrong = json_object_size(tags) == before ? "--tags must have the form KEY=VALUE&KEY=VALUE, in UTF-8 and without duplicate keys"
+                                                    : b->wrong;
         at = end + (*end != '\0');
     }
     member_set(b, "tags", tags);
@@ -73,7 +74,7 @@ static void encryption_set(struct batch *b)
     }
     if (b->bucket_key || b->no_bucket_key) {
         member_set(b, "bucket_key", json_boolean(b->bucket_key));
-        b->wrong = b->bucket_key && b->no_bucket_key ? "either --bucket-key or --no-bucket-key" : b->wrong;
+        b->wrong = b->bucket_key && b->no_bucket_key ? "give either --bucket-key or --no-bucket-key" : b->wrong;
     }
     if (b->seals) {
         member_set(b, "seal", json_true());
@@ -103,7 +104,7 @@ static void body_make(struct batch *b, const char *kind)
     }
     if (b->rate != NULL) {
         member_set(b, "rate", json_integer(strtoll(b->rate, &end, 10)));
-        b->wrong = *end != '\0' ? "--rate is a number of objects a second" : b->wrong;
+        b->wrong = *end != '\0' ? "--rate must be a number of objects per second" : b->wrong;
     }
 }
 
@@ -113,7 +114,8 @@ static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
     bool is_input = strcmp(b->from, "-") == 0;
     FILE *file = is_input ? stdin : fopen(b->from, "re");
     if (file == NULL) {
-        return error_set(e, ERRC_NOT_FOUND, "cannot read '%s': %s. A prefix is written s3://BUCKET/PREFIX", b->from, strerror(errno));
+        return error_set(e, ERRC_NOT_FOUND, "cannot read '%s': %s. To select a bucket or prefix, write s3://BUCKET/PREFIX", b->from,
+                         strerror(errno));
     }
     enum errc rc = batch_list_end(&list, batch_list_read(&list, file, is_input ? "the input" : b->from, e), e);
     if (!is_input) {
@@ -128,14 +130,14 @@ static const char *inventory_wrong(const struct batch *b, const char *kind)
 {
     struct slice source = batch_inventory_source(b->from + strlen(SCHEME));
     if (source.len == 0) {
-        return "a name that ends with /manifest.json is that of an inventory, s3://BUCKET/.../SOURCE/ID/TIME/manifest.json; "
-               "for the keys that begin so, add --prefix";
+        return "a name that ends with /manifest.json is read as an inventory, and must have the form "
+               "s3://BUCKET/.../SOURCE/ID/TIME/manifest.json. To use it as a prefix, add --prefix";
     }
     if (b->bucket != NULL && !slice_equal_str(source, b->bucket)) {
-        return "that inventory is of another bucket than --bucket names";
+        return "the inventory lists another bucket, not the one in --bucket";
     }
     if (b->bucket == NULL && !b->dry_run && strcmp(kind, "delete") == 0) {
-        return "this would delete all that the inventory lists: if that is meant, name their bucket with --bucket. "
+        return "this would delete every object that the inventory lists. To confirm, name their bucket with --bucket. "
                "To delete the manifest itself, add --prefix";
     }
     bool takes_versions = strcmp(kind, "copy") != 0 && strcmp(kind, "restore-version") != 0;
@@ -174,23 +176,23 @@ static void begun_print(const json_t *job)
     long long id = format_number(job, "id");
     const json_t *target = json_object_get(job, "target");
     if (strcmp(format_text(job, "kind"), "clone") == 0) {
-        (void)printf("Bucket '%s' is made, and is whole when job %lld has ended.\n", format_text(target, "bucket"), id);
+        (void)printf("Bucket '%s' was created, and will be complete when job %lld has ended.\n", format_text(target, "bucket"), id);
     }
-    (void)printf("Job %lld has begun: 'cairn job wait %lld' waits for it, 'cairn job cancel %lld' ends it.\n", id, id, id);
+    (void)printf("Job %lld has started. Follow it with 'cairn job wait %lld', or stop it with 'cairn job cancel %lld'.\n", id, id, id);
 }
 
 static int batch_run(struct batch *b, const char *kind)
 {
     struct error e = ERROR_INIT;
     json_t *job = NULL;
-    b->wrong = b->is_prefix && !is_place(b->from) ? "--prefix goes with s3://BUCKET/PREFIX" : b->wrong;
+    b->wrong = b->is_prefix && !is_place(b->from) ? "--prefix requires a source of the form s3://BUCKET/PREFIX" : b->wrong;
     b->is_prefix = b->is_prefix || strcmp(kind, "undo") == 0 || strcmp(kind, "rename") == 0; /* they take no list */
     body_make(b, kind);
     if (is_inventory(b)) {
         b->wrong = inventory_wrong(b, kind);
     } else if (is_place(b->from)) {
         place_set(b, "source", b->from);
-        b->wrong = b->bucket != NULL ? "--bucket is for a file of keys, or an inventory" : b->wrong;
+        b->wrong = b->bucket != NULL ? "--bucket applies only to a file of keys or an inventory" : b->wrong;
     }
     int status = b->wrong != NULL ? admin_usage_fail(b->wrong) : 0;
     status = status == 0 && job_begin(b, &job, &e) != ERRC_OK ? admin_fail(&e) : status;

@@ -27,7 +27,7 @@ static void row_print(const json_t *bucket)
 int bucket_list_command(const struct command_call *call)
 {
     char header[160];
-    (void)snprintf(header, sizeof(header), "%-24s  %-6s  %12s  %12s  %-10s  %-4s  %-6s  %-16s  %s", "CREATED", "CODE", "OBJECTS", "SIZE",
+    (void)snprintf(header, sizeof(header), "%-24s  %-6s  %12s  %12s  %-10s  %-4s  %-6s  %-16s  %s", "CREATED", "SCHEME", "OBJECTS", "SIZE",
                    "VERSIONING", "LOCK", "PUBLIC", "OWNER", "NAME");
     const struct admin_pages pages = { "/admin/v1/buckets?", "buckets", header, NULL, row_print, NULL };
     return admin_pages_print(call, &pages);
@@ -85,10 +85,9 @@ static void lock_print(const json_t *bucket)
 static void defaults_print(const json_t *bucket)
 {
     const char *defaults = json_string_value(json_object_get(bucket, "bucket_defaults"));
-    (void)printf("\nNew buckets: %s\n",
-                 defaults == NULL                ? "as --bucket-defaults of the gateway that makes them says (classic unless given)."
-                 : strcmp(defaults, "aws") == 0 ? "aws (no ACLs, SSE-S3, all public access and SSE-C blocked)."
-                                                 : "classic (private, with ACLs that may be changed).");
+    (void)printf("\nNew buckets: %s\n", defaults == NULL ? "set by --bucket-defaults on the gateway that creates them (default classic)."
+                                        : strcmp(defaults, "aws") == 0 ? "aws (no ACLs, SSE-S3, all public access and SSE-C blocked)."
+                                                                       : "classic (private, with ACLs that may be changed).");
 }
 
 static void encryption_print(const json_t *bucket)
@@ -101,8 +100,8 @@ static void encryption_print(const json_t *bucket)
                      format_flag(own, "bucket_key") ? ", through a bucket key" : "");
     } else if (strcmp(algorithm, "none") == 0) {
         (void)printf("%s", json_is_true(server)    ? "AES256, the server's default"
-                           : json_is_false(server) ? "only of uploads that ask for it"
-                                                   : "as --encryption and --bucket-defaults of each gateway say");
+                           : json_is_false(server) ? "only for uploads that request it"
+                                                   : "set by --encryption and --bucket-defaults on each gateway");
     } else {
         (void)printf("%s", algorithm);
     }
@@ -118,17 +117,18 @@ static void rules_print(const json_t *lifecycle)
         return;
     }
     if (strcmp(format_text(lifecycle, "state"), "unreadable") == 0) {
-        (void)printf("%-20s  unreadable: nothing acts on them until they are stored again\n", "lifecycle rules");
+        (void)printf("%-20s  unreadable: they are not applied until you put them again\n", "lifecycle rules");
         return;
     }
     bool sleep = strcmp(format_text(lifecycle, "state"), "asleep") == 0;
     bool has_run = json_is_string(json_object_get(lifecycle, "pass_began"));
     (void)printf("%-20s  %s%s\n", "lifecycle rules",
-                 sleep ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' wakes them"
-                       : has_run ? "acting, last pass began " : "acting, no pass yet",
+                 sleep     ? "asleep: 'cairn lifecycle preview' shows what they would do, 'cairn lifecycle start' activates them"
+                 : has_run ? "active, last pass began "
+                           : "active, no pass yet",
                  sleep || !has_run ? "" : format_text(lifecycle, "pass_began"));
     if (!sleep && format_flag(lifecycle, "transitions_asleep")) {
-        (void)printf("%-20s  their transitions sleep: 'cairn lifecycle start' wakes them\n", "");
+        (void)printf("%-20s  their transitions are inactive: 'cairn lifecycle start' activates them\n", "");
     }
     json_array_foreach(json_object_get(lifecycle, "rules"), index, rule) {
         (void)printf("  %-18s  removed %lld (%s)", format_text(rule, "id"), format_number(rule, "removed"),
@@ -146,9 +146,14 @@ static void format_bucket(const json_t *json)
 {
     static const char *const blocks[] = { "block_public_acls", "ignore_public_acls", "block_public_policy", "restrict_public_buckets" };
     static const char *const documents[] = { "encryption", "lifecycle", "cors", "website" };
-    static const char *const rows[][2] = { { "bucket", "name" }, { "owner", "owner" }, { "owner's canonical id", "owner_id" },
-                                           { "created", "created" }, { "code", "erasure" }, { "storage class", "default_storage_class" },
-                                           { "ETags", "etag" }, { "versioning", "versioning" } };
+    static const char *const rows[][2] = { { "bucket", "name" },
+                                           { "owner", "owner" },
+                                           { "owner's canonical id", "owner_id" },
+                                           { "created", "created" },
+                                           { "erasure scheme", "erasure" },
+                                           { "storage class", "default_storage_class" },
+                                           { "ETags", "etag" },
+                                           { "versioning", "versioning" } };
     char amount[FORMAT_AMOUNT_BYTES];
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         (void)printf("%-20s  %s\n", rows[i][0], format_text(json, rows[i][1]));
@@ -174,15 +179,15 @@ static void format_bucket(const json_t *json)
 
 static void format_class(const json_t *json)
 {
-    (void)printf("What is written into '%s' without a storage class is %s from now on; what is there stays as it is.\n",
+    (void)printf("New objects in '%s' without a storage class will use the erasure scheme %s. Existing objects do not change.\n",
                  format_text(json, "bucket"), format_text(json, "erasure"));
 }
 
 static void format_etag(const json_t *json)
 {
     bool is_md5 = strcmp(format_text(json, "etag"), "md5") == 0;
-    (void)printf("What is uploaded into '%s' from now on has %s; what is there stays as it is.\n", format_text(json, "bucket"),
-                 is_md5 ? "its MD5 as its ETag" : "an ETag that is no MD5, unless it comes with Content-MD5");
+    (void)printf("Each new object in '%s' will have %s. Existing objects do not change.\n", format_text(json, "bucket"),
+                 is_md5 ? "its MD5 as its ETag" : "an ETag that is not an MD5, unless it is uploaded with Content-MD5");
 }
 
 int bucket_show_command(const struct command_call *call)

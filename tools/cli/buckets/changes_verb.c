@@ -77,7 +77,7 @@ static enum errc lines_print(const struct feed *feed, const json_t *lines, struc
     }
     bool has_left = fflush(stdout) == 0 && ferror(stdout) == 0 &&
                     (fstat(STDOUT_FILENO, &info) != 0 || !S_ISREG(info.st_mode) || fdatasync(STDOUT_FILENO) == 0);
-    return has_left ? ERRC_OK : error_set(e, ERRC_CANCELED, "the standard output takes no more: these changes will come again");
+    return has_left ? ERRC_OK : error_set(e, ERRC_CANCELED, "cannot write to standard output: the next run will print these changes again");
 }
 
 static enum errc page_take(const struct feed *feed, const char *target, bool *ret_more, struct error *e)
@@ -106,7 +106,7 @@ static enum errc pages_take(const struct feed *feed, const char *target, struct 
             return rc;
         }
         if (is_away && !was_away) {
-            (void)fprintf(stderr, "cairn: %s; trying on\n", e->text);
+            (void)fprintf(stderr, "cairn: %s; retrying\n", e->text);
         }
         was_away = is_away;
         error_clear(e);
@@ -135,7 +135,7 @@ static int feed_run(const struct feed *feed)
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The reader %s of %s is removed.\n", format_text(json, "reader"), format_text(json, "bucket"));
+    (void)printf("The reader %s of %s was removed.\n", format_text(json, "reader"), format_text(json, "bucket"));
 }
 
 int changes_command(const struct command_call *call)

@@ -24,7 +24,7 @@ static void row_print(const json_t *row)
     if (json_is_object(destination)) {
         (void)printf("s3://%s/%s\n", format_text(destination, "bucket"), format_text(destination, "prefix"));
     } else {
-        (void)printf("(it asks for what is not offered)\n");
+        (void)printf("(the configuration is not supported)\n");
     }
 }
 

@@ -60,7 +60,7 @@ static void progress_print(FILE *out, const json_t *job)
     if (json_is_integer(json_object_get(job, "eta_seconds"))) {
         (void)fprintf(out, " of about %lld, %s left", format_number(job, "total"), format_duration(format_number(job, "eta_seconds"), amount));
     }
-    (void)fprintf(out, ", %lld a second", format_number(job, "rows_per_second"));
+    (void)fprintf(out, ", %lld per second", format_number(job, "rows_per_second"));
 }
 
 static void failures_print(const json_t *job)
@@ -81,8 +81,8 @@ static void encryption_print(const json_t *wanted)
     const char *mode = text_or(wanted, "mode", NULL), *key = text_or(wanted, "key", NULL);
     if (mode != NULL) {
         label_print("to");
-        (void)printf("%s%s%s%s\n", strcmp(mode, "keep") == 0 ? "the newest of each one's own key" : mode, key != NULL ? ", key " : "",
-                     key != NULL ? key : "", format_flag(wanted, "bucket_key") ? ", with a bucket key" : "");
+        (void)printf("%s%s%s%s\n", strcmp(mode, "keep") == 0 ? "the newest version of each object's own key" : mode,
+                     key != NULL ? ", key " : "", key != NULL ? key : "", format_flag(wanted, "bucket_key") ? ", with a bucket key" : "");
     }
 }
 
@@ -90,13 +90,14 @@ static void advice_print(const json_t *job)
 {
     const json_t *failures = json_object_get(job, "failures");
     if (json_object_get(failures, "plain") != NULL) {
-        (void)printf("%-10s  %s\n", "plain",
-                     format_flag(json_object_get(job, "encryption"), "seal")
-                         ? "older versions cannot be sealed: delete them ('cairn batch delete' takes these lines of a --report)"
-                         : "these are not sealed, and have no key to wrap: --seal writes current versions once more, sealed");
+        (void)printf(
+            "%-10s  %s\n", "plain",
+            format_flag(json_object_get(job, "encryption"), "seal")
+                ? "noncurrent versions cannot be encrypted. To delete them, pass their lines of a --report to 'cairn batch delete'"
+                : "these objects are not encrypted, so they have no key to wrap. Use --seal to rewrite current versions with encryption");
     }
     if (json_object_get(failures, "no_key") != NULL) {
-        (void)printf("%-10s  a key is disabled or gone: see 'cairn kms key list', and job_key_refused in the log\n", "no_key");
+        (void)printf("%-10s  a key is disabled or deleted: see 'cairn kms key list', and job_key_refused in the log\n", "no_key");
     }
 }
 
@@ -107,7 +108,8 @@ static void ranges_print(const json_t *job)
     bool runs = strcmp(format_text(job, "state"), "running") == 0;
     json_array_foreach(json_object_get(job, "ranges"), index, range) {
         label_print(index == 0 ? "ranges" : "");
-        (void)printf("%-16s  %10lld  %s\n", format_flag(range, "done") ? "done" : text_or(range, "worker", runs ? "waits for a gateway" : "-"),
+        (void)printf("%-16s  %10lld  %s\n",
+                     format_flag(range, "done") ? "done" : text_or(range, "worker", runs ? "waiting for a gateway" : "-"),
                      format_number(range, "seen"), text_or(range, "at", ""));
     }
 }
@@ -125,24 +127,24 @@ static void job_print(const json_t *job)
     places_print(job);
     encryption_print(json_object_get(job, "encryption"));
     (void)printf("%-10s  %s\n%-10s  %s\n", "began", format_text(job, "began"), "ended", format_text(job, "ended"));
-    label_print("looked at");
+    label_print("examined");
     progress_print(stdout, job);
     (void)printf("\n%-10s  %lld (%s)\n", is_dry ? "would do" : "done", format_number(job, "done"), format_bytes(format_number(job, "bytes"), amount));
     if (format_number(job, "changed") > 0) {
-        (void)printf("%-10s  %lld that changed after the job began\n", "left alone", format_number(job, "changed"));
+        (void)printf("%-10s  %lld that changed after the job began\n", "skipped", format_number(job, "changed"));
     }
     if (format_number(job, "customer_key") > 0) {
-        (void)printf("%-10s  %lld of SSE-C: only their clients have the keys\n", "left alone", format_number(job, "customer_key"));
+        (void)printf("%-10s  %lld encrypted with SSE-C: only their clients have the keys\n", "skipped", format_number(job, "customer_key"));
     }
     if (format_number(job, "as_is") > 0) {
-        (void)printf("%-10s  %lld of those done are not encrypted as their bucket's default says: see 'cairn batch reencrypt'\n", "as is",
-                     format_number(job, "as_is"));
+        (void)printf("%-10s  %lld of the processed objects do not use their bucket's default encryption: see 'cairn batch reencrypt'\n",
+                     "as is", format_number(job, "as_is"));
     }
     failures_print(job);
     advice_print(job);
     ranges_print(job);
     json_array_foreach(json_object_get(job, "samples"), index, line) {
-        (void)printf("%-10s  %s\n", index == 0 ? "the first" : "", json_string_value(line));
+        (void)printf("%-10s  %s\n", index == 0 ? "examples" : "", json_string_value(line));
     }
 }
 
@@ -164,7 +166,7 @@ int job_wait(const struct command_call *call, long long id)
         status = away > 0 && (!seen || e.code == ERRC_NOT_FOUND || away == AWAY_POLLS) ? admin_fail(&e) : 0;
         seen = true;
         if (shows && job != NULL) {
-            (void)fprintf(stderr, "\r\033[Kjob %lld %s: looked at ", id, format_text(job, "state"));
+            (void)fprintf(stderr, "\r\033[Kjob %lld %s: examined ", id, format_text(job, "state"));
             progress_print(stderr, job);
         }
     }
@@ -185,9 +187,10 @@ static void state_print(const json_t *job)
 
 int job_list_command(const struct command_call *call)
 {
-    static const struct admin_pages jobs = { "/admin/v1/jobs?", "jobs",
-                                             "   JOB  KIND             STATE       LOOKED AT        DONE    FAILED  LEFT         OF",
-                                             "There are no jobs.", row_print, NULL };
+    static const struct admin_pages jobs = {
+        "/admin/v1/jobs?",    "jobs",    "   JOB  KIND             STATE        EXAMINED        DONE    FAILED  LEFT         SOURCE",
+        "There are no jobs.", row_print, NULL
+    };
     return admin_pages_print(call, &jobs);
 }
 

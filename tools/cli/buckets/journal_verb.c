@@ -16,7 +16,8 @@ void format_journal_status(const json_t *status)
     size_t index;
     json_t *target;
     if (format_number(journal, "readers") > 0) {
-        (void)printf("Journal       %lld readers, %lld changes wait", format_number(journal, "readers"), format_number(journal, "waiting"));
+        (void)printf("Journal       %lld readers, %lld changes pending", format_number(journal, "readers"),
+                     format_number(journal, "waiting"));
         if (format_number(journal, "waiting") > 0) {
             (void)printf(", the oldest for %s", format_duration(format_number(journal, "oldest_seconds"), amount));
         }
@@ -26,7 +27,7 @@ void format_journal_status(const json_t *status)
         (void)putchar('\n');
     }
     json_array_foreach(json_object_get(status, "targets_failing"), index, target) {
-        (void)printf("Target        %s fails since %s: %s\n", format_text(target, "name"), format_text(target, "failing_since"),
+        (void)printf("Target        %s has been failing since %s: %s\n", format_text(target, "name"), format_text(target, "failing_since"),
                      format_text(target, "error"));
     }
 }
@@ -69,7 +70,7 @@ int journal_limit_command(const struct command_call *call)
     const char *size = command_value(call, "--size"), *age = command_value(call, "--age");
     uint64_t bytes = 0, seconds = age != NULL ? duration_seconds(age, SECONDS_MAX) : 0;
     if ((size == NULL && age == NULL) || (size != NULL && !amount_text_read_size(size, &bytes)) || (age != NULL && seconds == 0)) {
-        return admin_usage_fail("name a limit: --size as 512MiB, --age as 12h or 30d (ten years at most)");
+        return admin_usage_fail("name a limit: --size such as 512MiB, or --age such as 12h or 30d (at most ten years)");
     }
     return admin_post_print(call, "/admin/v1/journal/limits",
                             json_pack("{s:o*,s:o*}", "keep_bytes", size != NULL ? json_integer((json_int_t)bytes) : NULL, "keep_seconds",

@@ -27,7 +27,8 @@ static void list_end(const json_t *page)
     char amount[FORMAT_AMOUNT_BYTES];
     long long waits = format_number(page, "day_waits_seconds");
     if (waits > 0) {
-        (void)printf("\nThe clock has jumped by %s: rules stay at the day before until 'cairn lifecycle confirm-day' says that the clock is right.\n",
+        (void)printf("\nThe clock has jumped by %s, so rules still use the date before the jump. If the clock is correct, run 'cairn "
+                     "lifecycle confirm-day'.\n",
                      format_duration(waits, amount));
     }
 }
@@ -51,7 +52,9 @@ int lifecycle_preview_command(const struct command_call *call)
     char *days = admin_escape(command_has(call, "--days") ? command_value(call, "--days") : "1");
     char *target = mem_format("/admin/v1/lifecycle/preview?name=%s&days=%s&", bucket, days);
     static const char header[] = "WHEN                      ACTION                        SIZE          RULE              KEY";
-    const struct admin_pages pages = { target, "versions", header, "Nothing goes in this time.", version_print, NULL };
+    const struct admin_pages pages = {
+        target, "versions", header, "Nothing expires or changes class in this period.", version_print, NULL
+    };
     int status = admin_pages_print(call, &pages);
     mem_free(target);
     mem_free(days);
@@ -63,12 +66,12 @@ int lifecycle_preview_command(const struct command_call *call)
 
 static void format_started(const json_t *json)
 {
-    (void)printf("The lifecycle rules of '%s' act from now on.\n", format_text(json, "bucket"));
+    (void)printf("The lifecycle rules of '%s' are now active.\n", format_text(json, "bucket"));
 }
 
 static void format_confirmed(const json_t *json)
 {
-    (void)printf("Lifecycle rules go by this clock again: it is %s.\n", format_text(json, "time"));
+    (void)printf("Lifecycle rules follow the clock again. The time is %s.\n", format_text(json, "time"));
 }
 
 int lifecycle_list_command(const struct command_call *call)

@@ -65,7 +65,9 @@ static void quota_words(const json_t *quota)
     static const char *const objects[] = { "objects", "max_objects", "soft_objects" };
     const char *state = format_text(quota, "state");
     (void)printf("%s %s%s: ", format_text(quota, "scope"), format_text(quota, "name"),
-                 strcmp(state, "full") == 0 ? " is full" : strcmp(state, "soft") == 0 ? " is beyond its soft limit" : "");
+                 strcmp(state, "full") == 0   ? " is full"
+                 : strcmp(state, "soft") == 0 ? " is over its soft limit"
+                                              : "");
     use_print(quota, bytes, size_text, "");
     (void)printf(", ");
     use_print(quota, objects, count_text, " objects");
@@ -83,7 +85,7 @@ void format_rate_words(const json_t *rate)
             (void)printf("%s%s %s", count++ > 0 ? ", " : "", (i == 0 ? count_text : size_text)(rate, kinds[i][0], text), kinds[i][1]);
         }
     }
-    (void)printf("%s", count > 0 ? " a second" : "no limit");
+    (void)printf("%s", count > 0 ? " per second" : "no limit");
 }
 
 static void lines_print(const char *label, int width, const json_t *rows, void (*words)(const json_t *row))

@@ -11,11 +11,11 @@ static enum errc limit_add(const struct limit_option *limit, const char *text, j
     uint64_t value = 0;
     bool is_none = strcmp(text, "none") == 0;
     if (!is_none && !(limit->is_size ? amount_text_read_size : amount_text_read_count)(text, &value)) {
-        return error_set(e, ERRC_INVALID, "%s wants %s, or none; not '%.40s'", limit->name,
-                         limit->is_size ? "a size, as 500MiB, 10GB or 1.5TiB" : "a number, as 500 or 20k", text);
+        return error_set(e, ERRC_INVALID, "%s must be %s, or none; not '%.40s'", limit->name,
+                         limit->is_size ? "a size such as 500MiB, 10GB or 1.5TiB" : "a number such as 500 or 20k", text);
     }
     if (!is_none && value < limit->least) {
-        return error_set(e, ERRC_INVALID, "%s is %" PRIu64 "%s at least; 'none' takes the limit away", limit->name, limit->least,
+        return error_set(e, ERRC_INVALID, "%s must be at least %" PRIu64 "%s; use 'none' to remove the limit", limit->name, limit->least,
                          limit->is_size ? " bytes" : "");
     }
     (void)json_object_set_new(limits, limit->member, is_none ? json_null() : json_integer((json_int_t)value));

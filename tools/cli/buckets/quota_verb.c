@@ -30,8 +30,8 @@ static void buckets_print(const json_t *json)
     }
     (void)putchar('\n');
     if (unassigned > 0) {
-        (void)printf("\n%lld %s of his account %s for no user. To count one for him: cairn quota assign BUCKET %s\n", unassigned,
-                     unassigned == 1 ? "bucket" : "buckets", unassigned == 1 ? "counts" : "count", format_text(json, "name"));
+        (void)printf("\n%lld %s in this user's account %s for no user. To assign one to this user: cairn quota assign BUCKET %s\n",
+                     unassigned, unassigned == 1 ? "bucket" : "buckets", unassigned == 1 ? "counts" : "count", format_text(json, "name"));
     }
 }
 
@@ -55,13 +55,13 @@ static void format_holder(const json_t *json)
         beyond = beyond || is_beyond(quota, "bytes", "max_bytes") || is_beyond(quota, "objects", "max_objects");
     }
     if (beyond) {
-        (void)printf("\nMore is stored than a quota allows: writes are refused until enough is deleted. Reads and deletes go on.\n");
+        (void)printf("\nMore is stored than a quota allows: writes are refused until enough is deleted. Reads and deletes still work.\n");
     }
 }
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The %s %s has no quota any more.\n", format_text(json, "scope"), format_text(json, "name"));
+    (void)printf("The %s %s no longer has a quota.\n", format_text(json, "scope"), format_text(json, "name"));
 }
 
 int quota_show_command(const struct command_call *call)

@@ -16,7 +16,7 @@ static const struct limit_option limit_rows[] = {
 static void format_changed(const json_t *json)
 {
     format_rate_words(json);
-    (void)printf(". Every gateway goes by it within two seconds.\n");
+    (void)printf(". Every gateway applies the change within two seconds.\n");
 }
 
 int rate_set_command(const struct command_call *call)

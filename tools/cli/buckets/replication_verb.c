@@ -12,8 +12,8 @@
 
 static void format_added(const json_t *json)
 {
-    (void)printf("Rules name a bucket of the remote %s by %s\nTry it: cairn remote test %s\n", format_text(json, "name"), format_text(json, "arn"),
-                 format_text(json, "name"));
+    (void)printf("In replication rules, refer to a bucket of the remote %s as %s\nTry it: cairn remote test %s\n",
+                 format_text(json, "name"), format_text(json, "arn"), format_text(json, "name"));
 }
 
 int remote_add_command(const struct command_call *call)
@@ -49,7 +49,7 @@ static void format_remotes(const json_t *json)
             (void)printf("  Default    for rules whose Role names no remote\n");
         }
         if (json_is_string(json_object_get(row, "failing_since")) && at > 0) {
-            (void)printf("  Fails      since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
+            (void)printf("  Failing    since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
         }
     }
     if (index == 0) {
@@ -60,13 +60,13 @@ static void format_remotes(const json_t *json)
 static void format_tested(const json_t *row)
 {
     if (json_is_null(json_object_get(row, "test_error"))) {
-        (void)printf("%s answers, and knows the keys.\n", format_text(row, "name"));
+        (void)printf("%s is reachable and accepts the keys.\n", format_text(row, "name"));
     }
 }
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The remote %s is removed.\n", format_text(json, "name"));
+    (void)printf("The remote %s was removed.\n", format_text(json, "name"));
 }
 
 static void format_shared(const json_t *json)
@@ -120,13 +120,14 @@ static void format_failures(const json_t *row)
         }
     }
     if (before[0] == ',') {
-        (void)printf("\n  The last   %s: %s\n", format_text(row, "reason"), format_text(row, "error"));
+        (void)printf("\n  Latest     %s: %s\n", format_text(row, "reason"), format_text(row, "error"));
     }
     if (format_number(row, "deletes_refused") > 0) {
-        (void)printf("  Deletes    %lld were refused: those versions stay there\n", format_number(row, "deletes_refused"));
+        (void)printf("  Deletes    %lld were refused: those versions remain at the destination\n", format_number(row, "deletes_refused"));
     }
     if (format_number(row, "changes_dropped") > 0) {
-        (void)printf("  Dropped    %lld changes, by the journal's limits: no version is missed, but deletes among them are\n",
+        (void)printf("  Dropped    %lld changes exceeded the journal's limits. All versions are still copied, but dropped deletes are not "
+                     "replicated\n",
                      format_number(row, "changes_dropped"));
     }
 }
@@ -140,7 +141,7 @@ static void format_destination(const json_t *row)
     if (strcmp(state, "waiting") == 0) {
         (void)printf(" since %s", format_text(row, "waiting_since"));
     } else if (strcmp(state, "walking") == 0) {
-        (void)printf(", %lld versions looked at", format_number(row, "walked"));
+        (void)printf(", %lld versions examined", format_number(row, "walked"));
     }
     (void)printf("\n  Lag        %lld objects, %s, %s\n", format_number(row, "pending"), format_bytes(format_number(row, "pending_bytes"), bytes),
                  format_duration(format_number(row, "lag_seconds"), age));
@@ -151,7 +152,7 @@ static void format_destination(const json_t *row)
     (void)printf("  Copied     %lld objects, %s", format_number(row, "copied"), format_bytes(format_number(row, "copied_bytes"), bytes));
     (void)printf(format_number(row, "copied") > 0 ? ", the last at %s\n" : "%.0s\n", format_text(row, "last_copied"));
     if (format_number(row, "failed") > 0) {
-        (void)printf("  Failed     %lld objects; to try them now: cairn replication resync %s --failed\n", format_number(row, "failed"),
+        (void)printf("  Failed     %lld objects; to retry them now: cairn replication resync %s --failed\n", format_number(row, "failed"),
                      format_text(row, "bucket"));
     }
     format_failures(row);
@@ -175,7 +176,7 @@ void format_replication_status(const json_t *status)
     json_t *row;
     json_array_foreach(json_object_get(status, "replication_troubled"), index, row) {
         const char *error = json_string_value(json_object_get(row, "error"));
-        (void)printf("Replication   %s -> %s/%s: %lld objects wait, %lld have failed%s%s%s\n", format_text(row, "bucket"),
+        (void)printf("Replication   %s -> %s/%s: %lld objects are pending, %lld have failed%s%s%s\n", format_text(row, "bucket"),
                      format_text(row, "remote"), format_text(row, "remote_bucket"), format_number(row, "pending"),
                      format_number(row, "failed"), format_flag(row, "late") ? ", later than its rules allow" : "",
                      error != NULL ? ": " : "", error != NULL ? error : "");
@@ -184,7 +185,7 @@ void format_replication_status(const json_t *status)
 
 static void format_resync(const json_t *json)
 {
-    (void)printf("It has begun. See how far it is: cairn replication status %s\n", format_text(json, "bucket"));
+    (void)printf("The resync has started. To follow it: cairn replication status %s\n", format_text(json, "bucket"));
 }
 
 int replication_status_command(const struct command_call *call)

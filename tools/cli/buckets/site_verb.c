@@ -20,15 +20,15 @@ static void format_role(const json_t *site)
 {
     const char *remote = format_text(site, "remote");
     if (role_is(site, "first")) {
-        (void)printf("This is the first site; %s stands by.\n", remote);
+        (void)printf("This is the primary site. Its standby is %s.\n", remote);
     } else if (role_is(site, "replaced")) {
-        (void)printf("This site is REPLACED: %s has been promoted. Nothing that is written here gets there.\n", remote);
+        (void)printf("This site is REPLACED: %s has been promoted. Writes to this site are no longer mirrored.\n", remote);
     } else if (role_is(site, "leaving")) {
         (void)printf("The mirror to %s is being ended.\n", remote);
     } else if (role_is(site, "stand-by")) {
-        (void)printf("This site is a stand-by: it serves reads.\n");
+        (void)printf("This site is a read-only standby.\n");
     } else if (role_is(site, "promoted")) {
-        (void)printf("This site was promoted at %s: it takes writes.\n", format_text(site, "since"));
+        (void)printf("This site was promoted at %s, and accepts writes.\n", format_text(site, "since"));
     } else {
         (void)printf("There is no other site.\n");
     }
@@ -42,19 +42,20 @@ static void format_site(const json_t *site)
         return;
     }
     if (has_cursor(site)) {
-        (void)printf("  Cursor     %s, %s %s: all that the first site acknowledged before is %s\n", format_text(site, "cursor"),
-                     format_duration(format_number(site, "lag_seconds"), lag), role_is(site, "promoted") ? "earlier" : "ago",
-                     json_is_string(json_object_get(site, "remote")) ? "there" : "here");
+        (void)printf("  Cursor     %s, %s %s: every write that the primary site acknowledged before then is %s\n",
+                     format_text(site, "cursor"), format_duration(format_number(site, "lag_seconds"), lag),
+                     role_is(site, "promoted") ? "earlier" : "ago", json_is_string(json_object_get(site, "remote")) ? "there" : "here");
     } else {
-        (void)printf("  Cursor     none: the first copy has not ended\n");
+        (void)printf("  Cursor     none: the initial copy is not complete\n");
     }
     if (json_is_string(json_object_get(site, "held_by"))) {
         (void)printf("  Held by    %s\n", format_text(site, "held_by"));
     }
-    (void)printf("  Contact    %s\n  Mirrored   %lld buckets; %lld objects wait, %lld have failed\n", format_text(site, "last_contact"),
-                 format_number(site, "buckets"), format_number(site, "pending"), format_number(site, "failed"));
+    (void)printf("  Contact    %s\n  Mirrored   %lld buckets; %lld objects are pending, %lld have failed\n",
+                 format_text(site, "last_contact"), format_number(site, "buckets"), format_number(site, "pending"),
+                 format_number(site, "failed"));
     if (format_number(site, "deletes_lost") + format_number(site, "buckets_left") > 0) {
-        (void)printf("  Left over  up to %lld deleted versions and %lld deleted buckets stay at the stand-by\n",
+        (void)printf("  Left over  up to %lld deleted versions and %lld deleted buckets remain on the standby\n",
                      format_number(site, "deletes_lost"), format_number(site, "buckets_left"));
     }
 }
@@ -62,7 +63,8 @@ static void format_site(const json_t *site)
 static void format_promoted(const json_t *site)
 {
     format_site(site);
-    (void)printf("Send clients here. Lifecycle rules and inventories sleep: see 'cairn lifecycle list' and docs/features/sites.md.\n");
+    (void)printf("Point your clients to this site. Lifecycle rules and inventories are inactive: see 'cairn lifecycle list' and "
+                 "docs/features/sites.md.\n");
 }
 
 void format_site_status(const json_t *status)

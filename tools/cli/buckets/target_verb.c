@@ -32,7 +32,7 @@ static enum errc file_read(const char *path, char text[FILE_BYTES_MAX + 1], cons
     }
     text[len] = '\0';
     *ret_value = strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text;
-    return strlen(text) == len ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is no text in UTF-8", path);
+    return strlen(text) == len ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is not a UTF-8 text file", path);
 }
 
 static enum errc setting_add(json_t *settings, const char *name, const char *value, struct error *e)
@@ -48,8 +48,8 @@ static enum errc setting_add(json_t *settings, const char *name, const char *val
 
 static void format_added(const json_t *json)
 {
-    (void)printf("Buckets name the target %s by %s\nTry it: cairn target test %s\n", format_text(json, "name"), format_text(json, "arn"),
-                 format_text(json, "name"));
+    (void)printf("In notification rules, refer to the target %s as %s\nTry it: cairn target test %s\n", format_text(json, "name"),
+                 format_text(json, "arn"), format_text(json, "name"));
 }
 
 static json_t *name_body(const struct command_call *call)
@@ -65,7 +65,7 @@ enum errc target_settings_read(const struct command_call *call, unsigned url_ind
         const char *word = call->arguments[i];
         char *name = mem_strndup(word, strcspn(word, "="));
         rc = word[strlen(name)] == '=' ? setting_add(settings, name, word + strlen(name) + 1, e)
-                                       : error_set(e, ERRC_INVALID, "argument %u is no SETTING=VALUE", i + 1);
+                                       : error_set(e, ERRC_INVALID, "argument %u is not of the form SETTING=VALUE", i + 1);
         mem_free(name);
     }
     if (rc != ERRC_OK) {
@@ -100,7 +100,8 @@ static void format_target(const json_t *row)
     json_array_foreach(json_object_get(row, "buckets"), index, bucket) {
         (void)printf(" %s", json_string_value(bucket));
     }
-    (void)printf("%s\n  Events     %lld wait, %lld delivered", index == 0 ? " none" : "", format_number(row, "waiting"), format_number(row, "delivered"));
+    (void)printf("%s\n  Events     %lld pending, %lld delivered", index == 0 ? " none" : "", format_number(row, "waiting"),
+                 format_number(row, "delivered"));
     if (format_number(row, "delivered") > 0) {
         (void)printf(", the last at %s", format_text(row, "last_delivered"));
     }
@@ -110,7 +111,7 @@ static void format_target(const json_t *row)
     (void)putchar('\n');
     accounts_option_print("  Accounts   ", row);
     if (json_is_string(json_object_get(row, "failing_since"))) {
-        (void)printf("  Fails      since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
+        (void)printf("  Failing    since %s: %s\n", format_text(row, "failing_since"), format_text(row, "error"));
     }
 }
 
@@ -146,7 +147,7 @@ static enum errc test_look(const struct command_call *call, const char *path, lo
 static void format_tested(const json_t *row)
 {
     if (json_is_null(json_object_get(row, "test_error"))) {
-        (void)printf("%s has taken a test message.\n", format_text(row, "name"));
+        (void)printf("%s accepted a test message.\n", format_text(row, "name"));
     }
 }
 
@@ -162,7 +163,8 @@ int target_test_run(const struct command_call *call, const char *list, void (*fo
     for (unsigned polls = 0; rc == ERRC_OK && row == NULL; polls++) {
         (void)nanosleep(&(struct timespec){ .tv_nsec = TEST_POLL_MS * 1000000 }, NULL);
         rc = polls < TEST_POLLS ? test_look(call, path, format_number(asked, "tests_asked"), &row, &e)
-                                : error_set(&e, ERRC_TIMEOUT, "no gateway has made the test in 90 s: does one run? See 'cairn node list'");
+                                : error_set(&e, ERRC_TIMEOUT,
+                                            "no gateway ran the test within 90 s. Check that a gateway is running with 'cairn node list'");
     }
     if (json_is_string(json_object_get(row, "test_error"))) {
         rc = error_set(&e, ERRC_UNAVAILABLE, "%s: %s", format_text(row, "url"), format_text(row, "test_error"));
@@ -182,17 +184,17 @@ static void format_skipped(const json_t *json)
 {
     const json_t *key = json_object_get(json, "key");
     if (format_flag(json, "test_message")) {
-        (void)printf("The target goes on without the test message of %s. No event was dropped.\n", format_text(json, "bucket"));
+        (void)printf("The target skipped the test message of %s. No event was dropped.\n", format_text(json, "bucket"));
         return;
     }
-    (void)printf("The target goes on without change %lld of %s, of the key ", format_number(json, "sequence"), format_text(json, "bucket"));
+    (void)printf("The target skipped change %lld of %s, for the key ", format_number(json, "sequence"), format_text(json, "bucket"));
     format_key(json_string_value(key), json_string_length(key));
     (void)putchar('\n');
 }
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The target %s is removed.\n", format_text(json, "name"));
+    (void)printf("The target %s was removed.\n", format_text(json, "name"));
 }
 
 int target_list_command(const struct command_call *call)

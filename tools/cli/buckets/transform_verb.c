@@ -14,7 +14,7 @@ static void format_transform(const json_t *row)
     char object[FORMAT_AMOUNT_BYTES], answer[FORMAT_AMOUNT_BYTES];
     size_t index;
     json_t *path;
-    (void)printf("%s\n  URL      %s\n  Limits   %lld s, %lld at a time, objects of %s, answers of %s\n", format_text(row, "name"),
+    (void)printf("%s\n  URL      %s\n  Limits   %lld s, %lld at a time, objects up to %s, responses up to %s\n", format_text(row, "name"),
                  format_text(row, "url"), format_number(row, "timeout_seconds"), format_number(row, "parallel"),
                  format_bytes(format_number(row, "max_object_bytes"), object),
                  format_bytes(format_number(row, "max_answer_bytes"), answer));
@@ -26,7 +26,7 @@ static void format_transform(const json_t *row)
         accounts_option_print("  of account: ", path);
     }
     if (index == 0) {
-        (void)printf("  Paths    none: clients ask for it with ?transform=%s\n", format_text(row, "name"));
+        (void)printf("  Paths    none: clients request it with ?transform=%s\n", format_text(row, "name"));
     }
 }
 
@@ -44,7 +44,7 @@ static void format_transforms(const json_t *json)
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The transform %s is removed.\n", format_text(json, "name"));
+    (void)printf("The transform %s was removed.\n", format_text(json, "name"));
 }
 
 static json_t *name_body(const struct command_call *call)

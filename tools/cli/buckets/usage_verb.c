@@ -45,7 +45,7 @@ static void end_print(const json_t *page)
     if (json_is_number(json_object_get(page, "cost_per_gib_month"))) {
         (void)printf("A GiB costs %g for a month of 730 hours.\n", real_of(page, "cost_per_gib_month"));
     } else {
-        (void)printf("For costs, give the server --cost-per-gib-month.\n");
+        (void)printf("To see costs, start the server with --cost-per-gib-month.\n");
     }
 }
 
@@ -119,12 +119,12 @@ static void tracked_row_print(const json_t *row)
 
 static void track_print(const json_t *json)
 {
-    (void)printf(SCHEME "%s is counted each hour from now on: see 'cairn usage --by prefix'.\n", format_text(json, "name"));
+    (void)printf(SCHEME "%s will be counted every hour: see 'cairn usage --by prefix'.\n", format_text(json, "name"));
 }
 
 static void untrack_print(const json_t *json)
 {
-    (void)printf(SCHEME "%s is not counted any more.\n", format_text(json, "name"));
+    (void)printf(SCHEME "%s is no longer counted.\n", format_text(json, "name"));
 }
 
 int usage_tracked_command(const struct command_call *call)

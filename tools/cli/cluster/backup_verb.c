@@ -52,8 +52,10 @@ static enum errc checkpoint_await(struct backup_run *run, json_t **ret_json, str
         if (i > 0) {
             (void)nanosleep(&pause, NULL);
         }
-        rc = i < CHECKPOINT_POLLS ? checkpoint_ask(run, wanted, &json, e)
-                                  : error_set(e, ERRC_TIMEOUT, "the voters made no checkpoint within two minutes");
+        rc = i < CHECKPOINT_POLLS
+                 ? checkpoint_ask(run, wanted, &json, e)
+                 : error_set(e, ERRC_TIMEOUT,
+                             "the voters did not create a checkpoint within two minutes: check 'cairn metadata list', and try again");
     }
     *ret_json = json;
     return rc;
@@ -67,7 +69,7 @@ static enum errc checkpoint_take(struct backup_run *run, struct error *e)
     backup_free(&run->backup);
     if (rc == ERRC_OK && (cluster == NULL || strlen(cluster) != BACKUP_CLUSTER_BYTES - 1 ||
                           !backup_files_parse(json_object_get(json, "files"), false, &run->backup))) {
-        rc = error_set(e, ERRC_CORRUPT, "the voter's answer makes no sense");
+        rc = error_set(e, ERRC_CORRUPT, "the voter sent an invalid checkpoint response: check --admin, and try again");
     }
     if (rc == ERRC_OK) {
         memcpy(run->backup.cluster, cluster, BACKUP_CLUSTER_BYTES);
@@ -96,9 +98,9 @@ static enum errc piece_take(struct backup_run *run, const char *name, uint64_t o
         size_t text_len = text != NULL ? strlen(text) : 0;
         uint8_t *bytes = mem_alloc(base64_decoded_max(text_len));
         if (text == NULL || !base64_decode(text, text_len, bytes, ret_len)) {
-            rc = error_set(e, ERRC_CORRUPT, "the voter's answer makes no sense");
+            rc = error_set(e, ERRC_CORRUPT, "the voter sent an invalid checkpoint response: check --admin, and try again");
         } else if (fwrite(bytes, 1, *ret_len, file) != *ret_len) {
-            rc = error_set(e, ERRC_IO, "a temporary file cannot be written");
+            rc = error_set(e, ERRC_IO, "cannot write a temporary file: check the free space in /tmp");
         }
         digest_update(digest, bytes, *ret_len);
         *crc = crc32c_update(*crc, bytes, *ret_len);
@@ -129,16 +131,17 @@ static enum errc file_bring(struct backup_run *run, struct backup_file *want, FI
     hex_encode(sha256, SHA256_BYTES, want->sha256);
     if (rc == ERRC_OK && (size != want->size || crc != want->crc32c)) {
         run->behind = true;
-        rc = error_set(e, ERRC_CORRUPT, "'%s' came with other bytes than its checkpoint says", want->name);
+        rc = error_set(e, ERRC_CORRUPT, "'%s' does not match the size and checksum in its checkpoint: run the backup again", want->name);
     }
-    return rc == ERRC_OK && fflush(file) != 0 ? error_set(e, ERRC_IO, "a temporary file cannot be written") : rc;
+    return rc == ERRC_OK && fflush(file) != 0 ? error_set(e, ERRC_IO, "cannot write a temporary file: check the free space in /tmp") : rc;
 }
 
 static enum errc there_check(struct backup_run *run, const char *key, uint64_t want, struct error *e)
 {
     uint64_t size = 0;
     enum errc rc = s3_client_size(&run->client, key, &size, e);
-    return rc == ERRC_OK && size != want ? error_set(e, ERRC_NOT_FOUND, "%s has another size in the bucket", key) : rc;
+    return rc == ERRC_OK && size != want ? error_set(e, ERRC_NOT_FOUND, "%s has the wrong size in the bucket: run the backup again", key)
+                                         : rc;
 }
 
 static enum errc file_send(struct backup_run *run, struct backup_file *want, struct error *e)
@@ -146,7 +149,8 @@ static enum errc file_send(struct backup_run *run, struct backup_file *want, str
     uint8_t sha256[SHA256_BYTES];
     char *key = NULL;
     FILE *file = tmpfile();
-    enum errc rc = file != NULL ? file_bring(run, want, file, sha256, e) : error_set(e, ERRC_IO, "a temporary file cannot be made");
+    enum errc rc = file != NULL ? file_bring(run, want, file, sha256, e)
+                                : error_set(e, ERRC_IO, "cannot create a temporary file: check that /tmp is writable");
     if (rc == ERRC_OK) {
         key = backup_file_key(run->backup.cluster, want->sha256);
         rc = s3_client_put(&run->client, key, file, want->size, sha256, e);
@@ -229,12 +233,12 @@ static json_t *backup_json(const struct backup *backup, const char *name)
 
 static void made_print(const json_t *json)
 {
-    (void)printf("Backup %s\n  %lld files, %lld bytes; %lld files, %lld bytes of them were sent now\n",
+    (void)printf("Backup %s\n  %lld files, %lld bytes; %lld files, %lld bytes were uploaded in this run\n",
                  json_string_value(json_object_get(json, "name")), json_integer_value(json_object_get(json, "files")),
                  json_integer_value(json_object_get(json, "bytes")), json_integer_value(json_object_get(json, "sent_files")),
                  json_integer_value(json_object_get(json, "sent_bytes")));
     if (json_object_get(json, "deleted_backups") != NULL) {
-        (void)printf("  %lld old backups were deleted, and %lld files that only they had\n",
+        (void)printf("  %lld old backups were deleted, and %lld files that only they used\n",
                      json_integer_value(json_object_get(json, "deleted_backups")),
                      json_integer_value(json_object_get(json, "deleted_files")));
     }
@@ -263,7 +267,7 @@ int metadata_backup_command(const struct command_call *call)
     int status;
     time_t keep_s = command_has(call, "--keep") ? (time_t)duration_seconds(command_value(call, "--keep"), KEEP_S_MAX) : 0;
     if (command_has(call, "--keep") && keep_s < BACKUP_KEEP_MIN_S) {
-        return admin_usage_fail("--keep wants a time of a day at least, as 14d");
+        return admin_usage_fail("--keep must be a duration of at least one day, such as 14d");
     }
     enum errc rc = s3_client_init(&run.client, command_value(call, "--to"), command_value(call, "--endpoint"), &e);
     rc = rc == ERRC_OK ? backup_make(&run, &name, &e) : rc;

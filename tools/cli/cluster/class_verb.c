@@ -8,7 +8,7 @@ static void format_classes(const json_t *json)
 {
     size_t index;
     json_t *class;
-    (void)printf("%-32s  %-6s  %5s  %6s  %s\n", "CLASS", "CODE", "DISKS", "LOSSES", "BYTES ON DISK");
+    (void)printf("%-32s  %-6s  %5s  %6s  %s\n", "CLASS", "SCHEME", "DISKS", "LOSSES", "BYTES ON DISK");
     json_array_foreach(json_object_get(json, "classes"), index, class) {
         (void)printf("%-32s  %-6s  %5lld  %6lld  x%.2f\n", json_string_value(json_object_get(class, "name")),
                      json_string_value(json_object_get(class, "erasure")), format_number(class, "disks"),
@@ -19,13 +19,13 @@ static void format_classes(const json_t *json)
 static void format_set(const json_t *json)
 {
     const char *name = json_string_value(json_object_get(json, "name"));
-    (void)printf("Objects that are written with 'x-amz-storage-class: %s' are %s from now on.\n", name,
+    (void)printf("New objects with 'x-amz-storage-class: %s' will use the erasure scheme %s.\n", name,
                  json_string_value(json_object_get(json, "erasure")));
 }
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The class %s has no code of its own any more. Objects that were written in it stay as they are.\n",
+    (void)printf("The class %s no longer has its own erasure scheme. Existing objects do not change.\n",
                  json_string_value(json_object_get(json, "name")));
 }
 

@@ -38,7 +38,7 @@ static enum errc voter_check(const struct admin_connection *connection, const js
     if (rc == ERRC_OK && !votes) {
         rc = cluster_post(connection, "/admin/v1/metadata/promote", json_pack("{s:s}", "node", format_text(self, "id")), NULL, e);
     }
-    return rc == ERRC_OK && !is_led ? error_set(e, ERRC_UNAVAILABLE, "no voter leads") : rc;
+    return rc == ERRC_OK && !is_led ? error_set(e, ERRC_UNAVAILABLE, "the voters have no leader") : rc;
 }
 
 /* It is heard, and so is a disk of it. One that has lost some serves with the others. */
@@ -48,7 +48,7 @@ static enum errc storage_check(const struct admin_connection *connection, const 
     size_t index;
     bool serves = false;
     if (!cluster_node_runs(self)) {
-        return error_set(e, ERRC_UNAVAILABLE, "the voters do not hear it");
+        return error_set(e, ERRC_UNAVAILABLE, "the voters receive no heartbeat from this node");
     }
     enum errc rc = cluster_request(connection, "GET", "/admin/v1/disks", NULL, &answer, e);
     json_array_foreach(json_object_get(answer, "disks"), index, disk) {
@@ -78,7 +78,7 @@ static enum errc predecessors_retire(const struct admin_connection *connection, 
         if (rc == ERRC_OK && is_predecessor(node, self)) {
             bool drains = cluster_is(node, "role", "storage-node") && !cluster_is(node, "state", "draining");
             rc = cluster_node_change(connection, node, drains ? "draining" : "removed", e);
-            rc = rc == ERRC_OK && drains ? error_set(e, ERRC_UNAVAILABLE, "what its predecessor had is rebuilt") : rc;
+            rc = rc == ERRC_OK && drains ? error_set(e, ERRC_UNAVAILABLE, "the shards of the node that it replaces are being rebuilt") : rc;
         }
     }
     return rc;
@@ -92,7 +92,7 @@ static enum errc strength_check(const struct admin_connection *connection, bool 
     if (rc == ERRC_OK && !is_voter) {
         rc = cluster_strength_check(status, e);
     } else if (rc == ERRC_OK && format_number(status, "metadata_replicas_behind") > 0) {
-        rc = error_set(e, ERRC_UNAVAILABLE, "a voter is away or behind: see 'cairn metadata list'");
+        rc = error_set(e, ERRC_UNAVAILABLE, "a voter is offline or behind: see 'cairn metadata list'");
     }
     json_decref(status);
     return rc;
@@ -103,10 +103,10 @@ static enum errc member_look(const struct attendant *attendant, const json_t *no
     const struct admin_connection *connection = &attendant->connection;
     bool is_voter = cluster_is(self, "role", "metadata");
     if (self == NULL) {
-        return error_set(e, ERRC_NOT_FOUND, "'%s' belongs to another cluster than these voters", attendant->data);
+        return error_set(e, ERRC_NOT_FOUND, "'%s' belongs to another cluster: check --data and --admin", attendant->data);
     }
     if (cluster_is(self, "state", "removed")) {
-        return error_set(e, ERRC_NOT_FOUND, "it was removed from the cluster: after 'cairn cluster enter' it joins anew");
+        return error_set(e, ERRC_NOT_FOUND, "this node was removed from the cluster: run 'cairn cluster enter' to join again");
     }
     enum errc rc = is_voter ? voter_check(connection, self, e) : storage_check(connection, self, e);
     if (rc != ERRC_OK || attendant->strong_looks == CLUSTER_STEADY_LOOKS) {

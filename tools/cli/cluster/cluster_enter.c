@@ -41,9 +41,9 @@ static enum errc set_aside(const char *folder, struct node_id node, struct error
     char *aside = mem_format("%.*s.removed-%.8s", (int)len, folder, id);
     enum errc rc = ERRC_OK;
     if (rename(folder, aside) == 0) {
-        (void)fprintf(stderr, "its node was removed from the cluster: '%s' is '%s' now, and may be deleted\n", folder, aside);
+        (void)fprintf(stderr, "this node was removed from the cluster: '%s' was renamed to '%s', and can be deleted\n", folder, aside);
     } else if (errno != ENOENT) {
-        rc = error_set_sys(e, errno, "its node was removed from the cluster, and '%s' cannot be renamed: empty it", folder);
+        rc = error_set_sys(e, errno, "this node was removed from the cluster, and '%s' cannot be renamed: empty it", folder);
     }
     mem_free(aside);
     return rc;
@@ -87,7 +87,8 @@ static enum errc others_check(const char *others, struct error *e)
         size_t len = strcspn(at, ",");
         (void)snprintf(address, sizeof(address), "%.*s", (int)len, at);
         if (!beacon_says(address, EMPTY_LINE)) {
-            return error_set(e, ERRC_UNAVAILABLE, "no voter answers, and no cluster is made until %s says that it has none", address);
+            return error_set(e, ERRC_UNAVAILABLE,
+                             "no voter answers, and no cluster will be created until %s confirms that it belongs to none", address);
         }
         at += len + (at[len] == ',' ? 1 : 0);
     }
@@ -123,7 +124,7 @@ static enum errc token_await(struct entry *entry, struct error *e)
         if (asked == ERRC_OK) {
             rc = token_write(entry, answer, e);
             json_decref(answer);
-            cluster_say(rc == ERRC_OK ? "it has a token to join with" : "its token cannot be written");
+            cluster_say(rc == ERRC_OK ? "the join token was written" : "cannot write the join token");
             return rc;
         }
         if (asked == ERRC_DENIED && cluster_has_storage_key(&entry->connection)) {
@@ -159,7 +160,7 @@ static enum errc enter(struct entry *entry, enum cluster_role role, struct error
         return token_await(entry, e);
     }
     if (rc == ERRC_OK) {
-        cluster_say("it has joined before");
+        cluster_say("this process has already joined the cluster");
     }
     return rc;
 }
@@ -186,8 +187,8 @@ int cluster_enter_command(const struct command_call *call)
         return admin_usage_fail("--role must be metadata, storage-node or gateway");
     }
     if (entry.founder != NULL && (role != ROLE_METADATA || entry.name == NULL || entry.others == NULL || entry.init_argc == 0)) {
-        return admin_usage_fail("--founder is for voters, with --name, --others (empty: there are none), and the options of "
-                                "'cairn cluster init' behind --");
+        return admin_usage_fail(
+            "--founder requires --role metadata, --name, --others (which can be empty), and the options of 'cairn cluster init' after --");
     }
     return enter(&entry, role, &e) == ERRC_OK ? 0 : admin_fail(&e);
 }

@@ -127,7 +127,8 @@ static enum errc resize_await(struct resize *resize, uint64_t seconds, struct er
             return ERRC_OK;
         }
         if (rc == ERRC_DENIED || (rc != ERRC_OK && env_now_ns(env_real()) >= until_ns)) {
-            return error_set(e, ERRC_UNAVAILABLE, "%s%s", rc == ERRC_DENIED ? "" : "not done in that time: ", why.text);
+            return error_set(e, ERRC_UNAVAILABLE, "%s%s",
+                             rc == ERRC_DENIED ? "" : "timed out (run the command again to continue): ", why.text);
         }
         if (rc != ERRC_OK) {
             cluster_say(why.text);
@@ -152,7 +153,7 @@ int cluster_resize_command(const struct command_call *call)
     }
     uint64_t seconds = duration_seconds(wait != NULL ? wait : "1h", WAIT_S_MAX);
     if (seconds == 0) {
-        return admin_usage_fail("--wait wants a time, as 90s, 10m or 2h");
+        return admin_usage_fail("--wait must be a duration, such as 90s, 10m or 2h");
     }
     if (resize_await(&resize, seconds, &e) != ERRC_OK) {
         return admin_fail(&e);

@@ -140,11 +140,11 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
         return error_set(e, ERRC_UNAVAILABLE, "the cluster has too few disks to write to");
     }
     if (degraded > 0 || behind > 0) {
-        return error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full strength: %lld stripes are degraded, %lld voters are behind",
+        return error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full redundancy: %lld stripes are degraded, %lld voters are behind",
                          degraded, behind);
     }
     if (format_number(status, "disks_in_doubt") > 0) {
-        return error_set(e, ERRC_UNAVAILABLE, "disks may lack what the records have on them: a fsck looks for that");
+        return error_set(e, ERRC_UNAVAILABLE, "disks may be missing shards: 'cairn fsck' checks this");
     }
     return ERRC_OK;
 }
@@ -155,6 +155,9 @@ enum errc cluster_spread_check(const struct admin_connection *connection, struct
     enum errc rc = cluster_request(connection, "GET", "/admin/v1/durability", NULL, &answer, e);
     long long crowded = format_number(answer, "crowded_stripes");
     json_decref(answer);
-    return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE, "the cluster is not at full strength: %lld stripes are crowded, and have to move: "
-                                   "see 'cairn rebalance status'", crowded) : rc;
+    return crowded > 0 ? error_set(e, ERRC_UNAVAILABLE,
+                                   "the cluster is not at full redundancy: %lld stripes are crowded into one failure domain and must move: "
+                                   "see 'cairn rebalance status'",
+                                   crowded)
+                       : rc;
 }

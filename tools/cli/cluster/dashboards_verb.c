@@ -19,8 +19,8 @@ static enum errc file_write(const char *path, const struct monitoring_file *file
     FILE *out = fopen(fresh, "wxe");
     bool done = out != NULL && fwrite(file->data, 1, file->bytes, out) == file->bytes;
     done = out != NULL && fclose(out) == 0 && done && rename(fresh, path) == 0;
-    enum errc rc = done ? ERRC_OK
-                        : error_set(e, ERRC_IO, "cannot write '%s': %s; name another folder with --output", path, strerror(errno));
+    enum errc rc =
+        done ? ERRC_OK : error_set(e, ERRC_IO, "cannot write '%s': %s; choose another directory with --output", path, strerror(errno));
     if (!done && out != NULL) {
         (void)unlink(fresh); /* the error that counts is noted */
     }
@@ -32,7 +32,7 @@ static enum errc files_write(const char *folder, json_t *paths, struct error *e)
 {
     enum errc rc = ERRC_OK;
     if (mkdir(folder, 0777) != 0 && errno != EEXIST) {
-        return error_set(e, ERRC_IO, "cannot make '%s': %s; name another folder with --output", folder, strerror(errno));
+        return error_set(e, ERRC_IO, "cannot create '%s': %s; choose another directory with --output", folder, strerror(errno));
     }
     for (const struct monitoring_file *file = monitoring_files; rc == ERRC_OK && file->name != NULL; file++) {
         char *path = mem_format("%s/%s", folder, file->name);
@@ -49,7 +49,8 @@ static void written_print(const char *folder)
         (void)printf("%s/%s\n", folder, file->name);
     }
     (void)fflush(stdout);
-    (void)fprintf(stderr, "\nGive Prometheus what cairn-prometheus.example.yml has, and import the *.json into Grafana: docs/operate/monitoring.md.\n");
+    (void)fprintf(stderr, "\nAdd the contents of cairn-prometheus.example.yml to your Prometheus configuration, and import the *.json "
+                          "files into Grafana.\nSee docs/operate/monitoring.md.\n");
 }
 
 int support_dashboards_command(const struct command_call *call)

@@ -16,7 +16,7 @@ static void format_added(const json_t *json)
         return;
     }
     (void)printf("Disk %s at %s:%s is in service.\n"
-                 "Name %s in the node's configuration too: its next start needs it.\n",
+                 "Add %s to the node's configuration before its next start.\n",
                  format_text(json, "id"), format_text(json, "node"), format_text(json, "path"), format_text(json, "path"));
 }
 
@@ -42,9 +42,9 @@ static void format_state(const json_t *json)
     (void)printf("Disk %s at %s:%s %s %s.\n", format_text(json, "id"), format_text(json, "node"), format_text(json, "path"),
                  dry_run ? "would be" : "is", format_text(json, "state"));
     if (format_number(json, "shards_to_move") > 0) {
-        (void)printf("%lld shards, %s, %s other disks. 'cairn disk remove' is possible when none is left.\n",
+        (void)printf("%lld shards, %s, %s other disks. When none are left, run 'cairn disk remove'.\n",
                      format_number(json, "shards_to_move"), format_bytes(format_number(json, "bytes_to_move"), amount),
-                     dry_run ? "would move to" : "move to");
+                     dry_run ? "would move to" : "will move to");
     }
     format_forecast(json);
 }

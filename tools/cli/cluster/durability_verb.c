@@ -8,7 +8,7 @@ static void strength_print(const char *name, const json_t *json)
 {
     const char *field;
     json_t *value;
-    (void)printf("%-14s %lld stripes in %lld extents, %lld not at full strength\n", name, format_number(json, "stripes"),
+    (void)printf("%-14s %lld stripes in %lld extents, %lld not at full redundancy\n", name, format_number(json, "stripes"),
                  format_number(json, "extents"), format_number(json, "degraded_stripes"));
     json_object_foreach(json_object_get(json, "stripes_by_strength"), field, value) {
         (void)printf("  %-18s %lld\n", field, (long long)json_integer_value(value));
@@ -27,7 +27,7 @@ static void format_durability(const json_t *json)
     json_array_foreach(json_object_get(json, "classes"), index, class) {
         strength_print(json_string_value(json_object_get(class, "class")), class);
     }
-    (void)printf("Disks          %lld, %lld away, %lld without a complete scrub pass yet\n", format_number(json, "disks"),
+    (void)printf("Disks          %lld, %lld offline, %lld without a complete scrub pass yet\n", format_number(json, "disks"),
                  format_number(json, "disks_away"), format_number(json, "disks_never_verified"));
     if (json_is_integer(oldest)) {
         (void)printf("Verified       every shard within the last %lld s\n", (long long)json_integer_value(oldest));

@@ -33,7 +33,7 @@ static void format_fsck(const json_t *json)
     (void)printf("Checked        %lld buckets, %lld versions, %lld extents, %lld references, %lld parts, %lld shards\n",
                  format_number(checked, "buckets"), format_number(checked, "versions"), format_number(checked, "extents"),
                  format_number(checked, "references"), format_number(checked, "manifests"), format_number(checked, "shards"));
-    (void)printf("Not judged     %lld shards of writes under way, %lld waiting to be freed\n",
+    (void)printf("Skipped        %lld shards of writes in progress, %lld waiting to be freed\n",
                  format_number(checked, "shards_of_open_sessions"), format_number(checked, "shards_to_be_freed"));
     if (strcmp(format_text(json, "state"), "done") != 0) {
         (void)printf("Not finished   %s\n", format_text(json, "error"));
@@ -83,7 +83,7 @@ static enum errc run_await(const struct command_call *call, const struct admin_c
             return rc;
         }
         if (format_number(*json, "started_ms") < started_ms) {
-            return error_set(e, ERRC_IO, "the server that ran it was started anew, or another voter leads: run fsck again");
+            return error_set(e, ERRC_IO, "the check was interrupted by a restart or a change of leader: run fsck again");
         }
     }
     if (bar) {

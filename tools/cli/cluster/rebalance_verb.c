@@ -13,13 +13,14 @@
 static void format_rebalance(const json_t *json)
 {
     char amount[FORMAT_AMOUNT_BYTES];
-    (void)printf("Rebalancing   %s%s\n", format_flag(json, "planning") ? "to be planned anew in seconds, " : "", format_flag(json, "stopped") ? "stopped: 'cairn rebalance start' lets it go on"
-                                       : format_flag(json, "paused") ? "waits: repair is paused"
-                                                                : "at work");
+    (void)printf("Rebalancing   %s%s\n", format_flag(json, "planning") ? "a new plan is due in a few seconds, " : "",
+                 format_flag(json, "stopped")  ? "stopped: run 'cairn rebalance start' to continue"
+                 : format_flag(json, "paused") ? "waiting, because repair is paused"
+                                               : "running");
     (void)printf("To move       %lld shards of %lld extents, %s, ETA ", format_number(json, "shards_to_move"),
                  format_number(json, "extents_to_move"), format_bytes(format_number(json, "bytes_to_move"), amount));
     format_eta(json);
-    (void)printf("\nMoved         %lld shards, %s since the leading voter's start; %lld attempts failed\n", format_number(json, "moved_shards"),
+    (void)printf("\nMoved         %lld shards, %s since the leader started; %lld attempts failed\n", format_number(json, "moved_shards"),
                  format_bytes(format_number(json, "moved_bytes"), amount), format_number(json, "failed_extents"));
     format_workers(json);
     format_forecast(json);
@@ -27,7 +28,7 @@ static void format_rebalance(const json_t *json)
 
 static void format_rebalance_change(const json_t *json)
 {
-    (void)printf("Rebalancing is %s.\n", format_flag(json, "stopped") ? "stopped" : "at work");
+    (void)printf("Rebalancing is %s.\n", format_flag(json, "stopped") ? "stopped" : "running");
 }
 
 /* Right after a node or a disk came the answer would be that nothing is to move: the plan is waited for. */

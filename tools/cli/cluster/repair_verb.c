@@ -13,16 +13,16 @@ static void format_away(const json_t *disk)
     char left[FORMAT_AMOUNT_BYTES];
     const json_t *due = json_object_get(disk, "given_up_in_seconds");
     const char *node = json_string_value(json_object_get(disk, "node"));
-    (void)printf("  %s  %s:%s  away for %s, ", json_string_value(json_object_get(disk, "id")), node != NULL ? node : "-",
+    (void)printf("  %s  %s:%s  offline for %s, ", json_string_value(json_object_get(disk, "id")), node != NULL ? node : "-",
                  json_string_value(json_object_get(disk, "path")), format_duration(format_number(disk, "away_seconds"), away));
     if (format_flag(disk, "given_up")) {
-        (void)printf("given up: rebuilt elsewhere\n");
+        (void)printf("marked as failed: its shards are rebuilt on other disks\n");
     } else if (format_flag(disk, "needs_replacement")) {
         (void)printf("there is no spare disk: 'cairn disk replace' starts the rebuild\n");
     } else if (format_flag(disk, "maintenance")) {
-        (void)printf("waited for: its node is in maintenance\n");
+        (void)printf("not rebuilt, because its node is in maintenance\n");
     } else {
-        (void)printf("given up in %s\n", format_duration((long long)json_integer_value(due), left));
+        (void)printf("will be marked as failed in %s\n", format_duration((long long)json_integer_value(due), left));
     }
 }
 
@@ -33,7 +33,7 @@ static void format_repair(const json_t *json)
     json_t *value;
     const char *name;
     const json_t *away = json_object_get(json, "disks_away");
-    (void)printf("Repair        %s\n", format_flag(json, "paused") ? "paused: 'cairn repair resume' lets it go on" : "at work");
+    (void)printf("Repair        %s\n", format_flag(json, "paused") ? "paused: run 'cairn repair resume' to continue" : "running");
     (void)printf("Waiting       %lld extents, ETA ", format_number(json, "queued_extents"));
     format_eta(json);
     (void)printf("\nRebuilt       %lld extents, %s; %lld attempts failed\n", format_number(json, "rebuilt_extents"),
@@ -44,10 +44,11 @@ static void format_repair(const json_t *json)
         (void)printf("  %-13s %lld\n", name, (long long)json_integer_value(value));
     }
     if (format_flag(json, "held")) {
-        (void)printf("Half of the storage nodes or more are silent: no disk is given up without 'cairn repair run'.\n");
+        (void)printf(
+            "At least half of the storage nodes are unreachable. No disk is marked as failed unless you run 'cairn repair run'.\n");
     }
     if (json_array_size(away) > 0) {
-        (void)printf("Disks away\n");
+        (void)printf("Offline disks\n");
     }
     json_array_foreach(away, index, value) {
         format_away(value);
@@ -58,14 +59,14 @@ static void format_repair_change(const json_t *json)
 {
     char amount[FORMAT_AMOUNT_BYTES];
     if (strcmp(json_string_value(json_object_get(json, "action")), "run") != 0) {
-        (void)printf("Repair is %s.\n", format_flag(json, "paused") ? "paused" : "at work");
+        (void)printf("Repair is %s.\n", format_flag(json, "paused") ? "paused" : "running");
         return;
     }
-    (void)printf("%lld disks %s given up; %lld shards, %s, %s rebuilt elsewhere.\n", format_number(json, "disks_given_up"),
+    (void)printf("%lld disks %s marked as failed; %lld shards, %s, %s rebuilt elsewhere.\n", format_number(json, "disks_given_up"),
                  format_flag(json, "dry_run") ? "would be" : "are", format_number(json, "shards_to_rebuild"),
                  format_bytes(format_number(json, "bytes_to_rebuild"), amount), format_flag(json, "dry_run") ? "would be" : "are");
     if (format_number(json, "unreadable_extents") > 0) {
-        (void)printf("%lld extents have too few shards left to be rebuilt: they wait for these disks.\n",
+        (void)printf("%lld extents have too few shards left to be rebuilt. Bring these disks back online to recover them.\n",
                      format_number(json, "unreadable_extents"));
     }
     format_forecast(json);

@@ -40,9 +40,9 @@ static void format_salvage(const json_t *json)
     (void)printf("Found       %lld extents in %lld shards that no object refers to\n", format_number(json, "extents"),
                  format_number(json, "shards"));
     (void)printf("Relocated   %lld extents whose shards had moved since the backup\n", format_number(json, "extents_relocated"));
-    (void)printf("Back        %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
-    (void)printf("Not back    %lld objects (%lld are kept under another name, %lld cannot be read),\n"
-                 "            %lld extents of objects that are not whole, %lld of multipart uploads\n",
+    (void)printf("Recovered   %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
+    (void)printf("Unrecovered %lld objects (%lld are kept under another name, %lld cannot be read),\n"
+                 "            %lld extents of incomplete objects, %lld of multipart uploads\n",
                  format_number(json, "objects_refused") + format_number(json, "objects_displaced") +
                      format_number(json, "objects_unreadable"),
                  format_number(json, "objects_set_aside"), format_number(json, "objects_unreadable"), format_number(json, "lone_extents"),
@@ -50,7 +50,7 @@ static void format_salvage(const json_t *json)
     if (format_number(json, "objects_set_aside") > 0) {
         (void)printf("            Those under another name are private to root, and have no object lock.\n");
     }
-    (void)printf("No shards   record these changes after the backup, so they are lost: most objects up to 8 KiB, copies, clones,\n"
+    (void)printf("Lost        Changes after the backup that leave no record in shards: most objects up to 8 KiB, copies, clones,\n"
                  "            renames, deletes, changes of tags, ACLs and locks, buckets and settings. See docs/operate/restore.md.\n");
     const long long incomplete = format_number(json, "lone_extents") + format_number(json, "extents_incomplete");
     if (incomplete > 0 && !json_is_true(json_object_get(json, "discard"))) {
@@ -60,11 +60,11 @@ static void format_salvage(const json_t *json)
             incomplete);
     }
     if (format_number(json, "objects_held") > 0) {
-        (void)printf("Held back   %lld objects, by an object lock or a process of an older version: run it again without these\n",
+        (void)printf("Held back   %lld objects, by an object lock or a process of an older version: resolve that, and run this again\n",
                      format_number(json, "objects_held"));
     }
     if (format_number(json, "disks_away") > 0) {
-        (void)printf("Not seen    %lld disks\n", format_number(json, "disks_away"));
+        (void)printf("Offline     %lld disks\n", format_number(json, "disks_away"));
     }
     if (json_is_true(json_object_get(json, "discard"))) {
         (void)printf("Discarded   the rest of %lld sessions\n", format_number(json, "sessions_discarded"));
@@ -88,7 +88,7 @@ static enum errc run_await(const struct command_call *call, json_t **json, struc
         *json = NULL;
         rc = admin_request(&call->connection, "GET", "/admin/v1/metadata/salvage", NULL, json, e);
         if (rc == ERRC_OK && format_number(*json, "run") != run) {
-            rc = error_set(e, ERRC_IO, "the voter that ran it was started anew, or another one leads: run it again");
+            rc = error_set(e, ERRC_IO, "the salvage was interrupted by a restart or a change of leader: run it again");
         }
     }
     const char *failed = json_string_value(json_object_get(*json, "error"));
@@ -120,7 +120,7 @@ static enum errc existing_only_check(const struct command_call *call, struct err
     json_t *json = NULL;
     enum errc rc = admin_request(&call->connection, "GET", "/admin/v1/metadata/salvage", NULL, &json, e);
     if (rc == ERRC_OK && json_object_get(json, "existing_only") == NULL) {
-        rc = error_set(e, ERRC_UNSUPPORTED, "the leading voter does not know --existing-only: upgrade it");
+        rc = error_set(e, ERRC_UNSUPPORTED, "the leader does not support --existing-only: upgrade it");
     }
     json_decref(json);
     return rc;

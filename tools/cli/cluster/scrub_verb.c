@@ -25,7 +25,7 @@ static void format_scrub(const json_t *json)
 
 static void format_started(const json_t *json)
 {
-    (void)printf("%zu disks are read from the beginning: 'cairn scrub status' shows how far it is.\n",
+    (void)printf("A new pass has started on %zu disks. Follow it with 'cairn scrub status'.\n",
                  json_array_size(json_object_get(json, "disks")));
 }
 

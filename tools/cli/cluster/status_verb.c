@@ -112,8 +112,7 @@ static void lack_text(const json_t *json, char *text, size_t size)
     } else if (json_is_string(json_object_get(json, "writes_refused"))) {
         (void)snprintf(text, size, "writes are refused: %s", format_text(json, "writes_refused"));
     } else if (format_number(json, "disks_in_doubt") > 0) {
-        (void)snprintf(text, size, "%lld disks may lack what the records have on them: a fsck looks for that",
-                       format_number(json, "disks_in_doubt"));
+        (void)snprintf(text, size, "%lld disks may be missing shards: 'cairn fsck' checks this", format_number(json, "disks_in_doubt"));
     } else if (degraded > 0 || out > 0) {
         (void)snprintf(text, size, "%lld stripes are degraded, %u disks are out of service", degraded, out);
     } else {
@@ -156,7 +155,7 @@ static int status_await(const struct command_call *call, time_t seconds, bool wa
         json_decref(json);
         (void)clock_gettime(CLOCK_MONOTONIC, &now);
         if (now.tv_sec >= until) {
-            (void)fprintf(stderr, "%scairn: not whole in that time: %s\n", terminal ? "\r\033[K" : "", lack);
+            (void)fprintf(stderr, "%scairn: timed out waiting for a healthy store: %s\n", terminal ? "\r\033[K" : "", lack);
             return EXIT_FAILED;
         }
         (void)nanosleep(&poll, NULL); /* woken early: it is asked a little sooner */
@@ -166,14 +165,14 @@ static int status_await(const struct command_call *call, time_t seconds, bool wa
 int status_command(const struct command_call *call)
 {
     if (!command_has(call, "--wait") && command_has(call, "--spread")) {
-        return admin_usage_fail("--spread goes with --wait; 'cairn durability' counts crowded stripes");
+        return admin_usage_fail("--spread requires --wait; 'cairn durability' counts crowded stripes");
     }
     if (!command_has(call, "--wait")) {
         return status_show(call);
     }
     time_t seconds = (time_t)duration_seconds(command_value(call, "--wait"), WAIT_S_MAX);
     if (seconds == 0) {
-        return admin_usage_fail("--wait wants a time, as 90s, 10m or 2h");
+        return admin_usage_fail("--wait must be a duration, such as 90s, 10m or 2h");
     }
     return status_await(call, seconds, command_has(call, "--spread"));
 }

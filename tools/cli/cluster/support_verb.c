@@ -120,8 +120,8 @@ static enum errc address_ask(struct bundle *bundle, const struct admin_connectio
         *c = strchr("/:[]", *c) != NULL ? '_' : *c;
     }
     char *folder = mem_format("%s/" FOLDER "/%s", bundle->base, name);
-    enum errc rc = mkdir(folder, 0700) == 0 || errno == EEXIST ? ERRC_OK
-                   : error_set(e, ERRC_IO, "cannot make '%s': %s", folder, strerror(errno));
+    enum errc rc =
+        mkdir(folder, 0700) == 0 || errno == EEXIST ? ERRC_OK : error_set(e, ERRC_IO, "cannot create '%s': %s", folder, strerror(errno));
     unsigned had = 0;
     for (size_t i = 0; i < QUESTION_COUNT && rc == ERRC_OK; i++) {
         struct enc answer = ENC_INIT;
@@ -134,7 +134,7 @@ static enum errc address_ask(struct bundle *bundle, const struct admin_connectio
             had++;
         } else {
             (void)fprintf(bundle->notes, "%s%s: %s%s\n", one->admins[0], questions[i].target, failed.text,
-                          questions[i].voters ? " (of a voter only)" : "");
+                          questions[i].voters ? " (only voters provide this)" : "");
         }
         enc_free(&answer);
     }
@@ -166,7 +166,7 @@ static enum errc pack(const struct bundle *bundle, const char *output, struct er
     int status = 0;
     enum errc rc = ERRC_OK;
     if (posix_spawnp(&pid, "tar", NULL, NULL, argv, environ) != 0) {
-        rc = error_set(e, ERRC_IO, "cannot run tar");
+        rc = error_set(e, ERRC_IO, "cannot run tar: install it, and try again");
     } else if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         (void)unlink(output);
         rc = error_set(e, ERRC_IO, "tar could not write '%s'", output);
@@ -209,11 +209,11 @@ static enum errc bundle_make(const struct command_call *call, const char *output
     struct bundle bundle = { .call = call };
     (void)umask(077);
     if (access(output, F_OK) == 0) {
-        return error_set(e, ERRC_EXISTS, "'%s' is there already", output);
+        return error_set(e, ERRC_EXISTS, "'%s' already exists: choose another file with --output", output);
     }
     bundle.base = mem_format("%s/cairn-support-XXXXXX", temporary != NULL ? temporary : "/tmp");
-    enum errc rc = mkdtemp(bundle.base) != NULL ? ERRC_OK
-                   : error_set(e, ERRC_IO, "cannot make a folder for temporary files: %s", strerror(errno));
+    enum errc rc =
+        mkdtemp(bundle.base) != NULL ? ERRC_OK : error_set(e, ERRC_IO, "cannot create a folder for temporary files: %s", strerror(errno));
     if (rc == ERRC_OK) {
         rc = bundle_fill(&bundle, e);
         rc = rc == ERRC_OK ? pack(&bundle, output, e) : rc;

@@ -35,7 +35,7 @@ static enum errc holder_add(struct key_holders *holders, const char *dir, const 
         return ERRC_OK;
     }
     if (holders->count++ > 0 && !cluster_id_equal(file->cluster, holders->cluster)) {
-        return error_set(e, ERRC_INVALID, "'%s' belongs to another data set than the directories before it", dir);
+        return error_set(e, ERRC_INVALID, "'%s' belongs to another data set: give only the directories of one store", dir);
     }
     holders->cluster = file->cluster;
     return ERRC_OK;
@@ -48,15 +48,16 @@ static enum errc give_up(const struct request *request, const struct key_holders
     const struct error cause = *e;
     error_clear(e);
     if (opened == ERRC_OK) {
-        return error_set(e, ERRC_INVALID, "these directories open the credentials: nothing has to be given up");
+        return error_set(e, ERRC_INVALID,
+                         "the credentials in these directories can be decrypted: run the command without --i-accept-data-loss");
     }
     if (holders->count == 0) {
-        return error_set(e, ERRC_CORRUPT, "no directory has a file of credentials that says which data set this is");
+        return error_set(e, ERRC_CORRUPT, "no directory has a credentials file that identifies the data set: check the paths");
     }
     if (request->files.master_key != NULL) { /* a typing error, or a service that is away, is no loss */
-        return error_set(e, ERRC_INVALID, "%s; if that key is gone for good, leave --master-key-file out", cause.text);
+        return error_set(e, ERRC_INVALID, "%s; if that key is permanently lost, leave --master-key-file out", cause.text);
     }
-    (void)fprintf(stderr, "cairn: they do not open: %s\n", cause.text);
+    (void)fprintf(stderr, "cairn: the credentials cannot be decrypted: %s\n", cause.text);
     credentials_generate(holders->env, holders->cluster, ret);
     ret->generation = GIVEN_UP_GENERATION;
     return ERRC_OK;
@@ -115,9 +116,10 @@ static void answer_print(const struct request *request, const struct credentials
         json_decref(json);
     } else if (request->gives_up) {
         (void)printf("'%s' has new root keys and a new cluster secret; nothing else has changed yet. Copy the file 'credentials' of each\n"
-                     "directory elsewhere, should the key turn up; then start once with --recovery-file.\n", request->export);
+                     "directory to a safe place, in case the key is found later. Then start once with --recovery-file.\n",
+                     request->export);
     } else if (request->export != NULL) {
-        (void)printf("'%s' opens all data of %s. Take it to a safe place, off these machines.\n", request->export, cluster);
+        (void)printf("'%s' can decrypt all data of %s. Store it in a safe place, off these machines.\n", request->export, cluster);
     } else {
         (void)printf("access_key=%s\nsecret_key=%s\n", credentials->access_key, credentials->secret_key);
     }
@@ -137,7 +139,7 @@ int credentials_command(const struct command_call *call)
         return admin_usage_fail("too many directories: give only as many as the master key needs");
     }
     if (request.gives_up && request.export == NULL) {
-        return admin_usage_fail("--i-accept-data-loss goes with --export FILE");
+        return admin_usage_fail("--i-accept-data-loss requires --export FILE");
     }
     enum errc rc = dirs_open(&request, &credentials, &e);
     rc = rc == ERRC_OK && request.export != NULL ? export_write(&request, &credentials, &e) : rc;

@@ -17,8 +17,8 @@ static int failed(const struct error *e)
 
 static void format_created(const json_t *json)
 {
-    (void)printf("Key %s is in '%s'. Keep a copy elsewhere: what it seals does not open without it.\n", format_text(json, "id"),
-                 format_text(json, "file"));
+    (void)printf("Key %s is in '%s'. Keep a copy elsewhere: the secrets that it protects cannot be decrypted without it.\n",
+                 format_text(json, "id"), format_text(json, "file"));
 }
 
 int master_key_create_command(const struct command_call *call)

@@ -55,7 +55,7 @@ static void unused_print(const json_t *json)
     (void)printf("Keys and roles that were not used for %lld days:", format_number(json, "unused_seconds") / DAY_S);
     if (!format_flag(json, "noted_long_enough")) {
         const char *since = json_string_value(json_object_get(json, "noted_since"));
-        (void)printf(" not known yet, as %s%s.\n", since != NULL ? "use has been noted only since " : "no use has been noted",
+        (void)printf(" not known yet, as %s%s.\n", since != NULL ? "use has been recorded only since " : "no use has been recorded",
                      since != NULL ? since : "");
         return;
     }
@@ -76,10 +76,10 @@ static void broad_print(const json_t *rows)
     size_t index;
     json_t *row;
     if (json_array_size(rows) == 0) {
-        (void)printf("Policies that allow much: none.\n");
+        (void)printf("Broad policies: none.\n");
         return;
     }
-    (void)printf("Policies that allow much:\n%-32s  %-20s  %-16s  %s\n", "OF", "OWN POLICY", "STATEMENT", "FINDING");
+    (void)printf("Broad policies:\n%-32s  %-20s  %-16s  %s\n", "OF", "OWN POLICY", "STATEMENT", "FINDING");
     json_array_foreach(rows, index, row) {
         cell_print(format_text(row, "kind"), format_text(row, "name"), 32);
         cell_print(*format_text(row, "policy") != '\0' ? format_text(row, "policy") : "-", "", 20);

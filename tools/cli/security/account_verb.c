@@ -39,7 +39,8 @@ static void format_account(const json_t *json)
 static void format_created(const json_t *json)
 {
     format_user_created(json);
-    (void)printf("\nThese keys make the account's buckets, and through IAM its users and roles. To limit what it stores: 'cairn quota --help'.\n");
+    (void)printf("\nUse these keys to create the account's buckets, and its users and roles through IAM. To limit its storage, see 'cairn "
+                 "quota --help'.\n");
 }
 
 static void format_deleted(const json_t *json)
@@ -74,7 +75,7 @@ int account_delete_command(const struct command_call *call)
     if (admin_request(&call->connection, "GET", target, NULL, &account, &e) != ERRC_OK) {
         status = admin_fail(&e);
     } else if (strcmp(format_text(account, "name"), "root") == 0) {
-        status = admin_usage_fail("root's account stays");
+        status = admin_usage_fail("root's account cannot be deleted");
     } else {
         status = admin_post_print(call, "/admin/v1/users/delete",
                                   json_pack("{s:s,s:b}", "name", format_text(account, "name"), "force", command_has(call, "--force")),

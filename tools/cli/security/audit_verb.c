@@ -109,7 +109,7 @@ static enum errc packed_read(struct search *search, int fd, const char *path, st
     }
     bool is_whole = gzip_unpack(slice_of(bytes, (size_t)info.st_size), piece_take, search);
     (void)munmap(bytes, (size_t)info.st_size);
-    return is_whole ? ERRC_OK : error_set(e, ERRC_CORRUPT, "'%s' is damaged or cut off", path);
+    return is_whole ? ERRC_OK : error_set(e, ERRC_CORRUPT, "'%s' is damaged or truncated", path);
 }
 
 static enum errc file_read(struct search *search, const char *path, struct error *e)
@@ -236,7 +236,7 @@ static void found_print(struct search *search)
         (void)fprintf(stderr, "cairn: these files say that %llu records were lost\n", search->lost);
     }
     if (search->unread > 0) {
-        (void)fprintf(stderr, "cairn: lines that are no audit records: %llu\n", search->unread);
+        (void)fprintf(stderr, "cairn: lines that are not audit records: %llu\n", search->unread);
     }
 }
 
@@ -252,8 +252,8 @@ static int search_run(struct search *search)
     search->found = mem_zalloc(FOUND_MAX * sizeof(search->found[0]));
     enum errc rc = files_read(search, &e);
     if (rc == ERRC_OK && search->count > FOUND_MAX) {
-        rc = error_set(&e, ERRC_LIMIT, "%zu records match, and %d are shown at most: narrow it with --since or --until", search->count,
-                       FOUND_MAX);
+        rc = error_set(&e, ERRC_LIMIT, "%zu records match, but at most %d can be shown: narrow the search with --since or --until",
+                       search->count, FOUND_MAX);
     }
     if (rc == ERRC_OK) {
         found_print(search);
@@ -293,7 +293,7 @@ int audit_find_command(const struct command_call *call)
                              .until = admin_time_value(call, "--until", until),
                              .refused = command_has(call, "--refused") };
     if (!time_valid(search.since) || !time_valid(search.until)) {
-        return admin_usage_fail("a time is in UTC, as 2026-11-23 or 2026-11-23T03:20:00Z");
+        return admin_usage_fail("--since and --until need a time in UTC, such as 2026-11-23 or 2026-11-23T03:20:00Z, or an age such as 1h");
     }
     return search_run(&search);
 }

@@ -56,8 +56,9 @@ static bool may_nothing(const json_t *user)
 static void next_step_print(const json_t *user)
 {
     if (may_nothing(user)) {
-        (void)printf("\nThis user may do nothing yet. To allow everything in buckets of the same account:\n"
-                     "  cairn policy attach readwrite --user %s\n'cairn policy list' shows what else there is.\n", text_of(user, "name"));
+        (void)printf("\nThis user has no permissions yet. To allow everything in buckets of the same account:\n"
+                     "  cairn policy attach readwrite --user %s\n'cairn policy list' shows the other policies.\n",
+                     text_of(user, "name"));
     }
 }
 
@@ -80,8 +81,10 @@ void format_user(const json_t *json)
     (void)putchar('\n');
     format_keys(json);
     if (strcmp(text_of(json, "state"), "refused") == 0) {
-        (void)printf("\nA policy or group of this user cannot be read, so what it forbids is not known: the keys are refused until it is\n"
-                     "put anew or detached ('cairn policy list' and 'cairn group list' name what is damaged).\n");
+        (void)printf(
+            "\n"
+            "A policy or group of this user cannot be read, so its Deny statements are unknown. The user's keys are refused until you\n"
+            "replace or detach it. 'cairn policy list' and 'cairn group list' show which one is damaged.\n");
     } else {
         next_step_print(json);
     }
@@ -89,8 +92,8 @@ void format_user(const json_t *json)
 
 static void pair_print(const json_t *json)
 {
-    (void)printf("  access key  %s\n  secret key  %s\n              (shown only now: nobody can ask for it later)\n", text_of(json, "access_key"),
-                 text_of(json, "secret_key"));
+    (void)printf("  access key  %s\n  secret key  %s\n              (shown only now: save it, because it cannot be retrieved later)\n",
+                 text_of(json, "access_key"), text_of(json, "secret_key"));
     if (json_is_string(json_object_get(json, "expires"))) {
         (void)printf("  expires     %s\n", text_of(json, "expires"));
     }
@@ -98,7 +101,7 @@ static void pair_print(const json_t *json)
 
 void format_user_created(const json_t *json)
 {
-    (void)printf("The user %s has been made, in account %s.\n", text_of(json, "name"), text_of(json, "account"));
+    (void)printf("The user %s was created in account %s.\n", text_of(json, "name"), text_of(json, "account"));
     pair_print(json);
     next_step_print(json);
 }
@@ -107,7 +110,7 @@ void format_user_state(const json_t *json)
 {
     const char *state = text_of(json, "state");
     (void)printf("The user %s is %s.%s\n", text_of(json, "name"), state,
-                 strcmp(state, "disabled") == 0 ? " Every gateway refuses the keys within a second; what is stored stays." : "");
+                 strcmp(state, "disabled") == 0 ? " Every gateway refuses the keys within a second. Stored data is kept." : "");
 }
 
 /* ---- keys ---- */
@@ -149,12 +152,12 @@ void format_key_shown(const json_t *json)
 {
     members_print(json, (const char *const[]){ "access key", "access_key", "user", "user", "state", "state", "name", "name", "description",
                                                "description", "created", "created", "expires", "expires", "last used", "last_used", NULL });
-    document_print("It may do only what this allows too:", json_object_get(json, "policy"));
+    document_print("The key is further restricted by this policy:", json_object_get(json, "policy"));
 }
 
 void format_key_created(const json_t *json)
 {
-    (void)printf("Another access key of %s:\n", text_of(json, "user"));
+    (void)printf("Created an access key for %s:\n", text_of(json, "user"));
     pair_print(json);
 }
 
@@ -216,8 +219,8 @@ void format_role(const json_t *json)
     (void)printf("%-14s  up to %s\n", "sessions", format_duration(format_number(json, "max_session_seconds"), longest));
     row_print("policies", json_object_get(json, "policies"));
     row_print("own policies", json_object_get(json, "inline_policies"));
-    document_print("It trusts:", json_object_get(json, "trust"));
+    document_print("Trust policy:", json_object_get(json, "trust"));
     if (may_nothing(json)) {
-        (void)printf("\nThis role may do nothing yet: cairn policy attach NAME --role %s\n", text_of(json, "name"));
+        (void)printf("\nThis role has no permissions yet: cairn policy attach NAME --role %s\n", text_of(json, "name"));
     }
 }

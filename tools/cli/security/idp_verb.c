@@ -74,7 +74,7 @@ static void format_row(const json_t *row)
 
 static void format_removed(const json_t *json)
 {
-    (void)printf("The provider %s is removed, and the keys that it gave are void.\n", format_text(json, "name"));
+    (void)printf("The provider %s was removed, and the keys issued through it are no longer valid.\n", format_text(json, "name"));
 }
 
 static void format_tested(const json_t *json)
@@ -97,7 +97,7 @@ static void format_tested(const json_t *json)
         list_print("  policies attached:", json_object_get(user, "policies"));
     }
     if (json_object_get(json, "authorities") != NULL) {
-        (void)printf("Authorities whose certificates are taken: %lld\n", format_number(json, "authorities"));
+        (void)printf("Trusted certificate authorities: %lld\n", format_number(json, "authorities"));
     }
 }
 

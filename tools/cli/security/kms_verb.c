@@ -44,7 +44,7 @@ static void format_kms_key(const json_t *json)
     if (has(json, "service")) {
         (void)printf("  service      %s, key %s\n", format_text(json, "service"), format_text(json, "remote_key"));
     }
-    (void)printf("  made         %s\n  versions     %lld\n", format_text(json, "created"), format_number(json, "versions"));
+    (void)printf("  created      %s\n  versions     %lld\n", format_text(json, "created"), format_number(json, "versions"));
     if (has(json, "next_rotation")) {
         (void)printf("  rotation     every %lld days, next on %s\n", format_number(json, "rotate_days"), format_text(json, "next_rotation"));
     }
@@ -53,11 +53,12 @@ static void format_kms_key(const json_t *json)
                      format_number(json, "locked_versions"));
     }
     if (has(json, "deletion")) {
-        (void)printf("The key is destroyed on %s. Every object under it is then lost for good, and none can be read until then.\n"
-                     "To keep them: cairn kms key cancel-delete %s\n", format_text(json, "deletion"), format_text(json, "id"));
+        (void)printf("The key will be destroyed on %s. Objects encrypted with it are unreadable now, and will then be lost permanently.\n"
+                     "To keep them: cairn kms key cancel-delete %s\n",
+                     format_text(json, "deletion"), format_text(json, "id"));
     }
     if (json_array_size(json_object_get(json, "default_of_buckets")) > 0) {
-        (void)printf("Warning: uploads fail in the buckets whose default it is: ");
+        (void)printf("Warning: uploads will fail in the buckets that use this key by default: ");
         list_print(json_object_get(json, "default_of_buckets"));
     }
 }
@@ -65,16 +66,17 @@ static void format_kms_key(const json_t *json)
 static void format_rotated(const json_t *json)
 {
     format_kms_key(json);
-    (void)printf("New objects get version %lld; those that are there keep theirs until 'cairn batch reencrypt'.\n", format_number(json, "versions"));
+    (void)printf("New objects get version %lld. Existing objects keep their version until you run 'cairn batch reencrypt'.\n",
+                 format_number(json, "versions"));
     if (has(json, "service")) {
-        (void)printf("The key %s of the service is as it was: rotate that one there.\n", format_text(json, "remote_key"));
+        (void)printf("The key %s in the external service has not changed. Rotate it in that service.\n", format_text(json, "remote_key"));
     }
 }
 
 static void format_kept(const json_t *json)
 {
     format_kms_key(json);
-    (void)printf("The key stays. To use it again: cairn kms key enable %s\n", format_text(json, "id"));
+    (void)printf("The deletion was cancelled. To use the key again: cairn kms key enable %s\n", format_text(json, "id"));
 }
 
 static void format_key_row(const json_t *row)
@@ -86,12 +88,12 @@ static void format_key_row(const json_t *row)
 
 static void format_alias_removed(const json_t *json)
 {
-    (void)printf("%s is removed; its key stays.\n", format_text(json, "alias"));
+    (void)printf("%s was removed. Its key still exists.\n", format_text(json, "alias"));
 }
 
 static void failure_print(const json_t *service)
 {
-    (void)printf("Key service   %s fails since %s: %s\n", format_text(service, "name"), format_text(service, "failing_since"),
+    (void)printf("Key service   %s has been failing since %s: %s\n", format_text(service, "name"), format_text(service, "failing_since"),
                  format_text(service, "error"));
 }
 
@@ -141,17 +143,17 @@ static void format_whole(const json_t *json)
 static void format_cluster_key_rotated(const json_t *json)
 {
     format_cluster_key(json);
-    (void)printf("New SSE-S3 objects get it; those that are there keep theirs until 'cairn batch reencrypt'.\n");
+    (void)printf("New SSE-S3 objects use this generation. Existing objects keep their version until you run 'cairn batch reencrypt'.\n");
 }
 
 static void format_service_added(const json_t *json)
 {
-    (void)printf("The key service %s is set. Try it: cairn kms service test %s\n", format_text(json, "name"), format_text(json, "name"));
+    (void)printf("The key service %s was saved. Try it: cairn kms service test %s\n", format_text(json, "name"), format_text(json, "name"));
 }
 
 static void format_service_removed(const json_t *json)
 {
-    (void)printf("The key service %s is removed.\n", format_text(json, "name"));
+    (void)printf("The key service %s was removed.\n", format_text(json, "name"));
 }
 
 static void format_tested(const json_t *json)
@@ -160,11 +162,12 @@ static void format_tested(const json_t *json)
     if (has(json, "error")) {
         (void)printf("%s\n", format_text(json, "error"));
     } else {
-        (void)printf("The key service '%s' answers, and takes the credentials.\n", format_text(json, "name"));
+        (void)printf("The key service '%s' is reachable and accepts the credentials.\n", format_text(json, "name"));
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        (void)printf("  %s: %s\n", format_text(row, "remote_key"), has(row, "error") ? format_text(row, "error") : "makes and opens data keys");
+        (void)printf("  %s: %s\n", format_text(row, "remote_key"),
+                     has(row, "error") ? format_text(row, "error") : "can generate and decrypt data keys");
     }
 }
 
@@ -207,7 +210,7 @@ int kms_key_create_command(const struct command_call *call)
 static int change_body(const struct command_call *call, const char *action, const char *days, json_t **ret_body)
 {
     if (days != NULL && (*days == '\0' || strlen(days) > 4 || days[strspn(days, "0123456789")] != '\0')) {
-        return admin_usage_fail("--days and --every take a number of days");
+        return admin_usage_fail("--days and --every must be a number of days, such as 30 or 30d");
     }
     *ret_body = admin_body_text(json_pack("{s:s}", "action", action), "key", call->arguments[0]);
     if (days != NULL) {
@@ -360,7 +363,7 @@ int kms_key_list_command(const struct command_call *call)
     return admin_pages_print(
         call, &(struct admin_pages){ ROUTES "/keys?", "keys",
                                      "ID                                    ACCOUNT       STATE             SERVICE       ALIASES",
-                                     "There are no keys: 'cairn kms key create NAME' makes one.", format_key_row, NULL });
+                                     "There are no keys: 'cairn kms key create NAME' creates one.", format_key_row, NULL });
 }
 
 int kms_alias_command(const struct command_call *call)

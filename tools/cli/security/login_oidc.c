@@ -86,8 +86,9 @@ static enum errc endpoint_find(const struct flow *flow, const char *name, const 
 static enum errc refusal_tell(const json_t *answer, struct error *e)
 {
     return *text_of(answer, "error") != '\0'
-               ? error_set(e, ERRC_DENIED, "the issuer refuses: %s %s", text_of(answer, "error"), text_of(answer, "error_description"))
-               : error_set(e, ERRC_DENIED, "the issuer gives no ID token: is openid among the scopes?");
+               ? error_set(e, ERRC_DENIED, "the issuer refused the login: %s %s", text_of(answer, "error"),
+                           text_of(answer, "error_description"))
+               : error_set(e, ERRC_DENIED, "the issuer returned no ID token: make sure that the scopes include openid");
 }
 
 /* WOULD_BLOCK, and no story: he has not agreed yet; LIMIT: likewise, and we ask too often. */
@@ -122,8 +123,10 @@ static enum errc device_await(const struct flow *flow, const json_t *codes, char
     const json_int_t said = json_integer_value(json_object_get(codes, "interval"));
     unsigned pause_s = said > 0 && said < PATIENCE_SECONDS ? (unsigned)said : POLL_SECONDS;
     const char *whole = text_of(codes, "verification_uri_complete"), *page = text_of(codes, "verification_uri");
-    (void)fprintf(flow->login->person, "Open this on any device, where the code is %s:\n  %s\n", text_of(codes, "user_code"),
-                  *whole != '\0' ? whole : *page != '\0' ? page : text_of(codes, "verification_url"));
+    (void)fprintf(flow->login->person, "Open this page on any device. The code is %s:\n  %s\n", text_of(codes, "user_code"),
+                  *whole != '\0'  ? whole
+                  : *page != '\0' ? page
+                                  : text_of(codes, "verification_url"));
     (void)fflush(flow->login->person);
     while (has_time(flow)) {
         struct enc form = ENC_INIT;
@@ -136,7 +139,7 @@ static enum errc device_await(const struct flow *flow, const json_t *codes, char
         }
         pause_s += rc == ERRC_LIMIT ? POLL_SECONDS : 0;
     }
-    return error_set(e, ERRC_TIMEOUT, "nobody has logged in within %d minutes", PATIENCE_SECONDS / 60);
+    return error_set(e, ERRC_TIMEOUT, "the login was not completed within %d minutes: run the command again", PATIENCE_SECONDS / 60);
 }
 
 static enum errc device_run(const struct flow *flow, char **ret_token, struct error *e)
@@ -202,7 +205,7 @@ static json_t *visitor_await(const struct flow *flow, int listener)
         json_t *params = visitor_read(fd);
         const bool is_ours = strcmp(text_of(params, "state"), flow->state) == 0;
         const char *page = is_ours
-                               ? "HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nYou can close this page: the terminal says the rest.\n"
+                               ? "HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nYou can close this page and return to the terminal.\n"
                                : "HTTP/1.0 404 Not Found\r\n\r\n";
         (void)send(fd, page, strlen(page), MSG_NOSIGNAL);
         (void)close(fd);
@@ -223,13 +226,14 @@ static enum errc code_exchange(const struct flow *flow, const char *page, int li
     login_form_add(&form, "state", flow->state);
     wishes_add(flow, &form);
     char *url = mem_format("%s%c%.*s", page, strchr(page, '?') != NULL ? '&' : '?', (int)form.len, (const char *)form.data);
-    (void)fprintf(flow->login->person, "Log in with a browser on this machine (else use --device):\n  %s\n", url);
+    (void)fprintf(flow->login->person, "Log in with a browser on this machine (or use --device):\n  %s\n", url);
     (void)fflush(flow->login->person);
     browser_open(url);
     mem_free(url);
     enc_free(&form);
     json_t *params = visitor_await(flow, listener);
-    enum errc rc = params == NULL ? error_set(e, ERRC_TIMEOUT, "nobody has logged in within %d minutes", PATIENCE_SECONDS / 60)
+    enum errc rc = params == NULL ? error_set(e, ERRC_TIMEOUT, "the login was not completed within %d minutes: run the command again",
+                                              PATIENCE_SECONDS / 60)
                    : *text_of(params, "code") == '\0' ? refusal_tell(params, e)
                                                       : ERRC_OK;
     if (rc == ERRC_OK) {
@@ -256,7 +260,7 @@ static enum errc browser_run(const struct flow *flow, char **ret_token, struct e
     if (listener < 0 || setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) != 0 ||
         bind(listener, (struct sockaddr *)&address, len) != 0 || listen(listener, SOMAXCONN) != 0 ||
         getsockname(listener, (struct sockaddr *)&address, &len) != 0) {
-        rc = error_set_sys(e, errno, "a port of 127.0.0.1 for the browser to come back to");
+        rc = error_set_sys(e, errno, "cannot listen on 127.0.0.1 for the browser's callback (see --port)");
     } else {
         char *back = mem_format("http://127.0.0.1:%u/callback", ntohs(address.sin_port));
         rc = code_exchange(flow, page, listener, back, ret_token, e);

@@ -31,7 +31,7 @@ static enum errc sts_ask(const struct login *login, const char *action, struct e
     if (rc == ERRC_OK && strstr(*ret_answer, "<ResponseMetadata>") == NULL) {
         char *message = login_element(*ret_answer, "Message");
         rc = message != NULL ? error_set(e, ERRC_DENIED, "%s", message)
-                             : error_set(e, ERRC_UNAVAILABLE, "%.160s does not answer as an S3 port does: see --endpoint", login->endpoint);
+                             : error_set(e, ERRC_UNAVAILABLE, "%.160s does not respond like an S3 port: check --endpoint", login->endpoint);
         mem_free(message);
     }
     return rc;
@@ -67,8 +67,8 @@ static enum errc told_token(const struct login *login, const char *answer, char 
     const char *first = strstr(answer, "<Provider>");
     if (first == NULL) {
         return error_set(e, ERRC_NOT_FOUND,
-                         "the server tells no such provider to log in at: its operator sets login-client ('cairn idp set'), "
-                         "or you give --issuer and --client-id, or --ldap USER");
+                         "the server offers no matching login provider. Ask its operator to set login-client ('cairn idp set'), or give "
+                         "--issuer and --client-id, or --ldap USER");
     }
     if (strstr(first + 1, "<Provider>") != NULL) {
         struct enc names = ENC_INIT;
@@ -77,7 +77,8 @@ static enum errc told_token(const struct login *login, const char *answer, char 
             enc_format(&names, " %s", name != NULL ? name : "");
             mem_free(name);
         }
-        (void)error_set(e, ERRC_INVALID, "--provider is one of:%.*s", (int)names.len, (const char *)names.data);
+        (void)error_set(e, ERRC_INVALID, "there are several providers, so set --provider to one of:%.*s", (int)names.len,
+                        (const char *)names.data);
         enc_free(&names);
         return ERRC_INVALID;
     }
@@ -185,16 +186,16 @@ static const char *words_wrong(const struct login *login, const struct command_c
     }
     if ((login->oidc.issuer == NULL) != (login->oidc.client_id == NULL) ||
         (!is_web && (login->role != NULL || login->oidc.issuer != NULL))) {
-        return "--issuer and --client-id go together; neither they nor --role go with --ldap or --cert";
+        return "--issuer and --client-id must be given together. Neither they nor --role can be combined with --ldap or --cert";
     }
     if (is_web && login->token_file == NULL && login->oidc.client_secret != NULL && login->oidc.issuer == NULL) {
-        return "CAIRN_CLIENT_SECRET goes only to an issuer that you name: --issuer URL --client-id ID";
+        return "CAIRN_CLIENT_SECRET is sent only to an issuer that you name: add --issuer URL --client-id ID";
     }
     if (login->port != NULL && (login->port[strspn(login->port, "0123456789")] != '\0' || strtoul(login->port, NULL, 10) > UINT16_MAX)) {
-        return "--port is a number up to 65535";
+        return "--port must be a number up to 65535";
     }
     if (login->profile != NULL && (login->profile[strspn(login->profile, NAME_CHARACTERS)] != '\0' || login->is_process || call->json)) {
-        return "--aws-profile is a name of letters, digits and _+=,.@- and goes with neither --json nor --credential-process";
+        return "--aws-profile must consist of letters, digits and _+=,.@- and cannot be combined with --json or --credential-process";
     }
     return NULL;
 }

@@ -27,7 +27,7 @@ static void format_done(const json_t *json)
             (void)printf(" of %s %s", kinds[i], json_string_value(json_object_get(json, kinds[i])));
         }
     }
-    (void)printf(". Every gateway goes by it within a second.\n");
+    (void)printf(". Every gateway applies the change within a second.\n");
     const json_t *warnings = json_object_get(json, "warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         (void)printf("Warning: %s.\n", json_string_value(json_array_get(warnings, i)));
@@ -112,7 +112,7 @@ int policy_simulate_command(const struct command_call *call)
     for (unsigned i = SIMULATE_FIRST; i < call->argument_count; i++) {
         if (!context_add(context, call->arguments[i])) {
             json_decref(context);
-            return admin_usage_fail("a condition key is given as KEY=VALUE: aws:SourceIp=192.0.2.1");
+            return admin_usage_fail("a condition key must have the form KEY=VALUE, such as aws:SourceIp=192.0.2.1");
         }
     }
     json_t *body = json_pack("{s:o}", "context", context);

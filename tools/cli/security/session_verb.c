@@ -8,8 +8,9 @@
 static void format_revoked(const json_t *json)
 {
     const bool is_all = strcmp(format_text(json, "of"), "all") == 0;
-    (void)printf("Revoked at every gateway: %s%s%s%s so far. New ones can still be issued.\n", is_all ? "all sessions" : "the sessions of ",
-                 is_all ? "" : format_text(json, "of"), is_all ? "" : " ", is_all ? "" : format_text(json, "name"));
+    (void)printf("Revoked at every gateway: %s%s%s%s issued so far. New ones can still be issued.\n",
+                 is_all ? "all sessions" : "the sessions of ", is_all ? "" : format_text(json, "of"), is_all ? "" : " ",
+                 is_all ? "" : format_text(json, "name"));
 }
 
 static void format_revocations(const json_t *json)

@@ -18,8 +18,10 @@ static enum errc secret_read(const char *path, char secret[SECRET_BYTES], struct
     const char *given = getenv("CAIRN_NEW_SECRET_KEY");
     if (path == NULL) {
         (void)snprintf(secret, SECRET_BYTES, "%s", given != NULL ? given : "");
-        return given != NULL ? ERRC_OK : error_set(e, ERRC_INVALID, "--access-key needs its secret key: --secret-key-file FILE (-: the "
-                                                   "standard input), or CAIRN_NEW_SECRET_KEY");
+        return given != NULL
+                   ? ERRC_OK
+                   : error_set(e, ERRC_INVALID,
+                               "--access-key needs its secret key: --secret-key-file FILE (- for standard input), or CAIRN_NEW_SECRET_KEY");
     }
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
     bool is_read = file != NULL && fgets(secret, SECRET_BYTES, file) != NULL;
@@ -36,7 +38,7 @@ static enum errc key_describe(const struct command_call *call, json_t **body, st
     char secret[SECRET_BYTES];
     *body = admin_body_text(*body, "expires", command_value(call, "--expires"));
     if (!command_has(call, "--access-key")) {
-        return !command_has(call, "--secret-key-file") ? ERRC_OK : error_set(e, ERRC_INVALID, "--secret-key-file goes with --access-key");
+        return !command_has(call, "--secret-key-file") ? ERRC_OK : error_set(e, ERRC_INVALID, "--secret-key-file requires --access-key");
     }
     enum errc rc = secret_read(command_value(call, "--secret-key-file"), secret, e);
     if (rc == ERRC_OK) {

@@ -61,7 +61,7 @@ static void troubles_add(struct top_lines *out, json_t *picture)
         line_add(out, TOP_TROUBLE, "! writes are refused: %s", format_text(status, "writes_refused"));
     }
     if (format_number(status, "degraded_stripes") > 0) {
-        line_add(out, TOP_TROUBLE, "! %lld stripes degraded, %lld unreadable; %lld extents wait for repair, ETA %s",
+        line_add(out, TOP_TROUBLE, "! %lld stripes degraded, %lld unreadable; %lld extents need repair, ETA %s",
                  format_number(status, "degraded_stripes"), unreadable, format_number(repair, "queued_extents"), eta_text(repair, amount));
     }
     json_object_foreach(json_object_get(picture, "silent"), address, row) {
@@ -72,7 +72,7 @@ static void troubles_add(struct top_lines *out, json_t *picture)
         line_add(out, TOP_TROUBLE, "! the clock of %s is off by %lld s", format_text(row, "node"), format_number(row, "seconds"));
     }
     if (behind > 0) {
-        line_add(out, TOP_TROUBLE, "! %lld readers of changes have lost some: cairn journal", behind);
+        line_add(out, TOP_TROUBLE, "! %lld readers have missed changes: see cairn journal", behind);
     }
     json_array_foreach(json_object_get(status, "targets_failing"), index, row) {
         line_add(out, TOP_TROUBLE, "! target %s: %s", format_text(row, "name"), format_text(row, "error"));
@@ -100,7 +100,7 @@ static void health_add(struct top_lines *out, const json_t *status, const char *
     line_add(out, TOP_HEADING, "cairn %-10.10s cluster %-8.8s  code %-6.6s%34.34s", format_text(status, "version"),
              format_text(status, "cluster_id"), format_text(status, "erasure"), time);
     if (!json_is_object(status)) {
-        line_add(out, TOP_TROUBLE, "Health    unknown: no voter of --admin answers");
+        line_add(out, TOP_TROUBLE, "Health    unknown: no voter in --admin responds");
         return;
     }
     line_add(out, strcmp(format_text(status, "state"), "ok") == 0 ? TOP_PLAIN : TOP_TROUBLE,
@@ -131,7 +131,7 @@ static void requests_add(struct table *table, const json_t *requests)
     size_t index;
     json_t *row, *operations = json_object_get(requests, "operations");
     if (format_number(requests, "gateways") == 0) {
-        line_add(out, TOP_PLAIN, "Requests  unknown: no gateway among the addresses of --admin that answer");
+        line_add(out, TOP_PLAIN, "Requests  unknown: no gateway in --admin responds");
     } else if (format_number(requests, "gateways_measured") == 0) {
         line_add(out, TOP_PLAIN, "Requests  being measured");
     } else {
@@ -226,7 +226,7 @@ static void jobs_add(struct table *table, const json_t *picture)
         line_add(&table->lines, TOP_HEADING, "%-7s%-13s%-10s%11s%7s%7s %-12s%-12s", "JOB", "KIND", "STATE", "SEEN", "ROWS/S", "FAILED", "ETA",
                  "BUCKET");
     } else if (json_is_object(json_object_get(picture, "status"))) {
-        line_add(&table->lines, TOP_PLAIN, "Jobs      none under way");
+        line_add(&table->lines, TOP_PLAIN, "Jobs      none running");
     }
     table->head_rows = table->lines.count;
     json_array_foreach(jobs, index, job) {

@@ -93,7 +93,7 @@ static int screen_run(struct top *top)
     struct error e = ERROR_INIT;
     SCREEN *screen = newterm(NULL, stdout, stdin);
     if (screen == NULL) {
-        (void)fputs("cairn: this kind of terminal is not known here: try TERM=xterm, or --once\n", stderr);
+        (void)fputs("cairn: unknown terminal type: try TERM=xterm, or --once\n", stderr);
         return EXIT_FAILED;
     }
     (void)cbreak(); /* each of these: a terminal without it does without */
