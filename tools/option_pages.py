@@ -195,10 +195,13 @@ def example_file(page: str, rows: list[Row]) -> str:
 
 def main() -> None:
     rows, commands = rows_read(), commands_read()
+    options = {command.name: manual_command_options(command.options) for command in commands}
     manual, markdown = '.\\" {}', "<!-- {} -->"
     pages: dict[str, Callable[[str], str]] = {
         "docs/man/cairn.1": lambda page: between_marks(page, manual, manual_commands(commands)),
         "docs/reference/cli.md": lambda page: between_marks(page, markdown, markdown_commands(commands)),
+        "docs/man/cairn-apply.1": lambda page: between_marks(page, manual, options["apply"]),
+        "docs/man/cairn-bench.1": lambda page: between_marks(page, manual, options["bench"]),
         "docs/man/cairn-server.1": lambda page: between_marks(page, manual, manual_options(rows, ("server",))),
         "docs/man/cairn-cluster.1": lambda page: between_marks(page, manual, manual_options(rows, CLUSTER)),
         "docs/man/cairn-config.5": lambda page: between_marks(page, manual, manual_keys(rows)),
