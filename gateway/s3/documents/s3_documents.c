@@ -1,5 +1,6 @@
 #include "gateway/s3/documents/s3_documents.h"
 
+#include "common/base/typed_text.h"
 #include "gateway/s3/s3_tags.h"
 
 enum s3_error s3_document_read(struct arena *arena, struct slice body, size_t bytes_max, const struct s3_document *document,
@@ -9,10 +10,36 @@ enum s3_error s3_document_read(struct arena *arena, struct slice body, size_t by
     return code == S3_ERROR_NONE && document->check != NULL ? document->check(arena, *ret, err) : code;
 }
 
+static bool has_line_break_at_edge(struct slice text)
+{
+    text = typed_text_trim(text);
+    return text.len > 0 && (text.data[0] == '\n' || text.data[text.len - 1] == '\n');
+}
+
+/* A prefix on a line of its own would include the line breaks and the indentation, and so match no key. */
+static enum s3_error prefixes_check(const struct s3_xml_node *parent, struct s3_error_info *err)
+{
+    for (const struct s3_xml_node *node = parent->child; node != NULL; node = node->next) {
+        const bool is_key_part =
+            strstr(node->name, "Prefix") != NULL || strcmp(node->name, "Suffix") == 0 || strcmp(parent->name, "FilterRule") == 0;
+        if (is_key_part && has_line_break_at_edge(node->text)) {
+            return s3_fail_xml(err, "<%.64s> begins or ends with a line break: write the value on the same line as its tags", node->name);
+        }
+        const enum s3_error code = prefixes_check(node, err);
+        if (code != S3_ERROR_NONE) {
+            return code;
+        }
+    }
+    return S3_ERROR_NONE;
+}
+
 enum s3_error s3_document_read_new(struct arena *arena, struct slice body, size_t bytes_max, const struct s3_document *document,
                                    struct s3_xml_node **ret, struct s3_error_info *err)
 {
     enum s3_error code = s3_document_read(arena, body, bytes_max, document, ret, err);
+    if (code == S3_ERROR_NONE) {
+        code = prefixes_check(*ret, err);
+    }
     return code == S3_ERROR_NONE && document->check_new != NULL ? document->check_new(arena, *ret, err) : code;
 }
 

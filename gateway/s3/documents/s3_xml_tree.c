@@ -1,6 +1,7 @@
 #include "gateway/s3/documents/s3_xml_tree.h"
 
 #include "gateway/s3/documents/s3_xml_write.h"
+#include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
 
 #include <libxml/parser.h>
@@ -105,6 +106,23 @@ static struct slice xml_type(struct xml_run *run, int count, const xmlChar **att
     return SLICE_EMPTY;
 }
 
+/*
+ * S3 documents have no attributes except xsi:type. One that stands in for an element must not be ignored: <Filter Prefix="logs/"/> would
+ * select every object. Serializers add qualified attributes, odd forms of xmlns and type, and their own on the root. Those are harmless.
+ */
+static void xml_attributes_check(struct xml_run *run, int count, const xmlChar **attributes)
+{
+    for (int i = 0; i < count; i++) {
+        const struct slice name = slice_str((const char *)attributes[5 * i]);
+        const bool is_qualified = attributes[5 * i + 1] != NULL;
+        const bool is_element_name = name.data[0] >= 'A' && name.data[0] <= 'Z';
+        const bool is_markup = s3_name_starts(name, "xml") || s3_name_equal(name, "xsi") || s3_name_equal(name, "type");
+        if (!is_markup && (is_element_name || (!is_qualified && run->depth > 1))) {
+            xml_malformed(run, "write an element instead of the attribute", name);
+        }
+    }
+}
+
 static void xml_link(struct xml_run *run, struct s3_xml_node *node)
 {
     if (run->depth == 0) {
@@ -156,6 +174,7 @@ static void on_start_element(void *ctx, const xmlChar *name, const xmlChar *pref
     node->name = copy;
     node->type = xml_type(run, attribute_count, attributes);
     xml_link(run, node);
+    xml_attributes_check(run, attribute_count, attributes);
 }
 
 static void on_end_element(void *ctx, const xmlChar *name, const xmlChar *prefix, const xmlChar *uri)
@@ -269,6 +288,8 @@ static enum s3_error syntax_refuse(const struct xml_run *run)
     const char *cause = error != NULL && error->message != NULL ? error->message : "the document ends too early";
     if (error != NULL && error->code == XML_ERR_DOCUMENT_END && run->depth > 0) {
         cause = "the element is not closed, or has an '&' that is not written as '&amp;'";
+    } else if (error != NULL && (error->code == XML_ERR_ENTITYREF_SEMICOL_MISSING || strstr(cause, "EntityRef") != NULL)) {
+        cause = "an '&' must be written as '&amp;'";
     }
     return s3_fail_xml(run->err, "in %.64s, line %d: %.*s", open_name(run), error != NULL ? error->line : 1, (int)strcspn(cause, "\n"),
                        cause);
