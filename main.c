@@ -62,11 +62,15 @@ int complete_command(const struct command_call *call)
 
 static int connection_prepare(struct command_call *call)
 {
-    const struct connection_options given = { .admin = command_value(call, "--admin"),
+    const bool uses_s3 = (call->command->flags & COMMAND_S3) != 0; /* for other commands, --endpoint may name another service */
+    const struct connection_options given = { .endpoint = uses_s3 ? command_value(call, "--endpoint") : NULL,
+                                              .region = uses_s3 ? command_value(call, "--region") : NULL,
+                                              .ca_keeps_admin_scheme = strcmp(call->command->name, "apply") == 0,
+                                              .admin = command_value(call, "--admin"),
                                               .profile = command_value(call, "--profile"),
                                               .ca_file = command_value(call, "--ca") };
     struct error e = ERROR_INIT;
-    if (admin_connection_resolve(&given, &call->connection, &e) != ERRC_OK) {
+    if (connection_resolve(&given, &call->connection, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     return (call->command->flags & COMMAND_KEYS_OPTIONAL) != 0 ? 0 : admin_keys_check(call);

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
 #include "remote/http/http_client.h"
+#include "tools/cli/connection_probe.h"
 #include "tools/cli/terminal.h"
 
 #define ANSWER_BYTES_MAX (64u << 20)
@@ -36,8 +37,20 @@ static enum errc answer_fail(long status, const struct enc *answer, struct error
     return rc;
 }
 
-static enum errc call_judge(const struct http_call *call, const char *admin, struct error *e)
+/* Something has answered, but not as an admin port does. */
+static bool address_is_suspect(const struct http_call *call)
 {
+    if (call->status == 0) {
+        return call->was_connected && call->outcome != HTTP_CALL_TIMED_OUT;
+    }
+    return call->status / 100 != 2 && slice_starts(enc_slice(&call->answer), slice_str("<"));
+}
+
+static enum errc call_judge(const struct http_call *call, const char *admin, const char *ca_file, struct error *e)
+{
+    if (address_is_suspect(call) && connection_probe_address(admin, ca_file, CONNECTION_ADMIN, e) != ERRC_OK) {
+        return ERRC_IO;
+    }
     if (call->outcome != HTTP_CALL_ANSWERED) { /* without a connection it can go to another address, and is not done twice */
         return error_set(e, call->was_connected ? ERRC_IO : ERRC_UNAVAILABLE,
                          "cannot ask %s: %s (is the server running, and is this its admin port?)", admin, call->problem);
@@ -45,8 +58,8 @@ static enum errc call_judge(const struct http_call *call, const char *admin, str
     return call->status / 100 == 2 ? ERRC_OK : answer_fail(call->status, &call->answer, e);
 }
 
-static enum errc request_text(const struct admin_connection *options, const char *admin, const char *method, const char *target,
-                              const char *body, struct enc *answer, struct error *e)
+static enum errc request_text(const struct connection *options, const char *admin, const char *method, const char *target, const char *body,
+                              struct enc *answer, struct error *e)
 {
     const struct aws_keys keys = { "us-east-1", options->access_key, options->secret_key, options->session_token };
     char *url = mem_format("%s%s", admin, target);
@@ -60,16 +73,16 @@ static enum errc request_text(const struct admin_connection *options, const char
                                   http_deadline_ns(options->timeout_s > 0 ? options->timeout_s * UINT64_C(1000) : REQUEST_MS_MAX),
                               .connect_ms = CONNECT_MS_MAX,
                               .answer_bytes_max = ANSWER_BYTES_MAX };
-    http_call_run_once(&(struct http_route){ .ca_file = options->ca_file }, &call);
-    const enum errc rc = call_judge(&call, admin, e);
+    http_call_run_once(&(struct http_route){ .ca_file = connection_ca_file(options) }, &call);
+    const enum errc rc = call_judge(&call, admin, connection_ca_file(options), e);
     enc_raw(answer, call.answer.data, call.answer.len);
     http_call_end(&call);
     mem_free(url);
     return rc;
 }
 
-static enum errc request_one(const struct admin_connection *options, const char *admin, const char *method, const char *target,
-                             const char *body, json_t **ret_json, struct error *e)
+static enum errc request_one(const struct connection *options, const char *admin, const char *method, const char *target, const char *body,
+                             json_t **ret_json, struct error *e)
 {
     struct enc answer = ENC_INIT;
     enum errc rc = request_text(options, admin, method, target, body, &answer, e);
@@ -91,32 +104,35 @@ char *admin_escape(const char *text)
     return (char *)escaped.data;
 }
 
-enum errc admin_fetch(const struct admin_connection *options, const char *target, struct enc *ret_answer, struct error *e)
+enum errc admin_fetch(const struct connection *options, const char *target, struct enc *ret_answer, struct error *e)
 {
     return request_text(options, options->admins[0], "GET", target, NULL, ret_answer, e);
 }
 
 /* A process that hangs, or whose machine does, takes connections all the same: a verb would wait for it for minutes. */
-static bool answers(const struct admin_connection *options, const char *admin)
+static bool answers(const struct connection *options, const char *admin)
 {
     char *url = mem_format("%s/healthz", admin);
     struct http_call call = {
         .method = "GET", .url = url, .deadline_ns = http_deadline_ns(HEALTH_MS_MAX), .answer_bytes_max = ANSWER_BYTES_MAX
     };
-    http_call_run_once(&(struct http_route){ .ca_file = options->ca_file }, &call);
+    http_call_run_once(&(struct http_route){ .ca_file = connection_ca_file(options) }, &call);
     http_call_end(&call);
     mem_free(url);
     return call.outcome != HTTP_CALL_TIMED_OUT;
 }
 
 /* Each address that is not silent, then, where there is no other, those that are: on a busy machine all may be. */
-enum errc admin_request(const struct admin_connection *options, const char *method, const char *target, const char *body, json_t **ret_json,
+enum errc admin_request(const struct connection *options, const char *method, const char *target, const char *body, json_t **ret_json,
                         struct error *e)
 {
+    if (options->admin_count == 0) {
+        return connection_require(options, CONNECTION_ADMIN, e);
+    }
     struct error last = ERROR_INIT;
     enum errc rc = ERRC_UNAVAILABLE;
     struct error waiting = ERROR_INIT; /* says more than a refused connection to another voter */
-    bool silent[ADMIN_ADDRESSES_MAX] = { false };
+    bool silent[CONNECTION_ADMINS_MAX] = { false };
     for (unsigned i = 0; i < 2 * options->admin_count && rc == ERRC_UNAVAILABLE; i++) {
         unsigned at = i % options->admin_count;
         if (i < options->admin_count) {

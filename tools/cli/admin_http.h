@@ -5,7 +5,7 @@
 #define TOOLS_CLI_ADMIN_HTTP_H
 
 #include "common/base/codec.h"
-#include "tools/cli/admin_connection.h"
+#include "tools/cli/connection.h"
 
 #include <jansson.h>
 
@@ -17,12 +17,12 @@
  * Returns OK with *ret_json (gives: json_decref) for a 2xx answer. Otherwise an error whose text is the
  * server's message, or says why it could not be asked.
  */
-MUST_CHECK enum errc admin_request(const struct admin_connection *options, const char *method, const char *target, const char *body,
+MUST_CHECK enum errc admin_request(const struct connection *options, const char *method, const char *target, const char *body,
                                    json_t **ret_json, struct error *e);
 
 /* Percent-encoded, for a target. Gives. */
 char *admin_escape(const char *text);
 /* GET of one path of the first address; the answer's bytes are appended. The same errors. */
-MUST_CHECK enum errc admin_fetch(const struct admin_connection *options, const char *target, struct enc *ret_answer, struct error *e);
+MUST_CHECK enum errc admin_fetch(const struct connection *options, const char *target, struct enc *ret_answer, struct error *e);
 
 #endif

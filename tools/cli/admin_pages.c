@@ -67,7 +67,7 @@ int admin_pages_print(const struct command_call *call, const struct admin_pages 
     return status;
 }
 
-enum errc admin_pages_join(const struct admin_connection *connection, const char *target, json_t **ret_json, struct error *e)
+enum errc admin_pages_join(const struct connection *connection, const char *target, json_t **ret_json, struct error *e)
 {
     json_t *all = NULL;
     enum errc rc = admin_request(connection, "GET", target, NULL, &all, e);

@@ -20,7 +20,7 @@ struct admin_pages {
 int admin_pages_print(const struct command_call *call, const struct admin_pages *pages);
 
 /* For lists that fit into memory: all pages of a GET as one answer, whose arrays are joined. *ret_json: gives. */
-MUST_CHECK enum errc admin_pages_join(const struct admin_connection *connection, const char *target, json_t **ret_json, struct error *e);
+MUST_CHECK enum errc admin_pages_join(const struct connection *connection, const char *target, json_t **ret_json, struct error *e);
 /* The same, printed. Returns the exit status. */
 int admin_joined_print(const struct command_call *call, const char *target, void (*format)(const json_t *json));
 

@@ -35,10 +35,9 @@ int admin_syntax_fail(const struct command_call *call, const char *text)
 
 int admin_keys_check(const struct command_call *call)
 {
-    if (call->connection.access_key[0] == '\0' || call->connection.secret_key[0] == '\0') {
-        return admin_usage_fail("no keys: set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY, or write them to a profile file (see cairn(1))");
-    }
-    return 0;
+    struct error e = ERROR_INIT;
+    const enum connection_port port = (call->command->flags & COMMAND_S3) != 0 ? CONNECTION_S3 : CONNECTION_ADMIN;
+    return connection_require(&call->connection, port, &e) == ERRC_OK ? 0 : admin_fail(&e);
 }
 
 /* Prints the answer by `format`, or as JSON; takes the reference. */

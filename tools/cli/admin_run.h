@@ -14,7 +14,7 @@
 int admin_fail(const struct error *e);
 int admin_usage_fail(const char *text);
 int admin_syntax_fail(const struct command_call *call, const char *text); /* adds the command's usage */
-int admin_keys_check(const struct command_call *call);                    /* 0: there are keys */
+int admin_keys_check(const struct command_call *call);                    /* 0: the keys and the address are known */
 /* Prints the answer by `format`, or as JSON; takes the reference. Returns 0. `format` gets it escaped (tools/cli/terminal.h). */
 int admin_answer_print(const struct command_call *call, json_t *json, void (*format)(const json_t *json));
 /* Asks, prints, returns the exit status. */

@@ -257,3 +257,11 @@ const char *connection_ca_file(const struct connection *connection)
 {
     return connection->ca_file[0] != '\0' ? connection->ca_file : NULL;
 }
+
+struct connection connection_only(const struct connection *connection, unsigned index)
+{
+    struct connection one = *connection;
+    memcpy(one.admins[0], connection->admins[index], sizeof(one.admins[0]));
+    one.admin_count = 1;
+    return one;
+}

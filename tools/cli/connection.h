@@ -42,6 +42,7 @@ struct connection {
     char ca_file[PATH_MAX];
     char access_key[CONNECTION_TEXT_BYTES], secret_key[CONNECTION_TEXT_BYTES];
     char session_token[CONNECTION_TOKEN_BYTES];
+    unsigned timeout_s; /* of each admin request, if a command needs a short one; else 0 */
 };
 
 MUST_CHECK enum errc connection_resolve(const struct connection_options *options, struct connection *ret, struct error *e);
@@ -50,6 +51,8 @@ MUST_CHECK enum errc connection_from_settings(const struct connection_settings *
 /* INVALID, with advice, if the keys or the address of that port are not known. */
 MUST_CHECK enum errc connection_require(const struct connection *connection, enum connection_port port, struct error *e);
 const char *connection_ca_file(const struct connection *connection); /* NULL: none */
+/* The same connection with only one of its admin addresses. */
+struct connection connection_only(const struct connection *connection, unsigned index);
 /* The CAIRN_ variables. It has both keys or neither. */
 struct connection_settings connection_environment(void);
 

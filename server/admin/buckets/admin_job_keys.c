@@ -38,7 +38,10 @@ static unsigned entry_read(struct server *server, json_t *json, uint64_t number,
         return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or no key", (unsigned long long)number);
     }
     if (ret->has_version && version_id_decode(server->admin.version_cipher, slice_str(version), &ret->version) != ERRC_OK) {
-        return identity_fail(e, 400, "key number %llu of the list has a version id that this store never gave", (unsigned long long)number);
+        return identity_fail(e, 400,
+                             "key number %llu of the list has an invalid version id: the third column must be empty or a version id of "
+                             "this store, not '%.40s'",
+                             (unsigned long long)number, version);
     }
     return 200;
 }

@@ -2,7 +2,7 @@
  * Goal: a line of a list names the key that its writer meant, or is refused.
  * Method: a table; and random keys, encoded as reports do it.
  */
-#include "tools/cli/security/key_line.h"
+#include "tools/cli/buckets/key_line.h"
 
 #include "gateway/s3/s3_uri.h"
 #include "tests/lib/machine_fixture.h"
@@ -25,11 +25,25 @@ static const char *parse(const char *text, bool is_first, uint8_t line[256], str
 static void lines_as_people_write_them(void **state)
 {
     (void)state;
-    static const char *const rows[][3] = { /* line, key, version */
-        { "b,k", "k", "" }, { "b,k\r\n", "k", "" }, { "\xef\xbb\xbf" "b,k,\n", "k", "" }, { "b,a+b%2B%2f,v", "a b+/", "v" },
-        { "\"b\",\"a,\"\"\",\"v\",\"true\"", "a,\"", "v" }, { "b,k,v,what \" ever", "k", "v" }, { "b,a\"b", "a\"b", "" },
+    static const char *const rows[][3] = {
+        /* line, key, version */
+        { "b,k", "k", "" },
+        { "b,k\r\n", "k", "" },
+        { "\xef\xbb\xbf"
+          "b,k,\n",
+          "k", "" },
+        { "b,a+b%2B%2f,v", "a b+/", "v" },
+        { "\"b\",\"a,\"\"\",\"v\",\"true\"", "a,\"", "v" },
+        { "b,k,v,what \" ever", "k", "v" },
+        { "b,a\"b", "a\"b", "" },
+        { "b;a,k;v", "a,k", "v" },
+        { "b,a;k", "a;k", "" },
+        { "b\tk\t\tx", "k", "" },
+        { " b , \" k\" , v ", " k", "v" },
+        { "s3://b/a,k", "a,k", "" },
     };
-    static const char *const wrong[] = { "k", "b,", ",k", "b;k", "b,\"k", "b,\"k\"x", "b,100%", "b,%4", "b,%zz" };
+    static const char *const wrong[] = { "k",          "b,",    ",k",       "b|k",    "s3://b", "s3://b/",
+                                         "s3://b,a/k", "b,\"k", "b,\"k\"x", "b,100%", "b,%4",   "b,%zz" };
     uint8_t line[256];
     struct key_line got;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

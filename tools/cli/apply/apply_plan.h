@@ -13,7 +13,7 @@
 
 /* One run of the verb. */
 struct apply {
-    struct admin_connection admin;
+    struct connection admin;
     struct apply_file file;
     struct s3_client s3; /* with the root keys; without an endpoint where none is known */
     bool has_endpoint;   /* from the file or the command line */

@@ -12,6 +12,7 @@
 #include "tools/cli/apply/apply_machine.h"
 #include "tools/cli/apply/apply_parts.h"
 #include "tools/cli/apply/apply_turn.h"
+#include "tools/cli/profile_store.h"
 
 #include <string.h>
 #include <strings.h>
@@ -182,7 +183,7 @@ static enum errc endpoint_choose(struct run *run, struct error *e)
                                     .access_key = apply->admin.access_key,
                                     .secret_key = apply->admin.secret_key,
                                     .session_token = apply->admin.session_token,
-                                    .ca_file = apply->admin.ca_file };
+                                    .ca_file = connection_ca_file(&apply->admin) };
     apply->has_endpoint = endpoint != NULL;
     return endpoint != NULL ? s3_client_endpoint_set(&apply->s3, endpoint, e) : ERRC_OK;
 }
@@ -190,15 +191,32 @@ static enum errc endpoint_choose(struct run *run, struct error *e)
 /* A file with machines says where its cluster is; a profile may be another cluster's. */
 static void voters_choose(struct run *run)
 {
-    struct admin_connection *admin = &run->apply.admin;
+    struct connection *admin = &run->apply.admin;
     run->asks_voters = json_object_get(run->apply.file.root, "nodes") != NULL && !command_has(run->call, "--admin");
     if (run->asks_voters) {
         char *voters = apply_machine_voters(&run->apply.file, MACHINE_ADMIN_PORT), *rest = voters;
         for (admin->admin_count = 0; rest != NULL; admin->admin_count++) {
-            (void)snprintf(admin->admins[admin->admin_count], ADMIN_TEXT_BYTES, "http://%s", strsep(&rest, ","));
+            (void)snprintf(admin->admins[admin->admin_count], CONNECTION_TEXT_BYTES, "http://%s", strsep(&rest, ","));
         }
         mem_free(voters);
     }
+}
+
+/* The default profile is exempt: `cairn apply` has written it for this cluster, whose voters may have changed since. */
+static bool current_profile_is_foreign(const struct run *run)
+{
+    const struct connection *profile = &run->call->connection;
+    if (!run->asks_voters || profile->source != CONNECTION_FROM_CURRENT_PROFILE || strcmp(profile->profile, PROFILE_DEFAULT) == 0) {
+        return false;
+    }
+    for (unsigned i = 0; i < profile->admin_count; i++) {
+        for (unsigned k = 0; k < run->apply.admin.admin_count; k++) {
+            if (strcmp(profile->admins[i], run->apply.admin.admins[k]) == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 static enum errc run_prepare(struct run *run, struct error *e)
@@ -211,6 +229,12 @@ static enum errc run_prepare(struct run *run, struct error *e)
         return error_set(e, ERRC_INVALID, "--remove applies to nodes and disks, but this file has no 'nodes'");
     }
     voters_choose(run);
+    if (current_profile_is_foreign(run)) {
+        return error_set(e, ERRC_INVALID,
+                         "the current profile '%s' names none of this file's voters: choose the cluster's root keys with "
+                         "--profile, or with CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY",
+                         run->call->connection.profile);
+    }
     return endpoint_choose(run, e);
 }
 

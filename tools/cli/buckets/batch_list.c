@@ -2,9 +2,7 @@
 
 #include "tools/cli/admin_format.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #define REQUEST_KEYS 5000
 #define REQUEST_BYTES (128u << 10) /* of keys: as JSON six times as many at most, and a body has 1 MiB */
@@ -65,40 +63,6 @@ enum errc batch_list_add(struct batch_list *list, const struct key_line *line, s
     (void)json_array_append_new(list->keys, key);
     list->waiting_bytes += line->key.len + version.len;
     return json_array_size(list->keys) == REQUEST_KEYS || list->waiting_bytes > REQUEST_BYTES ? keys_send(list, false, e) : ERRC_OK;
-}
-
-static bool is_word(struct slice text, const char *word)
-{
-    return text.len == strlen(word) && strncasecmp((const char *)text.data, word, text.len) == 0;
-}
-
-/* A first line that names the columns is passed over. */
-static enum errc line_take(struct batch_list *list, uint8_t *text, size_t len, bool is_first, struct error *e)
-{
-    struct slice bare = key_line_bare(slice_of(text, len), is_first);
-    struct key_line line = { .bucket = slice_str(list->bucket != NULL ? list->bucket : ""), .key = bare };
-    const char *wrong = bare.len > 0 && list->bucket == NULL ? key_line_parse(text + (bare.data - text), bare.len, &line) : NULL;
-    if (wrong != NULL) {
-        return error_set(e, ERRC_INVALID, "%s", wrong);
-    }
-    bool is_header = is_first && list->bucket == NULL && is_word(line.bucket, "bucket") && is_word(line.key, "key");
-    return bare.len == 0 || is_header ? ERRC_OK : batch_list_add(list, &line, e);
-}
-
-enum errc batch_list_read(struct batch_list *list, FILE *file, const char *name, struct error *e)
-{
-    char *text = NULL;
-    size_t capacity = 0;
-    enum errc rc = ERRC_OK;
-    unsigned long number = 0;
-    for (ssize_t len; rc == ERRC_OK && (len = getline(&text, &capacity, file)) >= 0;) {
-        rc = line_take(list, (uint8_t *)text, (size_t)len, ++number == 1, e);
-    }
-    free(text);
-    if (rc == ERRC_OK && ferror(file)) {
-        return error_set(e, ERRC_IO, "cannot read '%s': %s", name, strerror(errno));
-    }
-    return rc == ERRC_OK ? rc : error_wrap(e, "%s, line %lu", name, number);
 }
 
 enum errc batch_list_end(struct batch_list *list, enum errc rc, struct error *e)

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/buckets/batch_file.h"
 #include "tools/cli/buckets/batch_inventory.h"
 #include "tools/cli/buckets/job_verb.h"
 
@@ -14,7 +15,7 @@
 
 struct batch {
     const struct command_call *call;
-    const char *from, *to, *bucket, *report, *tags, *class, *time, *rate, *mode, *key;
+    const char *from, *to, *bucket, *report, *tags, *class, *time, *rate, *mode, *key, *key_encoding;
     bool all_versions, dry_run, waits, bucket_key, no_bucket_key, seals;
     bool is_prefix;    /* whatever its name ends with */
     json_t *body;
@@ -110,14 +111,17 @@ static void body_make(struct batch *b, const char *kind)
 
 static enum errc list_send(struct batch *b, json_t **ret_job, struct error *e)
 {
-    struct batch_list list = { .options = &b->call->connection, .body = b->body, .bucket = b->bucket };
+    struct batch_list list = { .options = &b->call->connection, .body = b->body };
     bool is_input = strcmp(b->from, "-") == 0;
     FILE *file = is_input ? stdin : fopen(b->from, "re");
     if (file == NULL) {
         return error_set(e, ERRC_NOT_FOUND, "cannot read '%s': %s. To select a bucket or prefix, write s3://BUCKET/PREFIX", b->from,
                          strerror(errno));
     }
-    enum errc rc = batch_list_end(&list, batch_list_read(&list, file, is_input ? "the input" : b->from, e), e);
+    const struct batch_file source = {
+        .stream = file, .name = is_input ? "the input" : b->from, .bucket = b->bucket, .encoding = b->key_encoding
+    };
+    enum errc rc = batch_list_end(&list, batch_file_read(&source, &list, e), e);
     if (!is_input) {
         (void)fclose(file); /* read only: nothing to lose */
     }
@@ -187,6 +191,9 @@ static int batch_run(struct batch *b, const char *kind)
     json_t *job = NULL;
     b->wrong = b->is_prefix && !is_place(b->from) ? "--prefix requires a source of the form s3://BUCKET/PREFIX" : b->wrong;
     b->is_prefix = b->is_prefix || strcmp(kind, "undo") == 0 || strcmp(kind, "rename") == 0; /* they take no list */
+    if (b->key_encoding != NULL && (is_place(b->from) || (strcmp(b->key_encoding, "url") != 0 && strcmp(b->key_encoding, "raw") != 0))) {
+        b->wrong = "--key-encoding is url or raw, and applies only to a file of keys";
+    }
     body_make(b, kind);
     if (is_inventory(b)) {
         b->wrong = inventory_wrong(b, kind);
@@ -214,6 +221,7 @@ static struct batch batch_of(const struct command_call *call)
                            .from = command_value(call, "--from"),
                            .to = command_value(call, "--to"),
                            .bucket = command_value(call, "--bucket"),
+                           .key_encoding = command_value(call, "--key-encoding"),
                            .report = command_value(call, "--report"),
                            .tags = command_value(call, "--tags"),
                            .class = command_value(call, "--class"),

@@ -17,14 +17,14 @@
 #define PROVEN_LOOK_S 5
 
 struct attendant {
-    struct admin_connection connection;
+    struct connection connection;
     const char *data;
     struct beacon beacon;
     unsigned strong_looks; /* in a row, up to CLUSTER_STEADY_LOOKS; there it stays */
 };
 
 /* It votes, and somebody leads. */
-static enum errc voter_check(const struct admin_connection *connection, const json_t *self, struct error *e)
+static enum errc voter_check(const struct connection *connection, const json_t *self, struct error *e)
 {
     json_t *answer = NULL, *member;
     size_t index;
@@ -42,7 +42,7 @@ static enum errc voter_check(const struct admin_connection *connection, const js
 }
 
 /* It is heard, and so is a disk of it. One that has lost some serves with the others. */
-static enum errc storage_check(const struct admin_connection *connection, const json_t *self, struct error *e)
+static enum errc storage_check(const struct connection *connection, const json_t *self, struct error *e)
 {
     json_t *answer = NULL, *disk;
     size_t index;
@@ -69,7 +69,7 @@ static bool is_predecessor(const json_t *node, const json_t *self)
 }
 
 /* Draining has its shards rebuilt at once; removing is refused until they are. */
-static enum errc predecessors_retire(const struct admin_connection *connection, const json_t *nodes, const json_t *self, struct error *e)
+static enum errc predecessors_retire(const struct connection *connection, const json_t *nodes, const json_t *self, struct error *e)
 {
     enum errc rc = ERRC_OK;
     size_t index;
@@ -85,7 +85,7 @@ static enum errc predecessors_retire(const struct admin_connection *connection, 
 }
 
 /* A voter does not wait for stripes: their repair needs it. */
-static enum errc strength_check(const struct admin_connection *connection, bool is_voter, struct error *e)
+static enum errc strength_check(const struct connection *connection, bool is_voter, struct error *e)
 {
     json_t *status = NULL;
     enum errc rc = cluster_request(connection, "GET", "/admin/v1/status", NULL, &status, e);
@@ -100,7 +100,7 @@ static enum errc strength_check(const struct admin_connection *connection, bool 
 
 static enum errc member_look(const struct attendant *attendant, const json_t *nodes, const json_t *self, struct error *e)
 {
-    const struct admin_connection *connection = &attendant->connection;
+    const struct connection *connection = &attendant->connection;
     bool is_voter = cluster_is(self, "role", "metadata");
     if (self == NULL) {
         return error_set(e, ERRC_NOT_FOUND, "'%s' belongs to another cluster: check --data and --admin", attendant->data);

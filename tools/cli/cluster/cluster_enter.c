@@ -22,7 +22,7 @@
 #define ENDS_SOON_S 3600        /* a certificate that may not last until its process has started */
 
 struct entry {
-    struct admin_connection connection;
+    struct connection connection;
     const char *role, *data, *token_file, *name, *founder, *others;
     struct beacon beacon;
     char *const *disks; /* ends with NULL */
@@ -83,7 +83,7 @@ static enum errc token_write(const struct entry *entry, const json_t *answer, st
 static enum errc others_check(const char *others, struct error *e)
 {
     for (const char *at = others; at != NULL && *at != '\0';) {
-        char address[ADMIN_TEXT_BYTES];
+        char address[CONNECTION_TEXT_BYTES];
         size_t len = strcspn(at, ",");
         (void)snprintf(address, sizeof(address), "%.*s", (int)len, at);
         if (!beacon_says(address, EMPTY_LINE)) {

@@ -20,7 +20,7 @@ struct series {
 };
 
 struct resize {
-    struct admin_connection connection;
+    struct connection connection;
     struct series voters, storage_nodes;
     bool wants_strength; /* until it has been seen */
     bool removes;
@@ -50,7 +50,7 @@ static long series_place(const struct series *series, const char *role, const js
     return is_of ? number_of(name + series->name_len + 1) : -1;
 }
 
-static enum errc empty_check(const struct admin_connection *connection, const json_t *node, struct error *e)
+static enum errc empty_check(const struct connection *connection, const json_t *node, struct error *e)
 {
     json_t *answer = NULL;
     json_t *body = json_pack("{s:s,s:s,s:b}", "node", format_text(node, "id"), "state", "draining", "dry_run", 1);

@@ -20,7 +20,7 @@ static void on_signal(int number)
     _exit(EXIT_SIGNAL + number);
 }
 
-int cluster_verb_begin(const struct command_call *call, struct admin_connection *ret_connection)
+int cluster_verb_begin(const struct command_call *call, struct connection *ret_connection)
 {
     const struct sigaction end = { .sa_handler = on_signal };
     struct error e = ERROR_INIT;
@@ -34,18 +34,18 @@ int cluster_verb_begin(const struct command_call *call, struct admin_connection 
     return admin_keys_check(call);
 }
 
-bool cluster_has_storage_key(const struct admin_connection *connection)
+bool cluster_has_storage_key(const struct connection *connection)
 {
     return strcmp(connection->access_key, STORAGE_KEY_ID) == 0;
 }
 
-enum errc cluster_request(const struct admin_connection *connection, const char *method, const char *target, const char *body,
-                          json_t **ret_json, struct error *e)
+enum errc cluster_request(const struct connection *connection, const char *method, const char *target, const char *body, json_t **ret_json,
+                          struct error *e)
 {
     if (!cluster_has_storage_key(connection)) {
         return admin_request(connection, method, target, body, ret_json, e);
     }
-    struct admin_connection current = *connection;
+    struct connection current = *connection;
     enum errc rc = storage_key_read(current.secret_key, e);
     if (rc != ERRC_OK) {
         return rc;
@@ -107,7 +107,7 @@ bool cluster_node_runs(const json_t *node)
     return json_is_integer(age) && json_integer_value(age) <= RUNS_AGE_S_MAX;
 }
 
-enum errc cluster_post(const struct admin_connection *connection, const char *target, json_t *body, json_t **ret_answer, struct error *e)
+enum errc cluster_post(const struct connection *connection, const char *target, json_t *body, json_t **ret_answer, struct error *e)
 {
     json_t *answer = NULL;
     char *text = json_dumps(body, JSON_COMPACT);
@@ -118,7 +118,7 @@ enum errc cluster_post(const struct admin_connection *connection, const char *ta
     return rc;
 }
 
-enum errc cluster_node_change(const struct admin_connection *connection, const json_t *node, const char *state, struct error *e)
+enum errc cluster_node_change(const struct connection *connection, const json_t *node, const char *state, struct error *e)
 {
     const char *id = format_text(node, "id");
     enum errc rc = cluster_is(node, "role", "metadata")
@@ -149,7 +149,7 @@ enum errc cluster_strength_check(const json_t *status, struct error *e)
     return ERRC_OK;
 }
 
-enum errc cluster_spread_check(const struct admin_connection *connection, struct error *e)
+enum errc cluster_spread_check(const struct connection *connection, struct error *e)
 {
     json_t *answer = NULL;
     enum errc rc = cluster_request(connection, "GET", "/admin/v1/durability", NULL, &answer, e);

@@ -15,10 +15,10 @@
 #define CLUSTER_STEADY_LOOKS 6
 
 /* Sets up signals, and uses the storage key if there are no other keys. Returns 0, or the exit status of a failure. */
-int cluster_verb_begin(const struct command_call *call, struct admin_connection *ret_connection);
-bool cluster_has_storage_key(const struct admin_connection *connection);
+int cluster_verb_begin(const struct command_call *call, struct connection *ret_connection);
+bool cluster_has_storage_key(const struct connection *connection);
 /* Like admin_request(). With the storage key it asks the form of the route that this key opens. */
-MUST_CHECK enum errc cluster_request(const struct admin_connection *connection, const char *method, const char *target, const char *body,
+MUST_CHECK enum errc cluster_request(const struct connection *connection, const char *method, const char *target, const char *body,
                                      json_t **ret_json, struct error *e);
 /* Prints a line, unless it is the same as the one before. */
 void cluster_say(const char *text);
@@ -30,16 +30,16 @@ bool cluster_is(const json_t *json, const char *name, const char *text); /* has 
 const json_t *cluster_node_find(const json_t *nodes, struct node_id id);
 bool cluster_node_runs(const json_t *node); /* of storage nodes and gateways only */
 /* POST of `body`, whose reference is taken. ret_answer may be NULL. */
-MUST_CHECK enum errc cluster_post(const struct admin_connection *connection, const char *target, json_t *body, json_t **ret_answer,
+MUST_CHECK enum errc cluster_post(const struct connection *connection, const char *target, json_t *body, json_t **ret_answer,
                                   struct error *e);
 /* A node of the list is put into that state; a voter, whose state can only be "removed", is taken out. */
-MUST_CHECK enum errc cluster_node_change(const struct admin_connection *connection, const json_t *node, const char *state, struct error *e);
+MUST_CHECK enum errc cluster_node_change(const struct connection *connection, const json_t *node, const char *state, struct error *e);
 /* OK: every stripe and every voter is at full strength, by this answer of /admin/v1/status. Else the error says what is lacking. */
 MUST_CHECK enum errc cluster_strength_check(const json_t *status, struct error *e);
 /*
  * OK: no stripe is lost with one node. What was written while a node was away may have two shards on another: that is full strength to
  * /admin/v1/status, and yet that other one must not be stopped. The leader looks at every extent for it: ask seldom.
  */
-MUST_CHECK enum errc cluster_spread_check(const struct admin_connection *connection, struct error *e);
+MUST_CHECK enum errc cluster_spread_check(const struct connection *connection, struct error *e);
 
 #endif

@@ -55,11 +55,11 @@ static void pause_ms(long ms)
 }
 
 /* At the first address that begins one (the voter that leads); it alone is asked from then on. Gives. */
-static enum errc run_begin(const struct command_call *call, struct admin_connection *one, json_t **ret_json, struct error *e)
+static enum errc run_begin(const struct command_call *call, struct connection *one, json_t **ret_json, struct error *e)
 {
     enum errc rc = ERRC_UNAVAILABLE;
     for (unsigned i = 0; rc != ERRC_OK && i < call->connection.admin_count; i++) {
-        *one = admin_connection_only(&call->connection, i);
+        *one = connection_only(&call->connection, i);
         error_clear(e);
         rc = admin_request(one, "POST", "/admin/v1/fsck", "{}", ret_json, e);
     }
@@ -67,7 +67,7 @@ static enum errc run_begin(const struct command_call *call, struct admin_connect
 }
 
 /* Asks until the run has ended, or a later one: the server begins some by itself, also between two questions. Gives. */
-static enum errc run_await(const struct command_call *call, const struct admin_connection *one, json_t **json, struct error *e)
+static enum errc run_await(const struct command_call *call, const struct connection *one, json_t **json, struct error *e)
 {
     long long started_ms = format_number(*json, "started_ms");
     bool bar = isatty(2) != 0 && !call->json;
@@ -94,7 +94,7 @@ static enum errc run_await(const struct command_call *call, const struct admin_c
 
 int fsck_command(const struct command_call *call)
 {
-    struct admin_connection leader;
+    struct connection leader;
     struct error e = ERROR_INIT;
     json_t *json = NULL;
     enum errc rc = run_begin(call, &leader, &json, &e);

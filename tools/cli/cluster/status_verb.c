@@ -127,7 +127,7 @@ static int status_await(const struct command_call *call, time_t seconds, bool wa
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* there is that clock */
     time_t until = now.tv_sec + seconds;
     for (;;) {
-        char lack[2 * ADMIN_TEXT_BYTES];
+        char lack[2 * CONNECTION_TEXT_BYTES];
         struct timespec poll = { .tv_sec = POLL_S };
         struct error e = ERROR_INIT;
         json_t *json = NULL;

@@ -112,7 +112,7 @@ static enum errc file_write(const char *path, const char *name, const struct enc
 }
 
 /* One address: its folder, a file for each answer, a note for each that failed. */
-static enum errc address_ask(struct bundle *bundle, const struct admin_connection *one, struct error *e)
+static enum errc address_ask(struct bundle *bundle, const struct connection *one, struct error *e)
 {
     char name[NAME_BYTES];
     (void)snprintf(name, sizeof(name), "%s", strstr(one->admins[0], "://") + 3);
@@ -147,7 +147,7 @@ static enum errc addresses_ask(struct bundle *bundle, struct error *e)
 {
     enum errc rc = ERRC_OK;
     for (unsigned i = 0; i < bundle->call->connection.admin_count && rc == ERRC_OK; i++) {
-        const struct admin_connection one = admin_connection_only(&bundle->call->connection, i);
+        const struct connection one = connection_only(&bundle->call->connection, i);
         rc = address_ask(bundle, &one, e);
     }
     if (rc == ERRC_OK && bundle->answered == 0) {

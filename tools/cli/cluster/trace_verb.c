@@ -16,7 +16,7 @@ static atomic_bool stopped;
 
 struct source {
     const struct command_call *call;
-    struct admin_connection connection; /* with one address */
+    struct connection connection; /* with one address */
     bool begun, silent, more;
     json_int_t instance, last;
 };
@@ -155,7 +155,7 @@ int trace_command(const struct command_call *call)
     struct source *sources = mem_zalloc(call->connection.admin_count * sizeof(*sources));
     for (unsigned i = 0; i < call->connection.admin_count; i++) {
         sources[i].call = call;
-        sources[i].connection = admin_connection_only(&call->connection, i);
+        sources[i].connection = connection_only(&call->connection, i);
     }
     const struct sigaction action = { .sa_handler = on_signal };
     (void)sigaction(SIGINT, &action, NULL);

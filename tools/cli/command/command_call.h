@@ -3,8 +3,8 @@
 #define TOOLS_CLI_COMMAND_COMMAND_CALL_H
 
 #include "common/base/error.h"
-#include "tools/cli/admin_connection.h"
 #include "tools/cli/command/command_table.h"
+#include "tools/cli/connection.h"
 
 struct command_given {
     const struct command_option *option;
@@ -23,7 +23,7 @@ struct command_call {
     int argc; /* the whole line without the program's name, borrowed */
     char **argv;
     int tail_at;                        /* index in argv of the words that are passed on, for a PROGRAM or COMMAND_TAIL */
-    struct admin_connection connection; /* filled in by the caller of the parser */
+    struct connection connection;       /* filled in by the caller of the parser */
 };
 
 /* The call must be released with command_call_done(), also after an error. */

@@ -27,6 +27,7 @@ enum command_flag {
     COMMAND_TAIL = 1 << 3,     /* the words after "--" are for another command */
     COMMAND_FEATURED = 1 << 4, /* has a line of its own in `cairn --help` */
     COMMAND_HIDDEN = 1 << 5,
+    COMMAND_S3 = 1 << 6, /* needs the store's S3 endpoint instead of its admin address, and declares --endpoint and --region */
 };
 
 struct command {

@@ -200,9 +200,22 @@ static const char *words_wrong(const struct login *login, const struct command_c
     return NULL;
 }
 
+static const char *endpoint_choose(const struct command_call *call)
+{
+    const char *variable = getenv("AWS_ENDPOINT_URL");
+    const bool is_known = call->connection.endpoint[0] != '\0';
+    if (command_has(call, "--endpoint")) {
+        return command_value(call, "--endpoint");
+    }
+    if (is_known && (variable == NULL || command_has(call, "--profile"))) {
+        return call->connection.endpoint;
+    }
+    return variable != NULL ? variable : ENDPOINT_USUAL;
+}
+
 int login_command(const struct command_call *call)
 {
-    struct login login = { .endpoint = command_value(call, "--endpoint"),
+    struct login login = { .endpoint = endpoint_choose(call),
                            .provider = command_value(call, "--provider"),
                            .user = command_value(call, "--ldap"),
                            .token_file = command_value(call, "--token-file"),
@@ -223,10 +236,7 @@ int login_command(const struct command_call *call)
         return admin_usage_fail(words_wrong(&login, call));
     }
     FILE *terminal = login.is_process ? fopen("/dev/tty", "we") : NULL; /* SDKs swallow standard error */
-    login.endpoint = login.endpoint != NULL               ? login.endpoint
-                     : getenv("AWS_ENDPOINT_URL") != NULL ? getenv("AWS_ENDPOINT_URL")
-                                                          : ENDPOINT_USUAL;
-    login.tls.ca_file = login.oidc.tls.ca_file = call->connection.ca_file;
+    login.tls.ca_file = login.oidc.tls.ca_file = connection_ca_file(&call->connection);
     login.oidc.port = login.port != NULL ? (uint16_t)strtoul(login.port, NULL, 10) : 0;
     login.oidc.person = terminal != NULL ? terminal : stderr;
     for (int i = 0; i < call->argc; i++) {

@@ -95,7 +95,7 @@ static bool job_has_ended(const json_t *job)
     return json_is_string(json_object_get(job, "ended"));
 }
 
-static enum errc jobs_ask(const struct admin_connection *one, json_t *jobs, struct error *e)
+static enum errc jobs_ask(const struct connection *one, json_t *jobs, struct error *e)
 {
     enum errc rc = ERRC_OK;
     char *after = mem_strdup("");
@@ -120,7 +120,7 @@ static enum errc jobs_ask(const struct admin_connection *one, json_t *jobs, stru
 }
 
 /* A gateway of a cluster has no status; that is no news. */
-static enum errc process_ask(const struct admin_connection *one, json_t *sample, struct error *e)
+static enum errc process_ask(const struct connection *one, json_t *sample, struct error *e)
 {
     struct enc text = ENC_INIT;
     enum errc rc = admin_fetch(one, "/metrics", &text, e);
@@ -142,10 +142,10 @@ static enum errc process_ask(const struct admin_connection *one, json_t *sample,
     return rc == ERRC_UNSUPPORTED ? ERRC_OK : rc; /* a release without jobs */
 }
 
-enum errc top_sample_take(const struct admin_connection *connection, json_t **ret_sample, struct error *e)
+enum errc top_sample_take(const struct connection *connection, json_t **ret_sample, struct error *e)
 {
     json_t *sample = json_pack("{s:n,s:[],s:{},s:{}}", "status", "jobs", "silent", "gateways");
-    struct admin_connection one = *connection;
+    struct connection one = *connection;
     struct error denied = ERROR_INIT;
     one.admin_count = 1;
     one.timeout_s = ANSWER_S;

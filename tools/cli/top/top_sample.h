@@ -13,7 +13,7 @@
  * the counters are those of top_counters_read() with `ms`, a monotonic time.
  * Errors  DENIED: no process takes the keys
  */
-MUST_CHECK enum errc top_sample_take(const struct admin_connection *connection, json_t **ret_sample, struct error *e);
+MUST_CHECK enum errc top_sample_take(const struct connection *connection, json_t **ret_sample, struct error *e);
 
 /* Gives {active, received_bytes, sent_bytes, operations: {NAME: {statuses: {CLASS: count}, seconds, buckets: {BOUND: count}}}} of a
  * text of /metrics; NULL for that of a process that serves no S3. Lines that make no sense are passed over. */
