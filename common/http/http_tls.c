@@ -7,8 +7,14 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
+
+#define PEM_LOOK_BYTES  32768
+#define PEM_CERTIFICATE "CERTIFICATE-----"
+#define PEM_KEY         "PRIVATE KEY-----"
 
 struct http_tls {
     char *cert_path;
@@ -51,6 +57,51 @@ static enum errc tls_error(struct error *e, const char *what, const char *path)
     return error_set(e, ERRC_INVALID, "%s '%s': %s", what, path, reason);
 }
 
+static bool file_has(const char *path, const char *label)
+{
+    char bytes[PEM_LOOK_BYTES];
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    const size_t len = fread(bytes, 1, sizeof(bytes), file);
+    const bool has_label = memmem(bytes, len, label, strlen(label)) != NULL;
+    (void)fclose(file); /* it was only read */
+    mem_wipe(bytes, len);
+    return has_label;
+}
+
+static enum errc certificate_refuse(const struct http_tls *tls, struct error *e)
+{
+    if (access(tls->cert_path, R_OK) != 0) {
+        return error_set(e, ERRC_INVALID, "cannot read the certificate '%s': %s", tls->cert_path, strerror(errno));
+    }
+    if (file_has(tls->cert_path, PEM_CERTIFICATE)) {
+        return tls_error(e, "cannot use the certificate", tls->cert_path);
+    }
+    if (file_has(tls->cert_path, PEM_KEY) && file_has(tls->key_path, PEM_CERTIFICATE)) {
+        return error_set(e, ERRC_INVALID, "--tls-cert and --tls-key are swapped: '%s' is the private key and '%s' is the certificate",
+                         tls->cert_path, tls->key_path);
+    }
+    return error_set(e, ERRC_INVALID, "--tls-cert: '%s' holds no certificate in PEM format", tls->cert_path);
+}
+
+static enum errc mismatch_refuse(const struct http_tls *tls, struct error *e)
+{
+    return error_set(e, ERRC_INVALID, "the key '%s' does not belong to the first certificate in '%s'", tls->key_path, tls->cert_path);
+}
+
+static enum errc key_refuse(const struct http_tls *tls, struct error *e)
+{
+    if (access(tls->key_path, R_OK) != 0) {
+        return error_set(e, ERRC_INVALID, "cannot read the key '%s': %s", tls->key_path, strerror(errno));
+    }
+    if (!file_has(tls->key_path, PEM_KEY)) {
+        return error_set(e, ERRC_INVALID, "--tls-key: '%s' holds no private key in PEM format", tls->key_path);
+    }
+    return ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_X509 ? mismatch_refuse(tls, e) : tls_error(e, "cannot use the key", tls->key_path);
+}
+
 static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct error *e)
 {
     bool is_encrypted = false;
@@ -66,12 +117,12 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     SSL_CTX_set_default_passwd_cb_userdata(ctx, &is_encrypted);
     enum errc rc = ERRC_OK;
     if (SSL_CTX_use_certificate_chain_file(ctx, tls->cert_path) != 1) {
-        rc = tls_error(e, "cannot use the certificate", tls->cert_path);
+        rc = certificate_refuse(tls, e);
     } else if (SSL_CTX_use_PrivateKey_file(ctx, tls->key_path, SSL_FILETYPE_PEM) != 1) {
         rc = is_encrypted ? error_set(e, ERRC_INVALID, "the key '%s' is encrypted: give one without a passphrase", tls->key_path)
-                          : tls_error(e, "cannot use the key", tls->key_path);
+                          : key_refuse(tls, e);
     } else if (SSL_CTX_check_private_key(ctx) != 1) {
-        rc = tls_error(e, "the key does not fit the certificate", tls->key_path);
+        rc = mismatch_refuse(tls, e);
     }
     if (rc != ERRC_OK) {
         ERR_clear_error();
@@ -99,6 +150,11 @@ enum errc http_tls_open(const char *cert_path, const char *key_path, struct http
     }
     *ret_tls = tls;
     return ERRC_OK;
+}
+
+const char *http_tls_certificate_path(const struct http_tls *tls)
+{
+    return tls->cert_path;
 }
 
 void http_tls_ask_clients(struct http_tls *tls)

@@ -21,6 +21,7 @@ MUST_CHECK enum errc http_tls_reload(struct http_tls *tls, struct error *e);
 /* The context in force, with a reference that the caller gives back (SSL_CTX_free). */
 struct ssl_ctx_st *http_tls_get(struct http_tls *tls);
 void http_tls_close(struct http_tls *tls);
+const char *http_tls_certificate_path(const struct http_tls *tls);
 
 /*
  * After h2o said that reading a TLS connection failed: was it only told that there is nothing to read?

@@ -315,6 +315,53 @@ enum errc certificate_issue(const char *ca_pem, const char *ca_key_pem, const ch
     return rc;
 }
 
+/* ---- self-signed certificates of HTTPS servers ---- */
+
+/* It is not a CA, so a client that trusts it trusts its key for these names only. */
+static bool server_finish(X509 *certificate, EVP_PKEY *key, const char *names)
+{
+    X509V3_CTX context;
+    X509V3_set_ctx(&context, certificate, certificate, NULL, NULL, 0);
+    return X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
+           extension_add(certificate, &context, NID_basic_constraints, "critical,CA:FALSE") &&
+           extension_add(certificate, &context, NID_ext_key_usage, "serverAuth") &&
+           extension_add(certificate, &context, NID_subject_key_identifier, "hash") &&
+           extension_add(certificate, &context, NID_authority_key_identifier, "keyid:always") &&
+           extension_add(certificate, &context, NID_subject_alt_name, names) && X509_sign(certificate, key, EVP_sha256()) > 0;
+}
+
+enum errc certificate_server_create(const char *key_pem, const char *names, int64_t not_before_s, int64_t not_after_s,
+                                    char **ret_certificate_pem, struct error *e)
+{
+    enum errc rc = ERRC_INTERNAL;
+    EVP_PKEY *key = certificate_key_read(key_pem, e);
+    X509 *certificate = key != NULL ? certificate_begin(key, "Cairn self-signed", not_before_s, not_after_s, e) : NULL;
+    if (certificate != NULL) {
+        rc = server_finish(certificate, key, names) ? certificate_text(certificate, ret_certificate_pem, e)
+                                                    : certificate_error(e, ERRC_INTERNAL, "cannot sign a certificate");
+    }
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    return rc;
+}
+
+bool certificate_server_covers(const char *certificate_pem, const char *names, int64_t from_s, int64_t until_s)
+{
+    X509 *certificate = certificate_read(certificate_pem, NULL);
+    bool covers = certificate != NULL && ASN1_TIME_cmp_time_t(X509_get0_notBefore(certificate), (time_t)from_s) <= 0 &&
+                  ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), (time_t)until_s) >= 0;
+    char *list = mem_strdup(names);
+    for (char *rest = list; covers && rest != NULL;) {
+        const char *kind = strsep(&rest, ":");
+        const char *name = strsep(&rest, ",");
+        covers = strcmp(kind, "IP") == 0 ? X509_check_ip_asc(certificate, name, 0) == 1
+                                         : X509_check_host(certificate, name, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+    }
+    mem_free(list);
+    X509_free(certificate);
+    return covers;
+}
+
 /* ---- hashes ---- */
 
 enum errc certificate_hash(const char *certificate_pem, uint8_t ret_hash[SHA256_BYTES], struct error *e)

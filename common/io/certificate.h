@@ -53,6 +53,12 @@ MUST_CHECK enum errc certificate_issue(const char *ca_pem, const char *ca_key_pe
                                        const struct certificate_identity *identity, char **ret_certificate_pem,
                                        struct error *e);
 
+/* A self-signed certificate for an HTTPS server. `names` has the form "DNS:localhost,IP:127.0.0.1". */
+MUST_CHECK enum errc certificate_server_create(const char *key_pem, const char *names, int64_t not_before_s, int64_t not_after_s,
+                                               char **ret_certificate_pem, struct error *e);
+/* Whether the certificate is valid for all of these names during the whole period. */
+bool certificate_server_covers(const char *certificate_pem, const char *names, int64_t from_s, int64_t until_s);
+
 /* Who a certificate names; it is not verified. */
 MUST_CHECK enum errc certificate_identity_of(const char *certificate_pem, struct certificate_identity *ret,
                                              struct error *e);

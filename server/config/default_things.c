@@ -76,14 +76,15 @@ static enum errc bucket_add(struct default_things *things, const char *variable,
     struct default_bucket *bucket = &things->buckets[things->bucket_count];
     const char *access = colon_cut(entry);
     if (!bucket_name_fits(entry)) {
-        return error_set(e, ERRC_INVALID, "%s: '%.80s' cannot be a bucket's name: 3 to 63 small letters, digits, '-' and '.'", variable,
-                         entry);
+        return error_set(e, ERRC_INVALID, "%s: '%.80s' is not a valid bucket name: use 3 to 63 lowercase letters, digits, '-' and '.'",
+                         variable, entry);
     }
     if (things->bucket_count == DEFAULT_THINGS_MAX) {
         return error_set(e, ERRC_INVALID, "%s: more than %d buckets", variable, DEFAULT_THINGS_MAX);
     }
     if (!access_parse(access != NULL ? access : "", &bucket->access)) {
-        return error_set(e, ERRC_INVALID, "%s: bucket '%s': '%.40s' is none of private, download, upload, public", variable, entry, access);
+        return error_set(e, ERRC_INVALID, "%s: bucket '%s': '%.40s' is not one of private, download, upload, public", variable, entry,
+                         access);
     }
     bucket->name = entry;
     things->bucket_count++;
@@ -116,11 +117,11 @@ static enum errc user_add(struct default_things *things, char *entry, struct err
         return error_set(e, ERRC_INVALID, USERS ": an entry is not NAME:SECRET or NAME:SECRET:POLICY");
     }
     if (!identity_name_valid(IDENTITY_USER, slice_str(entry)) || credentials_check(entry, secret, &why) != ERRC_OK) {
-        return error_set(e, ERRC_INVALID, USERS ": user '%.80s': %s", entry, why.text[0] != '\0' ? why.text : "not a user's name");
+        return error_set(e, ERRC_INVALID, USERS ": user '%.80s': %s", entry, why.text[0] != '\0' ? why.text : "not a valid user name");
     }
     if (policy != NULL && !identity_name_valid(IDENTITY_POLICY, slice_str(policy))) {
-        return error_set(e, ERRC_INVALID, USERS ": user '%s': behind the second ':' stands a policy, as in %s:SECRET:readonly", entry,
-                         entry);
+        return error_set(e, ERRC_INVALID,
+                         USERS ": user '%s': the text after the second ':' must be a policy name, as in %s:SECRET:readonly", entry, entry);
     }
     if (things->user_count == DEFAULT_THINGS_MAX) {
         return error_set(e, ERRC_INVALID, USERS ": more than %d users", DEFAULT_THINGS_MAX);

@@ -64,14 +64,14 @@ static enum errc range_read(const char *begin, const char *end, struct range *re
     const char *points = strstr(begin, "...");
     *ret = (struct range){ .begin = begin, .end = end };
     if (points == NULL || points > end) {
-        return error_set(e, ERRC_INVALID, "no shell has taken %.*s apart: write it with three points, as in {1...4}", (int)(end - begin),
+        return error_set(e, ERRC_INVALID, "%.*s was not expanded by a shell: write it with three dots, as in {1...4}", (int)(end - begin),
                          begin);
     }
     const char *last = points + 3;
     size_t first_len = (size_t)(points - begin - 1), last_len = (size_t)(end - last - 1);
     if ((!numbers_read(begin + 1, first_len, last, last_len, ret) && !letters_read(begin + 1, first_len, last, last_len, ret)) ||
         ret->first > ret->last) {
-        return error_set(e, ERRC_INVALID, "%.*s is no range that rises, like {1...4} or {a...d}", (int)(end - begin), begin);
+        return error_set(e, ERRC_INVALID, "%.*s is not an ascending range, such as {1...4} or {a...d}", (int)(end - begin), begin);
     }
     return ERRC_OK;
 }
@@ -90,7 +90,7 @@ static enum errc expand(const char *pattern, unsigned most, char **texts, unsign
     struct range range;
     if (!braces_find(pattern, &begin, &end)) {
         if (*count == most) {
-            return error_set(e, ERRC_INVALID, "these are more than %u", most);
+            return error_set(e, ERRC_INVALID, "it expands to more than %u names", most);
         }
         texts[(*count)++] = mem_strdup(pattern);
         return ERRC_OK;

@@ -112,7 +112,7 @@ static enum errc pair_read(const char *const pair[2], struct environment_keys *r
     enum errc rc = environment_secret(pair[0], &keys.access_key, e);
     rc = rc == ERRC_OK ? environment_secret(pair[1], &keys.secret_key, e) : rc;
     if (rc == ERRC_OK && (keys.access_key == NULL) != (keys.secret_key == NULL)) {
-        rc = error_set(e, ERRC_INVALID, "%s and %s go together", pair[0], pair[1]);
+        rc = error_set(e, ERRC_INVALID, "%s and %s must be set together", pair[0], pair[1]);
     }
     if (rc != ERRC_OK) {
         environment_keys_free(&keys);

@@ -157,7 +157,7 @@ static void plan_print(const struct plan *plan, FILE *out)
 {
     char first[ADDRESS_BYTES];
     (void)fprintf(out,
-                  "These commands make it, machine after machine; docs/operate/deploy-cluster.md has them as services.\n\n"
+                  "Run these commands on each machine in turn; docs/operate/deploy-cluster.md has them as services.\n\n"
                   "# on every machine, with the same root keys\n"
                   "export CAIRN_ACCESS_KEY=\"${MINIO_ROOT_USER:?}\" CAIRN_SECRET_KEY=\"${MINIO_ROOT_PASSWORD:?}\"\n"
                   "ip() { getent ahostsv4 \"$1\" | awk '{ print $1; exit }'; }\n"

@@ -229,8 +229,10 @@ static enum errc encryption_take(struct server_options *options, const char *nam
 static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
     (void)options, (void)value;
-    return error_set(e, ERRC_INVALID, "%s: Cairn has a master key of its own and would not use this one. Take the variable away; to keep "
-                     "the key apart from the data, see --master-key-file", name);
+    return error_set(e, ERRC_INVALID,
+                     "%s: Cairn has a master key of its own and would not use this one. Unset the variable; to keep "
+                     "the key apart from the data, see --master-key-file",
+                     name);
 }
 
 /* MinIO's image names this file whether it is there or not. */
@@ -245,8 +247,10 @@ static enum errc master_key_file_take(struct server_options *options, const char
 static enum errc key_server_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
     (void)options, (void)value;
-    return error_set(e, ERRC_INVALID, "%s: Cairn does not speak to KES or MinIO's KMS. Take the MINIO_KMS_* variables of that server away; "
-                     "'cairn kms --help' tells of its own keys, Vault and AWS KMS", name);
+    return error_set(e, ERRC_INVALID,
+                     "%s: Cairn does not support KES or MinIO's KMS. Unset the MINIO_KMS_* variables for that server; "
+                     "'cairn kms --help' describes built-in keys, Vault and AWS KMS",
+                     name);
 }
 
 /* default_things.c reads it, unless ours is there. */
@@ -329,7 +333,7 @@ static void unknown_log(enum server_command command)
         if (strncmp(*at, "MINIO_", strlen("MINIO_")) == 0 && !is_known(*at, len, command)) {
             const struct log_field fields[] = { log_event("setting_ignored"),
                                                 log_slice("name", slice_of(*at, len)), /* no value: a secret? */
-                                                log_text("error", "not understood here") };
+                                                log_text("error", "not supported by Cairn") };
             log_write(NULL, LOG_LEVEL_WARN, fields, sizeof(fields) / sizeof(fields[0]));
         }
     }
@@ -419,7 +423,8 @@ static enum errc dirs_take(struct server_options *options, struct error *e)
     for (unsigned i = 0; rc == ERRC_OK && i < options->dir_count; i++) {
         if (is_url(options->dirs[i])) {
             options->minio.names_cluster = true;
-            return error_set(e, ERRC_INVALID, "'%s' names machines: a cluster of Cairn has a process for each role", options->dirs[i]);
+            return error_set(e, ERRC_INVALID, "'%s' is a URL of a distributed MinIO: a Cairn cluster runs a process for each role instead",
+                             options->dirs[i]);
         }
     }
     return rc == ERRC_OK ? dirs_expand(options, e) : rc;
@@ -430,6 +435,10 @@ static enum errc dirs_take(struct server_options *options, struct error *e)
 /* As there, https is served where the files are, and http where they are not. */
 static enum errc certificates_take(struct server_options *options, struct error *e)
 {
+    if (options->tls_self_signed) {
+        return options->minio.certs_dir == NULL ? ERRC_OK
+                                                : error_set(e, ERRC_INVALID, "--tls-self-signed cannot be combined with --certs-dir");
+    }
     const char *home = getenv("HOME");
     char *folder =
         options->minio.certs_dir != NULL ? mem_strdup(options->minio.certs_dir) : mem_format("%s/.minio/certs", home != NULL ? home : "");
@@ -443,8 +452,9 @@ static enum errc certificates_take(struct server_options *options, struct error 
         options->tls_cert = cert;
         options->tls_key = key;
     } else if (options->minio.certs_dir != NULL) {
-        LOG_WARN(log_event(there ? "setting_contradicted" : "setting_ignored"), log_text("name", "--certs-dir"),
-                 log_text(there ? "wins" : "error", there ? "--tls-cert" : "it has no public.crt and private.key: http is served"));
+        LOG_WARN(
+            log_event(there ? "setting_contradicted" : "setting_ignored"), log_text("name", "--certs-dir"),
+            log_text(there ? "wins" : "error", there ? "--tls-cert" : "public.crt or private.key is missing, so it does not enable HTTPS"));
     }
     mem_free(folder);
     return rc;
@@ -468,7 +478,8 @@ static enum errc defaults_take(struct server_options *options, struct error *e)
     }
     if (!is_given(options, "s3-listen")) {
         rc = value_take(options, "s3-listen", "--address", LISTEN_EVERYWHERE, e);
-        LOG_INFO(log_event("listens_everywhere"), log_text("note", "as MinIO does; --s3-listen 127.0.0.1:9000 serves this machine alone"));
+        LOG_INFO(log_event("listens_everywhere"),
+                 log_text("note", "S3 listens on all interfaces, as in MinIO; use --s3-listen 127.0.0.1:9000 for local access only"));
     }
     if (!is_given(options, "region") && !is_given(options, "any-region")) {
         options->any_region = true;
@@ -505,8 +516,8 @@ const char *minio_flag_refused(const char *flag, size_t len)
     static const char *const flags[][2] = {
         { "--ftp", "files are not served over FTP" },
         { "--sftp", "files are not served over SFTP" },
-        { "--json", "the log has lines of key=value" },
-        { "--anonymous", "the log names objects and clients; nothing hides them" },
+        { "--json", "the log format is always key=value" },
+        { "--anonymous", "names of objects and clients cannot be hidden from the log" },
     };
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
         if (strlen(flags[i][0]) == len && strncmp(flags[i][0], flag, len) == 0) {

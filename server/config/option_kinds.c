@@ -70,7 +70,7 @@ static enum errc region_parse(const struct option_row *row, const char *value, s
 static enum errc ranges_parse(const struct option_row *row, const char *value, struct server_options *options, struct error *e)
 {
     if (!policy_ranges_valid(slice_str(value))) {
-        return error_set(e, ERRC_INVALID, "'%s' is no list of ranges, as 10.0.0.0/8,fd00::/8", value);
+        return error_set(e, ERRC_INVALID, "'%s' is not a list of address ranges, such as 10.0.0.0/8,fd00::/8", value);
     }
     return text_parse(row, value, options, e);
 }
@@ -132,7 +132,7 @@ static enum errc reachable_parse(const struct option_row *row, const char *value
     struct server_address *address = at_offset(options, row->member);
     enum errc rc = server_address_parse_named(value, address, e);
     if (rc == ERRC_OK && (address->port == 0 || server_address_is_any(address))) {
-        return error_set(e, ERRC_INVALID, "'%s' is no address that others could reach", value);
+        return error_set(e, ERRC_INVALID, "'%s' is not an address that other processes can reach", value);
     }
     return rc;
 }
@@ -194,7 +194,7 @@ static enum errc price_parse(const struct option_row *row, const char *value, st
     char *end = NULL;
     double price = strtod(value, &end);
     if (!consists_of(value, DIGITS ".", 16) || *end != '\0') {
-        return error_set(e, ERRC_INVALID, "'%s' is not a number like 0.02: with a point, and without a currency", value);
+        return error_set(e, ERRC_INVALID, "'%s' is not a number like 0.02: use a decimal point and no currency", value);
     }
     *(double *)at_offset(options, row->member) = price;
     return ERRC_OK;

@@ -37,7 +37,7 @@ static enum errc flag_parse(enum server_command command, int argc, char **argv, 
     }
     if (row->argument != NULL && value == NULL) {
         if (*at >= argc) {
-            return error_set(e, ERRC_INVALID, "--%s wants %s", row->name, row->argument);
+            return error_set(e, ERRC_INVALID, "--%s requires %s", row->name, row->argument);
         }
         value = argv[(*at)++];
     }
@@ -145,8 +145,7 @@ static enum errc entry_apply(const struct section *section, const struct option_
                          section->name);
     }
     if (row->list_count == 0 && seen[row - option_rows]) {
-        return error_set(e, ERRC_INVALID, "%s:%u: '%s' stands in [%s] before", options->config, entry->line, entry->key,
-                         section->name);
+        return error_set(e, ERRC_INVALID, "%s:%u: '%s' was set before in [%s]", options->config, entry->line, entry->key, section->name);
     }
     struct server_options other = { 0 }; /* of a role that shares the section: checked and dropped */
     const unsigned ignored_by = section == sections ? row->not_from_common : 0;
@@ -192,7 +191,7 @@ static enum errc defaults_check(const struct server_options *options, struct err
     enum errc rc = default_things_read(&things, e);
     for (unsigned i = 0; rc == ERRC_OK && i < things.bucket_count; i++) {
         if (things.buckets[i].access != DEFAULT_PRIVATE && strcmp(options->bucket_defaults, "aws") == 0) {
-            rc = error_set(e, ERRC_INVALID, "bucket '%s' cannot be open to strangers: --bucket-defaults aws blocks that",
+            rc = error_set(e, ERRC_INVALID, "bucket '%s' cannot be public: --bucket-defaults aws blocks public access",
                            things.buckets[i].name);
         }
     }
@@ -207,7 +206,10 @@ static enum errc options_check(const struct server_options *options, struct erro
     bool listens = (options->command & SERVER_PORTS) != 0;
     bool needs_dirs = (options->command & (SERVER_ALL | SERVER_STORAGE_NODE)) != 0;
     bool takes_dirs = needs_dirs || (options->command == SERVER_CLUSTER_INIT && options->from != NULL);
-    if (options->tls_asks_clients && options->tls_cert == NULL) {
+    if (options->tls_self_signed && (options->tls_cert != NULL || options->tls_key != NULL)) {
+        return error_set(e, ERRC_INVALID, "--tls-self-signed cannot be combined with --tls-cert or --tls-key");
+    }
+    if (options->tls_asks_clients && options->tls_cert == NULL && !options->tls_self_signed) {
         return error_set(e, ERRC_INVALID, "--tls-client-certificates needs --tls-cert and --tls-key");
     }
     if (options->client_address_header != NULL && options->trusted_proxies == NULL) {
@@ -222,14 +224,14 @@ static enum errc options_check(const struct server_options *options, struct erro
                          (int)refused.len, (const char *)refused.data);
     }
     if ((options->tls_cert == NULL) != (options->tls_key == NULL)) {
-        return error_set(e, ERRC_INVALID, "--tls-cert and --tls-key go together");
+        return error_set(e, ERRC_INVALID, "--tls-cert and --tls-key must be given together");
     }
     if (options->command == SERVER_CLUSTER_INIT && options->from != NULL && options->has_erasure) {
-        return error_set(e, ERRC_INVALID, "--from and --erasure exclude each other: the data set has its code");
+        return error_set(e, ERRC_INVALID, "--erasure cannot be combined with --from: the existing data keeps its erasure scheme");
     }
     if (options->command == SERVER_GATEWAY && options->cache == NULL &&
         option_is_given(options, option_row_find(SERVER_GATEWAY, "cache-size", strlen("cache-size")))) {
-        return error_set(e, ERRC_INVALID, "--cache-size goes together with --cache DIR");
+        return error_set(e, ERRC_INVALID, "--cache-size requires --cache DIR");
     }
     if (needs_dirs && options->dir_count == 0) {
         return error_set(e, ERRC_INVALID, "name at least one directory");
@@ -238,16 +240,17 @@ static enum errc options_check(const struct server_options *options, struct erro
         return error_set(e, ERRC_INVALID, "unexpected argument '%s'", options->dirs[0]);
     }
     if ((joins || (options->command & SERVER_ONCE) != 0) && options->data == NULL) {
-        return error_set(e, ERRC_INVALID, "--data DIR is needed: it keeps who this process is");
+        return error_set(e, ERRC_INVALID, "--data DIR is needed: it stores the identity of this process");
     }
     if (listens && options->listen.port == 0) {
         return error_set(e, ERRC_INVALID, "--listen ADDR:PORT is needed, with a port other than 0");
     }
     if (listens && options->advertise.port == 0 && server_address_is_any(&options->listen)) {
-        return error_set(e, ERRC_INVALID, "--listen is every address of this machine: --advertise says at which one others reach it");
+        return error_set(e, ERRC_INVALID,
+                         "--listen covers all interfaces: add --advertise with the address that other processes should use");
     }
     if (joins && (options->token != NULL || options->token_file != NULL) && options->join_count == 0) {
-        return error_set(e, ERRC_INVALID, "a token goes together with --join: who is to be asked?");
+        return error_set(e, ERRC_INVALID, "a token requires --join with the address of a voter");
     }
     return ERRC_OK;
 }

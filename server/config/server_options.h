@@ -86,6 +86,7 @@ struct server_options {
     const char *website_domains[SERVER_DOMAINS_MAX];
     unsigned website_domain_count;
     const char *tls_cert, *tls_key;  /* NULL: plain http */
+    bool tls_self_signed;            /* instead of these two */
     bool tls_asks_clients;           /* for their certificates */
     const char *start_without[SERVER_DIRS_MAX];
     unsigned start_without_count;

@@ -19,64 +19,64 @@ static const struct command_text texts[] = {
     { SERVER_ALL, "server",
       "Usage: cairn server [OPTION]... DIR...\n"
       "Store and serve S3 objects on the given directories, each of them a disk.\n\n"
-      "The first start writes a new data set into empty directories (made if absent); later\n"
-      "starts find it again, the directories in any order. Directories added later join as\n"
+      "The first start creates a store in empty directories, and creates missing directories. Later\n"
+      "starts accept the directories in any order. Directories added later join as\n"
       "new disks. Options:\n",
       "\nWithout --erasure the number of directories decides: 1 -> 1+0 (no redundancy),\n"
       "2 -> 1+1, 3 -> 2+1, 4 -> 2+2, 5 -> 3+2, 6 to 11 -> 4+2, 12 and more -> 8+4.\n\n"
       "Environment:\n"
       "  CAIRN_ROOT_ACCESS_KEY, CAIRN_ROOT_SECRET_KEY\n"
-      "                            root credentials; generated and printed once at the first\n"
-      "                            start where absent; different from the stored ones: rotated\n"
+      "                            root credentials. If unset, the first start generates and prints\n"
+      "                            them. New values replace the stored credentials.\n"
       "  MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_DOMAIN and others\n"
-      "                            as for MinIO, whose options above work too (docs/start/from-minio.md)\n\n"
-      "Signals: SIGTERM, SIGINT finish the requests under way, then exit 0; SIGHUP reloads TLS files.\n" },
+      "                            have the same meaning as in MinIO (docs/start/from-minio.md)\n\n"
+      "Signals: SIGTERM, SIGINT finish the requests in progress, then exit 0; SIGHUP reloads TLS files.\n" },
     { SERVER_CLUSTER_INIT, "cluster init",
       "Usage: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]...\n"
       "   or: cairn cluster init --data DIR --listen ADDR:PORT [OPTION]... --from DIR DIR...\n"
-      "Make a new cluster: its certificate authority, its root credentials, its first metadata voter. With --from it has\n"
+      "Create a cluster with its certificate authority, root credentials and first metadata voter. With --from it takes over\n"
       "the buckets, objects and root credentials of a 'cairn server', whose directories become disks of its first node.\n\n"
-      "Nothing runs afterwards; start the voter with 'cairn metadata --data DIR --listen ADDR:PORT'. Options:\n",
+      "This starts no process; start the voter with 'cairn metadata --data DIR --listen ADDR:PORT'. Options:\n",
       "\nEnvironment:\n"
       "  CAIRN_ROOT_ACCESS_KEY, CAIRN_ROOT_SECRET_KEY\n"
-      "                            root credentials; generated and printed once where absent\n" },
+      "                            root credentials; generated and printed once if unset\n" },
     { SERVER_METADATA, "metadata",
       "Usage: cairn metadata --data DIR --listen ADDR:PORT [--join ADDR:PORT,... --token-file FILE] [OPTION]...\n"
-      "Run a voter of the metadata service. The first one is made by 'cairn cluster init'. Options:\n",
+      "Run a voter of the metadata service. The first one is created by 'cairn cluster init'. Options:\n",
       "\nEnvironment:\n"
       "  CAIRN_ROOT_ACCESS_KEY, CAIRN_ROOT_SECRET_KEY\n"
       "                            new root credentials, for every voter and every gateway\n\n"
-      "Signals: SIGTERM, SIGINT stop it in order, exit 0.\n" },
+      "Signals: SIGTERM, SIGINT shut down cleanly, then exit 0.\n" },
     { SERVER_METADATA_RECOVER, "metadata recover",
       "Usage: cairn metadata recover --data DIR --i-accept-data-loss\n"
-      "The majority of a cluster's voters is lost for good: the voter of DIR, which must not run, goes on alone.\n\n"
-      "Without --i-accept-data-loss it only says how far that voter's log goes. Ask each voter that is left, and take\n"
-      "the one with the greatest term and then index. Options:\n",
-      "\nWhat the lost voters had acknowledged and this one had not heard of is gone. Delete the lost voters' data:\n"
-      "should they run again, there are two clusters. Then start this voter, and let others join.\n" },
+      "After a majority of the voters is permanently lost, make the stopped voter in DIR the only voter.\n\n"
+      "Without --i-accept-data-loss it only prints the position of the voter's log. Run it on each surviving voter, and choose\n"
+      "the one with the highest term, then the highest index. Options:\n",
+      "\nAcknowledged changes that had not reached this voter are lost. Delete the lost voters' data:\n"
+      "if they ran again, there would be two clusters. Then start this voter, and let others join.\n" },
     { SERVER_METADATA_REBUILD, "metadata rebuild",
       "Usage: cairn metadata rebuild --data DIR --recovery-file FILE --listen ADDR:PORT\n"
       "                              --from s3://BUCKET/PREFIX --endpoint URL --i-accept-data-loss\n"
-      "All of a cluster's voters are lost: make one out of a backup of 'cairn metadata backup'.\n\n"
-      "DIR is empty or does not exist. Instead of a recovery file, DIR may hold a saved copy of any voter's files identity,\n"
+      "After all voters are lost, create a new voter from a backup made by 'cairn metadata backup'.\n\n"
+      "DIR must be empty or absent. Instead of a recovery file, DIR may hold a saved copy of any voter's files identity,\n"
       "node.key, node.pem, ca.pem, ca.key and credentials. Without --i-accept-data-loss it only says which backup\n"
-      "it would take. Options:\n",
+      "it would restore. Options:\n",
       "\nEnvironment:\n"
       "  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE\n"
-      "                            of the bucket of the backups\n\n"
-      "The metadata is as it was when the backup was made: objects that were deleted since are there and may be\n"
-      "unreadable; of those that were written since 'cairn metadata salvage' brings most back. See docs/operate/restore.md.\n" },
+      "                            settings for the bucket that holds the backups\n\n"
+      "The metadata returns to the time of the backup. Objects deleted since then reappear and may be\n"
+      "unreadable. 'cairn metadata salvage' recovers most objects written since then. See docs/operate/restore.md.\n" },
     { SERVER_STORAGE_NODE, "storage-node",
       "Usage: cairn storage-node --data DIR --listen ADDR:PORT [--join ADDR:PORT,... --token-file FILE] [OPTION]... DISK...\n"
-      "Keep shards on the given directories, each of them a disk. Options:\n",
-      "\nSignals: SIGTERM, SIGINT stop it in order, exit 0.\n" },
+      "Store shards in the given directories, each of them a disk. Options:\n",
+      "\nSignals: SIGTERM, SIGINT shut down cleanly, then exit 0.\n" },
     { SERVER_GATEWAY, "gateway",
       "Usage: cairn gateway --data DIR [--join ADDR:PORT,... --token-file FILE] [OPTION]...\n"
       "Serve S3 from a cluster. A gateway keeps no data; run as many as you like. Options:\n",
       "\nEnvironment:\n"
       "  CAIRN_ROOT_ACCESS_KEY, CAIRN_ROOT_SECRET_KEY\n"
       "                            new root credentials, for every voter and every gateway\n\n"
-      "Signals: SIGTERM, SIGINT finish the requests under way, then exit 0; SIGHUP reloads TLS files.\n" },
+      "Signals: SIGTERM, SIGINT finish the requests in progress, then exit 0; SIGHUP reloads TLS files.\n" },
 };
 
 static const struct command_text *text_find(enum server_command command)

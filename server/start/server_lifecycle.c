@@ -33,6 +33,8 @@
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
 #include "server/server.h"
+#include "server/start/banner.h"
+#include "server/start/self_signed.h"
 #include "server/start/server_steps.h"
 #include "server/start/stop_watch.h"
 
@@ -226,7 +228,9 @@ static enum errc start_format(struct server *server, struct error *e)
     enum errc rc = server->first_start ? compat_mode_initialize(server, e) : ERRC_OK; /* while a crash still repeats the first start */
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK && server->first_start; i++) {
         rc = data_dir_format(server->env, &server->dirs.dirs[i], server->dirs.cluster, e);
-        server_dir_formatted(server, &server->dirs.dirs[i]);
+    }
+    if (rc == ERRC_OK && server->first_start) {
+        server_dirs_formatted(server);
     }
     return rc;
 }
@@ -404,62 +408,6 @@ enum errc server_step_session(struct server *server, struct error *e)
 
 /* ---- what is said at the end ---- */
 
-/* Three commands that work as they stand here, with curl alone. Over TLS it would have to know the certificate. */
-static void trial_print(const struct server *server)
-{
-    const char *host = server->options.s3_listen.host;
-    bool any = strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-    bool v6 = !any && strchr(host, ':') != NULL;
-    if (server->tls != NULL) {
-        return;
-    }
-    (void)printf("Try it in another terminal:\n"
-                 "  export CAIRN_ACCESS_KEY=%s CAIRN_SECRET_KEY=%s S3=http://%s%s%s:%u\n"
-                 "  s3() { curl -sS --aws-sigv4 aws:amz:%s:s3 -u \"$CAIRN_ACCESS_KEY:$CAIRN_SECRET_KEY\" "
-                 "-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \"$@\"; }\n"
-                 "  s3 -X PUT $S3/first; s3 -X PUT -d 'it works' $S3/first/hello; s3 $S3/first/hello\n",
-                 server->credentials.access_key, server->credentials.secret_key, v6 ? "[" : "", any ? "127.0.0.1" : host, v6 ? "]" : "",
-                 http_front_port(server->s3.front), server->options.region);
-}
-
-/* What a person at the terminal wants to know, once. Keys go to standard output only, never to the log. */
-static void banner_print(const struct server *server)
-{
-    const char *scheme = server->tls != NULL ? "https" : "http";
-    const char *host = server->options.s3_listen.host;
-    const struct minio_options *minio = &server->options.minio;
-    bool v6 = strchr(host, ':') != NULL;
-    (void)printf("Cairn %s serves S3 on %s://%s%s%s:%u\n", CAIRN_VERSION, scheme, v6 ? "[" : "", host, v6 ? "]" : "",
-                 http_front_port(server->s3.front));
-    if (minio->server_url != NULL) {
-        (void)printf("  reached at              %s\n", minio->server_url);
-    }
-    if (server->s3.website != NULL) {
-        host = server->options.website_listen.host;
-        v6 = strchr(host, ':') != NULL;
-        (void)printf("  websites                %s://%s%s%s:%u\n", scheme, v6 ? "[" : "", host, v6 ? "]" : "",
-                     http_front_port(server->s3.website));
-    }
-    host = server->options.admin_listen.host;
-    v6 = strchr(host, ':') != NULL;
-    (void)printf("  admin, health, metrics  %s://%s%s%s:%u\n", scheme, v6 ? "[" : "", host, v6 ? "]" : "", http_front_port(server->admin.front));
-    (void)printf("  directories             %u, new buckets use %u+%u%s\n", server->dirs.count, server->context.class_k,
-                 server->context.class_m, server->context.class_m > 0 ? "" : ": NO REDUNDANCY");
-    (void)printf("  region                  %s\n", server->options.region);
-    (void)printf("  access key              %s\n", server->credentials.access_key);
-    if (server->print_keys) {
-        (void)printf("  secret key              %s\n"
-                     "                          (not shown at later starts: 'cairn credentials DIR...' prints it)\n",
-                     server->credentials.secret_key);
-        trial_print(server);
-    }
-    if (server->context.class_m == 0) {
-        (void)printf("WARNING: one directory, 1+0: a lost or damaged disk loses data. Give more directories.\n");
-        LOG_WARN(log_event("no_redundancy"), log_text("note", "one disk holds the only copy of everything"));
-    }
-    (void)fflush(stdout);
-}
-
 /* Only now: a start that ends before has shown nobody the keys that it made, and the next one does. */
 static void keys_note_shown(struct server *server)
 {
@@ -478,29 +426,12 @@ static void keys_note_shown(struct server *server)
 enum errc server_start(const struct server_options *options, struct server **ret_server, struct error *e)
 {
     static const server_step alone[] = {
-        server_step_tls,
-        start_ports,
-        start_dirs,
-        server_step_credentials,
-        server_step_executors,
-        start_early_joins,
-        start_voter,
-        start_format,
-        start_node,
-        start_joins,
-        start_map,
-        server_step_master_key,
-        server_step_session,
-        server_step_scrubs,
-        server_step_loops,
-        server_step_identities,
-        server_step_logs,
-        compat_mode_start,
-        server_step_gateway,
-        server_step_defaults,
-        server_step_admin,
-        server_step_front,
-        NULL,
+        server_step_tls,        start_ports,         start_dirs,         server_step_credentials,
+        server_step_executors,  start_early_joins,   start_voter,        start_format,
+        self_signed_start,      start_node,          start_joins,        start_map,
+        server_step_master_key, server_step_session, server_step_scrubs, server_step_loops,
+        server_step_identities, server_step_logs,    compat_mode_start,  server_step_gateway,
+        server_step_defaults,   server_step_admin,   server_step_front,  NULL,
     };
     struct server *server = mem_zalloc(sizeof(*server));
     server->env = env_real();

@@ -294,7 +294,7 @@ def a_refused_event_holds_up_its_bucket_alone(world):
 def forbidden_ranges_get_nothing(world):
     hook = Hook()
     hook.url = hook.url.replace("127.0.0.1", "localhost")
-    has(world.cairn("server", "--forbid-targets", "10.0.0.0/33", world.dir("d1")).stderr, "no list of ranges")
+    has(world.cairn("server", "--forbid-targets", "10.0.0.0/33", world.dir("d1")).stderr, "not a list of address ranges")
     up, s3, _ = begin(world, hook, options=("--forbid-targets", "127.0.0.0/8,::1"))
     ok(s3.put("bucket", "a", b""))
     verb(up, "target", "add", "redis", "redis", f"redis://127.0.0.1:{hook.port}", "stream=s")

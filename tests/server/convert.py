@@ -215,7 +215,7 @@ def what_is_refused(world):
     equal(up.stop(), 0, "stop")
     equal(world.up(other).stop(), 0, "another data set")
     before = [listing(path) for path in dirs]
-    refused(world, "exclude each other", data, listen, dirs, "--erasure", "1+1")
+    refused(world, "cannot be combined with --from", data, listen, dirs, "--erasure", "1+1")
     refused(world, "is no directory of a data set", data, listen, [*dirs, world.dir("empty")])
     refused(world, "is no directory of a data set", data, listen, [*dirs, os.path.join(world.base, "absent")])
     refused(world, "belongs to another cluster", data, listen, [*dirs, other[0]])

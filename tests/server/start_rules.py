@@ -79,6 +79,15 @@ def the_first_ten_minutes(world):
     true("Error" not in done.stdout and done.returncode == 0, f"{done.returncode}: {done.stdout} {done.stderr}")
 
 
+def only_missing_mounts_are_warned_of(world):
+    trial = [os.path.relpath(path, world.base) for path in world.dirs(3)]
+    up = world.up(trial)
+    has(up.out, "all on one file system", "banner")
+    equal((up.log.count("dir_not_mounted"), up.stop()), (0, 0), "warnings of a trial, and the exit status")
+    has(world.up([*trial, "data/added"]).log, f"dir_not_mounted path={world.dir('added')}", "a directory that joins later")
+    equal(world.up(world.dirs(3, first=4)).log.count("dir_not_mounted"), 1, "warnings if no mount point has its disk")
+
+
 def keys_are_generated_anew(world):
     one = world.up([world.dir("a")])
     first = world.keys

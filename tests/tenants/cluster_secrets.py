@@ -44,7 +44,7 @@ def voters_serve_https_only_when_told(world):
         until(f"[{section}] gives {scheme}", lambda up=up, scheme=scheme: up.process.poll() or voter.answers(scheme, "--ca", cert))
         true(not voter.answers(other, "--ca", cert), f"[{section}] gives {other}")
         equal(up.stop(), 0, up.log)
-    has(world.cairn(*voter.command, "--tls-cert", cert, env=KEYS).stderr, "go together")
+    has(world.cairn(*voter.command, "--tls-cert", cert, env=KEYS).stderr, "must be given together")
 
 
 def the_storage_key_opens_only_its_routes(world):

@@ -121,7 +121,36 @@ void server_dir_formatted(struct server *server, const struct data_dir *dir)
 {
     if (dir->kind == DATA_DIR_KNOWN && data_dir_is_plain(server->env, dir)) { /* not KNOWN: it could not be */
         LOG_WARN(log_event("dir_not_mounted"), log_text("path", dir->path),
-                 log_text("note", "a new disk on the file system of the folder above it: is what belongs there mounted?"));
+                 log_text("note", "this new directory is not a mount point: check that its disk is mounted"));
+    }
+}
+
+bool server_dirs_share_file_system(const struct server *server)
+{
+    uint64_t device = 0;
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        const struct data_dir *dir = &server->dirs.dirs[i];
+        struct env_stat own;
+        if (!data_dir_is_plain(server->env, dir) || server->env->vt->stat_path(server->env, dir->path, &own, NULL) != ERRC_OK ||
+            (i > 0 && own.device != device)) {
+            return false;
+        }
+        device = own.device;
+    }
+    return server->dirs.count > 1;
+}
+
+void server_dirs_formatted(struct server *server)
+{
+    const bool are_together = server_dirs_share_file_system(server);
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        if (!are_together) {
+            server_dir_formatted(server, &server->dirs.dirs[i]);
+        } else if (server->options.dirs[i][0] == '/') { /* relative paths are a trial, for which the banner's note is enough */
+            LOG_WARN(log_event("dir_not_mounted"), log_text("path", server->dirs.dirs[i].path),
+                     log_text("note", "none of the directories is a mount point: check that their disks are mounted"));
+            return;
+        }
     }
 }
 

@@ -32,6 +32,10 @@ uint64_t server_uploads_bytes_max(void);
 struct node_disk_config server_disk_config(const struct data_dir *dir);
 /* A DIR was formatted: warns where no file system is mounted there. */
 void server_dir_formatted(struct server *server, const struct data_dir *dir);
+/* The same for all directories of a first start. */
+void server_dirs_formatted(struct server *server);
+/* Whether there are several directories, all on one file system, and none is a mount point. */
+bool server_dirs_share_file_system(const struct server *server);
 /* Puts the DIR's disk into the map, IN; `replaces`: in the places of that one, zeros: none. CONFLICT: not taken. */
 MUST_CHECK enum errc server_disk_put(struct server *server, const struct data_dir *dir, struct disk_id replaces, struct error *e);
 

@@ -57,16 +57,16 @@ static void refuse(const char *pattern, const char *word)
 static void what_makes_no_sense_is_refused(void **state)
 {
     (void)state;
-    refuse("/d{1..4}", "three points");
-    refuse("/d{4...1}", "rises");
-    refuse("/d{1...}", "rises");
-    refuse("/d{...4}", "rises");
-    refuse("/d{a...4}", "rises");
-    refuse("/d{1....4}", "rises");
+    refuse("/d{1..4}", "three dots");
+    refuse("/d{4...1}", "ascending");
+    refuse("/d{1...}", "ascending");
+    refuse("/d{...4}", "ascending");
+    refuse("/d{a...4}", "ascending");
+    refuse("/d{1....4}", "ascending");
     refuse("/d{1...13}", "more than 12");
     refuse("/d{1...999999999}", "more than 12");
-    refuse("/d{1...99999999999999999999}", "rises");
-    refuse("/d{1...2}/{2...1}", "rises");
+    refuse("/d{1...99999999999999999999}", "ascending");
+    refuse("/d{1...2}/{2...1}", "ascending");
     assert_false(dir_pattern_is("/a..b/{c}/{d"));
 }
 

@@ -188,7 +188,7 @@ static void what_cannot_be_is_refused(void **state)
     assert_int_equal(start("--", "--sftp", "x", "/a", NULL), ERRC_INVALID);
     refused("SFTP");
     assert_int_equal(start("--", "/a{1..4}", NULL), ERRC_INVALID);
-    refused("three points");
+    refused("three dots");
 }
 
 static void there_are_at_most_64_directories(void **state)

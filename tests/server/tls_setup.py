@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Setting up HTTPS as docs/operate/tls.md describes it, and the mistakes that people make on the way."""
+import contextlib
+import json
+import os
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+from pathlib import Path
+
+from server_world import Skip, equal, has, run_cases, true
+from operate import certificate
+from ports import free_ports
+from profiles import banner_command, keys_of, page_commands, refused, shell, store_reached
+from waiting import until
+
+
+def certificate_path(up):
+    return re.search(r"^  certificate +(.*)", up.out, re.M)[1]
+
+
+def served_serial(port, ca, name="localhost"):
+    context = ssl.create_default_context(cafile=ca)
+    context.verify_flags |= ssl.VERIFY_X509_STRICT
+    with socket.create_connection(("127.0.0.1", port)) as plain, context.wrap_socket(plain, server_hostname=name) as tls:
+        return tls.getpeercert()["serialNumber"]
+
+
+def self_signed(world):
+    dirs = [world.dir("first disk"), world.dir("second")]
+    up = world.up(dirs, "--tls-self-signed", "--region", "eu-1")
+    ca = certificate_path(up)
+    shell(world, banner_command(up) + "\ncairn status")
+    has(shell(world, up.out.partition("Try it in another terminal:\n")[2] + "cairn status"), "it works")
+    first = served_serial(up.port, ca)
+
+    def serial_after_restart(name, *options):
+        equal(world.running[-1].stop(), 0, "exit status")
+        return served_serial(world.up(dirs[::-1], "--tls-self-signed", *options).port, ca, name)
+
+    domain = ("bucket.s3.example.org", "--domain", "s3.example.org")
+    second = serial_after_restart(*domain)
+    true(second != first, "a new name needs a new certificate")
+    equal(serial_after_restart(*domain), second, "the certificate is kept")
+    Path(ca).with_suffix(".key").write_text("damaged")
+    true(serial_after_restart("localhost") != second, "a damaged key is replaced")
+
+
+def wrong_files_are_named(world):
+    (cert, key), (_, other_key) = certificate(world, "one"), certificate(world, "other")
+    for files, words in (((key, cert), "are swapped"), ((cert, other_key), "does not belong"), ((cert, cert), "holds no private key"),
+                         ((key, key), "holds no certificate"), ((cert, "absent"), "No such file")):
+        world.refused(world.dirs(1), words, "--tls-cert", files[0], "--tls-key", files[1])
+    world.refused(world.dirs(1), "cannot be combined", "--tls-self-signed", "--tls-cert", cert, "--tls-key", key, code=2)
+
+
+def wrong_addresses_are_named(world):
+    other_ca, other_key = certificate(world, "other")
+    plain, secure = world.up([world.dir("plain")]), world.up([world.dir("secure")], "--tls-self-signed")
+    misnamed = world.up([world.dir("misnamed")], "--tls-cert", other_ca, "--tls-key", other_key, admin="127.0.0.2:0")
+    ca, admin = certificate_path(secure), f"127.0.0.1:{secure.admin_port}"
+    equal(store_reached(world, "--admin", admin, "--ca", ca, env=keys_of(secure)), "secure", "--ca implies https")
+    for up, options, words in (
+        (secure, [admin], f"serves HTTPS, not plain HTTP: try --admin https://{admin} --ca FILE"),
+        (secure, [f"https://{admin}"], "is from an unknown CA"),
+        (secure, [admin, "--ca", other_ca], "was not issued by the CA"),
+        (secure, [admin, "--ca", other_key], "holds no PEM certificate"),
+        (secure, [f"127.0.0.1:{secure.port}", "--ca", ca], "is the S3 port"),
+        (misnamed, [f"127.0.0.2:{misnamed.admin_port}", "--ca", other_ca], "use a host name that it lists"),
+        (plain, [f"https://127.0.0.1:{plain.admin_port}"], f"try --admin http://127.0.0.1:{plain.admin_port}"),
+        (plain, [f"127.0.0.1:{plain.port}"], f"is the S3 port, not the admin port: try --admin http://127.0.0.1:{plain.port + 1}"),
+    ):
+        refused(world, words, "status", "--admin", *options, env=keys_of(up))
+
+
+@contextlib.contextmanager
+def pebble(world):
+    """Runs the ACME server on loopback, saves its root as root.pem, and yields a lego command that uses it."""
+    cert, key = certificate(world, "pebble")
+    port, management, challenge = free_ports(3)
+    config = Path(world.base, "pebble.json")
+    config.write_text(json.dumps({"pebble": {"listenAddress": f"127.0.0.1:{port}", "managementListenAddress": f"127.0.0.1:{management}",
+                                             "certificate": cert, "privateKey": key, "httpPort": challenge}}))
+    env = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
+    with subprocess.Popen(["pebble", "-config", config], env=env, stdout=subprocess.DEVNULL) as process:
+        try:
+            fetch = f"curl -sf --cacert {cert} https://127.0.0.1"
+            until("pebble listens", lambda: shell(world, f"{fetch}:{management}/roots/0 -o root.pem && {fetch}:{port}/dir || true"))
+            yield f"LEGO_CA_CERTIFICATES={cert} lego --server https://127.0.0.1:{port}/dir --http.port localhost:{challenge} "
+        finally:
+            process.kill()
+
+
+def acme_renewal(world):
+    if not (shutil.which("pebble") and shutil.which("lego")):
+        raise Skip("pebble and lego are not installed")
+    mock_systemctl = Path(world.base, "systemctl")
+    mock_systemctl.write_text("#!/bin/sh\n")
+    mock_systemctl.chmod(0o755)
+    root = os.path.join(world.base, "root.pem")
+    with pebble(world) as lego:
+        hook, issue, renew = (text.replace("/etc/cairn", world.base).replace("-g cairn", f"-g {os.getgid()}").replace("lego ", lego)
+                              .replace("s3.example.org", "localhost") for text in page_commands("operate/tls.md"))
+        shell(world, hook + issue)
+        up = world.up(world.dirs(1), "--tls-cert", "tls/cert.pem", "--tls-key", "tls/key.pem")
+        mock_systemctl.write_text(f"#!/bin/sh\nkill -HUP {up.process.pid}\n")
+        first = served_serial(up.port, root)
+        shell(world, renew.replace("--days 30", "--days 9999 --no-random-sleep"))
+    until("the certificate is reloaded", lambda: "tls_reloaded" in up.log)
+    true(first not in (served_serial(up.port, root), served_serial(up.admin_port, root)), "the old certificate is still served")
+
+
+if __name__ == "__main__":
+    run_cases("tls_setup", {case.__name__: case for case in (self_signed, wrong_files_are_named, wrong_addresses_are_named, acme_renewal)})
