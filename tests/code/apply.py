@@ -161,7 +161,7 @@ def refuses_bad_files(place):
     for rest, line, words in [
         ("bukets: {}", 3, "unknown key 'bukets'"),
         ("  bob:\n    policies:\n      - nowhere", 5, "no policy nowhere"),
-        ("  bob: {access_key: '0123456789', secret_key_file: ann.secret}", 3, "that of ann"),
+        ("  bob: {access_key: '0123456789', secret_key_file: ann.secret}", 3, "already belongs to ann"),
         ("  bob: {account: backup}", 3, "account of its own"),
         ("buckets:\n  vault: {object_lock: false}", 4, "can be turned off"),
         ("buckets:\n  logs: {owner: root}", 4, "belongs to the account of ann"),

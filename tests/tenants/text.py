@@ -18,7 +18,8 @@ HOSTILE = "\x1b[2J\r\x7f" + IN_XML
 KEY = "k" + HOSTILE
 UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]|^FORGED", re.M)
 # These run a process or work on the operator's own files and keys. They print nothing that a user has stored.
-WITHOUT_USERS_TEXT = {"server", "cluster", "storage-node", "gateway", "login", "recovery", "credentials", "bench", "version", "help"}
+WITHOUT_USERS_TEXT = {"server", "cluster", "storage-node", "gateway", "login", "recovery", "credentials", "bench", "version", "help",
+                      "completion", "profile"}
 
 
 def keys_of(up):
@@ -105,7 +106,7 @@ def traced(store, *options):
 def every_command_escapes_users_text(world):
     store = HostileStore(world)
     showing, others = store.commands_that_show_the_text(), other_commands()
-    known = set(re.findall(r"^  ([a-z-]+) ", world.cairn("help").stdout, re.M))
+    known = set(re.findall(r"^  ([a-z-]+) ", world.cairn("help", "--all").stdout, re.M))
     equal(known - WITHOUT_USERS_TEXT - {words[0] for words in showing + others}, {"trace"}, "commands that the loop does not run")
     faults = []
     for options in ([], ["--json"]):

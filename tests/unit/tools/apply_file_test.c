@@ -66,7 +66,7 @@ static void refusals_name_the_line_and_no_value(void **state)
         { "users:\n  ann:\n  ANN:\n", "f:3: ", "given twice" },
         { "users:\n  Root:\n", "f:2: ", "is not root" },
         { "users:\n\tann:\n", "f:2: ", "not with tabs" },
-        { "```yaml\nusers:\n```\n", "f:1: ", "``` away" },
+        { "```yaml\nusers:\n```\n", "f:1: ", "lines with ```" },
         { "s3:\xc2\xa0http://a\nusers:\n", "f:2: ", "no-break spaces" },
         { "users:\n  \xfc: {}\n", "f:2: ", "UTF-8" },
         { "users:\n  \"a\\0b\": {}\n", "f:2: ", "zero byte" },
@@ -78,7 +78,7 @@ static void refusals_name_the_line_and_no_value(void **state)
         { "users:\n  ann: {access_key: ANN}\n", "f:2: ", "must be combined with" },
         { "users:\n  ann: {access_key: ANN, secret_key_file: HIDDEN}\n", "f:2: ", "cannot be read" },
         { "users:\n  ann: {access_key: !vault HIDDEN}\n", "f:2: ", "a tag" },
-        { "users:\n  ann: {access_key: {{ key }} }\n", "f:2: ", "'access_key' wants" },
+        { "users:\n  ann: {access_key: {{ key }} }\n", "f:2: ", "'access_key' must be" },
         { "users:\n  a: &a {}\n  b: {<<: *a}\n", "f:3: ", "'<<' is not supported" },
         { "users:\n---\nbuckets:\n", "f:3: ", "second document" },
         { "classes: {A: 4}\n", "f:1: ", "K+M" },
@@ -97,9 +97,9 @@ static void refusals_name_the_line_and_no_value(void **state)
         { VOTER "  w: {address: 10.0.0.1, roles: [gateway]}\n", "f:3: ", "the address of v" },
         { VOTER "  w: {address: '10.0.0.2:7000', roles: []}\n", "f:3: ", "without a port" },
         { VOTER "  w: {address: 10.0.0.2, roles: [storage-node]}\n", "f:3: ", "must be given together" },
-        { VOTER "  w: {address: 10.0.0.2, roles: [storage-node], disks: [/srv/cairn/../../etc]}\n", "f:3: ", "'disks' wants" },
-        { VOTER "  w: {address: 10.0.0.2, roles: [storage-node], disks: ['/srv/cairn/a b']}\n", "f:3: ", "'disks' wants" },
-        { VOTER "  w: {address: 10.0.0.2, roles: [], ssh: -v}\n", "f:3: ", "'ssh' wants" },
+        { VOTER "  w: {address: 10.0.0.2, roles: [storage-node], disks: [/srv/cairn/../../etc]}\n", "f:3: ", "'disks' must be" },
+        { VOTER "  w: {address: 10.0.0.2, roles: [storage-node], disks: ['/srv/cairn/a b']}\n", "f:3: ", "'disks' must be" },
+        { VOTER "  w: {address: 10.0.0.2, roles: [], ssh: -v}\n", "f:3: ", "'ssh' must be" },
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

@@ -25,13 +25,13 @@ const char *command_last_word(const struct command *command)
     return space != NULL ? space + 1 : command->name;
 }
 
-bool command_is_below(const struct command *command, const struct command *ancestor)
+bool command_is_below(const struct command *row, const struct command *ancestor)
 {
-    if (command->name == NULL || command == ancestor) {
+    if (row->name == NULL || row == ancestor) {
         return false;
     }
     const size_t len = strlen(ancestor->name);
-    return len == 0 || (strncmp(command->name, ancestor->name, len) == 0 && command->name[len] == ' ');
+    return len == 0 || (strncmp(row->name, ancestor->name, len) == 0 && row->name[len] == ' ');
 }
 
 const struct command *command_parent(const struct command *command)

@@ -49,7 +49,7 @@ extern const struct command command_table[];
 const char *command_last_word(const struct command *command);
 const struct command *command_parent(const struct command *command); /* NULL for the first row */
 /* Is it a subcommand of `ancestor`, at any depth? Those rows directly follow `ancestor`. False for the end of the table. */
-bool command_is_below(const struct command *command, const struct command *ancestor);
+bool command_is_below(const struct command *row, const struct command *ancestor);
 /* The direct subcommand that follows `previous`, or the first if that is NULL. NULL after the last. */
 const struct command *command_next_child(const struct command *parent, const struct command *previous);
 
