@@ -119,16 +119,17 @@ static enum errc files_open_or_create(struct server *server, const char *folder,
 
 enum errc self_signed_start(struct server *server, struct error *e)
 {
+    const unsigned dir_count = server->dirs.count;
     struct error last = ERROR_INIT;
     if (!server->options.tls_self_signed) {
         return ERRC_OK;
     }
     /* Profiles hold the certificate's path, so the first round tries the directories that have one already. */
-    for (unsigned i = 0; i < 2 * server->dirs.count && server->tls == NULL; i++) {
-        const struct data_dir *dir = &server->dirs.dirs[i % server->dirs.count];
+    for (unsigned i = 0; i < 2 * dir_count && server->tls == NULL; i++) {
+        const struct data_dir *dir = &server->dirs.dirs[i % dir_count];
         char *stored = NULL;
         if (dir->kind == DATA_DIR_KNOWN &&
-            (i >= server->dirs.count || certificate_file_read(server->env, dir->path, CERTIFICATE_FILE, &stored, NULL) == ERRC_OK)) {
+            (i >= dir_count || certificate_file_read(server->env, dir->path, CERTIFICATE_FILE, &stored, NULL) == ERRC_OK)) {
             error_clear(&last);
             (void)files_open_or_create(server, dir->path, stored, &last); /* server->tls shows the outcome */
         }

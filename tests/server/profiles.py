@@ -64,7 +64,7 @@ def sources_are_never_mixed(world):
     printed = shell(world, switch)
     has(printed, ["* local", "  prod", "The current profile is 'prod'", "There is no current profile"])
     true(prod.secret not in printed, "a secret was printed")
-    refused(world, "no keys", "status")
+    refused(world, "no keys", "status", "--admin", address["CAIRN_ADMIN"])
 
 
 def profiles_are_managed(world):
@@ -86,7 +86,6 @@ def profiles_are_managed(world):
           {"current": "default", "profiles": [{"name": "default", "endpoint": "https://s3.example.org:9000", "admin": None,
                                                "region": "eu-1", "ca": f"{world.base}/ca #1.pem", "access_key": "key"}]}, "list")
     has(shell(world, f"cairn profile add secret --use {' '.join(keys)}"), "current profile is 'secret'")
-    refused(world, "both a profile and a file", "status", "--profile", "secret")
     has(shell(world, "cairn profile remove secret"), "current profile is 'default'")
 
 
@@ -104,8 +103,19 @@ def profiles_as_people_type_them(world):
             path.write_bytes(f"{text}admin = 127.0.0.1:{up.admin_port}\n".encode())
             equal(store_reached(world, "--profile", "typed"), name, repr(text))
     path.write_text("[one]\naccess_key = a\n[two]\naccess_key = b\n")
-    refused(world, ["typed:4", "two sections"], "status", "--profile", "typed")
+    refused(world, ["typed:4", "two sections"], "status", "--profile", "typed", "--admin", f"127.0.0.1:{up.admin_port}")
+    path.rename(path.with_name("local"))
+    refused(world, "both a profile and a file", "status", "--profile", "local", "--admin", f"127.0.0.1:{up.admin_port}")
+
+
+def apply_refuses_a_foreign_profile(world):
+    address = f"127.40.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}"  # the file implies port 9001
+    world.up([world.dir("other")], admin=f"{address}:9001")
+    shell(world, banner_command(world.up([world.dir("local")])))
+    Path(world.base, "cluster.yaml").write_text(f"nodes:\n  v: {{address: {address}, roles: [metadata]}}\n")
+    refused(world, "'local' names none of this file's voters", "apply", "cluster.yaml", "--dry-run", env={"PATH": world.base})
 
 
 if __name__ == "__main__":
-    run_cases("profiles", {case.__name__: case for case in (sources_are_never_mixed, profiles_are_managed, profiles_as_people_type_them)})
+    run_cases("profiles", {case.__name__: case for case in (
+        sources_are_never_mixed, profiles_are_managed, profiles_as_people_type_them, apply_refuses_a_foreign_profile)})

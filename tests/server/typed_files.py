@@ -78,6 +78,7 @@ def lists_of_keys(world):
         ("lists,pad \n", [], "blanks around"),
         ("lists,100%\n", [], "%25"),
         ("lists,a,checked\n", [], ["third column", "'checked'"]),
+        ("Key,Bucket\na,lists\n", [], "wrong order"),
         ("lists|a\n", [], "commas, semicolons or tabs"),
         ("a \n", ["--bucket", "lists"], "'a ' does not exist"),
         ("s3://lists/a\n", ["--bucket", "lists"], "but 'a' does"),
@@ -119,9 +120,9 @@ def policies(world):
     up = world.up(world.dirs(1))
     for change, is_stored, word in (
         ({"Resource": "arn:aws:s3::first/*"}, True, "does not have the form"),
-        ({"Resource": "arn:aws:s3:::first/* "}, True, "space"),
+        ({"Resource": "arn:aws:s3:::first/* "}, True, "stray blank"),
         ({"Resource": "arn:aws:s3:::first"}, True, "/*"),
-        ({"Condition": {"IpAddress": {"aws:SourceIpp": "127.0.0.0/8"}}}, True, "aws:SourceIpp"),
+        ({"Condition": {"IpAddress": {"aws:SourceIpp": "127.0.0.0/8"}}}, True, "no request has one of its condition keys"),
         ({"Action": "s3:DeleteObjects"}, False, "s3:DeleteObjects"),
         ({"Resource": "first/*"}, False, "first/*"),
         ({"Sid": None}, False, "Sid"),

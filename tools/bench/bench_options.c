@@ -221,7 +221,12 @@ enum errc bench_options_parse(const struct command_call *call, struct bench_opti
 {
     struct bench_options options = { .bucket = "cairn-bench", .prefix = "bench/", .region = "us-east-1",
                                      .object_bytes = 4096, .concurrency = 32, .threads = 1, .page_keys = 1000 };
-    enum errc rc = apply_endpoint(&options, "http://127.0.0.1:9000", e);
+    const struct connection_settings exported = connection_environment();
+    const bool uses_exported = exported.endpoint != NULL && !command_has(call, "--endpoint");
+    enum errc rc = apply_endpoint(&options, uses_exported ? exported.endpoint : "http://127.0.0.1:9000", e);
+    if (exported.region != NULL) {
+        options.region = exported.region;
+    }
     options.keep = command_has(call, "--keep");
     options.prepared = command_has(call, "--prepared");
     options.verify = command_has(call, "--verify");

@@ -148,7 +148,7 @@ static enum errc profile_add(const struct command_call *call, struct error *e)
 {
     const char *name = call->arguments[0];
     char current[PROFILE_NAME_BYTES];
-    struct connection connection;
+    struct connection connection = { 0 };
     if (profile_name_check(name, e) != ERRC_OK || profile_current(current, e) != ERRC_OK) {
         return ERRC_INVALID;
     }

@@ -2,6 +2,7 @@
 
 #include "common/base/typed_text.h"
 #include "gateway/s3/s3_error.h"
+#include "gateway/s3/s3_request.h"
 #include "gateway/s3/s3_uri.h"
 
 #include <errno.h>
@@ -105,6 +106,9 @@ static enum errc row_take(struct reading *r, uint8_t *text, size_t len, struct e
     const char *wrong = key_line_split(text, len, &line);
     if (wrong != NULL) {
         return error_set(e, ERRC_INVALID, "%s", wrong);
+    }
+    if (r->line_number == 1 && !line.is_url && s3_name_equal(line.bucket, "key") && s3_name_equal(line.key, "bucket")) {
+        return error_set(e, ERRC_INVALID, "the columns are in the wrong order: put the bucket before the key");
     }
     const enum errc rc = key_add(r, line, e);
     if (rc == ERRC_OK && line.padded_key.len != line.key.len && key_read(r, &line, line.padded_key, ' ', &r->other_key) &&

@@ -161,7 +161,7 @@ const char *key_line_parse(uint8_t *line, size_t len, struct key_line *ret)
         return wrong;
     }
     struct enc key = ENC_INIT;
-    const bool is_encoded = key_line_decode(ret->key, ' ', &key);
+    const bool is_encoded = key_line_decode(ret->key, ' ', &key) && key.len > 0;
     if (is_encoded) {
         ret->key = ret->padded_key = slice_of(memcpy(line + (ret->key.data - line), key.data, key.len), key.len);
     }
