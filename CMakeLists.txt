@@ -65,7 +65,7 @@ cairn_module(cairn_http_client FOLDERS remote/http LINK cairn_io cairn_auth PkgC
 cairn_module(cairn_journal FOLDERS journal journal/targets telemetry LINK cairn_jobs cairn_remote target_headers ${CMAKE_DL_LIBS})
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
-cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster tools/cli/command tools/cli/security tools/bench
+cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster tools/cli/command tools/cli/objects tools/cli/security tools/bench
              LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_apply FOLDERS tools/cli/apply LINK cairn_tools PkgConfig::YAML)
 cairn_module(cairn_top FOLDERS tools/cli/top LINK cairn_tools PkgConfig::NCURSES)

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
 #include "remote/http/answer_text.h"
+#include "remote/http/http_sign.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -230,4 +231,16 @@ enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *
     http_call_end(&http);
     mem_free(url);
     return rc;
+}
+
+char *s3_call_presign(const struct s3_link *link, struct s3_call *call, uint32_t seconds, uint64_t wall_ms)
+{
+    const struct aws_keys *keys = &link->config->keys;
+    if (keys->session_token != NULL && keys->session_token[0] != '\0') {
+        s3_call_param(call, "X-Amz-Security-Token", slice_str(keys->session_token));
+    }
+    char *url = url_make(link->config, call);
+    char *signed_url = http_presign(keys, call->method, url, seconds, wall_ms);
+    mem_free(url);
+    return signed_url;
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/digest.h"
 #include "common/base/hex.h"
+#include "common/base/mem.h"
 #include "gateway/auth/auth_signer.h"
 
 #define ARENA_BYTES (16u << 20)
@@ -73,4 +74,25 @@ bool http_sign(const struct http_call *call, uint64_t wall_ms, struct enc *heade
     }
     arena_done(&arena);
     return is_signed;
+}
+
+char *http_presign(const struct aws_keys *keys, const char *method, const char *url, uint32_t seconds, uint64_t wall_ms)
+{
+    const char *scheme_end = strstr(url, "://");
+    const char *target = scheme_end != NULL ? strchr(scheme_end + 3, '/') : NULL;
+    if (target == NULL) {
+        return NULL;
+    }
+    const struct auth_signer signer = { slice_str(keys->access_key), slice_str(keys->secret_key), slice_str(keys->region) };
+    const struct slice host = host_of(url, slice_of(scheme_end + 3, (size_t)(target - scheme_end - 3)));
+    const int origin_len = (int)(scheme_end + 3 + host.len - url);
+    struct slice signed_target;
+    struct arena arena;
+    char *signed_url = NULL;
+    arena_init(&arena, ARENA_BYTES);
+    if (auth_presign(&signer, &arena, method, slice_str(target), host, seconds, wall_ms, &signed_target) == ERRC_OK) {
+        signed_url = mem_format("%.*s%.*s", origin_len, url, (int)signed_target.len, (const char *)signed_target.data);
+    }
+    arena_done(&arena);
+    return signed_url;
 }

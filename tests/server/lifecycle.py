@@ -323,6 +323,8 @@ def asleep_after_an_upgrade(world):
     has(up.cli("bucket", "show", "forgotten", json_wanted=False)[1], "cairn lifecycle start", "bucket show")
     code, shown, err = up.cli("lifecycle", "preview", "forgotten")
     equal((code, [version["key"] for version in shown["versions"]]), (0, ["k"]), f"preview: {err}")
+    code, _, err = up.cli("lifecycle", "add", "forgotten", "--abort-uploads", "7d", "--endpoint", f"http://127.0.0.1:{up.port}")
+    equal((code, "asleep" in err), (1, True), f"adding a rule must not activate the others: {err}")
     equal(up.cli("lifecycle", "start", "forgotten")[0], 0, "start")
     until("the woken rule acts", lambda: not keys(s3, "forgotten"))
     rules_put(s3, "again", rule("r", expires(1)))

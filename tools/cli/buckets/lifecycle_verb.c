@@ -79,6 +79,13 @@ int lifecycle_list_command(const struct command_call *call)
     static const struct admin_pages buckets = { "/admin/v1/lifecycle?", "buckets",
                                           "STATE       RULES  LAST PASS                    REMOVED         FREED  BUCKET",
                                                 "No bucket has lifecycle rules.", bucket_print, list_end };
+    if (call->argument_count > 0) {
+        return lifecycle_rule_command(call);
+    }
+    struct error e = ERROR_INIT;
+    if (connection_require(&call->connection, CONNECTION_ADMIN, &e) != ERRC_OK) {
+        return admin_fail(&e);
+    }
     return admin_pages_print(call, &buckets);
 }
 

@@ -1,0 +1,123 @@
+"""A server with a user's shell in front of it, and mocks of a faulty network and of a webhook, for objects.py."""
+import contextlib
+import http.client
+import http.server
+import json
+import os
+import pty
+import shlex
+import subprocess
+import threading
+from pathlib import Path
+
+from server_world import binary, equal, has
+from waiting import PATIENCE_SECONDS
+
+
+class Shell:
+    """Runs commands in an empty folder, against a new server that has the bucket `box`."""
+
+    def __init__(self, world, *server_options):
+        self.up = world.up(world.dirs(1), *server_options)
+        self.s3 = self.up.s3()
+        self.home = Path(world.base, "work")
+        self.home.mkdir()
+        scheme = "https" if "--tls-cert" in server_options else "http"
+        self.env = world.environment({
+            "CAIRN_ACCESS_KEY": self.up.access, "CAIRN_SECRET_KEY": self.up.secret,
+            "CAIRN_ENDPOINT": f"{scheme}://127.0.0.1:{self.up.port}", "CAIRN_ADMIN": f"{scheme}://127.0.0.1:{self.up.admin_port}",
+            "PATH": os.path.dirname(binary()) + os.pathsep + os.environ["PATH"]})
+        if scheme == "https":
+            self.env["CAIRN_CA"] = server_options[server_options.index("--tls-cert") + 1]
+        self.run("cairn bucket create box")
+
+    def run(self, line, code=0, says=(), user=None):
+        """Returns standard output. `says` must be in standard error. `user` is an answer that has keys."""
+        keys = {"CAIRN_ACCESS_KEY": user["access_key"], "CAIRN_SECRET_KEY": user["secret_key"]} if user else {}
+        done = subprocess.run(["bash", "-eo", "pipefail", "-c", line], env=self.env | keys, cwd=self.home, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+        equal(done.returncode, code, f"{line}: {done.stderr}")
+        has(done.stderr, says, line)
+        return done.stdout
+
+    def json(self, line, *args, **more):
+        return json.loads(self.run(line + " --json", *args, **more))
+
+    def start(self, line, **streams):
+        """The test runner may ignore signals, which a command would inherit."""
+        return subprocess.Popen(["env", "--default-signal", *shlex.split(line)], env=self.env, cwd=self.home, **streams)
+
+    def on_terminal(self, line, reply=lambda: "y", code=0):
+        """Returns the screen. reply() answers each question."""
+        ours, theirs = pty.openpty()
+        process = self.start(shlex.join(["bash", "-eo", "pipefail", "-c", line]), stdin=theirs, stdout=theirs, stderr=theirs)
+        os.close(theirs)
+        screen = b""
+        with contextlib.suppress(OSError):  # EIO: the command has closed the terminal
+            while chunk := os.read(ours, 65536):
+                screen += chunk
+                if screen.endswith(b"[y/N] "):
+                    os.write(ours, reply().encode() + b"\n")
+        equal(process.wait(PATIENCE_SECONDS), code, f"{line}: {screen}")
+        os.close(ours)
+        return screen.decode()
+
+    def write(self, name, data=b"x"):
+        path = self.home / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(data)
+        return path
+
+    def files(self):
+        return sorted(str(path.relative_to(self.home)) for path in self.home.rglob("*") if path.is_file())
+
+    def put(self, *keys, data=b"x"):
+        for key in keys:
+            equal(self.s3.put("box", key, data).status, 200, f"PUT {key!r}")
+
+    def keys(self, arguments="-r box"):
+        return [entry["key"] for entry in self.json(f"cairn ls {arguments}")["entries"]]
+
+    def uploads(self):
+        answer = self.s3.request("GET", "/box", "uploads")
+        equal(answer.status, 200, "ListMultipartUploads")
+        return answer.values("UploadId")
+
+
+def serve(handle):
+    """Returns the URL of a mock server. handle(request) gives status, headers and body; the request's body is in request.body."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def answer(self):
+            length = int(self.headers.get("Content-Length", 0))
+            self.close_connection = True
+            with contextlib.suppress(ConnectionError):  # the command may have been interrupted
+                self.body = self.rfile.read(length)
+                if len(self.body) < length:
+                    return
+                status, headers, body = handle(self)
+                self.send_response_only(status)
+                for name, value in {"content-length": len(body), **headers, "connection": "close"}.items():
+                    self.send_header(name, value)
+                self.end_headers()
+                self.wfile.write(body)
+
+        do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = answer
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return f"http://127.0.0.1:{server.server_port}"
+
+
+def relay(shell, before=lambda request: None, after=lambda request, headers, body: body):
+    """Returns the option that sends a command through a mock network. before() may change the request, or return an answer itself."""
+    def handle(request):
+        if answer := before(request):
+            return answer
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", shell.up.port)) as link:
+            link.request(request.command, request.path, request.body, {k: v for k, v in request.headers.items() if k != "Expect"})
+            answer = link.getresponse()
+            headers = {name.lower(): value for name, value in answer.getheaders() if name.lower() != "transfer-encoding"}
+            return answer.status, headers, after(request, headers, answer.read())
+    return f"--endpoint {serve(handle)}"

@@ -1,0 +1,139 @@
+/* `cairn bucket create` and `cairn bucket delete` */
+#include "common/base/mem.h"
+#include "gateway/s3/documents/s3_xml_write.h"
+#include "tools/cli/admin_format.h"
+#include "tools/cli/admin_run.h"
+#include "tools/cli/objects/dialog.h"
+#include "tools/cli/objects/removal.h"
+
+/* ---- create ---- */
+
+/* In us-east-1, CreateBucket succeeds for a bucket that the caller already owns, and resets its ACL. */
+static enum errc absence_check(struct s3_session *session, const char *bucket, struct error *e)
+{
+    struct s3_call request;
+    s3_call_for_setting(&request, "GET", bucket, "versioning");
+    if (s3_session_run(session, &request, e) == ERRC_OK || s3_call_has_code(&request, "AccessDenied")) {
+        error_clear(e);
+        (void)error_set(e, ERRC_EXISTS, "the bucket '%s' already exists", bucket);
+    } else if (s3_call_has_code(&request, "NoSuchBucket")) {
+        error_clear(e);
+    }
+    s3_call_end(&request);
+    return e->code;
+}
+
+static enum errc bucket_put(struct s3_session *session, const struct object_url *url, bool has_lock, struct error *e)
+{
+    struct s3_call request;
+    struct enc body = ENC_INIT;
+    s3_call_for(&request, "PUT", url);
+    if (has_lock) {
+        s3_call_header(&request, "x-amz-bucket-object-lock-enabled", slice_str("true"));
+    }
+    if (strcmp(session->region, "us-east-1") != 0) {
+        s3_xml_root(&body, "CreateBucketConfiguration");
+        s3_xml_element_str(&body, "LocationConstraint", session->region);
+        s3_xml_close(&body, "CreateBucketConfiguration");
+    }
+    request.body = enc_slice(&body);
+    const enum errc rc = s3_session_run(session, &request, e);
+    s3_call_end(&request);
+    enc_free(&body);
+    return rc;
+}
+
+static enum errc versioning_enable(struct s3_session *session, const char *bucket, struct error *e)
+{
+    struct s3_call request;
+    s3_call_for_setting(&request, "PUT", bucket, "versioning");
+    request.body = slice_str("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+    const enum errc rc = s3_session_run(session, &request, e);
+    s3_call_end(&request);
+    return rc == ERRC_OK ? rc : error_wrap(e, "the bucket was created, but without versioning");
+}
+
+static void format_created(const json_t *json)
+{
+    (void)printf("Created the bucket %s%s%s.\n", format_text(json, "bucket"), format_flag(json, "versioning") ? " with versioning" : "",
+                 format_flag(json, "object_lock") ? " and Object Lock" : "");
+}
+
+static enum errc create_run(const struct command_call *call, struct s3_session *session, struct error *e)
+{
+    const bool has_lock = command_has(call, "--object-lock"), has_versions = has_lock || command_has(call, "--versioning");
+    struct object_url url;
+    if (object_url_parse_bucket(call->arguments[0], &url, e) != ERRC_OK || absence_check(session, url.bucket, e) != ERRC_OK ||
+        bucket_put(session, &url, has_lock, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (has_versions && !has_lock && versioning_enable(session, url.bucket, e) != ERRC_OK) {
+        return e->code;
+    }
+    json_t *result = json_pack("{s:s,s:b,s:b}", "bucket", url.bucket, "versioning", has_versions, "object_lock", has_lock);
+    (void)admin_answer_print(call, result, format_created);
+    return ERRC_OK;
+}
+
+int bucket_create_command(const struct command_call *call)
+{
+    return s3_session_command(call, create_run);
+}
+
+/* ---- delete ---- */
+
+static enum errc content_refuse(void *data, const struct listed_entry *entry, struct error *e)
+{
+    const struct removal *removal = data;
+    (void)entry;
+    return error_set(e, ERRC_EXISTS, "the bucket '%s' still has objects, old versions or delete markers: --force removes them too",
+                     removal->url->bucket);
+}
+
+static enum errc bucket_empty(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
+{
+    const struct object_listing listing = { removal->url, LISTING_TREE, true, command_has(call, "--force") ? removal_add : content_refuse,
+                                            removal };
+    if (object_listing_run(session, &listing, e) != ERRC_OK) {
+        return e->code;
+    }
+    char *amount = removal_describe(removal);
+    char *what = mem_format("the bucket %s with %s, its settings and any unfinished uploads, permanently", removal->url->bucket, amount);
+    const enum errc rc = dialog_confirm(call, what, e);
+    mem_free(what);
+    mem_free(amount);
+    return rc == ERRC_OK ? removal_run(removal, session, e) : rc;
+}
+
+static void format_deleted(const json_t *json)
+{
+    (void)printf("Deleted the bucket %s.\n", format_text(json, "bucket"));
+}
+
+static enum errc delete_run(const struct command_call *call, struct s3_session *session, struct error *e)
+{
+    struct object_url url;
+    if (object_url_parse_bucket(call->arguments[0], &url, e) != ERRC_OK) {
+        return e->code;
+    }
+    struct removal removal = { .url = &url, .has_versions = true };
+    enum errc rc = bucket_empty(call, session, &removal, e);
+    removal_done(&removal);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    struct s3_call request;
+    s3_call_for(&request, "DELETE", &url);
+    rc = s3_session_run(session, &request, e);
+    s3_call_end(&request);
+    if (rc == ERRC_OK) {
+        json_t *result = json_pack("{s:s,s:I}", "bucket", url.bucket, "removed", (json_int_t)removal.removed_count);
+        (void)admin_answer_print(call, result, format_deleted);
+    }
+    return rc;
+}
+
+int bucket_delete_command(const struct command_call *call)
+{
+    return s3_session_command(call, delete_run);
+}

@@ -1,0 +1,13 @@
+/* dialog - messages and questions on standard error. Control characters in them are escaped. */
+#ifndef TOOLS_CLI_OBJECTS_DIALOG_H
+#define TOOLS_CLI_OBJECTS_DIALOG_H
+
+#include "tools/cli/command/command_call.h"
+
+/* Prints "cairn: " and the text as one line. */
+__attribute__((format(printf, 1, 2))) void dialog_say(const char *format, ...);
+/* Says what is about to be removed, and asks unless --yes was given. CANCELED: declined. INVALID: there is no terminal. */
+MUST_CHECK enum errc dialog_confirm(const struct command_call *call, const char *what, struct error *e);
+const char *dialog_plural(uint64_t count); /* "s" or "" */
+
+#endif
