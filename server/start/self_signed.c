@@ -1,5 +1,6 @@
 #include "server/start/self_signed.h"
 
+#include "common/base/assert.h"
 #include "common/base/codec.h"
 #include "common/base/mem.h"
 #include "common/http/http_client_chain.h"
@@ -124,6 +125,7 @@ enum errc self_signed_start(struct server *server, struct error *e)
     if (!server->options.tls_self_signed) {
         return ERRC_OK;
     }
+    ASSERT(dir_count > 0);
     /* Profiles hold the certificate's path, so the first round tries the directories that have one already. */
     for (unsigned i = 0; i < 2 * dir_count && server->tls == NULL; i++) {
         const struct data_dir *dir = &server->dirs.dirs[i % dir_count];
