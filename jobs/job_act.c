@@ -67,7 +67,7 @@ void job_act_end(struct job_act *act, enum job_result result)
     }
     job_bytes_free(act);
     job_key_free(act);
-    job_call_end(&act->call);
+    meta_call_end(&act->call);
     run->pending--;
     run->weight -= act->weight;
     mem_free(act->state);

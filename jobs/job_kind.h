@@ -117,7 +117,7 @@ uint64_t job_nonce(const struct job_run *run, const struct job_row *row);
 struct job_act {
     struct job_run *run;
     struct job_row row;                  /* entry NULL: of no row; it is not counted */
-    struct job_call call;                /* the last answer */
+    struct meta_call call;               /* the last answer */
     void *state;                         /* zeroed, as large as was asked for */
     void (*ended)(struct job_act *act, enum job_result result); /* may be set: the last thing, however it ends */
     job_step *gone;                      /* may be set: runs where job_bytes_ask() would end it */

@@ -15,7 +15,7 @@
 
 void page_free(struct job_page *page)
 {
-    job_call_end(&page->call);
+    meta_call_end(&page->call);
     arena_done(&page->arena);
     *page = (struct job_page){ .count = 0 };
 }

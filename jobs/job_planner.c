@@ -22,7 +22,7 @@ static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan,
 struct job_planner {
     struct job_planner_config config;
     struct timer timer;
-    struct job_call call;
+    struct meta_call call;
     bool busy, soon, stopping;
     void (*stop_done)(void *data);
     void *stop_data;
@@ -49,7 +49,7 @@ static void rest(struct job_planner *planner)
 {
     uint64_t rest_ms = planner->config.day_ms / 4 < REST_MS ? planner->config.day_ms / 4 : REST_MS;
     uint64_t most_ms = planner->soon ? SOON_MS : level_of(planner) < META_JOB_STEP_LEVEL ? MAY_MS : rest_ms;
-    job_call_end(&planner->call);
+    meta_call_end(&planner->call);
     planner->busy = planner->soon = false;
     if (!planner->stopping) {
         timer_start(planner->config.caller.executor, &planner->timer, most_ms < rest_ms ? most_ms : rest_ms);

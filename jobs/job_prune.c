@@ -6,7 +6,7 @@
 
 struct prune {
     uint64_t hour;      /* of the last look */
-    struct job_call page, step;
+    struct meta_call page, step;
     struct job_rows job;
     struct enc value;
 };
@@ -97,8 +97,8 @@ static void prune_look(struct job_round *round)
 static void prune_end(struct job_round *round)
 {
     struct prune *prune = round->state;
-    job_call_end(&prune->page);
-    job_call_end(&prune->step);
+    meta_call_end(&prune->page);
+    meta_call_end(&prune->step);
     enc_free(&prune->value);
 }
 

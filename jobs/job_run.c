@@ -396,7 +396,7 @@ static void run_free(struct run *run)
         run->kind->end(job);
     }
     atomic_fetch_sub(&job->shop->metrics.runs, 1);
-    job_call_end(&run->lease);
+    meta_call_end(&run->lease);
     page_free(&run->page);
     rights_free(run);
     job_identities_end(&run->key_user);

@@ -29,7 +29,7 @@ enum run_state {
 
 /* Written by job_page.c. */
 struct job_page {
-    struct job_call call;
+    struct meta_call call;
     struct arena arena;
     struct meta_list_entry *entries;
     struct meta_attributes *attributes;  /* one for each entry */
@@ -75,7 +75,7 @@ struct run {
     uint8_t key[KEY_BYTES_MAX];
     struct enc saved, saving;            /* its row, as the metadata have it; as it is on its way there */
     uint64_t beat;
-    struct job_call lease;               /* changes of its row, one at a time */
+    struct meta_call lease; /* changes of its row, one at a time */
     bool lease_busy;
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;

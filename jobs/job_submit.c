@@ -89,6 +89,6 @@ void job_submit_begin(struct job_submit *submit)
 
 void job_submit_end(struct job_submit *submit)
 {
-    job_call_end(&submit->call);
+    meta_call_end(&submit->call);
     enc_free(&submit->values);
 }

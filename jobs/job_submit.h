@@ -24,7 +24,7 @@ struct job_submit {
     struct enc values;
 
     /* before done: job_call_ok(&call.op), or what stood against it */
-    struct job_call call;
+    struct meta_call call;
     uint64_t number;
 };
 

@@ -18,7 +18,7 @@ struct watch {
 struct job_worker {
     struct job_shop shop;
     struct timer timer;
-    struct job_call call;
+    struct meta_call call;
     bool looks, kicked, stopping;
     void (*stop_done)(void *data);
     void *stop_data;
@@ -57,7 +57,7 @@ static void stop_if_idle(struct job_worker *worker)
         void (*done)(void *data) = worker->stop_done;
         void *data = worker->stop_data;
         timer_stop(worker->shop.caller.executor, &worker->timer);
-        job_call_end(&worker->call);
+        meta_call_end(&worker->call);
         mem_free(worker);
         done(data);
     }
@@ -137,7 +137,7 @@ static void answered(struct meta_op *op)
         worker->after = 0;
         goes_on = !worker->from_first;
     }
-    job_call_end(&worker->call);
+    meta_call_end(&worker->call);
     if (goes_on) {
         look(worker);
     } else {

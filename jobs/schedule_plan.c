@@ -13,7 +13,7 @@
 #define ARENA_BYTES (16u << 20) /* the longest document, as it is read */
 
 struct plan {
-    struct job_call bucket;
+    struct meta_call bucket;
     const struct meta_job *row;
     struct job_schedule schedule;
     struct arena arena;
@@ -140,7 +140,7 @@ static void plan_look(struct job_round *round)
 static void plan_end(struct job_round *round)
 {
     struct plan *plan = round->state;
-    job_call_end(&plan->bucket);
+    meta_call_end(&plan->bucket);
     job_submit_end(&plan->submit);
     enc_free(&plan->text);
     arena_done(&plan->arena);

@@ -34,7 +34,7 @@ struct courier {
     void *data;
     struct carrier *carrier;
     struct carrier_load load;
-    struct job_call call;
+    struct meta_call call;
     struct timer pause;
     bool is_busy, pauses;
     bool is_shut_out;             /* the bucket of the page under way may not use the target */
@@ -54,7 +54,7 @@ static void gone(void *data)
     struct courier *courier = data;
     void (*done)(void *data) = courier->stopped;
     void *done_data = courier->data;
-    job_call_end(&courier->call);
+    meta_call_end(&courier->call);
     mem_free(courier->name);
     enc_free(&courier->accounts);
     mem_free(courier->refusals);
@@ -64,7 +64,7 @@ static void gone(void *data)
 
 static void step_over(struct courier *courier, uint32_t pause_ms)
 {
-    job_call_end(&courier->call);
+    meta_call_end(&courier->call);
     courier->is_busy = false;
     if (courier->stopped != NULL) {
         carrier_destroy(courier->carrier, gone, courier);

@@ -19,7 +19,7 @@ struct duty {
     struct backlog backlog;
     struct duty_record record; /* as it was read last; while it is held, as it is to be saved */
     uint64_t generation;       /* of the row */
-    struct job_call call;
+    struct meta_call call;
     struct timer timer;
     void *worker;              /* of the shop's trade */
     bool holds, is_busy;       /* is_busy: a call is under way, or the worker stops */
@@ -38,7 +38,7 @@ static uint64_t now_ns(const struct duty *duty)
 
 static void again(struct duty *duty, uint64_t delay_ms)
 {
-    job_call_end(&duty->call);
+    meta_call_end(&duty->call);
     duty->is_busy = false;
     timer_start(duty->shop->caller.executor, &duty->timer, duty->stopped != NULL || duty->has_news ? 0 : delay_ms);
 }

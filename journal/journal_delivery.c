@@ -18,7 +18,7 @@ struct post {
 
 struct journal_delivery {
     struct journal_shop *shop;
-    struct job_call call;
+    struct meta_call call;
     struct timer timer;
     bool is_busy, is_unreadable;
     uint64_t targets_ns;      /* when they are read again */
@@ -33,7 +33,7 @@ struct journal_delivery {
 
 static void rest(struct journal_delivery *delivery, uint64_t delay_ms)
 {
-    job_call_end(&delivery->call);
+    meta_call_end(&delivery->call);
     delivery->is_busy = false;
     timer_start(delivery->shop->caller.executor, &delivery->timer, delivery->stopped != NULL ? 0 : delay_ms);
 }

@@ -16,7 +16,7 @@ struct sums {
 
 struct journal_keeper {
     struct journal_keeper_config config;
-    struct job_call page, call;
+    struct meta_call page, call;
     struct timer timer;
     struct journal_limits limits;
     struct sums sums;         /* of the round under way */
@@ -34,8 +34,8 @@ static void journal_next(struct journal_keeper *keeper);
 
 static void rest(struct journal_keeper *keeper)
 {
-    job_call_end(&keeper->page);
-    job_call_end(&keeper->call);
+    meta_call_end(&keeper->page);
+    meta_call_end(&keeper->call);
     keeper->is_busy = false;
     timer_start(keeper->config.caller.executor, &keeper->timer,
                 keeper->stopped != NULL || keeper->has_more ? 0 : ROUND_MS + keeper->sums.rows / ROWS_EACH_MS);

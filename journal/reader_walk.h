@@ -6,7 +6,6 @@
 
 struct service_context;
 
-unsigned journal_ask(struct service_context *process, struct job_call *call, const struct meta_query *query, struct error *e);
 /* Every reader of every bucket, until `visit` returns another status than 200. None in a cluster that has no journals yet. */
 unsigned journal_rows_visit(struct service_context *process,
                             unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e), void *data, struct error *e);

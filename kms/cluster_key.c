@@ -216,26 +216,19 @@ void cluster_key_destroy(struct cluster_key *keys)
 
 enum errc cluster_key_generation(struct service_context *process, uint64_t *ret_generation, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
-    arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    const enum errc rc = meta_call_setting(process, &call, SETTING, e);
     if (rc == ERRC_OK) {
-        *ret_generation = number_of(&op.setting);
+        *ret_generation = number_of(&call.op.setting);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
 enum errc cluster_key_generation_put(struct service_context *process, uint64_t generation, struct error *e)
 {
     struct enc value = ENC_INIT;
-    uint8_t outcome = META_OK;
     enc_uint(&value, generation);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
-    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, e);
+    const enum errc rc = meta_setting_write(process, SETTING, enc_slice(&value), e);
     enc_free(&value);
-    return rc == ERRC_OK && outcome != META_OK ? error_set(e, ERRC_CONFLICT, "the setting was not taken: outcome %u", outcome) : rc;
+    return rc;
 }

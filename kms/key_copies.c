@@ -15,7 +15,6 @@
 #define CALL_TIMEOUT_NS  UINT64_C(5000000000)
 #define LOOK_NS          UINT64_C(3000000000)
 #define VERIFY_NS        UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
-#define PAGE_ARENA_BYTES (4u << 20)
 
 struct key_copies {
     struct kms *kms;
@@ -129,7 +128,7 @@ void key_copies_write(struct service_context *process, const struct key_copy *co
 {
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (!process->is_cluster || (wait_level(process->meta, process->completions, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
+    if (!process->is_cluster || (meta_level_read(process, &level, &e) == ERRC_OK && level < LEVEL_RECOVERY)) {
         return;
     }
     struct holders *holders = holders_find(process);
@@ -141,41 +140,28 @@ void key_copies_write(struct service_context *process, const struct key_copy *co
 
 static enum errc revision_read(struct service_context *process, uint64_t *ret_revision, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_IDENTITIES) };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
-    struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
+    META_CALL(call);
+    enum errc rc = meta_call_setting(process, &call, META_SETTING_IDENTITIES, e);
+    struct dec dec = dec_of(call.op.setting.value);
     *ret_revision = dec_uint(&dec);
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
 /* `revision` was read before, so a record that changes meanwhile has a copy with a higher one. */
 static enum errc records_read(struct service_context *process, uint64_t revision, struct key_copy_set *records, struct error *e)
 {
-    enum errc rc = ERRC_OK;
-    for (bool has_more = true; has_more;) {
-        const struct meta_query query = { .type = META_QRY_IDENTITIES,
-                                          .name = records->count > 0 ? records->copies[records->count - 1].name : slice_str(KMS_RECORDS) };
-        struct arena arena;
-        struct meta_op op;
-        arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
-        has_more = rc == ERRC_OK && op.identities.count > 0;
-        for (uint32_t i = 0; has_more && i < op.identities.count; i++) {
-            const struct meta_identity *row = &op.identities.identities[i];
-            has_more = slice_starts(row->access_key, slice_str(KMS_RECORDS));
-            if (has_more) {
-                key_copy_set_add(records, &(struct key_copy){ row->access_key, revision, row->record });
+    META_PAGES(pages, .type = META_QRY_IDENTITIES, .name = slice_str(KMS_RECORDS));
+    const struct meta_identities_reply *page = &pages.call.op.identities;
+    while (meta_pages_next(process, &pages, e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const struct meta_identity *row = &page->identities[i];
+            if (!slice_starts(row->access_key, slice_str(KMS_RECORDS))) {
+                return ERRC_OK;
             }
+            key_copy_set_add(records, &(struct key_copy){ row->access_key, revision, row->record });
         }
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    return rc;
+    return pages.status;
 }
 
 enum errc key_copies_restore_begin(struct service_context *process, struct error *e)

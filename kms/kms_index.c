@@ -37,7 +37,7 @@ static bool build_finish(struct kms_index *index)
     struct build build = { .index = index };
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (wait_level(process->meta, process->completions, &level, &e) != ERRC_OK || level < LEVEL_TENANTS) {
+    if (meta_level_read(process, &level, &e) != ERRC_OK || level < LEVEL_TENANTS) {
         return false;
     }
     if (!kms_store_walk(index->kms->store, KMS_RECORDS, NULL, record_add, &build, &build.fault) || build.is_cut_short) {

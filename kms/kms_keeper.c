@@ -11,7 +11,6 @@
 #define TICK_MS 1000
 #define ROUND_MS UINT64_C(600000)
 #define ROUND_AGAIN_MS UINT64_C(5000) /* after one that failed */
-#define ARENA_BYTES 4096
 
 struct kms_keeper {
     struct kms *kms;
@@ -32,16 +31,11 @@ struct round {
 
 bool kms_rule_clock(struct kms *kms, uint64_t *ret_ms, struct kms_fault *fault)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_RULE_CLOCK) };
     struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(kms->process->meta, kms->process->completions, &arena, &op, &query, &e);
-    struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
+    META_CALL(call);
+    const enum errc rc = meta_call_setting(kms->process, &call, META_SETTING_RULE_CLOCK, &e);
+    struct dec dec = dec_of(call.op.setting.value);
     *ret_ms = dec_u64(&dec);
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc == ERRC_OK || kms_fail(fault, KMS_UNAVAILABLE, "The metadata service does not answer: %s", e.text);
 }
 

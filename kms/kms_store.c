@@ -18,8 +18,7 @@
 #define LEASE_MARGIN_MS 100 /* clocks do not run quite alike */
 #define THREADS 4
 #define CHAINS 1024
-#define KNOWN_MAX 4096 /* then all is forgotten, and read again as it is needed */
-#define PAGE_ARENA_BYTES (4u << 20)
+#define KNOWN_MAX       4096 /* then all is forgotten, and read again as it is needed */
 #define ATTEMPTS_MAX 50
 
 struct known {
@@ -125,13 +124,9 @@ static bool key_account_read(struct service_context *process, struct kms_record 
     const struct identity_term owner = identity_term_owner(slice_str(canonical_id));
     const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&owner, sizeof(owner)) };
     struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
-    key->is_orphaned = rc == ERRC_OK && op.identity_find.found.count == 0;
-    meta_op_release(&op);
-    arena_done(&arena);
+    META_CALL(call);
+    const enum errc rc = meta_call_query(process, &call, &query, &e);
+    key->is_orphaned = rc == ERRC_OK && call.op.identity_find.found.count == 0;
     return rc == ERRC_OK || metadata_fail(fault, &e);
 }
 
@@ -143,14 +138,12 @@ static bool record_read(struct kms_store *store, const char *name, struct readin
     const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&term, name != NULL ? sizeof(term) : 0) };
     const uint64_t begun_ns = env_now_ns(process->env);
     struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
+    META_CALL(call);
+    const enum errc rc = meta_call_query(process, &call, &query, &e);
     bool ok = rc == ERRC_OK || (rc == ERRC_FORMAT ? kms_fail_early(fault) : metadata_fail(fault, &e));
-    *ret = (struct reading){ .revision = ok ? op.identity_find.revision : 0, .is_indexed = ok && op.identity_find.is_indexed };
-    if (ok && name != NULL && op.identity_find.found.count > 0) {
-        ret->record = kms_record_open(store->key, slice_str(name), op.identity_find.found.identities[0].record, true);
+    *ret = (struct reading){ .revision = ok ? call.op.identity_find.revision : 0, .is_indexed = ok && call.op.identity_find.is_indexed };
+    if (ok && name != NULL && call.op.identity_find.found.count > 0) {
+        ret->record = kms_record_open(store->key, slice_str(name), call.op.identity_find.found.identities[0].record, true);
         ok = ret->record != NULL || kms_fail(fault, KMS_UNAVAILABLE, "The record %s cannot be read.", name);
     }
     if (ret->record != NULL && slice_starts(slice_str(ret->record->name), slice_str(KMS_KEY_RECORDS)) &&
@@ -162,8 +155,6 @@ static bool record_read(struct kms_store *store, const char *name, struct readin
     if (ok) {
         reading_keep(store, name != NULL ? &term : NULL, ret, begun_ns);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return ok;
 }
 
@@ -216,38 +207,23 @@ bool kms_store_walk(struct kms_store *store, const char *prefix, const char *aft
 bool kms_store_walk_term(struct kms_store *store, const struct identity_term *term, const char *prefix, const char *after,
                          bool (*visit)(void *data, struct kms_record *record), void *data, struct kms_fault *fault)
 {
-    struct service_context *process = store->process;
     struct error e = ERROR_INIT;
-    struct enc last = ENC_INIT;
-    enum errc rc = ERRC_OK;
-    enc_format(&last, "%s%s", prefix, after != NULL ? after : "");
-    for (bool goes_on = true; goes_on;) {
-        struct meta_query query = { .type = META_QRY_IDENTITIES, .name = enc_slice(&last) };
-        if (term != NULL) {
-            query.type = META_QRY_IDENTITY_WALK;
-            query.ids = slice_of(term, sizeof(*term));
-            query.want_body = true;
-        }
-        struct arena arena;
-        struct meta_op op;
-        arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
-        goes_on = rc == ERRC_OK && op.identities.count > 0;
-        (void)atomic_fetch_add(&store->listed_count, goes_on ? op.identities.count : 0);
-        for (uint32_t i = 0; goes_on && i < op.identities.count; i++) {
-            const struct meta_identity *row = &op.identities.identities[i];
+    char *first = mem_format("%s%s", prefix, after != NULL ? after : "");
+    META_PAGES(pages, .type = term != NULL ? META_QRY_IDENTITY_WALK : META_QRY_IDENTITIES, .name = slice_str(first),
+               .ids = slice_of(term, term != NULL ? sizeof(*term) : 0), .want_body = term != NULL);
+    const struct meta_identities_reply *page = &pages.call.op.identities;
+    for (bool goes_on = true; goes_on && meta_pages_next(store->process, &pages, &e);) {
+        (void)atomic_fetch_add(&store->listed_count, page->count);
+        for (uint32_t i = 0; goes_on && i < page->count; i++) {
+            const struct meta_identity *row = &page->identities[i];
             goes_on = slice_starts(row->access_key, slice_str(prefix));
             struct kms_record *record = goes_on ? kms_record_open(store->key, row->access_key, row->record, false) : NULL;
             goes_on = goes_on && (record == NULL || visit(data, record));
             kms_record_unref(record);
-            enc_reset(&last);
-            enc_raw(&last, row->access_key.data, row->access_key.len);
         }
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    enc_free(&last);
-    return rc == ERRC_OK || metadata_fail(fault, &e);
+    mem_free(first);
+    return pages.status == ERRC_OK || metadata_fail(fault, &e);
 }
 
 uint64_t kms_store_listed_count(struct kms_store *store)
@@ -264,7 +240,7 @@ bool kms_store_level_check(struct kms_store *store, struct kms_fault *fault)
 {
     struct error e = ERROR_INIT;
     unsigned level = 0;
-    if (wait_level(store->process->meta, store->process->completions, &level, &e) != ERRC_OK) {
+    if (meta_level_read(store->process, &level, &e) != ERRC_OK) {
         return metadata_fail(fault, &e);
     }
     return level >= META_SEAL_LEVEL || kms_fail_early(fault);
@@ -294,7 +270,7 @@ static bool record_write(struct kms_store *store, struct kms_change *change, uin
     struct meta_command command = users_write_command(process, slice_str(change->name), enc_slice(&box), &terms);
     command.identity_set.check = true;
     command.identity_set.revision = revision;
-    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, &e);
+    const enum errc rc = meta_call_outcome(process, &command, &outcome, &e);
     if (rc == ERRC_OK && outcome == META_OK) {
         reading_keep(store, NULL, &(struct reading){ .revision = revision + 1 }, begun_ns);
     }
@@ -358,16 +334,12 @@ static bool terms_write(struct service_context *process, const char *name, bool 
     const struct identity_term term = term_of(name);
     const struct meta_query query = { .type = META_QRY_IDENTITY_FIND, .ids = slice_of(&term, sizeof(term)) };
     struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     uint8_t outcome = META_OK;
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, &e);
-    if (rc == ERRC_OK && op.identity_find.found.count > 0) {
-        rc = users_record_index(process, &op.identity_find.found.identities[0], op.identity_find.revision, &outcome, &e);
+    enum errc rc = meta_call_query(process, &call, &query, &e);
+    if (rc == ERRC_OK && call.op.identity_find.found.count > 0) {
+        rc = users_record_index(process, &call.op.identity_find.found.identities[0], call.op.identity_find.revision, &outcome, &e);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc == ERRC_OK ? outcome_take(outcome, ret_again, fault) : metadata_fail(fault, &e);
 }
 

@@ -1,17 +1,12 @@
 /*
- * job_call - one question or command after another to the metadata, in memory that the next one takes over.
+ * job_call - the asynchronous form of meta_call.h, for code that must not block.
  *
- * Thread: its executor.  Memory: an answer lives until the next call begins, or job_call_end(); a zeroed struct has none.
+ * Thread: its executor.  Memory: an answer lives until the next call begins, or meta_call_end(); a zeroed struct has none.
  */
 #ifndef SERVICE_JOB_CALL_H
 #define SERVICE_JOB_CALL_H
 
-#include "gateway/data/metadata_client.h"
-
-struct job_call {
-    struct meta_op op;
-    struct arena arena;
-};
+#include "service/meta_call.h"
 
 /* Who calls: the same for all calls of a worker or planner. */
 struct job_caller {
@@ -21,14 +16,13 @@ struct job_caller {
 };
 
 /* The message may borrow the answer before. done(&call->op) with op.data = data. */
-void job_call_query(const struct job_caller *caller, struct job_call *call, const struct meta_query *query,
+void job_call_query(const struct job_caller *caller, struct meta_call *call, const struct meta_query *query,
                     void (*done)(struct meta_op *op), void *data);
-void job_call_propose(const struct job_caller *caller, struct job_call *call, const struct meta_command *command,
+void job_call_propose(const struct job_caller *caller, struct meta_call *call, const struct meta_command *command,
                       void (*done)(struct meta_op *op), void *data);
 /* A JOB_STEP; `command` may be NULL. */
-void job_call_step(const struct job_caller *caller, struct job_call *call, const struct meta_job_change *changes, uint32_t count,
+void job_call_step(const struct job_caller *caller, struct meta_call *call, const struct meta_job_change *changes, uint32_t count,
                    const struct meta_command *command, void (*done)(struct meta_op *op), void *data);
-void job_call_end(struct job_call *call);
 
 /* Decided, and done. */
 static inline bool job_call_ok(const struct meta_op *op)

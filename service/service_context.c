@@ -1,5 +1,19 @@
 #include "service/service_context.h"
 
+unsigned http_status_of(enum errc rc)
+{
+    switch (rc) {
+    case ERRC_OK:
+        return 200;
+    case ERRC_CONFLICT:
+        return 409;
+    case ERRC_INTERNAL:
+        return 500;
+    default:
+        return 503;
+    }
+}
+
 unsigned server_fail(struct error *e, unsigned status, const char *text)
 {
     (void)error_set(e, status == 404 ? ERRC_NOT_FOUND : ERRC_INVALID, "%s", text);
@@ -9,7 +23,7 @@ unsigned server_fail(struct error *e, unsigned status, const char *text)
 unsigned limit_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e)
 {
     unsigned level = 0;
-    enum errc rc = wait_level(process->meta, process->completions, &level, e);
+    enum errc rc = meta_level_read(process, &level, e);
     if (rc != ERRC_OK || level >= needed) {
         return rc == ERRC_OK ? 200 : 503;
     }

@@ -9,6 +9,7 @@
 #include "common/base/crypto/sealed_box.h"
 #include "common/base/level.h"
 #include "secrets/credentials.h"
+#include "service/meta_call.h"
 #include "service/wait.h"
 
 #include <stdatomic.h>
@@ -51,6 +52,8 @@ struct service_context {
     pthread_mutex_t identities_lock; /* changes of one process take turns, or each would make the others start again */
 };
 
+/* Translates a feature's result at an HTTP edge: CONFLICT is 409, INTERNAL is 500, and any failure of a metadata call is 503. */
+unsigned http_status_of(enum errc rc);
 /* Sets the error's text and returns the HTTP status. */
 unsigned server_fail(struct error *e, unsigned status, const char *text);
 /* 409 while some process may be too old to know `what` ("quotas"). Blocks. */

@@ -1,10 +1,7 @@
 #include "service/wait.h"
 
-#include "common/base/level.h"
 #include "common/base/list.h"
 #include "common/rpc/rpc_client.h"
-
-#define SETTING_ARENA_BYTES 8192
 
 struct run {
     struct task task;
@@ -28,20 +25,6 @@ void wait_run(struct executor *executor, void (*fn)(void *data), void *data)
     (void)waiter_wait(&run.waiter); /* always OK */
 }
 
-static void on_meta_done(struct meta_op *op)
-{
-    waiter_wake(op->data, op->status);
-}
-
-static enum errc meta_finish(struct waiter *waiter, struct meta_op *op, const char *what, struct error *e)
-{
-    enum errc status = waiter_wait(waiter);
-    if (status == ERRC_OK) {
-        return ERRC_OK;
-    }
-    return error_set(e, status, "%s: %s", what, op->error.code != ERRC_OK ? op->error.text : errc_text(status));
-}
-
 static void on_client_ended(void *data)
 {
     waiter_wake(data, ERRC_OK);
@@ -53,36 +36,6 @@ void wait_client_end(struct rpc_client *client)
     waiter_init(&waiter);
     rpc_client_destroy(client, on_client_ended, &waiter);
     (void)waiter_wait(&waiter); /* always OK */
-}
-
-enum errc wait_propose(struct metadata_client *client, struct executor *completions, struct meta_op *op,
-                       const struct meta_command *command, struct error *e)
-{
-    struct waiter waiter;
-    waiter_init(&waiter);
-    meta_op_init(op, completions, NULL, on_meta_done, &waiter);
-    meta_propose(client, op, command);
-    return meta_finish(&waiter, op, "metadata command", e);
-}
-
-enum errc wait_outcome(struct metadata_client *client, struct executor *completions, const struct meta_command *command,
-                       uint8_t *ret_outcome, struct error *e)
-{
-    struct meta_op op;
-    enum errc rc = wait_propose(client, completions, &op, command, e);
-    *ret_outcome = rc == ERRC_OK ? op.result.outcome : META_OK;
-    meta_op_release(&op);
-    return rc;
-}
-
-enum errc wait_query(struct metadata_client *client, struct executor *completions, struct arena *arena,
-                     struct meta_op *op, const struct meta_query *query, struct error *e)
-{
-    struct waiter waiter;
-    waiter_init(&waiter);
-    meta_op_init(op, completions, arena, on_meta_done, &waiter);
-    meta_query(client, op, query);
-    return meta_finish(&waiter, op, "metadata query", e);
 }
 
 static void on_call_done(struct rpc_call *call)
@@ -99,20 +52,4 @@ enum errc wait_call(struct rpc_channel *channel, struct executor *completions, s
     call->data = &waiter;
     rpc_call_start(channel, call);
     return waiter_wait(&waiter);
-}
-
-enum errc wait_level(struct metadata_client *client, struct executor *completions, unsigned *ret_level, struct error *e)
-{
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LEVEL) };
-    arena_init(&arena, SETTING_ARENA_BYTES);
-    const enum errc rc = wait_query(client, completions, &arena, &op, &query, e);
-    if (rc == ERRC_OK) {
-        struct dec dec = dec_of(op.setting.value);
-        *ret_level = op.setting.outcome == META_OK ? dec_uint32(&dec) : LEVEL_FIRST;
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
-    return rc;
 }

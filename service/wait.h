@@ -32,15 +32,6 @@ void wait_run(struct executor *executor, void (*fn)(void *data), void *data);
 /* The client is gone when it returns; no call is under way. */
 void wait_client_end(struct rpc_client *client);
 
-/* META_PROPOSE and META_QUERY, waited for; `completions` runs done. The op must be released. */
-MUST_CHECK enum errc wait_propose(struct metadata_client *client, struct executor *completions, struct meta_op *op,
-                                  const struct meta_command *command, struct error *e);
-MUST_CHECK enum errc wait_query(struct metadata_client *client, struct executor *completions, struct arena *arena,
-                                struct meta_op *op, const struct meta_query *query, struct error *e);
-/* The same for what is known by its outcome alone; *ret_outcome stands when it returns ERRC_OK. */
-MUST_CHECK enum errc wait_outcome(struct metadata_client *client, struct executor *completions, const struct meta_command *command,
-                                  uint8_t *ret_outcome, struct error *e);
-MUST_CHECK enum errc wait_level(struct metadata_client *client, struct executor *completions, unsigned *ret_level, struct error *e);
 /* Any rpc call with method and head set; release it afterwards. Returns its status. */
 MUST_CHECK enum errc wait_call(struct rpc_channel *channel, struct executor *completions, struct rpc_call *call);
 

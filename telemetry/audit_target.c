@@ -12,7 +12,7 @@ struct audit_target {
     struct outlet outlet;
     struct journal_shop *shop;
     const char *name;
-    struct job_call call;
+    struct meta_call call;
     struct carrier *carrier;         /* NULL: none */
     uint64_t target_id, look_ns;
     struct slice lines;              /* that are offered */
@@ -115,7 +115,7 @@ static void target_stopped(struct line_queue *queue)
 {
     struct audit_target *self = container_of(queue, struct audit_target, outlet.queue);
     timer_stop(queue->executor, &self->deadline);
-    job_call_end(&self->call);
+    meta_call_end(&self->call);
     if (self->carrier != NULL) {
         carrier_destroy(self->carrier, self->outlet.stopped, self->outlet.stopped_data);
     } else {

@@ -54,7 +54,7 @@ struct bucket_logs {
     bool gives_up;
     uint64_t stop_ns;
     struct batch *batch;       /* that is worked on */
-    struct job_call call;
+    struct meta_call call;
     struct task owner_read;        /* the number of the batch's account has been looked for */
     enum errc owner_status;
     struct own_object file;
@@ -323,7 +323,7 @@ static void next_take(struct bucket_logs *logs)
                                           .from = META_DOC_BIT(META_DOC_LOGGING), .limit = 1 };
         job_call_query(caller, &logs->call, &query, logging_asked, logs);
     } else if (logs->has_ended) {
-        job_call_end(&logs->call);
+        meta_call_end(&logs->call);
         logs->stopped(logs->stopped_data);
     } else if (due_ns != 0) {
         timer_start(caller->executor, &logs->timer, (due_ns - now_ns) / NS_PER_MS + 1);

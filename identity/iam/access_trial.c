@@ -18,7 +18,7 @@ void access_trial_begin(struct access_trial *trial, struct service_context *proc
 void access_trial_end(struct access_trial *trial)
 {
     for (unsigned i = 0; i < trial->op_count; i++) {
-        meta_op_release(&trial->ops[i]);
+        meta_call_end(&trial->calls[i]);
     }
     bucket_access_unref(trial->documents);
     arena_done(&trial->arena);
@@ -54,8 +54,8 @@ unsigned access_trial_subject(struct access_trial *trial, const char *resource, 
 static struct meta_op *ask(struct access_trial *trial, const struct meta_query *query)
 {
     ASSERT(trial->op_count < ACCESS_TRIAL_OPS_MAX);
-    struct meta_op *op = &trial->ops[trial->op_count++];
-    return wait_query(trial->process->meta, trial->process->completions, &trial->arena, op, query, trial->e) == ERRC_OK ? op : NULL;
+    struct meta_call *call = &trial->calls[trial->op_count++];
+    return meta_call_query(trial->process, call, query, trial->e) == ERRC_OK ? &call->op : NULL;
 }
 
 static unsigned bucket_find(struct access_trial *trial)

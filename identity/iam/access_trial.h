@@ -9,6 +9,7 @@
 #define IDENTITY_IAM_ACCESS_TRIAL_H
 
 #include "gateway/access/access_decide.h"
+#include "service/meta_call.h"
 #include "service/wait.h"
 
 #define ACCESS_TRIAL_OPS_MAX 3 /* bucket, object, account */
@@ -27,7 +28,7 @@ struct access_trial {
     struct bucket_access *documents; /* NULL: of the service */
     struct access_object object;
     struct public_access_block block;
-    struct meta_op ops[ACCESS_TRIAL_OPS_MAX];
+    struct meta_call calls[ACCESS_TRIAL_OPS_MAX];
     unsigned op_count;
 };
 

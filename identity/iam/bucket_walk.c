@@ -1,16 +1,15 @@
 #include "identity/iam/bucket_walk.h"
 
 #include "common/base/mem.h"
+#include "service/job_call.h"
 #include "service/service_context.h"
 
 #include <stdio.h>
 
 #define PAGE 1000
-#define ARENA_BYTES (4u << 20)
 
 struct user_ask {
-    struct meta_op op;
-    struct arena arena;
+    struct meta_call call;
     struct waiter waiter;
 };
 
@@ -22,10 +21,8 @@ static void on_answer(struct meta_op *op)
 static void user_ask(struct service_context *process, struct user_ask *ask, uint64_t bucket_id)
 {
     const struct meta_query query = { .type = META_QRY_QUOTAS, .bucket_id = bucket_id };
-    arena_init(&ask->arena, ARENA_BYTES);
     waiter_init(&ask->waiter);
-    meta_op_init(&ask->op, process->completions, &ask->arena, on_answer, &ask->waiter);
-    meta_query(process->meta, &ask->op, &query);
+    job_call_query(&(struct job_caller){ process->meta, process->env, process->completions }, &ask->call, &query, on_answer, &ask->waiter);
 }
 
 /* FORMAT: voters below level 5, where no bucket has a user. */
@@ -42,9 +39,8 @@ static enum errc users_see(struct service_context *process, const struct bucket_
         if (rc == ERRC_OK && status != ERRC_OK && status != ERRC_FORMAT) {
             rc = error_set(e, status, "metadata query: %s", errc_text(status));
         }
-        rc = rc == ERRC_OK ? walk->see(walk->data, &buckets[i], status == ERRC_OK ? asks[i].op.quotas.user : SLICE_EMPTY, e) : rc;
-        meta_op_release(&asks[i].op);
-        arena_done(&asks[i].arena);
+        rc = rc == ERRC_OK ? walk->see(walk->data, &buckets[i], status == ERRC_OK ? asks[i].call.op.quotas.user : SLICE_EMPTY, e) : rc;
+        meta_call_end(&asks[i].call);
     }
     mem_free(asks);
     return rc;
@@ -64,22 +60,9 @@ static enum errc page_see(struct service_context *process, const struct bucket_w
 
 enum errc bucket_walk_run(struct service_context *process, const struct bucket_walk *walk, struct error *e)
 {
-    char marker[BUCKET_NAME_BYTES_MAX + 1] = "";
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more;) {
-        struct arena arena;
-        struct meta_op op;
-        const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(marker), .limit = PAGE };
-        arena_init(&arena, ARENA_BYTES);
-        rc = wait_query(process->meta, process->completions, &arena, &op, &ask, e);
-        rc = rc == ERRC_OK ? page_see(process, walk, &op.buckets, e) : rc;
-        more = rc == ERRC_OK && op.buckets.truncated && op.buckets.count > 0;
-        if (more) {
-            struct slice last = op.buckets.buckets[op.buckets.count - 1].name;
-            (void)snprintf(marker, sizeof(marker), "%.*s", (int)last.len, (const char *)last.data);
-        }
-        meta_op_release(&op);
-        arena_done(&arena);
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE);
+    while (meta_pages_next(process, &pages, e)) {
+        pages.status = page_see(process, walk, &pages.call.op.buckets, e);
     }
-    return rc;
+    return pages.status;
 }

@@ -8,8 +8,7 @@
 #include "service/service_context.h"
 
 #define SINCE "last-use-since"
-#define NAME_BYTES (sizeof(META_SETTING_LAST_USE) + 2 * IDENTITY_TERM_BYTES)
-#define ARENA_BYTES 4096
+#define NAME_BYTES     (sizeof(META_SETTING_LAST_USE) + 2 * IDENTITY_TERM_BYTES)
 #define NOTED_MAX 16384u
 #define VIEW_TERMS_MAX 256 /* a view keeps what it has read */
 
@@ -40,20 +39,15 @@ static const char *name_of(struct identity_term term, char name[NAME_BYTES])
 static enum errc use_read(struct service_context *process, const char *name, uint64_t *ret_ms, char ret_service[KEY_USE_SERVICE_BYTES],
                           struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(name) };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, ARENA_BYTES);
-    const enum errc rc = wait_query(process->meta, process->completions, &arena, &op, &query, e);
-    struct dec dec = dec_of(rc == ERRC_OK && op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
+    META_CALL(call);
+    const enum errc rc = meta_call_setting(process, &call, name, e);
+    struct dec dec = dec_of(call.op.setting.value);
     *ret_ms = dec_left(&dec) > 0 ? dec_uint(&dec) : 0;
     const struct slice service = dec_left(&dec) > 0 ? dec_bytes(&dec) : SLICE_EMPTY;
     memset(ret_service, 0, KEY_USE_SERVICE_BYTES);
     if (service.len > 0 && service.len < KEY_USE_SERVICE_BYTES) {
         memcpy(ret_service, service.data, service.len);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -75,7 +69,7 @@ static enum errc time_write(struct service_context *process, const char *name, u
         enc_bytes(&value, slice_str(service));
     }
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), enc_slice(&value) } };
-    const enum errc rc = wait_outcome(process->meta, process->completions, &command, &outcome, e);
+    const enum errc rc = meta_call_outcome(process, &command, &outcome, e);
     enc_free(&value);
     return rc;
 }

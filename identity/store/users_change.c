@@ -84,7 +84,7 @@ static unsigned record_write(struct users_change *change, struct slice record, b
         command.identity_put.check = true;
         command.identity_put.revision = identity_set_revision(change->set);
     }
-    if (wait_outcome(process->meta, process->completions, &command, &outcome, change->e) != ERRC_OK) {
+    if (meta_call_outcome(process, &command, &outcome, change->e) != ERRC_OK) {
         return 503;
     }
     *ret_stale = outcome == META_STALE;

@@ -5,7 +5,6 @@
 #include "identity/store/users_read.h"
 #include "service/service_context.h"
 
-#define PAGE_ARENA_BYTES (4u << 20)
 #define FIRST_PAGE_ROWS 128 /* most walks end early */
 
 struct users_view {
@@ -81,44 +80,26 @@ static void record_visit(struct walk *walk, const struct meta_identity *record)
     identity_entry_unref(entry);
 }
 
-/* *after: the name of the last record; becomes that of this page's. */
-static void page_visit(struct walk *walk, struct enc *after)
-{
-    struct users_view *view = walk->view;
-    struct arena arena;
-    struct meta_op op;
-    struct error e = ERROR_INIT;
-    const struct meta_query query = {
-        .type = view->is_indexed ? META_QRY_IDENTITY_WALK : META_QRY_IDENTITIES, .name = enc_slice(after),
-        .ids = slice_of(&walk->term, sizeof(walk->term)), .want_body = walk->visit != NULL, .limit = walk->count == 0 ? FIRST_PAGE_ROWS : 0,
-    };
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(view->process->meta, view->process->completions, &arena, &op, &query, &e);
-    if (rc != ERRC_OK) {
-        view->status = rc;
-        view->error = e;
-    }
-    walk->goes_on = rc == ERRC_OK && op.identities.count > 0;
-    for (uint32_t i = 0; walk->goes_on && i < op.identities.count; i++) {
-        enc_reset(after);
-        enc_raw(after, op.identities.identities[i].access_key.data, op.identities.identities[i].access_key.len);
-        record_visit(walk, &op.identities.identities[i]);
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
-}
-
 static size_t walk_run(void *data, struct identity_term term, struct slice after, identity_visit *visit, void *visit_data)
 {
-    struct walk walk = { .view = data, .term = term, .visit = visit, .data = visit_data, .goes_on = true };
-    struct enc last = ENC_INIT;
-    enc_raw(&last, after.data, after.len < META_IDENTITY_NAME_BYTES_MAX ? after.len : META_IDENTITY_NAME_BYTES_MAX);
-    identity_record_key(walk.view->process->credentials, walk.key);
-    while (walk.goes_on && walk.view->status == ERRC_OK) {
-        page_visit(&walk, &last);
+    struct users_view *view = data;
+    struct walk walk = { .view = view, .term = term, .visit = visit, .data = visit_data, .goes_on = true };
+    struct error e = ERROR_INIT;
+    META_PAGES(pages, .type = view->is_indexed ? META_QRY_IDENTITY_WALK : META_QRY_IDENTITIES,
+               .name = slice_of(after.data, after.len < META_IDENTITY_NAME_BYTES_MAX ? after.len : META_IDENTITY_NAME_BYTES_MAX),
+               .ids = slice_of(&term, sizeof(term)), .want_body = visit != NULL, .limit = FIRST_PAGE_ROWS);
+    identity_record_key(view->process->credentials, walk.key);
+    while (walk.goes_on && view->status == ERRC_OK && meta_pages_next(view->process, &pages, &e)) {
+        for (uint32_t i = 0; walk.goes_on && i < pages.call.op.identities.count; i++) {
+            record_visit(&walk, &pages.call.op.identities.identities[i]);
+        }
+        pages.query.limit = walk.count == 0 ? FIRST_PAGE_ROWS : 0;
+    }
+    if (pages.status != ERRC_OK) {
+        view->status = pages.status;
+        view->error = e;
     }
     mem_wipe(walk.key, sizeof(walk.key));
-    enc_free(&last);
     return walk.count;
 }
 
@@ -168,7 +149,7 @@ unsigned users_view_level(struct identity_set *set)
     struct users_view *view = view_of(set);
     unsigned level = 0;
     if (view->status == ERRC_OK) {
-        view->status = wait_level(view->process->meta, view->process->completions, &level, &view->error);
+        view->status = meta_level_read(view->process, &level, &view->error);
     }
     return level;
 }

@@ -5,8 +5,6 @@
 #include "identity/store/users_read.h"
 #include "service/service_context.h"
 
-#define PAGE_ARENA_BYTES (4u << 20)
-
 /* From the sealed bytes: the index says what readers will find there. A record of an unknown kind is found by nothing that is asked. */
 static void terms_make(struct service_context *process, struct slice name, struct slice record, struct identity_terms *ret)
 {
@@ -50,32 +48,23 @@ enum errc users_record_index(struct service_context *process, const struct meta_
         .identity_set = { .step = META_IDENTITY_INDEX, .name = record->access_key, .term_count = terms.count, .check = true,
                           .terms = slice_of(terms.all, terms.count * sizeof(terms.all[0])), .revision = revision },
     };
-    return wait_outcome(process->meta, process->completions, &command, ret_outcome, e);
+    return meta_call_outcome(process, &command, ret_outcome, e);
 }
 
 enum errc users_index_build(struct service_context *process, uint64_t revision, uint8_t *ret_outcome, struct error *e)
 {
     const struct meta_command end = { .type = META_CMD_IDENTITY_SET,
                                       .identity_set = { .step = META_IDENTITY_INDEXED, .check = true, .revision = revision } };
-    struct enc last = ENC_INIT;
-    enum errc rc = ERRC_OK;
+    META_PAGES(pages, .type = META_QRY_IDENTITIES);
+    const struct meta_identities_reply *page = &pages.call.op.identities;
     *ret_outcome = META_OK;
-    for (uint32_t count = 1; rc == ERRC_OK && *ret_outcome == META_OK && count > 0;) {
-        struct arena arena;
-        struct meta_op op;
-        arena_init(&arena, PAGE_ARENA_BYTES);
-        rc = wait_query(process->meta, process->completions, &arena, &op,
-                        &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = enc_slice(&last) }, e);
-        count = rc == ERRC_OK ? op.identities.count : 0;
-        for (uint32_t i = 0; rc == ERRC_OK && *ret_outcome == META_OK && i < count; i++) {
-            const struct meta_identity *record = &op.identities.identities[i];
-            enc_reset(&last);
-            enc_raw(&last, record->access_key.data, record->access_key.len);
-            rc = users_record_index(process, record, revision, ret_outcome, e);
+    while (meta_pages_next(process, &pages, e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const enum errc rc = users_record_index(process, &page->identities[i], revision, ret_outcome, e);
+            if (rc != ERRC_OK || *ret_outcome != META_OK) {
+                return rc;
+            }
         }
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    enc_free(&last);
-    return rc == ERRC_OK && *ret_outcome == META_OK ? wait_outcome(process->meta, process->completions, &end, ret_outcome, e) : rc;
+    return pages.status == ERRC_OK ? meta_call_outcome(process, &end, ret_outcome, e) : pages.status;
 }

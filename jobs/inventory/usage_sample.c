@@ -19,7 +19,7 @@ struct sample {
     const struct job_caller *caller;
     void (*done)(void *data, uint32_t hour);
     void *data;
-    struct job_call call;
+    struct meta_call call;
     uint32_t hour;
     struct arena names;
     bool is_full;
@@ -32,7 +32,7 @@ struct sample {
 static void sample_end(struct sample *s, bool is_done)
 {
     struct sample ended = *s;
-    job_call_end(&s->call);
+    meta_call_end(&s->call);
     arena_done(&s->names);
     mem_free(s->entries);
     mem_free(s);

@@ -5,7 +5,7 @@
 #define ARENA_BYTES (1u << 20)
 
 struct plan {
-    struct job_call bucket;
+    struct meta_call bucket;
     const struct meta_job *row;
     struct arena arena;
     struct lifecycle_progress progress;
@@ -84,7 +84,7 @@ static void plan_look(struct job_round *round)
 static void plan_end(struct job_round *round)
 {
     struct plan *plan = round->state;
-    job_call_end(&plan->bucket);
+    meta_call_end(&plan->bucket);
     job_submit_end(&plan->submit);
     arena_done(&plan->arena);
 }

@@ -20,9 +20,9 @@ static unsigned reader_visit(void *data, const struct meta_reader_row *row, stru
         return 200;
     }
     const struct meta_query query = meta_changes_query(state.bucket_id, META_READER_REPLICA, row->reader.name, 0, 1);
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const struct meta_changes_reply *page = &call.op.changes;
-    unsigned status = journal_ask(visit->process, &call, &query, e);
+    unsigned status = http_status_of(meta_call_query(visit->process, &call, &query, e));
     if (status == 200 && page->outcome == META_OK) {
         bool is_known = progress_decode(page->filter, &state.progress) == ERRC_OK && state.progress.edition == page->destination.edition;
         state.far_bucket = page->destination.bucket.len > 0 ? page->destination.bucket : state.bucket;
@@ -36,7 +36,6 @@ static unsigned reader_visit(void *data, const struct meta_reader_row *row, stru
             !state.is_closed && (!is_known || state.progress.walk != WALK_NONE || state.progress.is_due || page->has_gap);
         status = visit->visit(visit->data, &state, e);
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -45,14 +44,13 @@ unsigned destinations_visit(struct service_context *process,
                             struct error *e)
 {
     struct visit walk = { .process = process, .visit = visit, .data = data };
-    struct job_call call = { .op.client = NULL };
-    unsigned status = journal_ask(process, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
+    META_CALL(call);
+    unsigned status = http_status_of(meta_call_setting(process, &call, REMOTES_SETTING, e));
     if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
         status = server_fail(e, 500, "the list of remotes cannot be read");
     }
     if (status == 200) {
         status = journal_rows_visit(process, reader_visit, &walk, e);
     }
-    job_call_end(&call);
     return status;
 }

@@ -5,13 +5,13 @@
 #include "journal/duty_record.h"
 #include "remote/http/answer_text.h"
 #include "replication/bucket/rule_rights.h"
+#include "service/service_context.h"
 #include "service/wait.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#define ARENA_BYTES (8u << 20)
 #define SUCCESSORS_MAX 3
 
 enum reason lane_fail(struct lane *lane, enum reason reason, const char *format, ...)
@@ -27,15 +27,13 @@ enum reason lane_fail(struct lane *lane, enum reason reason, const char *format,
 
 /* ---- here ---- */
 
-enum reason lane_ask(struct lane *lane, struct job_call *call, const struct meta_query *query)
+enum reason lane_ask(struct lane *lane, struct meta_call *call, const struct meta_query *query)
 {
     const struct job_caller *caller = &lane->partner->shop->caller;
     struct error e = ERROR_INIT;
-    job_call_end(call);
-    arena_init(&call->arena, ARENA_BYTES);
-    return wait_query(caller->meta, caller->executor, &call->arena, &call->op, query, &e) == ERRC_OK ? REASON_NONE
-                                                                                                     : lane_fail(lane, REASON_SOURCE, "%s",
-                                                                                                                 e.text);
+    return meta_call_query(META_VIA(caller->meta, caller->executor), call, query, &e) == ERRC_OK
+               ? REASON_NONE
+               : lane_fail(lane, REASON_SOURCE, "%s", e.text);
 }
 
 enum reason lane_look(struct lane *lane, const struct meta_version_ref *version)
@@ -57,13 +55,12 @@ enum reason lane_terms_read(struct lane *lane, struct replication_terms *ret)
     const struct meta_query query = { .type = META_QRY_DOCUMENTS,
                                       .bucket_id = lane->errand->bucket_id,
                                       .from = META_DOC_BIT(META_DOC_REPLICATION) };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const enum reason reason = lane_ask(lane, &call, &query);
     if (reason == REASON_NONE) {
         *ret = replication_terms_read(job_document_found(&call.op.documents, META_DOC_REPLICATION), slice_str(lane->partner->name),
                                       lane->errand->far_bucket);
     }
-    job_call_end(&call);
     return reason;
 }
 
@@ -358,6 +355,6 @@ enum reason lane_work(struct lane *lane, struct batch *batch)
     }
     batch->is_done = reason == REASON_NONE;
     plain_partner_forget(lane);
-    job_call_end(&lane->version);
+    meta_call_end(&lane->version);
     return reason;
 }

@@ -72,7 +72,7 @@ struct lane {
     const struct errand *errand;
     struct s3_link *link;
     struct slice key;
-    struct job_call version;        /* of lane_look() */
+    struct meta_call version;       /* of lane_look() */
     bool had_sealed_tags;           /* that version; they are open now */
     struct far_versions *far;       /* plain_partner.c's, of this key */
     bool has_made;                  /* the last version that it worked on is a new one there */
@@ -92,7 +92,7 @@ static inline const struct meta_object_reply *lane_version(const struct lane *la
 /* NONE: it is done. Else the reason to wait: some of its items may have their marks. */
 enum reason lane_work(struct lane *lane, struct batch *batch);
 enum reason lane_fail(struct lane *lane, enum reason reason, const char *format, ...) __attribute__((format(printf, 3, 4)));
-enum reason lane_ask(struct lane *lane, struct job_call *call, const struct meta_query *query);
+enum reason lane_ask(struct lane *lane, struct meta_call *call, const struct meta_query *query);
 /* Asks for a version of the key, or its current one (NULL): lane_version(). */
 enum reason lane_look(struct lane *lane, const struct meta_version_ref *version);
 void lane_call_init(const struct lane *lane, struct s3_call *call, const char *method); /* for the key */

@@ -103,7 +103,7 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     const struct partner *partner = lane->partner;
     const struct meta_query query = { .type = META_QRY_SETTING,
                                       .name = meta_destination_setting(slice_str(partner->service), lane->errand->far_bucket, name) };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     if (!account_may_use(enc_slice(&partner->accounts), owner)) {
         return lane_fail(lane, REASON_DENIED, "the remote's --accounts do not include the bucket's account");
     }
@@ -111,21 +111,19 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     if (reason == REASON_NONE && !meta_accounts_admit(call.op.setting.value, owner)) {
         reason = lane_fail(lane, REASON_DENIED, "the destination belongs to another account: see 'cairn remote share'");
     }
-    job_call_end(&call);
     return reason;
 }
 
 /* Its keys are root's at the standby. After a promotion, a tenant's rule could write into any bucket there. */
 static enum reason standby_refuse(struct lane *lane)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct site_state site = { .role = META_SITE_NONE };
     enum reason reason = lane_ask(lane, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(META_SETTING_SITE) });
     if (reason == REASON_NONE && site_state_decode(call.op.setting.value, &site) && site.role != META_SITE_NONE &&
         strcmp(site.remote, lane->partner->name) == 0) {
         reason = lane_fail(lane, REASON_DENIED, "the remote is the standby site, which only root's account may use");
     }
-    job_call_end(&call);
     return reason;
 }
 
@@ -155,12 +153,11 @@ static enum reason author_check(struct rule_rights *rights, struct lane *lane)
                          rights->author.arn);
     }
     const struct meta_query query = { .type = META_QRY_SETTING, .name = access_block_setting(&rights->bucket.arena, reply->bucket.owner) };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const enum reason reason = lane_ask(lane, &call, &query);
     if (reason == REASON_NONE && call.op.setting.outcome == META_OK) {
         rights->account_block = public_access_block_parse(call.op.setting.value);
     }
-    job_call_end(&call);
     if (reason != REASON_NONE) {
         return reason;
     }
@@ -213,6 +210,6 @@ void rule_rights_close(struct rule_rights *rights)
     bucket_access_unref(rights->documents);
     author_close(&rights->author);
     principal_unref(rights->owner);
-    job_call_end(&rights->bucket);
+    meta_call_end(&rights->bucket);
     *rights = (struct rule_rights){ .owner = NULL };
 }

@@ -13,7 +13,7 @@
 #include "replication/bucket/lane.h"
 
 struct rule_rights {
-    struct job_call bucket;
+    struct meta_call bucket;
     struct principal *owner;
     struct author author;
     struct bucket_access *documents; /* NULL: every version may be read */

@@ -5,25 +5,11 @@
 
 #define VERSION     1
 #define BEAT_ROW    REMOTE_IDS_FROM /* no remote has it */
-#define ARENA_BYTES (8u << 20)
-
-unsigned site_ask(struct service_context *process, struct job_call *call, const struct meta_query *query, struct error *e)
-{
-    job_call_end(call);
-    arena_init(&call->arena, ARENA_BYTES);
-    enum errc rc = wait_query(process->meta, process->completions, &call->arena, &call->op, query, e);
-    return rc == ERRC_OK ? 200 : 503;
-}
-
-unsigned site_setting_ask(struct service_context *process, struct job_call *call, const char *name, struct error *e)
-{
-    return site_ask(process, call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
-}
 
 unsigned site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e)
 {
     command.replica = (struct meta_replica){ .given = is_mirrors, .is_mirror = is_mirrors };
-    if (wait_outcome(process->meta, process->completions, &command, ret_outcome, e) != ERRC_OK) {
+    if (meta_call_outcome(process, &command, ret_outcome, e) != ERRC_OK) {
         return 503;
     }
     return *ret_outcome == META_NO_STAND_BY ? server_fail(e, SITE_REPLACED, "it has been promoted") : 200;
@@ -62,14 +48,13 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
 
 unsigned site_state_get(struct service_context *process, struct site_state *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     *ret = (struct site_state){ .role = META_SITE_NONE };
-    unsigned status = site_setting_ask(process, &call, META_SETTING_SITE, e);
+    unsigned status = http_status_of(meta_call_setting(process, &call, META_SETTING_SITE, e));
     if (status == 200 && call.op.setting.value.len > 0 && !site_state_decode(call.op.setting.value, ret)) {
         *ret = (struct site_state){ .role = META_SITE_NONE };
         status = server_fail(e, 500, "the role of this site cannot be read");
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -92,13 +77,12 @@ unsigned site_state_put(struct service_context *process, const struct site_state
 
 unsigned site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const struct meta_query query = job_row_query(META_JOB_DUTY, BEAT_ROW);
-    unsigned status = site_ask(process, &call, &query, e);
+    unsigned status = http_status_of(meta_call_query(process, &call, &query, e));
     const struct meta_job *row = job_row_found(&call.op, BEAT_ROW);
     struct dec dec = dec_of(row != NULL ? row->value : SLICE_EMPTY);
     *ret = (struct site_beat){ .count = dec_uint(&dec), .generation = row != NULL ? row->generation : 0 };
-    job_call_end(&call);
     return status;
 }
 
@@ -145,12 +129,11 @@ bool site_report_decode(struct slice bytes, struct site_report *ret)
 
 unsigned site_report_get(struct service_context *process, struct site_report *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    unsigned status = site_setting_ask(process, &call, SITE_REPORT_SETTING, e);
-    if (!site_report_decode(status == 200 ? call.op.setting.value : SLICE_EMPTY, ret)) {
+    META_CALL(call);
+    unsigned status = http_status_of(meta_call_setting(process, &call, SITE_REPORT_SETTING, e));
+    if (!site_report_decode(call.op.setting.value, ret)) {
         status = server_fail(e, 500, "the report of this site cannot be read");
     }
-    job_call_end(&call);
     return status;
 }
 

@@ -52,9 +52,6 @@ bool site_report_decode(struct slice bytes, struct site_report *ret); /* none: n
 unsigned site_report_get(struct service_context *process, struct site_report *ret, struct error *e);
 unsigned site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e);
 
-/* The answer is call->op, until the next one or job_call_end(). */
-unsigned site_ask(struct service_context *process, struct job_call *call, const struct meta_query *query, struct error *e);
-unsigned site_setting_ask(struct service_context *process, struct job_call *call, const char *name, struct error *e);
 /* is_mirrors: marked so, and SITE_REPLACED unless this site is a stand-by when it is decided. */
 unsigned site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e);
 

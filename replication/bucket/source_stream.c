@@ -222,5 +222,5 @@ void source_stream_close(struct source_stream *stream)
     if (stream->reader != NULL) {
         wait_run(stream->lane->partner->shop->caller.executor, close_run, stream);
     }
-    job_call_end(&stream->call);
+    meta_call_end(&stream->call);
 }

@@ -19,7 +19,7 @@ struct source_stream {
     enum reason reason;           /* why it has failed */
     bool is_gone;                 /* likewise: the version was deleted */
 
-    struct job_call call;
+    struct meta_call call;
     struct object_reader_params source; /* where its bytes are */
     struct session_read pin;
     struct object_reader *reader;

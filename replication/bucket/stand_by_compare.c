@@ -32,7 +32,7 @@ static enum reason version_compare(struct listing *listing, struct slice key, co
     if (reason == REASON_NONE && is_absent(listing->comparison, lane_version(lane)->outcome)) {
         listing->comparison->on_extra(listing->comparison->data, key, deletion);
     }
-    job_call_end(&lane->version);
+    meta_call_end(&lane->version);
     return reason;
 }
 

@@ -31,7 +31,7 @@ struct run {
 
     /* of an upload */
     struct enc upload_id, list;
-    struct job_call parts;
+    struct meta_call parts;
     uint8_t algorithm;     /* that it declares; 0: none */
     uint64_t offset;
     unsigned number;       /* of the last part */
@@ -318,7 +318,7 @@ static enum reason upload_send(struct run *run)
     reason = upload_end(run, reason);
     enc_free(&run->upload_id);
     enc_free(&run->list);
-    job_call_end(&run->parts);
+    meta_call_end(&run->parts);
     return reason;
 }
 

@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "replication/bucket/rule_rights.h"
 #include "replication/bucket/stand_by_compare.h"
+#include "service/service_context.h"
 #include "service/wait.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ struct run {
     struct turn *turn;
     char name[META_REPLICA_READER_BYTES];
     struct slice reader;
-    struct job_call call;
+    struct meta_call call;
     const struct meta_changes_reply *page;
     struct errand errand;
     struct rule_rights rights;
@@ -226,7 +227,7 @@ static bool ack_send(struct run *run, const struct progress *progress, uint64_t 
                                                                .count = count,
                                                                .marks = marks,
                                                                .walks = progress->walk != WALK_NONE || has_more_walks } };
-    enum errc rc = wait_outcome(caller->meta, caller->executor, &command, &outcome, &e);
+    enum errc rc = meta_call_outcome(META_VIA(caller->meta, caller->executor), &command, &outcome, &e);
     enc_free(&bytes);
     if (rc != ERRC_OK) {
         wait_note(run, REASON_SOURCE, e.text);
@@ -352,7 +353,7 @@ static void items_reverse(struct batch *batch)
 static bool rows_read(struct run *run, const struct comparison *compared, struct progress *end)
 {
     struct meta_query query = { .type = META_QRY_LIST_VERSIONS, .bucket_id = run->errand.bucket_id, .limit = PAGE_ROWS };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const struct meta_list_reply *list = &call.op.list;
     struct work *work = &run->work;
     enum reason reason = REASON_NONE;
@@ -386,7 +387,6 @@ static bool rows_read(struct run *run, const struct comparison *compared, struct
         end->key_len = (uint16_t)compared->last_len;
         memcpy(end->key, compared->last, compared->last_len);
     }
-    job_call_end(&call);
     if (reason != REASON_NONE) {
         wait_note(run, reason, run->turn->lanes[0].problem);
     }
@@ -544,6 +544,6 @@ void turn_run(struct turn *turn)
     }
     turn->end = reason != REASON_NONE ? TURN_WAITS : errand_make(run) ? page_do(run) : TURN_THROUGH;
     rule_rights_close(&run->rights);
-    job_call_end(&run->call);
+    meta_call_end(&run->call);
     mem_free(run);
 }

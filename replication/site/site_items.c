@@ -66,11 +66,6 @@ void site_items_end(struct site_items *items)
     *items = (struct site_items){ .count = 0 };
 }
 
-static struct slice last_name(const struct site_items *items)
-{
-    return items->count > 0 ? items->all[items->count - 1].name : SLICE_EMPTY;
-}
-
 static unsigned refuse(struct error *e, const char *what, struct slice name, const char *why)
 {
     return identity_fail(e, SITE_ITEM_REFUSED, "%s '%.*s' %s", what, (int)name.len, (const char *)name.data, why);
@@ -90,49 +85,44 @@ static unsigned mirror_propose(struct service_context *process, const struct met
 /* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
 static unsigned identities_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    const struct meta_identities_reply *page = &call.op.identities;
+    META_PAGES(pages, .type = META_QRY_IDENTITIES);
+    const struct meta_identities_reply *page = &pages.call.op.identities;
     uint8_t key[SEALED_BOX_KEY_BYTES];
-    unsigned status;
-    bool is_passed = false;
     identity_record_key(process->credentials, key);
-    do {
-        const struct slice after = is_passed ? slice_str(REVOCATIONS_RECORD) : last_name(ret);
-        status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_IDENTITIES, .name = after }, e);
-        for (uint32_t i = 0; status == 200 && i < page->count; i++) {
-            struct enc text = ENC_INIT;
-            is_passed = slice_equal_str(page->identities[i].access_key, REVOCATIONS_RECORD);
-            if (is_passed) {
+    while (meta_pages_next(process, &pages, e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const struct meta_identity *row = &page->identities[i];
+            if (slice_equal_str(row->access_key, REVOCATIONS_RECORD)) {
                 continue;
             }
-            bool opens = sealed_box_open(key, page->identities[i].access_key, page->identities[i].record, &text) == ERRC_OK;
-            site_items_add(ret, page->identities[i].access_key, opens ? enc_slice(&text) : SLICE_EMPTY);
+            struct enc text = ENC_INIT;
+            bool opens = sealed_box_open(key, row->access_key, row->record, &text) == ERRC_OK;
+            site_items_add(ret, row->access_key, opens ? enc_slice(&text) : SLICE_EMPTY);
             if (opens) {
                 mem_wipe(text.data, text.len);
             }
             enc_free(&text);
         }
-    } while (status == 200 && page->count > 0);
+    }
     mem_wipe(key, sizeof(key));
-    job_call_end(&call);
-    return status;
+    return http_status_of(pages.status);
 }
 
 /* *ret_is: the stand-by is at level 9, and its records have terms. */
 static unsigned index_ensure(struct service_context *process, bool *ret_is, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     unsigned level = 0;
     uint8_t outcome;
-    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
+    if (meta_level_read(process, &level, e) != ERRC_OK) {
         return 503;
     }
     *ret_is = level >= META_IDENTITY_LEVEL;
-    unsigned status = *ret_is ? site_ask(process, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e) : 200;
+    unsigned status =
+        *ret_is ? http_status_of(meta_call_query(process, &call, &(struct meta_query){ .type = META_QRY_IDENTITY_FIND }, e)) : 200;
     if (*ret_is && status == 200 && !call.op.identity_find.is_indexed) {
         status = users_index_build(process, call.op.identity_find.revision, &outcome, e) == ERRC_OK ? 200 : 503;
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -142,7 +132,7 @@ static unsigned kms_level_check(struct service_context *process, struct slice na
     if (!slice_starts(name, slice_str(KMS_RECORDS))) {
         return 200;
     }
-    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
+    if (meta_level_read(process, &level, e) != ERRC_OK) {
         return 503;
     }
     return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the stand-by: upgrade all of it");
@@ -207,24 +197,20 @@ static bool bucket_decode(struct slice bytes, struct meta_bucket *ret)
 
 static unsigned buckets_read(struct service_context *process, struct site_items *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    const struct meta_buckets_reply *page = &call.op.buckets;
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE_ROWS);
+    const struct meta_buckets_reply *page = &pages.call.op.buckets;
     struct enc value = ENC_INIT;
-    unsigned status;
-    do {
-        status =
-            site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKETS, .marker = last_name(ret), .limit = PAGE_ROWS }, e);
-        for (uint32_t i = 0; status == 200 && i < page->count; i++) {
+    while (meta_pages_next(process, &pages, e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
             enc_reset(&value);
             bucket_encode(&value, &page->buckets[i]);
             site_items_add(ret, page->buckets[i].name, enc_slice(&value));
             ret->all[ret->count - 1].id = page->buckets[i].id;
             ret->all[ret->count - 1].revision = page->buckets[i].revision;
         }
-    } while (status == 200 && page->truncated);
+    }
     enc_free(&value);
-    job_call_end(&call);
-    return status;
+    return http_status_of(pages.status);
 }
 
 /* Never with its objects: they may be the last copy of what a first site has forgotten. */
@@ -254,11 +240,11 @@ static unsigned bucket_take(struct service_context *process, struct slice name, 
     struct meta_bucket wanted = {
         .name = name, .region = slice_str(process->region), .class_k = process->class_k, .class_m = process->class_m
     };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
         return refuse(e, "the bucket", name, "makes no sense");
     }
-    unsigned status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, e);
+    unsigned status = http_status_of(meta_call_bucket(process, &call, name, e));
     const struct meta_bucket *there = status == 200 && call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : NULL;
     if (there != NULL && value != NULL && there->created_ms == wanted.created_ms && slice_equal(there->owner, wanted.owner)) {
         status = bucket_change(process, there, &wanted, e);
@@ -268,7 +254,6 @@ static unsigned bucket_take(struct service_context *process, struct slice name, 
             status = mirror_propose(process, &(struct meta_command){ .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket = wanted }, e);
         }
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -283,7 +268,7 @@ static const char *block_setting(struct slice owner, char ret_name[BLOCK_SETTING
 unsigned site_blocks_read(struct service_context *process, const struct site_items *buckets, struct site_items *ret, struct error *e)
 {
     struct site_item *owners = mem_zalloc((buckets->count + 1) * sizeof(*owners));
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     char name[BLOCK_SETTING_BYTES];
     unsigned status = 200;
     *ret = (struct site_items){ .count = 0 };
@@ -294,11 +279,10 @@ unsigned site_blocks_read(struct service_context *process, const struct site_ite
     qsort(owners, buckets->count, sizeof(*owners), item_order);
     for (size_t i = 0; status == 200 && i < buckets->count; i++) {
         if (i == 0 || !slice_equal(owners[i].name, owners[i - 1].name)) {
-            status = site_setting_ask(process, &call, block_setting(owners[i].name, name), e);
-            site_items_add(ret, owners[i].name, status == 200 ? call.op.setting.value : SLICE_EMPTY);
+            status = http_status_of(meta_call_setting(process, &call, block_setting(owners[i].name, name), e));
+            site_items_add(ret, owners[i].name, call.op.setting.value);
         }
     }
-    job_call_end(&call);
     mem_free(owners);
     return status;
 }
@@ -341,7 +325,7 @@ static unsigned limits_take(struct service_context *process, struct slice accoun
     if (account.len != CANONICAL_ID_BYTES || (value != NULL && !meta_limits_decode(*value, &command.limits_put.limits))) {
         return refuse(e, "the limits of the account", account, "cannot be read");
     }
-    if (wait_level(process->meta, process->completions, &level, e) != ERRC_OK) {
+    if (meta_level_read(process, &level, e) != ERRC_OK) {
         return 503;
     }
     if (level < LEVEL_TENANTS) {
@@ -366,34 +350,33 @@ static void documents_add(const struct meta_documents_reply *page, struct site_i
 
 static unsigned documents_read(struct service_context *process, const struct site_place *place, struct site_items *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    const struct meta_documents_reply *page = &call.op.documents;
-    struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = place->bucket_id == 0 ? place->bucket : SLICE_EMPTY,
-                                .bucket_id = place->bucket_id };
-    unsigned status = 200;
-    for (uint32_t left = KINDS_MIRRORED; status == 200 && left != 0;) {
-        query.from = left & -left;
-        status = site_ask(process, &call, &query, e);
-        if (status == 200 && page->outcome != META_OK) {
-            status = refuse(e, "the bucket", place->bucket, "has just been deleted");
-        } else if (status == 200) {
+    for (uint32_t left = KINDS_MIRRORED; left != 0;) {
+        const uint32_t kind = left & -left;
+        META_PAGES(pages, .type = META_QRY_DOCUMENTS, .bucket = place->bucket_id == 0 ? place->bucket : SLICE_EMPTY,
+                   .bucket_id = place->bucket_id, .from = kind);
+        const struct meta_documents_reply *page = &pages.call.op.documents;
+        while (meta_pages_next(process, &pages, e)) {
+            if (page->outcome != META_OK) {
+                return refuse(e, "the bucket", place->bucket, "has just been deleted");
+            }
             documents_add(page, ret);
-            left &= page->bucket.documents & (page->truncated ? UINT32_MAX : ~(uint32_t)query.from);
-            query.marker = (left & query.from) != 0 ? slice_skip(last_name(ret), 1) : SLICE_EMPTY;
+            left &= page->bucket.documents & ~kind;
+        }
+        if (pages.status != ERRC_OK) {
+            return 503;
         }
     }
-    job_call_end(&call);
-    return status;
+    return 200;
 }
 
 static unsigned document_take(struct service_context *process, struct slice bucket, struct slice name, const struct slice *value,
                               struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     if (name.data[0] >= META_DOC_COUNT || (KINDS_MIRRORED & META_DOC_BIT(name.data[0])) == 0 || name.len > 1 + META_DOCUMENT_NAME_MAX) {
         return refuse(e, "a document of the bucket", bucket, "is of a kind that it does not take: upgrade it");
     }
-    unsigned status = site_ask(process, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = bucket }, e);
+    unsigned status = http_status_of(meta_call_bucket(process, &call, bucket, e));
     if (status == 200 && call.op.buckets.count == 0) {
         status = refuse(e, "the bucket", bucket, "is not there");
     } else if (status == 200) {
@@ -401,7 +384,6 @@ static unsigned document_take(struct service_context *process, struct slice buck
             call.op.buckets.buckets[0].id, { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY }, value == NULL } };
         status = mirror_propose(process, &command, e);
     }
-    job_call_end(&call);
     return status;
 }
 

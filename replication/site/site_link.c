@@ -40,9 +40,9 @@ static unsigned link_make(struct site_link *link, struct service_context *proces
 unsigned site_link_open(struct site_link *link, struct service_context *process, const struct site_state *state, const atomic_bool *stops,
                         struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct target_list list = { .count = 0 };
-    unsigned status = site_setting_ask(process, &call, REMOTES_SETTING, e);
+    unsigned status = http_status_of(meta_call_setting(process, &call, REMOTES_SETTING, e));
     if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &list) != ERRC_OK) {
         status = server_fail(e, 500, "the list of remotes cannot be read");
     }
@@ -54,7 +54,6 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
     }
     link->process = process;
     link->partner = state->partner;
-    job_call_end(&call);
     return status == 200 ? site_beat_get(process, &link->beat, e) : status;
 }
 

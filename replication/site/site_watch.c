@@ -101,15 +101,14 @@ static void hold(struct round *round, const char *why)
 static unsigned look(struct round *round)
 {
     struct service_context *process = round->watch->process;
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct enc text = ENC_INIT;
-    unsigned status = site_setting_ask(process, &call, META_SETTING_IDENTITIES, &round->e);
-    enc_bytes(&text, status == 200 ? call.op.setting.value : SLICE_EMPTY);
+    unsigned status = http_status_of(meta_call_setting(process, &call, META_SETTING_IDENTITIES, &round->e));
+    enc_bytes(&text, call.op.setting.value);
     sum_take(&text, &round->sums[SITE_IDENTITIES]);
     const struct meta_query journals = { .type = META_QRY_JOURNALS, .bucket_id = UINT64_MAX - 1 }; /* only its stamp */
-    status = status == 200 ? site_ask(process, &call, &journals, &round->e) : status;
+    status = status == 200 ? http_status_of(meta_call_query(process, &call, &journals, &round->e)) : status;
     enc_u64(&text, status == 200 ? call.op.journals.stamp : 0);
-    job_call_end(&call);
     status = status == 200 ? site_items_read(process, &(struct site_place){ .scope = SITE_BUCKETS }, &round->buckets, &round->e) : status;
     status = status == 200 ? site_blocks_read(process, &round->buckets, &round->blocks, &round->e) : status;
     if (status == 200) {

@@ -29,7 +29,6 @@
 #include <string.h>
 
 #define ADMIN_ARENA_BYTES (128u << 10)
-#define MAP_ARENA_BYTES   (4u << 20)
 #define READY_TEXT_BYTES 80
 #define METRICS "/metrics"
 
@@ -252,17 +251,10 @@ static void readyz(struct server *server, struct admin_call *call)
 
 unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, json_t **ret_json, struct error *e)
 {
-    const struct meta_query ask = { .type = META_QRY_CLUSTER };
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, MAP_ARENA_BYTES);
+    META_CALL(call);
     cluster_map_begin(server);
-    unsigned status = wait_query(&server->meta, server->completions, &arena, &op, &ask, e) == ERRC_OK
-                          ? run(query, &op.cluster, ret_json, e) : 503;
-    meta_op_release(&op);
-    arena_done(&arena);
-    return status;
+    return meta_call_map(&server->context, &call, e) == ERRC_OK ? run(query, &call.op.cluster, ret_json, e) : 503;
 }
 
 static void metrics(struct server *server, struct admin_call *call, struct admin_caller *caller)

@@ -173,7 +173,6 @@ enum errc cluster_layout_plan(struct cluster_layout *layout, struct layout_repor
 static enum errc group_put(struct server *server, const struct cluster_layout *layout, const struct layout_group *group,
                            uint32_t id, struct error *e)
 {
-    struct meta_op op;
     struct meta_command command = { .type = META_CMD_GROUP_PUT };
     struct meta_group *put = &command.group_put.group;
     *put = (struct meta_group){ .id = id, .epoch = group->epoch, .disk_count = group->count, .writable = group->taken,
@@ -181,12 +180,7 @@ static enum errc group_put(struct server *server, const struct cluster_layout *l
     for (unsigned i = 0; i < group->count; i++) {
         put->disks[i] = layout->disks[group->disks[i]].id;
     }
-    enum errc rc = cluster_map_propose(server, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "a placement group was not taken: outcome %u", op.result.outcome);
-    }
-    meta_op_release(&op);
-    return rc;
+    return cluster_map_propose(server, &command, "a placement group", e);
 }
 
 static enum errc groups_put(struct server *server, const struct cluster_layout *layout, unsigned *ret_changed, struct error *e)

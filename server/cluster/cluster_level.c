@@ -63,15 +63,14 @@ json_t *cluster_links_json(struct server *server, const struct meta_cluster_repl
 static enum errc level_put(struct server *server, unsigned level, struct error *e)
 {
     struct enc value = ENC_INIT;
-    struct meta_op op;
+    META_CALL(call);
     enc_uint(&value, level);
     const struct meta_command command = { .type = META_CMD_SETTING_PUT,
                                           .setting_put = { slice_str(META_SETTING_LEVEL), enc_slice(&value) } };
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome == META_OK) { /* STALE: it is there already */
+    enum errc rc = meta_call_propose(&server->context, &call, &command, e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_OK) { /* STALE: it is there already */
         LOG_INFO(log_event("level_raised"), log_u64("level", level));
     }
-    meta_op_release(&op);
     enc_free(&value);
     return rc;
 }

@@ -21,8 +21,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SETTLE_NS UINT64_C(3000000000)
-#define MAP_ARENA_BYTES (4u << 20)
+#define SETTLE_NS      UINT64_C(3000000000)
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
 
 /* ---- the voter's map ---- */
@@ -36,31 +35,25 @@ void cluster_map_begin(struct server *server)
 
 /* To this voter only: sent on to the next leader, the copy would undo what that one has changed. What a leader that was still
  * takes is never decided. */
-enum errc cluster_map_propose(struct server *server, struct meta_op *op, const struct meta_command *command, struct error *e)
+enum errc cluster_map_propose(struct server *server, const struct meta_command *command, const char *what, struct error *e)
 {
     struct cluster *cluster = server->cluster;
     if (cluster == NULL) {
-        return wait_propose(&server->meta, server->completions, op, command, e);
+        return meta_call_require(&server->context, command, what, e);
     }
     if (cluster->topology.map_lead_ns != voter_lead_taken_ns(server->voter)) {
-        meta_op_init(op, server->completions, NULL, NULL, NULL);
         return error_set(e, ERRC_UNAVAILABLE, "another voter led since the map was read: try again");
     }
-    return wait_propose(&cluster->own, server->completions, op, command, e);
+    return meta_call_require(META_VIA(&cluster->own, server->completions), command, what, e);
 }
 
 static enum errc propose(struct server *server, const struct meta_command *command, const char *what)
 {
-    struct meta_op op;
     struct error e = ERROR_INIT;
-    enum errc rc = cluster_map_propose(server, &op, command, &e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(&e, ERRC_CONFLICT, "outcome %u", op.result.outcome);
-    }
+    enum errc rc = cluster_map_propose(server, command, "the change", &e);
     if (rc != ERRC_OK) {
         LOG_WARN(log_event("topology_not_changed"), log_text("what", what), log_error_of(&e));
     }
-    meta_op_release(&op);
     return rc;
 }
 
@@ -230,15 +223,6 @@ static unsigned nodes_take_in(struct server *server, const struct meta_cluster_r
     return put;
 }
 
-static bool ask_map(struct server *server, struct arena *arena, struct meta_op *op)
-{
-    struct error e = ERROR_INIT;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(arena, MAP_ARENA_BYTES);
-    cluster_map_begin(server);
-    return wait_query(&server->meta, server->completions, arena, op, &query, &e) == ERRC_OK;
-}
-
 /* Heard itself: to a voter that begins to lead nobody is silent yet. */
 static bool takes_data(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk)
 {
@@ -335,8 +319,7 @@ static void topology_run(struct task *task)
 {
     struct cluster *cluster = container_of(task, struct cluster, topology.task);
     struct server *server = cluster->server;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     if (!voter_leads(server->voter)) { /* the leader makes the map */
         cluster_watch_forget(cluster); /* who is away is watched from its lead on */
         (void)pthread_mutex_lock(&cluster->guard);
@@ -346,13 +329,14 @@ static void topology_run(struct task *task)
         cluster_map_refresh(server->map, NULL, NULL);
         return;
     }
-    if (ask_map(server, &arena, &op)) {
-        cluster_level_follow(server, &op.cluster);
-        if (map_follow(server, &op.cluster) || op.cluster.revision != cluster_map_revision(server->map)) {
+    cluster_map_begin(server);
+    if (meta_call_map(&server->context, &call, NULL) == ERRC_OK) {
+        cluster_level_follow(server, &call.op.cluster);
+        if (map_follow(server, &call.op.cluster) || call.op.cluster.revision != cluster_map_revision(server->map)) {
             cluster_map_refresh(server->map, NULL, NULL);
         }
         if (atomic_load(&server->context.ready)) { /* before that, the salvage may not exist */
-            server->proof.on_map(server->proof.salvage, &op.cluster);
+            server->proof.on_map(server->proof.salvage, &call.op.cluster);
         }
         (void)atomic_fetch_add(&cluster->topology.checks, 1);
     } else {
@@ -360,8 +344,6 @@ static void topology_run(struct task *task)
         cluster->topology.posted = false;
         (void)pthread_mutex_unlock(&cluster->guard);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
 }
 
 void cluster_topology_plan_later(struct server *server)

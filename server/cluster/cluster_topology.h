@@ -8,7 +8,6 @@
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
 
-struct meta_op;
 struct server;
 
 /* Written by cluster_topology.c. */
@@ -32,8 +31,7 @@ struct cluster_topology {
  * meanwhile, or does now.
  */
 void cluster_map_begin(struct server *server);
-MUST_CHECK enum errc cluster_map_propose(struct server *server, struct meta_op *op, const struct meta_command *command,
-                                         struct error *e);
+MUST_CHECK enum errc cluster_map_propose(struct server *server, const struct meta_command *command, const char *what, struct error *e);
 /* On the voter: looks soon whether disks want to be in the map, or elsewhere in it. Any thread. */
 void cluster_topology_kick(struct server *server);
 /* Groups may not be planned for the map as it is: they will be, once it has been quiet for a while. Any thread. */

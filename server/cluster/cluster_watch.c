@@ -18,15 +18,9 @@ static bool serves(struct server *server, struct disk_id id)
 
 static enum errc disk_change(struct server *server, const struct meta_disk *changed, struct error *e)
 {
-    struct meta_op op;
     struct meta_command command = { .type = META_CMD_DISK_PUT, .disk_put.disk = *changed };
     command.disk_put.disk.replaces = (struct disk_id){ { 0 } }; /* done when it was put first */
-    enum errc rc = cluster_map_propose(server, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the change of a disk was not taken: outcome %u", op.result.outcome);
-    }
-    meta_op_release(&op);
-    return rc;
+    return cluster_map_propose(server, &command, "the change of a disk", e);
 }
 
 enum errc cluster_disk_state_put(struct server *server, const struct meta_disk *disk, uint8_t state, struct error *e)

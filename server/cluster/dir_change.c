@@ -17,7 +17,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
 #define LOOK_PAUSE_FACTOR 20
 #define DISK_WAIT_NS UINT64_C(30000000000)
 #define DISK_LEAVE_WAIT_NS UINT64_C(2000000000) /* where nothing hangs it takes milliseconds */
@@ -299,24 +298,19 @@ static struct data_dir *dir_claim(struct server *server, const struct meta_clust
 enum errc server_disk_replace(struct server *server, const char *path, const char *for_disk, struct disk_id *ret_new,
                               struct disk_id *ret_replaced, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    META_CALL(call);
     struct lost_disk lost = { .id = { { 0 } } };
     struct data_dir *dir = NULL;
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    rc = rc == ERRC_OK ? lost_disk_choose(server, &op.cluster, path, for_disk, &lost, e) : rc;
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    rc = rc == ERRC_OK ? lost_disk_choose(server, &call.op.cluster, path, for_disk, &lost, e) : rc;
     if (rc == ERRC_OK) {
-        dir = dir_claim(server, &op.cluster, path, &lost, e);
+        dir = dir_claim(server, &call.op.cluster, path, &lost, e);
         rc = dir == NULL ? e->code : dir_adopt(server, dir, &lost, e);
     }
     if (dir != NULL) {
         *ret_new = dir->disk;
         *ret_replaced = lost.id;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -439,20 +433,15 @@ static void dir_try_by(struct server *server, struct data_dir *dir, struct disk_
 /* One that cannot be taken in is tried once; without metadata nothing is tried, and the next look asks again. */
 static void dir_try(struct server *server, struct data_dir *dir, struct disk_id found)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct error e = ERROR_INIT;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
     if (server->cluster != NULL) {
         dir_try_by(server, dir, found, NULL);
         return;
     }
-    arena_init(&arena, MAP_ARENA_BYTES);
-    if (wait_query(&server->meta, server->completions, &arena, &op, &query, &e) == ERRC_OK) {
-        dir_try_by(server, dir, found, &op.cluster);
+    if (meta_call_map(&server->context, &call, &e) == ERRC_OK) {
+        dir_try_by(server, dir, found, &call.op.cluster);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
 }
 
 /* Only admin_jobs, where this runs, changes the DIRs of a server that is up. */

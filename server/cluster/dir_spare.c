@@ -9,8 +9,6 @@
 #include "server/server.h"
 #include "service/wait.h"
 
-#define MAP_ARENA_BYTES (4u << 20)
-
 /* An empty directory where a disk used to be is no spare: it may be the mount point of a disk that is not mounted. */
 static const char *spare_path(const struct server *server, const struct meta_cluster_reply *map)
 {
@@ -67,17 +65,12 @@ static unsigned disks_look(struct server *server, const struct meta_cluster_repl
 
 unsigned dir_spare_look(struct server *server, bool at_once)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
     struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     unsigned changed = 0;
-    arena_init(&arena, MAP_ARENA_BYTES);
-    if (wait_query(&server->meta, server->completions, &arena, &op, &query, &e) == ERRC_OK) {
-        changed = disks_look(server, &op.cluster, at_once);
+    if (meta_call_map(&server->context, &call, &e) == ERRC_OK) {
+        changed = disks_look(server, &call.op.cluster, at_once);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     if (changed == 0) {
         return 0;
     }

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#define WALK_ARENA_BYTES (4u << 20)
 #define WALK_ROWS 1000
 
 bool strength_disk_up(struct server *server, struct disk_id id)
@@ -73,23 +72,14 @@ void strength_add(struct strength *strength, const struct meta_cluster_reply *ma
 enum errc strength_walk(struct server *server, const struct meta_group *group, strength_extent *see, void *data,
                         struct error *e)
 {
-    struct meta_query query = { .type = META_QRY_GROUP_EXTENTS, .from = group->id, .limit = WALK_ROWS };
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more && rc == ERRC_OK;) {
-        struct arena arena;
-        struct meta_op op;
-        arena_init(&arena, WALK_ARENA_BYTES);
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-        more = rc == ERRC_OK && op.repair.count > 0;
-        uint64_t up = more ? strength_group_up(server, group) : 0;
-        for (uint32_t i = 0; more && i < op.repair.count; i++) {
-            see(data, group, up, &op.repair.extents[i]);
-            query.extent = op.repair.extents[i].id;
+    META_PAGES(pages, .type = META_QRY_GROUP_EXTENTS, .from = group->id, .limit = WALK_ROWS);
+    while (meta_pages_next(&server->context, &pages, e)) {
+        const uint64_t up = strength_group_up(server, group);
+        for (uint32_t i = 0; i < pages.call.op.repair.count; i++) {
+            see(data, group, up, &pages.call.op.repair.extents[i]);
         }
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    return rc;
+    return pages.status;
 }
 
 struct count_all {
@@ -107,41 +97,32 @@ static void on_extent(void *data, const struct meta_group *group, uint64_t up, c
 /* Of nothing but whole extents: no need to look at each of them. */
 static enum errc strength_of_whole(struct server *server, struct strength *strength, bool *ret_whole, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query query = { .type = META_QRY_STATUS };
-    arena_init(&arena, WALK_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    const struct meta_status *status = &op.service_status;
+    enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    const struct meta_status *status = &call.op.service_status;
     *ret_whole = rc == ERRC_OK && status->stripes_degraded == 0;
     if (*ret_whole) {
         *strength = (struct strength){ .extents = status->extents, .extents_full = status->extents,
                                        .stripes = status->stripes, .stripes_full = status->stripes };
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
 /* The map is asked first: a sweep that it does not show any more has marked what the counters are asked for next. */
 enum errc strength_count(struct server *server, struct strength *ret_strength, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct strength strength = { .extents = 0 };
     bool whole = false;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    struct count_all all = { &op.cluster, &strength };
-    arena_init(&arena, WALK_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    if (rc == ERRC_OK && op.cluster.sweep_count == 0 && all_disks_up(server, &op.cluster)) {
+    struct count_all all = { &call.op.cluster, &strength };
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    if (rc == ERRC_OK && call.op.cluster.sweep_count == 0 && all_disks_up(server, &call.op.cluster)) {
         rc = strength_of_whole(server, &strength, &whole, e);
     }
-    for (uint32_t i = 0; rc == ERRC_OK && !whole && i < op.cluster.group_count; i++) {
-        rc = strength_walk(server, &op.cluster.groups[i], on_extent, &all, e);
+    for (uint32_t i = 0; rc == ERRC_OK && !whole && i < call.op.cluster.group_count; i++) {
+        rc = strength_walk(server, &call.op.cluster.groups[i], on_extent, &all, e);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     if (rc == ERRC_OK) {
         *ret_strength = strength;
     }

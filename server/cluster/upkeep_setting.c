@@ -2,7 +2,6 @@
 
 #include "server/server.h"
 
-#define ARENA_BYTES 4096
 #define REBALANCE_STOPPED 1 /* bits of the second byte; earlier releases read either as stopped */
 #define AWAITS_SALVAGE    2
 
@@ -27,16 +26,12 @@ struct upkeep_setting upkeep_setting_of(const struct meta_setting_reply *reply)
 
 enum errc upkeep_setting_get(struct server *server, struct upkeep_setting *ret, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query query = upkeep_setting_query();
-    arena_init(&arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    enum errc rc = meta_call_query(&server->context, &call, &query, e);
     if (rc == ERRC_OK) {
-        *ret = upkeep_setting_of(&op.setting);
+        *ret = upkeep_setting_of(&call.op.setting);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -44,13 +39,5 @@ enum errc upkeep_setting_put(struct server *server, struct upkeep_setting upkeep
 {
     uint8_t value[UPKEEP_SETTING_BYTES];
     upkeep_setting_encode(upkeep, value);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                          .setting_put = { slice_str(UPKEEP_SETTING), slice_of(value, sizeof(value)) } };
-    struct meta_op op;
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the setting was not taken: outcome %u", op.result.outcome);
-    }
-    meta_op_release(&op);
-    return rc;
+    return meta_setting_write(&server->context, UPKEEP_SETTING, slice_of(value, sizeof(value)), e);
 }

@@ -17,7 +17,6 @@
 
 #define SETTING "disk_logs"
 #define SETTING_VERSION 1
-#define ARENA_BYTES (64u << 10)
 #define WRITE_NS UINT64_C(10000000000)  /* between two notes of disks that only went on */
 #define CHECK_NS UINT64_C(10000000000)  /* from the end of one fsck to the next; twice as long after each that got nowhere */
 #define CHECK_NS_MAX UINT64_C(600000000000)
@@ -66,18 +65,13 @@ static bool setting_take(struct disk_logs *logs, struct slice value)
 static void setting_read(struct disk_logs *logs)
 {
     struct server *server = logs->server;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct error e = ERROR_INIT;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
-    arena_init(&arena, ARENA_BYTES);
-    logs->loaded = wait_query(&server->meta, server->completions, &arena, &op, &query, &e) == ERRC_OK;
+    logs->loaded = meta_call_setting(&server->context, &call, SETTING, &e) == ERRC_OK;
     logs->run = 0;
-    if (logs->loaded && (op.setting.outcome != META_OK || !setting_take(logs, op.setting.value))) {
+    if (logs->loaded && (call.op.setting.outcome != META_OK || !setting_take(logs, call.op.setting.value))) {
         logs->count = 0; /* nothing was noted, or by a later release */
     }
-    meta_op_release(&op);
-    arena_done(&arena);
 }
 
 static bool in_map(const struct disk_logs *logs, struct disk_id id)
@@ -101,8 +95,6 @@ static void setting_write(struct disk_logs *logs)
 {
     struct server *server = logs->server;
     struct enc value = ENC_INIT;
-    struct meta_op op;
-    struct error e = ERROR_INIT;
     removed_forget(logs);
     enc_u8(&value, SETTING_VERSION);
     enc_uint(&value, logs->count);
@@ -114,12 +106,10 @@ static void setting_write(struct disk_logs *logs)
         enc_uint(&value, disk->damage);
         enc_u8(&value, disk->doubted);
     }
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
-    if (wait_propose(&server->meta, server->completions, &op, &command, &e) == ERRC_OK && op.result.outcome == META_OK) {
+    if (meta_setting_write(&server->context, SETTING, enc_slice(&value), NULL) == ERRC_OK) {
         logs->changed = logs->urgent = false;
     } /* else the next look writes it */
     logs->written_ns = env_now_ns(server->env);
-    meta_op_release(&op);
     enc_free(&value);
 }
 

@@ -18,36 +18,27 @@
 
 #define TRIES 5
 #define STRAY_SECONDS 10
-#define RECHECK_ARENA_BYTES (1u << 20)
 
 enum verdict { VERDICT_FINE, VERDICT_STANDS, VERDICT_UNSURE, VERDICT_SILENT /* the disk does not answer */ };
 
 enum errc fsck_record_get(struct fsck_walk *walk, struct extent_id id, struct extent *ret_extent, bool *ret_there)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query query = { .type = META_QRY_EXTENT, .extent = id };
-    arena_init(&arena, RECHECK_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    *ret_there = rc == ERRC_OK && op.extent.outcome == META_OK;
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    *ret_there = rc == ERRC_OK && call.op.extent.outcome == META_OK;
     if (*ret_there) {
-        *ret_extent = op.extent.extent;
+        *ret_extent = call.op.extent.extent;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
 static enum errc in_gc(struct fsck_walk *walk, struct extent_id id, bool *ret_known)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query query = { .type = META_QRY_EXTENTS_EXIST, .ids = slice_of(id.bytes, ID_BYTES) };
-    arena_init(&arena, RECHECK_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    *ret_known = rc == ERRC_OK && op.exist.bitmap.len > 0 && (op.exist.bitmap.data[0] & 1) != 0;
-    meta_op_release(&op);
-    arena_done(&arena);
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    *ret_known = rc == ERRC_OK && call.op.exist.bitmap.len > 0 && (call.op.exist.bitmap.data[0] & 1) != 0;
     return rc;
 }
 

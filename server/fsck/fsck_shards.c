@@ -30,19 +30,14 @@ struct page {
 
 enum errc fsck_map_get(struct fsck_walk *walk, struct fsck_map *ret_map)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(&arena, FSCK_ARENA_BYTES);
+    META_CALL(call);
     arena_init(&ret_map->arena, FSCK_ARENA_BYTES);
     ret_map->bytes = (struct enc)ENC_INIT;
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    enum errc rc = meta_call_map(&walk->server->context, &call, walk->e);
     if (rc == ERRC_OK) { /* its slices must outlive the op */
-        meta_cluster_reply_encode(&ret_map->bytes, &op.cluster);
+        meta_cluster_reply_encode(&ret_map->bytes, &call.op.cluster);
         rc = meta_cluster_reply_decode(enc_slice(&ret_map->bytes), &ret_map->arena, &ret_map->reply);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     if (rc != ERRC_OK) {
         fsck_map_free(ret_map);
     }
@@ -124,32 +119,24 @@ static void closed_add(struct fsck_walk *walk, uint64_t session)
 
 static enum errc sessions_take(struct fsck_walk *walk)
 {
-    struct meta_query query = { .type = META_QRY_SESSIONS, .limit = PAGE_ROWS };
+    META_PAGES(pages, .type = META_QRY_SESSIONS, .limit = PAGE_ROWS);
+    const struct meta_sessions_reply *page = &pages.call.op.sessions;
     unsigned capacity = 0;
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more && rc == ERRC_OK;) {
-        struct arena arena;
-        struct meta_op op;
-        arena_init(&arena, FSCK_ARENA_BYTES);
-        rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-        more = rc == ERRC_OK && op.sessions.count > 0;
-        for (uint32_t i = 0; more && i < op.sessions.count; i++) {
-            walk->session_max = op.sessions.sessions[i].id;
-            if (op.sessions.sessions[i].open) {
-                if (walk->open_count == capacity) {
-                    capacity = capacity == 0 ? 64 : capacity * 2;
-                    walk->open_sessions = mem_realloc(walk->open_sessions, capacity * sizeof(*walk->open_sessions));
-                }
-                walk->open_sessions[walk->open_count++] = op.sessions.sessions[i].id;
-            } else {
-                closed_add(walk, op.sessions.sessions[i].id);
+    while (meta_pages_next(&walk->server->context, &pages, walk->e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            walk->session_max = page->sessions[i].id;
+            if (!page->sessions[i].open) {
+                closed_add(walk, page->sessions[i].id);
+                continue;
             }
+            if (walk->open_count == capacity) {
+                capacity = capacity == 0 ? 64 : capacity * 2;
+                walk->open_sessions = mem_realloc(walk->open_sessions, capacity * sizeof(*walk->open_sessions));
+            }
+            walk->open_sessions[walk->open_count++] = page->sessions[i].id;
         }
-        query.from = walk->session_max + 1;
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    return rc;
+    return pages.status;
 }
 
 /* May a session that is open own it? One that was opened since the walk began counts too. */
@@ -206,18 +193,16 @@ static int64_t page_find(const struct page *page, const uint8_t *id)
 /* Names without a record: in the gc queue, of a session that is open, or doubtful. */
 static enum errc unknown_names(struct fsck_walk *walk, unsigned disk, const uint8_t *names, uint32_t count)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct enc ids = ENC_INIT;
     for (uint32_t i = 0; i < count; i++) {
         enc_raw(&ids, names + (size_t)i * NAME_BYTES, ID_BYTES);
     }
     const struct meta_query query = { .type = META_QRY_EXTENTS_EXIST, .ids = enc_slice(&ids) };
-    arena_init(&arena, FSCK_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < count && i / 8 < op.exist.bitmap.len; i++) {
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < count && i / 8 < call.op.exist.bitmap.len; i++) {
         const uint8_t *name = names + (size_t)i * NAME_BYTES;
-        if ((op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0) {
+        if ((call.op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0) {
             atomic_fetch_add(&walk->fsck->gc_shards, 1); /* or it was written since the page was read */
         } else if (may_be_open(walk, name) || (walk->keeps_forgotten && is_forgotten(walk, name))) {
             atomic_fetch_add(&walk->fsck->open_session_shards, 1);
@@ -225,8 +210,6 @@ static enum errc unknown_names(struct fsck_walk *walk, unsigned disk, const uint
             rc = doubt(walk, is_forgotten(walk, name) ? DOUBT_FORGOTTEN : DOUBT_ORPHAN, disk, name, name[ID_BYTES]);
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     enc_free(&ids);
     return rc;
 }
@@ -365,32 +348,17 @@ static enum errc page_compare(struct fsck_walk *walk, struct page *page)
 static enum errc pages_walk(struct fsck_walk *walk)
 {
     struct page *page = mem_zalloc(sizeof(*page));
-    struct meta_query query = { .type = META_QRY_EXTENT_ROWS, .limit = PAGE_ROWS };
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more && rc == ERRC_OK;) {
-        struct arena arena;
-        struct meta_op op;
-        if (fsck_stopped(walk->fsck)) {
-            rc = error_set(walk->e, ERRC_CANCELED, "the server ends");
-            break;
-        }
-        arena_init(&arena, FSCK_ARENA_BYTES);
-        rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-        if (rc == ERRC_OK) {
-            more = op.repair.count > 0;
-            page->extents = op.repair.extents;
-            page->count = op.repair.count;
-            page->after = query.extent;
-            page->last = more ? op.repair.extents[op.repair.count - 1].id : query.extent;
-            query.extent = page->last;
-            rc = page_compare(walk, page);
-            atomic_fetch_add(&walk->fsck->done, op.repair.count);
-        }
-        meta_op_release(&op);
-        arena_done(&arena);
+    META_PAGES(pages, .type = META_QRY_EXTENT_ROWS, .limit = PAGE_ROWS);
+    while (meta_pages_next(&walk->server->context, &pages, walk->e)) {
+        page->extents = pages.call.op.repair.extents;
+        page->count = pages.call.op.repair.count;
+        page->after = page->last;
+        page->last = pages.query.extent;
+        pages.status = fsck_stopped(walk->fsck) ? error_set(walk->e, ERRC_CANCELED, "the server ends") : page_compare(walk, page);
+        atomic_fetch_add(&walk->fsck->done, pages.call.op.repair.count);
     }
     mem_free(page);
-    return rc;
+    return pages.status;
 }
 
 enum errc fsck_shards(struct fsck *fsck, struct error *e)

@@ -29,22 +29,18 @@ struct adoption {
 static enum errc bucket_ask(struct salvage_walk *walk, const struct meta_query *query, struct salvage_bucket *ret, bool *ret_is_roots)
 {
     struct server *server = walk->server;
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, query, walk->e);
-    *ret = (struct salvage_bucket){ .exists = rc == ERRC_OK && op.buckets.count == 1,
+    META_CALL(call);
+    enum errc rc = meta_call_query(&server->context, &call, query, walk->e);
+    *ret = (struct salvage_bucket){ .exists = rc == ERRC_OK && call.op.buckets.count == 1,
                                     .record = { .class_k = server->context.class_k, .class_m = server->context.class_m } };
-    *ret_is_roots = ret->exists && slice_equal(op.buckets.buckets[0].owner, server->context.root->account.canonical_id);
+    *ret_is_roots = ret->exists && slice_equal(call.op.buckets.buckets[0].owner, server->context.root->account.canonical_id);
     if (ret->exists) {
-        ret->record = op.buckets.buckets[0];
+        ret->record = call.op.buckets.buckets[0];
         (void)snprintf(ret->name, sizeof(ret->name), "%.*s", (int)ret->record.name.len, (const char *)ret->record.name.data);
         ret->record.name = ret->record.owner = ret->record.region = SLICE_EMPTY;
     } else {
         (void)snprintf(ret->name, sizeof(ret->name), "unknown-bucket-%llu", (unsigned long long)query->bucket_id);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -58,7 +54,7 @@ enum errc salvage_bucket_find(struct salvage_walk *walk, uint64_t id, struct sal
 static enum errc propose(struct salvage_walk *walk, const struct meta_command *command, uint8_t *ret_outcome)
 {
     struct error e = ERROR_INIT;
-    enum errc rc = wait_outcome(&walk->server->meta, walk->server->completions, command, ret_outcome, &e);
+    enum errc rc = meta_call_outcome(&walk->server->context, command, ret_outcome, &e);
     if (rc == ERRC_UNSUPPORTED) {
         *ret_outcome = META_LOCKED;
         return ERRC_OK;
@@ -231,13 +227,9 @@ static enum errc null_version_keep(struct adoption *adoption, uint8_t *ret_outco
                                       .want_body = true,
                                       .want_data = true,
                                       .range_length = INLINE_BYTES_MAX };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    rc = rc == ERRC_OK ? old_version_keep(adoption, &op.object, ret_outcome) : rc;
-    meta_op_release(&op);
-    arena_done(&arena);
+    META_CALL(call);
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    rc = rc == ERRC_OK ? old_version_keep(adoption, &call.op.object, ret_outcome) : rc;
     /* A standby site has no renames of its own, and the primary has every content. */
     *ret_outcome = *ret_outcome == META_STAND_BY ? META_OK : *ret_outcome;
     return rc;

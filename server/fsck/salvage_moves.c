@@ -36,7 +36,7 @@ enum errc salvage_move_adopt(struct salvage_walk *walk, const struct salvage_ext
     move->adopted = true;
     move->extent_count = 1;
     move->extents = &found->extent;
-    enum errc rc = wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e);
+    enum errc rc = meta_call_outcome(&walk->server->context, &command, &outcome, walk->e);
     if (rc == ERRC_UNSUPPORTED) {
         *walk->e = (struct error)ERROR_INIT;
         atomic_fetch_add(&counts->held, 1);

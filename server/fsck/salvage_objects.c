@@ -222,12 +222,11 @@ enum errc salvage_objects(struct salvage_walk *walk)
 static enum errc session_settle(struct salvage_walk *walk, uint64_t session)
 {
     struct meta_command command = { .type = META_CMD_SESSION_SETTLE, .session_close = { session } };
-    struct meta_op op;
-    enum errc rc = wait_propose(&walk->server->meta, walk->server->completions, &op, &command, walk->e);
-    if (rc == ERRC_OK && op.result.outcome == META_OK) {
+    META_CALL(call);
+    enum errc rc = meta_call_propose(&walk->server->context, &call, &command, walk->e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_OK) {
         atomic_fetch_add(&walk->salvage->counts.discarded, 1);
     }
-    meta_op_release(&op);
     return rc;
 }
 

@@ -102,18 +102,17 @@ static enum errc object_unpack(struct salvage_walk *walk, uint64_t bucket, const
                                const struct meta_data_extent *from)
 {
     struct meta_packed there = *object;
-    struct meta_op op;
+    META_CALL(call);
     there.offset = (uint32_t)from->offset;
     const struct meta_command command = {
         .type = META_CMD_OBJECTS_UNPACK,
         .objects_pack = { .bucket_id = bucket, .extent.id = from->extent.id, .count = 1, .objects = &there },
     };
-    enum errc rc = wait_propose(&walk->server->meta, walk->server->completions, &op, &command, walk->e);
-    if (rc == ERRC_OK && op.result.outcome == META_OK) {
+    enum errc rc = meta_call_propose(&walk->server->context, &call, &command, walk->e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_OK) {
         atomic_fetch_add(&walk->salvage->counts.objects, 1);
         atomic_fetch_add(&walk->salvage->counts.bytes, object->length);
     }
-    meta_op_release(&op);
     return rc;
 }
 
@@ -123,18 +122,14 @@ static enum errc object_look(struct salvage_walk *walk, const struct salvage_obj
     const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = bucket, .key = object->key, .has_version = true,
                                       .version = { .seq = object->seq, .nonce = nonce }, .want_data = true,
                                       .range_length = object->length };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    const struct meta_object_reply *reply = &op.object;
+    META_CALL(call);
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    const struct meta_object_reply *reply = &call.op.object;
     if (rc == ERRC_OK && reply->outcome != META_OK) {
         salvage_object_add(walk, found);
     } else if (rc == ERRC_OK && reply->extent_count == 1 && reply->extents[0].extent.packed > 0) {
         rc = object_unpack(walk, bucket, object, &reply->extents[0]);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -195,32 +190,26 @@ enum errc salvage_pack_adopt(struct salvage_walk *walk, const struct salvage_obj
 
 enum errc salvage_packs_begin(struct salvage_walk *walk)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SETTING) };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    if (rc == ERRC_OK && op.setting.outcome == META_OK) {
-        struct dec dec = dec_of(op.setting.value);
+    META_CALL(call);
+    enum errc rc = meta_call_setting(&walk->server->context, &call, SETTING, walk->e);
+    if (rc == ERRC_OK && call.op.setting.outcome == META_OK) {
+        struct dec dec = dec_of(call.op.setting.value);
         walk->salvaged = dec_uint(&dec);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
 enum errc salvage_packs_end(struct salvage_walk *walk)
 {
     struct enc value = ENC_INIT;
-    struct meta_op op;
+    META_CALL(call);
     const struct salvage_counts *counts = &walk->salvage->counts;
     if (atomic_load(&counts->disks_away) > 0 || atomic_load(&counts->held) > 0 || walk->open_session <= walk->salvaged) {
         return ERRC_OK;
     }
     enc_uint(&value, walk->open_session);
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(SETTING), enc_slice(&value) } };
-    enum errc rc = wait_propose(&walk->server->meta, walk->server->completions, &op, &command, walk->e);
-    meta_op_release(&op);
+    enum errc rc = meta_call_propose(&walk->server->context, &call, &command, walk->e);
     enc_free(&value);
     return rc;
 }

@@ -88,7 +88,7 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
         struct error e = ERROR_INIT;
         struct waiter waiter;
         uint8_t outcome = META_OK; /* the map shows whether it was taken */
-        if (wait_outcome(&server->meta, server->completions, &command, &outcome, &e) != ERRC_OK || salvage_map_take(walk, &e) != ERRC_OK) {
+        if (meta_call_outcome(&server->context, &command, &outcome, &e) != ERRC_OK || salvage_map_take(walk, &e) != ERRC_OK) {
             return false;
         }
         waiter_init(&waiter);

@@ -115,7 +115,7 @@ static enum errc copy_retire(struct salvage_walk *walk, const struct extent *ext
     }
     positions[copy->index] = (uint8_t)position;
     uint8_t outcome = META_OK;
-    return wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e);
+    return meta_call_outcome(&walk->server->context, &command, &outcome, walk->e);
 }
 
 /* Only of an extent whose recorded shards are all intact. */
@@ -141,7 +141,7 @@ static enum errc incomplete_note(struct salvage_walk *walk, const struct extent 
     const struct meta_command command = { .type = META_CMD_EXTENT_MISSING, .extent_missing = { extent->id, all & ~present } };
     uint8_t outcome = META_OK;
     atomic_fetch_add(&walk->salvage->counts.incomplete, 1);
-    return walk->salvage->partial ? wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e) : ERRC_OK;
+    return walk->salvage->partial ? meta_call_outcome(&walk->server->context, &command, &outcome, walk->e) : ERRC_OK;
 }
 
 /* `after` has every intact shard of `before` in the same place, and some more. */
@@ -199,7 +199,7 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
         .extent_repaired = { .id = before.id, .epoch = before.epoch, .after = after, .map_revision = walk->map.revision },
     };
     uint8_t outcome = META_OK;
-    const enum errc rc = wait_outcome(&walk->server->meta, walk->server->completions, &command, &outcome, walk->e);
+    const enum errc rc = meta_call_outcome(&walk->server->context, &command, &outcome, walk->e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -215,12 +215,11 @@ static enum errc extent_relocate(struct salvage_walk *walk, struct extent before
 static enum errc found_try(struct salvage_walk *walk, struct found *found, bool is_repair_paused)
 {
     const struct meta_query query = { .type = META_QRY_EXTENT, .extent = found->shards[0].extent };
-    struct meta_op op;
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, NULL, &op, &query, walk->e);
-    if (rc == ERRC_OK && op.extent.outcome == META_OK) {
-        rc = extent_relocate(walk, op.extent.extent, found, is_repair_paused);
+    META_CALL(call);
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
+    if (rc == ERRC_OK && call.op.extent.outcome == META_OK) {
+        rc = extent_relocate(walk, call.op.extent.extent, found, is_repair_paused);
     }
-    meta_op_release(&op);
     return rc;
 }
 
@@ -253,17 +252,13 @@ struct records {
 static enum errc records_read(struct salvage_walk *walk, struct records *records)
 {
     const struct meta_query query = { .type = META_QRY_EXTENT_ROWS, .extent = records->last, .limit = PAGE_ROWS };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    META_CALL(call);
+    const enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
     records->at = records->count = 0;
-    for (; rc == ERRC_OK && records->count < op.repair.count && records->count < PAGE_ROWS; records->count++) {
-        records->page[records->count] = records->last = op.repair.extents[records->count].id;
+    for (; rc == ERRC_OK && records->count < call.op.repair.count && records->count < PAGE_ROWS; records->count++) {
+        records->page[records->count] = records->last = call.op.repair.extents[records->count].id;
     }
     records->has_ended = records->count < PAGE_ROWS; /* not at an empty page, which clients that write could put off for ever */
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 

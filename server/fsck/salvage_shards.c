@@ -20,22 +20,17 @@
 
 enum errc salvage_map_take(struct salvage_walk *walk, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    enum errc rc = meta_call_map(&walk->server->context, &call, e);
     if (rc == ERRC_OK) { /* its slices must outlive the op */
         enc_reset(&walk->map_bytes);
         arena_done(&walk->arena);
-        meta_cluster_reply_encode(&walk->map_bytes, &op.cluster);
+        meta_cluster_reply_encode(&walk->map_bytes, &call.op.cluster);
         rc = meta_cluster_reply_decode(enc_slice(&walk->map_bytes), &walk->arena, &walk->map);
         if (rc != ERRC_OK) {
             rc = error_set(e, rc, "the cluster map cannot be decoded: %s", errc_text(rc));
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -56,33 +51,21 @@ static void disks_take(struct salvage_walk *walk)
     }
 }
 
-static enum errc sessions_page(struct salvage_walk *walk, uint64_t from, bool *ret_more)
-{
-    const struct meta_query query = { .type = META_QRY_SESSIONS, .from = from, .limit = LIST_ROWS_MAX };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    uint32_t count = rc == ERRC_OK ? op.sessions.count : 0;
-    walk->sessions = mem_realloc(walk->sessions, (walk->session_count + count + 1) * sizeof(*walk->sessions));
-    for (uint32_t i = 0; i < count; i++) {
-        const struct meta_session *session = &op.sessions.sessions[i];
-        walk->sessions[walk->session_count++] = session->id;
-        walk->open_session = walk->open_session == 0 && session->open ? session->id : walk->open_session;
-    }
-    *ret_more = count > 0;
-    meta_op_release(&op);
-    arena_done(&arena);
-    return rc;
-}
-
 static enum errc sessions_take(struct salvage_walk *walk)
 {
-    enum errc rc = ERRC_OK;
-    for (bool more = true; more && rc == ERRC_OK;) {
-        rc = sessions_page(walk, walk->session_count > 0 ? walk->sessions[walk->session_count - 1] + 1 : 0, &more);
+    META_PAGES(pages, .type = META_QRY_SESSIONS, .limit = LIST_ROWS_MAX,
+               .from = walk->session_count > 0 ? walk->sessions[walk->session_count - 1] + 1 : 0);
+    const struct meta_sessions_reply *page = &pages.call.op.sessions;
+    while (meta_pages_next(&walk->server->context, &pages, walk->e)) {
+        walk->sessions = mem_realloc(walk->sessions, (walk->session_count + page->count + 1) * sizeof(*walk->sessions));
+        for (uint32_t i = 0; i < page->count; i++) {
+            walk->sessions[walk->session_count++] = page->sessions[i].id;
+            if (walk->open_session == 0 && page->sessions[i].open) {
+                walk->open_session = page->sessions[i].id;
+            }
+        }
     }
-    return rc;
+    return pages.status;
 }
 
 static int number_compare(const void *a, const void *b)
@@ -109,26 +92,22 @@ static enum errc recorded_drop(struct salvage_walk *walk, size_t first)
 {
     const size_t count = walk->shard_count - first;
     struct enc ids = ENC_INIT;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     for (size_t i = 0; i < count; i++) {
         enc_raw(&ids, walk->shards[first + i].extent.bytes, ID_BYTES);
     }
     const struct meta_query query = { .type = META_QRY_EXTENTS_EXIST, .ids = enc_slice(&ids) };
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    const enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
     uint64_t last_session = first > 0 ? load_be64(walk->shards[first - 1].extent.bytes) : 0;
     walk->shard_count = first;
     for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
         const struct salvage_shard shard = walk->shards[first + i];
-        const bool is_recorded = i / 8 < op.exist.bitmap.len && (op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0;
+        const bool is_recorded = i / 8 < call.op.exist.bitmap.len && (call.op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0;
         if (!is_recorded || load_be64(shard.extent.bytes) != last_session) {
             walk->shards[walk->shard_count++] = shard;
         }
         last_session = load_be64(shard.extent.bytes);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     enc_free(&ids);
     return rc;
 }
@@ -241,22 +220,18 @@ static void extents_group(struct salvage_walk *walk)
 static enum errc known_drop(struct salvage_walk *walk, size_t first, size_t count, size_t *kept)
 {
     struct enc ids = ENC_INIT;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     for (size_t i = first; i < first + count; i++) {
         enc_raw(&ids, walk->extents[i].extent.id.bytes, ID_BYTES);
     }
     const struct meta_query query = { .type = META_QRY_EXTENTS_EXIST, .ids = enc_slice(&ids) };
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
+    enum errc rc = meta_call_query(&walk->server->context, &call, &query, walk->e);
     for (size_t i = 0; rc == ERRC_OK && i < count; i++) {
-        bool known = i / 8 >= op.exist.bitmap.len || (op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0;
+        bool known = i / 8 >= call.op.exist.bitmap.len || (call.op.exist.bitmap.data[i / 8] >> i % 8 & 1) != 0;
         if (!known) {
             walk->extents[(*kept)++] = walk->extents[first + i];
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     enc_free(&ids);
     return rc;
 }
@@ -278,38 +253,23 @@ static int extent_id_order(const void *id, const void *element)
     return memcmp(id, found->extent.id.bytes, ID_BYTES);
 }
 
-/* Empties the extents that a page of retired sets names. Advances *from; 0 after the last page. */
-static enum errc retired_page(struct salvage_walk *walk, uint64_t *from)
-{
-    const struct meta_query query = { .type = META_QRY_RETIRED, .from = *from, .limit = LIST_ROWS_MAX };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SALVAGE_ARENA_BYTES);
-    const enum errc rc = wait_query(&walk->server->meta, walk->server->completions, &arena, &op, &query, walk->e);
-    *from = 0;
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.gc.count; i++) {
-        const struct meta_gc_item *item = &op.gc.items[i];
-        struct salvage_extent *found = bsearch(item->extent.id.bytes, walk->extents, walk->extent_count, sizeof(*found), extent_id_order);
-        if (found != NULL) {
-            found->count = 0;
-        }
-        *from = item->seq + 1;
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
-    return rc;
-}
-
 /* An extent that has a retired set and no record was deleted. Its remaining shards are about to be freed. */
 static enum errc retired_drop(struct salvage_walk *walk)
 {
-    uint64_t from = 0;
-    do {
-        const enum errc rc = retired_page(walk, &from);
-        if (rc != ERRC_OK) {
-            return rc;
+    META_PAGES(pages, .type = META_QRY_RETIRED, .limit = LIST_ROWS_MAX);
+    const struct meta_gc_reply *page = &pages.call.op.gc;
+    while (meta_pages_next(&walk->server->context, &pages, walk->e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            struct salvage_extent *found =
+                bsearch(page->items[i].extent.id.bytes, walk->extents, walk->extent_count, sizeof(*found), extent_id_order);
+            if (found != NULL) {
+                found->count = 0;
+            }
         }
-    } while (from != 0);
+    }
+    if (pages.status != ERRC_OK) {
+        return pages.status;
+    }
     size_t kept = 0;
     for (size_t i = 0; i < walk->extent_count; i++) {
         if (walk->extents[i].count > 0) {

@@ -8,8 +8,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#define ARENA_BYTES (4u << 20) /* a limit: the map of a large cluster */
-
 static json_t *count_json(uint64_t count)
 {
     json_t *json = json_object();
@@ -98,24 +96,17 @@ static void counts_set(const struct meta_status *status, json_t *json)
 unsigned minio_info(struct minio_request *request, json_t **ret_json)
 {
     struct server *server = request->server;
-    const struct meta_query status = { .type = META_QRY_STATUS }, cluster = { .type = META_QRY_CLUSTER };
-    struct meta_op op;
-    struct arena arena;
+    const struct meta_query status = { .type = META_QRY_STATUS };
+    META_CALL(call);
     json_t *json = json_pack("{s:s,s:s}", "mode", "online", "region", server->options.region);
-    arena_init(&arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &status, &request->e);
+    enum errc rc = meta_call_query(&server->context, &call, &status, &request->e);
     if (rc == ERRC_OK) {
-        counts_set(&op.service_status, json);
+        counts_set(&call.op.service_status, json);
+        rc = meta_call_map(&server->context, &call, &request->e);
     }
-    meta_op_release(&op);
     if (rc == ERRC_OK) {
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &cluster, &request->e);
-        if (rc == ERRC_OK) {
-            disks_set(server, &op.cluster, json);
-        }
-        meta_op_release(&op);
+        disks_set(server, &call.op.cluster, json);
     }
-    arena_done(&arena);
     *ret_json = json;
     return rc == ERRC_OK ? 200 : 503;
 }

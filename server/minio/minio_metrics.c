@@ -12,7 +12,6 @@
 #include <stdio.h>
 
 #define BUCKETS_PAGE        1000
-#define BUCKETS_ARENA_BYTES (4u << 20)
 #define API_BYTES           64
 
 static void single(struct enc *text, const char *name, const char *help, uint64_t value)
@@ -226,39 +225,23 @@ bool minio_metrics_of_disks(struct server *server, struct enc *text)
 
 /* ---- bucket by bucket ---- */
 
-/* One page behind `marker`, which becomes its last name; *ret_more: there are others. */
-static bool buckets_page(struct server *server, char marker[BUCKET_NAME_BYTES_MAX + 1], bool *ret_more, struct enc *objects,
-                         struct enc *bytes)
-{
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(marker), .limit = BUCKETS_PAGE };
-    arena_init(&arena, BUCKETS_ARENA_BYTES);
-    bool known = wait_query(&server->meta, server->completions, &arena, &op, &ask, NULL) == ERRC_OK;
-    uint32_t count = known ? op.buckets.count : 0;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct meta_bucket *bucket = &op.buckets.buckets[i];
-        (void)snprintf(marker, BUCKET_NAME_BYTES_MAX + 1, "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);
-        enc_format(objects, "minio_bucket_usage_object_total{bucket=\"%s\"} %" PRIu64 "\n", marker, bucket->objects);
-        enc_format(bytes, "minio_bucket_usage_total_bytes{bucket=\"%s\"} %" PRIu64 "\n", marker, bucket->bytes);
-    }
-    *ret_more = count > 0 && op.buckets.truncated;
-    meta_op_release(&op);
-    arena_done(&arena);
-    return known;
-}
-
 bool minio_metrics_of_buckets(struct server *server, struct enc *text)
 {
     struct enc bytes = ENC_INIT;
-    char marker[BUCKET_NAME_BYTES_MAX + 1] = "";
-    bool known = true;
     enc_format(text, "# HELP minio_bucket_usage_object_total Current objects.\n# TYPE minio_bucket_usage_object_total gauge\n");
     enc_format(&bytes, "# HELP minio_bucket_usage_total_bytes Bytes of all versions.\n# TYPE minio_bucket_usage_total_bytes gauge\n");
-    for (bool more = true; known && more;) {
-        known = buckets_page(server, marker, &more, text, &bytes);
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = BUCKETS_PAGE);
+    const struct meta_buckets_reply *page = &pages.call.op.buckets;
+    while (meta_pages_next(&server->context, &pages, NULL)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const struct meta_bucket *bucket = &page->buckets[i];
+            const char *name = (const char *)bucket->name.data;
+            enc_format(text, "minio_bucket_usage_object_total{bucket=\"%.*s\"} %" PRIu64 "\n", (int)bucket->name.len, name,
+                       bucket->objects);
+            enc_format(&bytes, "minio_bucket_usage_total_bytes{bucket=\"%.*s\"} %" PRIu64 "\n", (int)bucket->name.len, name, bucket->bytes);
+        }
     }
     enc_raw(text, enc_slice(&bytes).data, enc_slice(&bytes).len);
     enc_free(&bytes);
-    return known;
+    return pages.status == ERRC_OK;
 }

@@ -17,8 +17,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
-
 enum errc cluster_voter_data_take(struct server *server, struct error *e)
 {
     struct cluster *cluster = server->cluster;
@@ -45,30 +43,23 @@ enum errc cluster_voter_alone(struct server *server, struct error *e)
 static enum errc node_remove(struct server *server, const struct meta_node *node, struct error *e)
 {
     struct meta_command command = { .type = META_CMD_NODE_PUT, .node_put.node = *node };
-    struct meta_op op;
+    META_CALL(call);
     command.node_put.node.state = META_NODE_REMOVED_FOR_EVER;
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    meta_op_release(&op);
-    return rc;
+    return meta_call_propose(&server->context, &call, &command, e);
 }
 
 static enum errc others_remove(struct server *server, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.node_count; i++) {
-        const struct meta_node *node = &op.cluster.nodes[i];
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.node_count; i++) {
+        const struct meta_node *node = &call.op.cluster.nodes[i];
         if (node->role == ROLE_METADATA && node->state != META_NODE_REMOVED_FOR_EVER &&
             !node_id_equal(node->id, server->node_id)) {
             (void)printf("Removed from the cluster: %.*s\n", (int)node->name.len, (const char *)node->name.data);
             rc = node_remove(server, node, e);
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -85,7 +76,7 @@ static enum errc history_resume(struct server *server, struct error *e)
     }
     const struct meta_command command = { .type = META_CMD_HISTORY_RESUME, .history_resume = { env_wall_ms(server->env) } };
     uint8_t outcome = META_OK;
-    const enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    const enum errc rc = meta_call_outcome(&server->context, &command, &outcome, e);
     if (rc == ERRC_UNSUPPORTED) { /* in the middle of an upgrade, the salvage still follows moved shards */
         error_clear(e);
         return ERRC_OK;

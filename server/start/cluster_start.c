@@ -30,8 +30,7 @@
 #include <unistd.h>
 
 #define CALL_TIMEOUT_MS 30000
-#define PORT_GRACE_MS 10000
-#define ANSWER_ARENA_BYTES (4u << 20)
+#define PORT_GRACE_MS   10000
 #define CLASS_K_DEFAULT 4
 #define CLASS_M_DEFAULT 2
 
@@ -148,15 +147,10 @@ static enum errc step_voter_client(struct server *server, struct error *e)
  * process meanwhile (start_watch.h). */
 static enum errc step_voter_await(struct server *server, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
     for (bool said = false;; said = true) {
-        struct arena arena;
-        struct meta_op op;
+        META_CALL(call);
         struct error story = ERROR_INIT;
-        arena_init(&arena, ANSWER_ARENA_BYTES);
-        enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, &story);
-        meta_op_release(&op);
-        arena_done(&arena);
+        enum errc rc = meta_call_map(&server->context, &call, &story);
         if (rc != ERRC_UNAVAILABLE && rc != ERRC_TIMEOUT) {
             return rc == ERRC_OK ? rc : error_set(e, rc, "%s", story.text);
         }
@@ -194,7 +188,7 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     const struct process_identity *identity = &server->cluster->identity;
     struct meta_command command = { .type = META_CMD_NODE_PUT };
     struct meta_node *node = &command.node_put.node;
-    struct meta_op op;
+    META_CALL(call);
     *node = (struct meta_node){ .id = identity->node, .role = ROLE_METADATA, .state = META_NODE_IN,
                                 .address = slice_str(identity->address), .name = slice_str(identity->name),
                                 .zone = slice_str(server->options.zone) };
@@ -205,13 +199,12 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     if (rc != ERRC_OK) {
         return rc;
     }
-    rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome == META_NODE_REMOVED) {
+    rc = meta_call_propose(&server->context, &call, &command, e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_NODE_REMOVED) {
         rc = error_set(e, ERRC_DENIED, "this process was removed from the cluster: join with an empty --data");
-    } else if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the voter cannot be put into the map: outcome %u", op.result.outcome);
+    } else if (rc == ERRC_OK && call.op.result.outcome != META_OK) {
+        rc = error_set(e, ERRC_CONFLICT, "the voter cannot be put into the map: outcome %u", call.op.result.outcome);
     }
-    meta_op_release(&op);
     return rc;
 }
 

@@ -63,7 +63,7 @@ static uint32_t documents_make(const struct server *server, const char *policy, 
 static enum errc bucket_propose(struct server *server, const struct default_bucket *bucket, const struct meta_document *documents,
                                 uint32_t document_count, struct error *e)
 {
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_command command = {
         .type = META_CMD_BUCKET_CREATE,
         .bucket_create = { .bucket = { .name = slice_str(bucket->name),
@@ -75,17 +75,16 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
                            .document_count = document_count,
                            .documents = documents },
     };
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome == META_OK) {
+    enum errc rc = meta_call_propose(&server->context, &call, &command, e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_OK) {
         LOG_INFO(log_event("default_bucket_made"), log_text("bucket", bucket->name));
     } else if (rc == ERRC_NO_SPACE) { /* a full store must still start, in order to delete */
         LOG_WARN(log_event("metadata_full"), log_text("bucket", bucket->name), log_error_of(e));
         error_clear(e);
         rc = ERRC_OK;
-    } else if (rc == ERRC_OK && op.result.outcome != META_BUCKET_EXISTS) {
-        rc = error_set(e, ERRC_CONFLICT, "refused with outcome %u", op.result.outcome);
+    } else if (rc == ERRC_OK && call.op.result.outcome != META_BUCKET_EXISTS) {
+        rc = error_set(e, ERRC_CONFLICT, "refused with outcome %u", call.op.result.outcome);
     }
-    meta_op_release(&op);
     return rc == ERRC_OK ? rc : error_wrap(e, "making the bucket '%s'", bucket->name);
 }
 

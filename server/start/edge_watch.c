@@ -20,22 +20,21 @@ struct edge_watch {
 static bool block_check(struct server *server, const struct meta_bucket *bucket, struct arena *arena)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = access_block_setting(arena, bucket->owner) };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct error e = ERROR_INIT;
-    const bool has_answer = journal_ask(&server->context, &call, &query, &e) == 200;
+    const bool has_answer = meta_call_query(&server->context, &call, &query, &e) == ERRC_OK;
     if (has_answer && call.op.setting.outcome == META_OK) {
         edge_answers_block_set(server->s3.edge_answers, bucket, public_access_block_parse(call.op.setting.value));
     }
-    job_call_end(&call);
     return has_answer;
 }
 
 /* False: the metadata service does not answer. */
 static bool bucket_check(struct server *server, struct slice name)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct error e = ERROR_INIT;
-    bool has_answer = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = name }, &e) == 200;
+    bool has_answer = meta_call_bucket(&server->context, &call, name, &e) == ERRC_OK;
     if (has_answer) {
         const struct meta_bucket deleted = { .name = name };
         const struct meta_bucket *bucket = call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : &deleted;
@@ -43,7 +42,6 @@ static bool bucket_check(struct server *server, struct slice name)
             has_answer = block_check(server, bucket, &call.arena);
         }
     }
-    job_call_end(&call);
     return has_answer;
 }
 

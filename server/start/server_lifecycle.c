@@ -45,8 +45,7 @@
 
 #define QUERY_THREADS 2
 #define CALL_TIMEOUT_MS 30000
-#define LAST_CALLS_NS UINT64_C(3000000000) /* to voters, which may be gone too, of a process that ends */
-#define JOINS_ARENA_BYTES (4u << 20)
+#define LAST_CALLS_NS   UINT64_C(3000000000) /* to voters, which may be gone too, of a process that ends */
 
 /* ---- what features see of the server ---- */
 
@@ -280,16 +279,11 @@ static enum errc start_joins(struct server *server, struct error *e)
 {
     bool missing = false;
     bool joined[SERVER_DIRS_MAX] = { false };
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(&arena, JOINS_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
     if (rc == ERRC_OK) {
-        missing = disk_is_missing(server, &op.cluster);
+        missing = disk_is_missing(server, &call.op.cluster);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     for (unsigned i = 0; i < server->dirs.count && rc == ERRC_OK && !server->first_start; i++) {
         struct data_dir *dir = &server->dirs.dirs[i];
         if (dir->kind == DATA_DIR_UNREADABLE) {

@@ -23,7 +23,6 @@
 
 #include <stdlib.h>
 
-#define ARENA_BYTES (1u << 20)
 #define RATE_MAX 1000000
 
 /* Members of the body: each between spaces. */
@@ -131,27 +130,23 @@ static bool is_changed(const struct job_head *head, const struct job_place *plac
 
 static unsigned place_find(struct batch *b, const char *member, struct job_place *ret, struct meta_bucket *ret_bucket)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     unsigned status = place_read(b, member, ret);
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = ret->bucket, .from = META_DOC_BIT(META_DOC_SNAPSHOT) };
     if (status != 200) {
         return status;
     }
-    arena_init(&arena, ARENA_BYTES);
-    if (wait_query(&b->server->meta, b->server->completions, &arena, &op, &query, b->e) != ERRC_OK) {
+    if (meta_call_query(&b->server->context, &call, &query, b->e) != ERRC_OK) {
         status = 503;
-    } else if (op.documents.outcome != META_OK) {
+    } else if (call.op.documents.outcome != META_OK) {
         status = identity_fail(b->e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", (int)ret->bucket.len,
                                (const char *)ret->bucket.data);
-    } else if (own_bucket_is_read_only(&op.documents) && is_changed(&b->head, ret)) {
+    } else if (own_bucket_is_read_only(&call.op.documents) && is_changed(&b->head, ret)) {
         status = identity_fail(b->e, 409, "the %s is a read-only snapshot; deleting its policy makes it an ordinary bucket", member);
     } else {
-        *ret_bucket = op.documents.bucket;
+        *ret_bucket = call.op.documents.bucket;
         ret->bucket_id = ret_bucket->id;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return status;
 }
 
@@ -248,18 +243,13 @@ static unsigned encryption_read(struct batch *b)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = b->source.id, .from = META_DOC_BIT(META_DOC_ENCRYPTION) };
     struct s3_bucket_encryption bucket;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     if (voter_level(b->server->voter) < META_SEAL_LEVEL) {
         return server_fail(b->e, 409, "encryption needs level 10: upgrade every process of the cluster, and see 'cairn status'");
     }
-    arena_init(&arena, ARENA_BYTES);
-    unsigned status = wait_query(&b->server->meta, b->server->completions, &arena, &op, &query, b->e) != ERRC_OK ? 503
-                      : !own_bucket_encryption(&op.documents, &arena, &bucket) ? server_fail(b->e, 409, OWN_ENCRYPTION_UNREADABLE)
-                                                                               : order_make(b, &bucket);
-    meta_op_release(&op);
-    arena_done(&arena);
-    return status;
+    return meta_call_query(&b->server->context, &call, &query, b->e) != ERRC_OK ? 503
+           : !own_bucket_encryption(&call.op.documents, &call.arena, &bucket)   ? server_fail(b->e, 409, OWN_ENCRYPTION_UNREADABLE)
+                                                                                : order_make(b, &bucket);
 }
 
 /* A time, a day's beginning in UTC, or so long ago: 90s, 15m, 2h, 3d. */

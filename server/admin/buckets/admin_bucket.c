@@ -21,9 +21,6 @@
 #include <stdio.h>
 
 #define PAGE 1000
-#define PAGE_ARENA_BYTES (4u << 20)
-#define DOCUMENT_ARENA_BYTES (4u << 20)
-#define SETTING_ARENA_BYTES 8192
 
 /* ---- who may come in ---- */
 
@@ -34,37 +31,28 @@ struct bucket_doors {
 
 static enum errc account_block_get(struct server *server, struct slice owner, struct public_access_block *ret, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SETTING_ARENA_BYTES);
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = access_block_setting(&arena, owner) };
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    if (rc == ERRC_OK) {
-        *ret = public_access_block_parse(op.setting.outcome == META_OK ? op.setting.value : SLICE_EMPTY);
-    }
-    meta_op_release(&op);
-    arena_done(&arena);
+    char name[sizeof(META_SETTING_BLOCKS) + CANONICAL_ID_BYTES];
+    (void)snprintf(name, sizeof(name), META_SETTING_BLOCKS "%.*s", (int)owner.len, (const char *)owner.data);
+    META_CALL(call);
+    const enum errc rc = meta_call_setting(&server->context, &call, name, e);
+    *ret = public_access_block_parse(call.op.setting.value);
     return rc;
 }
 
 /* Of a bucket that is deleted meanwhile: no documents. Freed with bucket_access_unref(doors->access). */
 static enum errc doors_get(struct server *server, const struct meta_bucket *bucket, struct bucket_doors *ret, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = ACCESS_DOCUMENTS };
     enum errc rc = account_block_get(server, bucket->owner, &ret->account_block, e);
     if (rc != ERRC_OK) {
         return rc;
     }
-    arena_init(&arena, DOCUMENT_ARENA_BYTES);
-    rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    rc = meta_call_query(&server->context, &call, &query, e);
     if (rc == ERRC_OK) {
-        struct bucket_documents documents = access_documents(&op.documents);
+        struct bucket_documents documents = access_documents(&call.op.documents);
         ret->access = bucket_access_create(bucket->name, &documents);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -127,23 +115,19 @@ static enum errc entry_add(struct server *server, const struct meta_bucket *buck
 static json_t *buckets_page(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const char *after = admin_param_or(query, "after", "");
     const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(after), .limit = PAGE };
     json_t *json = json_object();
     json_t *buckets = json_array();
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    uint32_t count = rc == ERRC_OK ? op.buckets.count : 0;
+    enum errc rc = meta_call_query(&server->context, &call, &ask, e);
+    uint32_t count = rc == ERRC_OK ? call.op.buckets.count : 0;
     for (uint32_t i = 0; rc == ERRC_OK && i < count; i++) {
-        rc = entry_add(server, &op.buckets.buckets[i], set, buckets, e);
+        rc = entry_add(server, &call.op.buckets.buckets[i], set, buckets, e);
     }
-    bool more = count > 0 && op.buckets.truncated;
+    bool more = count > 0 && call.op.buckets.truncated;
     (void)json_object_set_new(json, "buckets", buckets);
-    (void)json_object_set_new(json, "next", more ? identity_text_json(op.buckets.buckets[count - 1].name) : json_null());
-    meta_op_release(&op);
-    arena_done(&arena);
+    (void)json_object_set_new(json, "next", more ? identity_text_json(call.op.buckets.buckets[count - 1].name) : json_null());
     *ret_status = rc == ERRC_OK ? 200 : 503;
     return json;
 }
@@ -218,15 +202,14 @@ static json_t *encryption_json(const struct bucket_access *access)
 
 static enum errc tags_set(struct server *server, const struct meta_bucket *bucket, json_t *json, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct s3_xml_node *root = NULL;
     json_t *tags = json_array();
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_TAGGING) };
-    arena_init(&arena, DOCUMENT_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    if (rc == ERRC_OK && op.documents.count > 0 &&
-        s3_document_read(&arena, op.documents.documents[0].value, META_DOCUMENT_BYTES_MAX, &s3_document_tagging, &root, NULL) != S3_ERROR_NONE) {
+    enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    if (rc == ERRC_OK && call.op.documents.count > 0 &&
+        s3_document_read(&call.arena, call.op.documents.documents[0].value, META_DOCUMENT_BYTES_MAX, &s3_document_tagging, &root, NULL) !=
+            S3_ERROR_NONE) {
         rc = error_set(e, ERRC_CORRUPT, "the bucket's tags cannot be read");
     }
     for (const struct s3_xml_node *tag = s3_xml_child(s3_xml_child(root, "TagSet"), "Tag"); tag != NULL; tag = s3_xml_again(tag)) {
@@ -234,8 +217,6 @@ static enum errc tags_set(struct server *server, const struct meta_bucket *bucke
                                                     identity_text_json(s3_xml_child_text(tag, "Value"))));
     }
     (void)json_object_set_new(json, "tags", tags);
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -304,24 +285,19 @@ static json_t *bucket_show(const struct admin_query *query, struct identity_set 
 {
     struct server *server = query->server;
     struct slice name = slice_str(admin_param_or(query, "name", ""));
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_BUCKET, .bucket = name };
+    META_CALL(call);
     json_t *json = NULL;
     if (name.len == 0 || name.len > BUCKET_NAME_BYTES_MAX) { /* no question that can be asked */
         *ret_status = bucket_unknown(name, e);
         return NULL;
     }
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    if (rc == ERRC_OK && op.buckets.count == 0) {
+    enum errc rc = meta_call_bucket(&server->context, &call, name, e);
+    if (rc == ERRC_OK && call.op.buckets.count == 0) {
         *ret_status = bucket_unknown(name, e);
     } else {
-        rc = rc == ERRC_OK ? bucket_describe(server, &op.buckets.buckets[0], set, &json, e) : rc;
+        rc = rc == ERRC_OK ? bucket_describe(server, &call.op.buckets.buckets[0], set, &json, e) : rc;
         *ret_status = rc == ERRC_OK ? 200 : 503;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return json;
 }
 
@@ -346,7 +322,7 @@ unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, s
     command.document_put.remove = strcmp(kind, "md5") == 0;
     enum errc rc = lifecycle_bucket_find(server, slice_str(name), &command.document_put.bucket_id, e);
     if (rc == ERRC_OK && command.document_put.bucket_id != 0) {
-        rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+        rc = meta_call_outcome(&server->context, &command, &outcome, e);
     }
     if (rc == ERRC_UNSUPPORTED) {
         error_clear(e);

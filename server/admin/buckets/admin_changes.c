@@ -22,18 +22,17 @@ static unsigned reader_find(struct server *server, const char *bucket, const cha
 
 unsigned admin_changes(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     uint64_t bucket = 0;
     unsigned status = reader_find(query->server, admin_param(query, "bucket"), admin_param(query, "name"), &bucket, e);
     if (status == 200) {
         const struct meta_query ask = meta_changes_query(bucket, META_READER_FEED, slice_str(admin_param(query, "name")), 0, 0);
-        status = journal_ask(query->process, &call, &ask, e);
+        status = http_status_of(meta_call_query(query->process, &call, &ask, e));
     }
     status = status == 200 ? refusal_status(change_feed_page_refusal(&call.op.changes), e) : status;
     if (status == 200) {
         *ret_json = change_feed_page(&call.op.changes, query->server->admin.version_cipher);
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -41,7 +40,7 @@ unsigned admin_changes(const struct admin_query *query, json_t **ret_json, struc
 static unsigned reader_put(const struct admin_query *query, struct meta_reader_put put, json_t **ret_json, struct error *e)
 {
     const char *bucket = identity_body_text(query, "bucket"), *name = identity_body_text(query, "reader");
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     put.kind = META_READER_FEED;
     put.name = slice_str(name);
     if (voter_level(query->server->voter) >= LEVEL_TENANTS) {
@@ -50,11 +49,11 @@ static unsigned reader_put(const struct admin_query *query, struct meta_reader_p
     }
     unsigned status = reader_find(query->server, bucket, name, &put.bucket_id, e);
     status = status == 200 ? limit_level_check(query->process, "journals", META_JOURNAL_LEVEL, e) : status;
-    status = status == 200
-        ? journal_propose(query->server, &call, &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e) : status;
+    status = status == 200 ? http_status_of(meta_call_propose(&query->server->context, &call,
+                                                              &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e))
+                           : status;
     status = status == 200 ? refusal_status(change_feed_refusal(&call.op.result), e) : status;
     *ret_json = json_pack("{s:s,s:s,s:I}", "bucket", bucket, "reader", name, "cursor", (json_int_t)call.op.result.value);
-    job_call_end(&call);
     return status;
 }
 

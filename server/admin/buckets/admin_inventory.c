@@ -5,6 +5,7 @@
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
 #include "server/admin/buckets/schedule_rows.h"
+#include "server/server.h"
 
 #define PAGE_BUCKETS 1000
 #define PAGE_ROWS 1000          /* and the rest of that bucket's */
@@ -12,7 +13,7 @@
 
 struct listing {
     struct server *server;
-    struct job_call buckets, rows, documents;
+    struct meta_call buckets, rows;
     json_t *inventories;
     struct error *e;
 };
@@ -42,26 +43,21 @@ static json_t *inventory_json(const struct meta_bucket *bucket, const struct met
 static enum errc bucket_list(struct listing *l, const struct meta_bucket *bucket)
 {
     const struct meta_query rows = job_schedule_query(bucket->id, 0);
-    const struct meta_documents_reply *page = &l->documents.op.documents;
-    uint8_t after[META_DOCUMENT_NAME_MAX];
-    struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_INVENTORY) };
-    enum errc rc = schedule_ask(l->server, &l->rows, &rows, l->e);
-    for (bool more = rc == ERRC_OK; more;) {
-        rc = schedule_ask(l->server, &l->documents, &query, l->e);
-        for (uint32_t i = 0; rc == ERRC_OK && i < page->count; i++) {
+    META_PAGES(pages, .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_INVENTORY));
+    const struct meta_documents_reply *page = &pages.call.op.documents;
+    pages.status = meta_call_query(&l->server->context, &l->rows, &rows, l->e);
+    while (meta_pages_next(&l->server->context, &pages, l->e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
             (void)json_array_append_new(l->inventories, inventory_json(bucket, &page->documents[i], &l->rows.op.jobs));
-            query.marker = slice_of(memcpy(after, page->documents[i].name.data, page->documents[i].name.len), page->documents[i].name.len);
         }
-        more = rc == ERRC_OK && page->truncated;
     }
-    return rc;
+    return pages.status;
 }
 
 static void listing_end(struct listing *l)
 {
-    job_call_end(&l->buckets);
-    job_call_end(&l->rows);
-    job_call_end(&l->documents);
+    meta_call_end(&l->buckets);
+    meta_call_end(&l->rows);
 }
 
 unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -71,7 +67,7 @@ unsigned admin_inventories(const struct admin_query *query, json_t **ret_json, s
                                     .marker = slice_str(admin_param_or(query, "after", "")),
                                     .limit = PAGE_BUCKETS };
     const struct meta_buckets_reply *page = &l.buckets.op.buckets;
-    enum errc rc = schedule_ask(l.server, &l.buckets, &ask, e);
+    enum errc rc = meta_call_query(&l.server->context, &l.buckets, &ask, e);
     uint32_t at = 0;
     for (; rc == ERRC_OK && at < page->count && json_array_size(l.inventories) < PAGE_ROWS; at++) {
         rc = (page->buckets[at].documents & META_DOC_BIT(META_DOC_INVENTORY)) != 0 ? bucket_list(&l, &page->buckets[at]) : ERRC_OK;
@@ -101,8 +97,7 @@ static enum errc source_list(struct listing *l, struct slice source)
     if (!s3_bucket_name_valid(source)) {
         return ERRC_OK;
     }
-    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket = source };
-    const enum errc rc = schedule_ask(l->server, &l->buckets, &query, l->e);
+    const enum errc rc = meta_call_bucket(&l->server->context, &l->buckets, source, l->e);
     if (rc != ERRC_OK || l->buckets.op.buckets.count == 0) {
         return rc;
     }

@@ -23,7 +23,7 @@
 struct piece { /* the verb's; while it waits, of server->completions */
     struct server *server;
     struct meta_query query;
-    struct job_call call;
+    struct meta_call call;
     struct session_read pin;
     struct key_task task;
     bool is_refused; /* for its key, as `e` says */
@@ -168,7 +168,7 @@ unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_jso
     wait_run(query->server->completions, piece_ask, &piece);
     unsigned status = waiter_wait(&piece.waiter) == ERRC_OK ? piece_answer(&piece, ret_json) : piece.is_refused ? 409 : 503;
     key_task_end(&piece.task);
-    job_call_end(&piece.call);
+    meta_call_end(&piece.call);
     enc_free(&piece.bytes);
     return status;
 }

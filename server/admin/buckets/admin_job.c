@@ -13,27 +13,13 @@
 
 #include <stdlib.h>
 
-#define ARENA_BYTES (4u << 20)
 #define PAGE_ROWS 250
 #define NUMBER_MAX (UINT64_C(1) << 39) /* ids of its rows have room for it */
 #define TRIES 5                        /* a worker may take its closing meanwhile */
 
-static enum errc view_ask(struct server *server, struct admin_job_view *view, const struct meta_query *query, struct error *e)
-{
-    if (view->op.client != NULL) {
-        meta_op_release(&view->op);
-    }
-    arena_done(&view->arena);
-    arena_init(&view->arena, ARENA_BYTES);
-    return wait_query(&server->meta, server->completions, &view->arena, &view->op, query, e);
-}
-
 void admin_job_end(struct admin_job_view *view)
 {
-    if (view->op.client != NULL) {
-        meta_op_release(&view->op);
-    }
-    arena_done(&view->arena);
+    meta_call_end(&view->call);
     mem_free(view);
 }
 
@@ -47,14 +33,14 @@ unsigned admin_job_get(struct server *server, uint64_t number, struct admin_job_
     if (number == 0 || number > NUMBER_MAX) {
         return server_fail(e, 404, none);
     }
-    if (view_ask(server, view, &living, e) != ERRC_OK) {
+    if (meta_call_query(&server->context, &view->call, &living, e) != ERRC_OK) {
         return 503;
     }
-    if (!job_rows_next(&view->op.jobs, &at, &view->job) || view->job.number != number) {
-        if (view_ask(server, view, &ended, e) != ERRC_OK) {
+    if (!job_rows_next(&view->call.op.jobs, &at, &view->job) || view->job.number != number) {
+        if (meta_call_query(&server->context, &view->call, &ended, e) != ERRC_OK) {
             return 503;
         }
-        const struct meta_job *row = job_row_found(&view->op, number);
+        const struct meta_job *row = job_row_found(&view->call.op, number);
         if (row == NULL) {
             return server_fail(e, 404, none);
         }
@@ -138,7 +124,7 @@ unsigned admin_job_show(const struct admin_query *query, json_t **ret_json, stru
 /* Gives the number of the last one. What cannot be read is left out: the workers' log names it. */
 static uint64_t page_append(struct server *server, struct admin_job_view *view, bool living, json_t *jobs)
 {
-    const struct meta_jobs_reply *page = &view->op.jobs;
+    const struct meta_jobs_reply *page = &view->call.op.jobs;
     struct job_rows *job = &view->job;
     for (uint32_t at = 0; living ? job_rows_next(page, &at, job) : at < page->count;) {
         if (!living) {
@@ -162,12 +148,13 @@ unsigned admin_jobs(const struct admin_query *query, json_t **ret_json, struct e
         ask = (struct meta_query){ .type = META_QRY_JOBS, .from = META_JOB_HEAD, .bucket_id = number_of(after + 1), .limit = PAGE_ROWS };
     }
     struct admin_job_view *view = mem_zalloc(sizeof(*view));
-    enum errc rc = view_ask(query->server, view, &ask, e);
+    enum errc rc = meta_call_query(query->process, &view->call, &ask, e);
     if (rc == ERRC_OK) {
         json_t *jobs = json_array();
         unsigned long long last = page_append(query->server, view, living, jobs);
-        json_t *next = view->op.jobs.truncated ? json_sprintf("%c%llu", living ? 'L' : 'E', last)
-                       : living ? json_string("E0") : json_null();
+        json_t *next = view->call.op.jobs.truncated ? json_sprintf("%c%llu", living ? 'L' : 'E', last)
+                       : living                     ? json_string("E0")
+                                                    : json_null();
         *ret_json = json_pack("{s:o,s:o}", "jobs", jobs, "next", next);
     }
     admin_job_end(view);
@@ -188,7 +175,7 @@ unsigned admin_job_put(struct server *server, const struct job_rows *job, const 
         changes[i + 1] = others[i];
     }
     const struct meta_command command = { .type = META_CMD_JOB_STEP, .job_step = { .count = other_count + 1, .changes = changes } };
-    enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    enum errc rc = meta_call_outcome(&server->context, &command, &outcome, e);
     enc_free(&value);
     server_jobs_look(atomic_load(&server->jobs));
     return rc != ERRC_OK ? 503 : outcome == META_OK ? 200 : server_fail(e, 409, "the job has changed meanwhile: try again");

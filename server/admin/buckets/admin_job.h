@@ -9,10 +9,10 @@
 #include "gateway/data/metadata_client.h"
 #include "jobs/job_record.h"
 #include "server/admin/admin_routes.h"
+#include "service/meta_call.h"
 
 struct admin_job_view {
-    struct arena arena;
-    struct meta_op op;
+    struct meta_call call;
     struct job_rows job; /* of one that has ended: its head alone, and rows NULL */
 };
 

@@ -8,21 +8,10 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-unsigned journal_propose(struct server *server, struct job_call *call, const struct meta_command *command, struct error *e)
-{
-    job_call_end(call);
-    return wait_propose(&server->meta, server->completions, &call->op, command, e) == ERRC_OK ? 200 : 503;
-}
-
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e)
 {
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), value } };
-    uint8_t outcome = META_OK;
-    unsigned status = limit_level_check(&server->context, "journals and targets", META_JOURNAL_LEVEL, e);
-    if (status == 200 && wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
-        return 503;
-    }
-    return outcome == META_OK ? status : identity_fail(e, 503, "the setting was not taken: outcome %u", outcome);
+    const unsigned status = limit_level_check(&server->context, "journals and targets", META_JOURNAL_LEVEL, e);
+    return status == 200 && meta_setting_write(&server->context, name, value, e) != ERRC_OK ? 503 : status;
 }
 
 unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *ret_id, struct error *e)
@@ -37,13 +26,11 @@ unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *
 
 static unsigned limits_get(struct server *server, struct journal_limits *ret, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    unsigned status = journal_ask(&server->context, &call,
-                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(JOURNAL_LIMITS_SETTING) }, e);
+    META_CALL(call);
+    unsigned status = http_status_of(meta_call_setting(&server->context, &call, JOURNAL_LIMITS_SETTING, e));
     if (status == 200 && journal_limits_decode(call.op.setting.value, ret) != ERRC_OK) {
         status = server_fail(e, 500, "the limits of journals cannot be read");
     }
-    job_call_end(&call);
     return status;
 }
 

@@ -12,8 +12,6 @@
 #include "service/job_call.h"
 
 /* admin_journal.c */
-/* These wait. The answer is call->op until the next one or job_call_end(); 503: there is none. */
-unsigned journal_propose(struct server *server, struct job_call *call, const struct meta_command *command, struct error *e);
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e); /* 409: not at this level */
 unsigned journal_bucket_find(struct server *server, const char *name, uint64_t *ret_id, struct error *e);   /* 404 */
 

@@ -16,8 +16,7 @@
 
 #include <stdio.h>
 
-#define PAGE 1000
-#define PAGE_ARENA_BYTES (4u << 20)
+#define PAGE      1000
 #define ASLEEP_NS UINT64_C(60000000000) /* so long is the list of sleeping rules good */
 
 uint64_t lifecycle_day_waits_s(struct server *server)
@@ -43,24 +42,20 @@ static enum errc bucket_add(struct server *server, const struct meta_bucket *buc
 unsigned admin_lifecycle(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const char *after = admin_param_or(query, "after", "");
     const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(after), .limit = PAGE };
     json_t *buckets = json_array();
     *ret_json = json_pack("{s:o}", "buckets", buckets);
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    uint32_t count = rc == ERRC_OK ? op.buckets.count : 0;
+    enum errc rc = meta_call_query(&server->context, &call, &ask, e);
+    uint32_t count = rc == ERRC_OK ? call.op.buckets.count : 0;
     for (uint32_t i = 0; rc == ERRC_OK && i < count; i++) {
-        if ((op.buckets.buckets[i].documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0) {
-            rc = bucket_add(server, &op.buckets.buckets[i], buckets, e);
+        if ((call.op.buckets.buckets[i].documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0) {
+            rc = bucket_add(server, &call.op.buckets.buckets[i], buckets, e);
         }
     }
-    bool more = count > 0 && op.buckets.truncated;
-    (void)json_object_set_new(*ret_json, "next", more ? identity_text_json(op.buckets.buckets[count - 1].name) : json_null());
-    meta_op_release(&op);
-    arena_done(&arena);
+    bool more = count > 0 && call.op.buckets.truncated;
+    (void)json_object_set_new(*ret_json, "next", more ? identity_text_json(call.op.buckets.buckets[count - 1].name) : json_null());
     json_number_set(*ret_json, "day_waits_seconds", lifecycle_day_waits_s(server));
     return rc == ERRC_OK ? 200 : 503;
 }
@@ -74,20 +69,15 @@ static unsigned too_old(struct error *e)
 
 enum errc lifecycle_bucket_find(struct server *server, struct slice name, uint64_t *ret_id, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_BUCKET, .bucket = name };
+    META_CALL(call);
     *ret_id = 0;
     if (name.len == 0 || name.len > BUCKET_NAME_BYTES_MAX) {
         return ERRC_OK;
     }
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    if (rc == ERRC_OK && op.buckets.count > 0) {
-        *ret_id = op.buckets.buckets[0].id;
+    enum errc rc = meta_call_bucket(&server->context, &call, name, e);
+    if (rc == ERRC_OK && call.op.buckets.count > 0) {
+        *ret_id = call.op.buckets.buckets[0].id;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -107,7 +97,7 @@ unsigned admin_lifecycle_start(const struct admin_query *query, json_t **ret_jso
     if (command.job_put.job.id == 0) {
         return server_fail(e, 404, "there is no such bucket: see 'cairn bucket list'");
     }
-    if (wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
+    if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
     if (outcome == META_STAND_BY) {
@@ -127,20 +117,15 @@ unsigned admin_lifecycle_confirm_day(const struct admin_query *query, json_t **r
 {
     struct server *server = query->server;
     uint8_t value[RULE_CLOCK_BYTES];
-    uint8_t outcome;
     uint64_t now_ms = env_wall_ms(server->env);
     if (voter_level(server->voter) < META_JOB_LEVEL) {
         return too_old(e);
     }
     const struct rule_clock confirmed = { .furthest_ms = now_ms };
     rule_clock_encode(&confirmed, value);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                          .setting_put = { slice_str(META_SETTING_RULE_CLOCK), slice_of(value, sizeof(value)) } };
-    if (wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
-        return 503;
-    }
-    if (outcome != META_OK) {
-        return server_fail(e, 409, "the day was not taken");
+    const enum errc rc = meta_setting_write(&server->context, META_SETTING_RULE_CLOCK, slice_of(value, sizeof(value)), e);
+    if (rc != ERRC_OK) {
+        return http_status_of(rc);
     }
     LOG_INFO(log_event("lifecycle_day_confirmed"), log_u64("ms", now_ms));
     server_jobs_look(atomic_load(&server->jobs));
@@ -153,30 +138,18 @@ unsigned admin_lifecycle_confirm_day(const struct admin_query *query, json_t **r
 /* Of all buckets, which takes a moment where there are many. Gives. */
 static json_t *asleep_find(struct server *server, bool *ret_complete)
 {
-    bool complete = true;
-    struct error e = ERROR_INIT;
-    struct arena arena;
-    struct meta_op op;
-    char marker[BUCKET_NAME_BYTES_MAX + 1] = "";
     json_t *names = json_array();
-    bool more = true;
-    while (more) {
-        const struct meta_query ask = { .type = META_QRY_BUCKETS, .marker = slice_str(marker), .limit = PAGE };
-        arena_init(&arena, PAGE_ARENA_BYTES);
-        more = wait_query(&server->meta, server->completions, &arena, &op, &ask, &e) == ERRC_OK;
-        for (uint32_t i = 0; more && i < op.buckets.count; i++) {
-            const struct meta_bucket *bucket = &op.buckets.buckets[i];
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE);
+    const struct meta_buckets_reply *page = &pages.call.op.buckets;
+    while (meta_pages_next(&server->context, &pages, NULL)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            const struct meta_bucket *bucket = &page->buckets[i];
             if ((bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0 && bucket_rules_sleep(server, bucket->id)) {
                 (void)json_array_append_new(names, identity_text_json(bucket->name));
             }
-            (void)snprintf(marker, sizeof(marker), "%.*s", (int)bucket->name.len, (const char *)bucket->name.data);
         }
-        complete = complete && more;
-        more = more && op.buckets.truncated;
-        meta_op_release(&op);
-        arena_done(&arena);
     }
-    *ret_complete = complete;
+    *ret_complete = pages.status == ERRC_OK;
     return names;
 }
 

@@ -17,9 +17,7 @@
 
 #include <stdlib.h>
 
-#define PAGE 1000
-#define PAGE_ARENA_BYTES (8u << 20)
-#define OBJECT_ARENA_BYTES (1u << 20)
+#define PAGE           1000
 #define DAYS_MAX 36500
 #define NEXT_BYTES_MAX (KEY_BYTES_MAX + 64)
 
@@ -46,8 +44,7 @@ static json_t *entry_json(const char *action, struct slice key, uint64_t due_ms,
 }
 
 struct extras {
-    struct arena arena;
-    struct meta_op op;
+    struct meta_call call;
     struct s3_tag tags[S3_OBJECT_TAGS_MAX];
 };
 
@@ -57,9 +54,9 @@ static enum errc extras_ask(struct preview *preview, const struct meta_list_entr
 {
     const struct meta_query query = { .type = META_QRY_OBJECT, .bucket_id = preview->bucket_id, .key = entry->key, .has_version = true,
                                       .version = { .seq = entry->row.seq, .nonce = entry->row.nonce } };
-    enum errc rc = wait_query(&preview->server->meta, preview->server->completions, &extras->arena, &extras->op, &query, e);
-    if (rc == ERRC_OK && tags_open(preview->server->store.keys, &extras->arena, &extras->op.object.attributes.tags) == ERRC_OK) {
-        lifecycle_walk_tags(version, extras->op.object.attributes.tags, extras->tags);
+    enum errc rc = meta_call_query(&preview->server->context, &extras->call, &query, e);
+    if (rc == ERRC_OK && tags_open(preview->server->store.keys, &extras->call.arena, &extras->call.op.object.attributes.tags) == ERRC_OK) {
+        lifecycle_walk_tags(version, extras->call.op.object.attributes.tags, extras->tags);
     }
     return rc;
 }
@@ -120,7 +117,6 @@ static enum errc version_look(struct preview *preview, const struct meta_list_re
     const struct meta_list_entry *entry = &page->entries[at];
     struct extras *extras = mem_zalloc(sizeof(*extras));
     enum errc rc = ERRC_OK;
-    arena_init(&extras->arena, OBJECT_ARENA_BYTES);
     if (entry->latest || !slice_equal(entry->key, preview->key)) {
         preview->above = (struct lifecycle_above){ .seq = 0 };
     }
@@ -132,12 +128,9 @@ static enum errc version_look(struct preview *preview, const struct meta_list_re
         rc = extras_ask(preview, entry, extras, &version, e);
     }
     if (rc == ERRC_OK) {
-        lifecycle_walk_pass(&preview->above, entry, version_tell(preview, entry, &version, &extras->op.object.attributes));
+        lifecycle_walk_pass(&preview->above, entry, version_tell(preview, entry, &version, &extras->call.op.object.attributes));
     }
-    if (extras->op.client != NULL) {
-        meta_op_release(&extras->op);
-    }
-    arena_done(&extras->arena);
+    meta_call_end(&extras->call);
     mem_free(extras);
     return rc;
 }
@@ -197,23 +190,23 @@ static void upload_look(struct preview *preview, const struct meta_upload *uploa
 
 static enum errc page_look(struct preview *preview, json_t **ret_next, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     struct meta_query query = { .type = preview->of_uploads ? META_QRY_LIST_UPLOADS : META_QRY_LIST_VERSIONS,
                                 .bucket_id = preview->bucket_id, .marker = preview->key, .marker_seq = preview->seq, .limit = PAGE };
     memcpy(query.upload_id, preview->upload_id, UPLOAD_ID_BYTES);
-    arena_init(&arena, PAGE_ARENA_BYTES);
-    enum errc rc = wait_query(&preview->server->meta, preview->server->completions, &arena, &op, &query, e);
+    enum errc rc = meta_call_query(&preview->server->context, &call, &query, e);
     /* Whether the last version of a page that is cut off is its key's last is known with the next page, which begins with it. */
-    uint32_t count = rc != ERRC_OK ? 0 : preview->of_uploads ? op.uploads.count : op.list.count - (op.list.truncated ? 1 : 0);
-    bool more = count > 0 && (preview->of_uploads ? op.uploads.truncated : op.list.truncated);
+    uint32_t count = rc != ERRC_OK         ? 0
+                     : preview->of_uploads ? call.op.uploads.count
+                                           : call.op.list.count - (call.op.list.truncated ? 1 : 0);
+    bool more = count > 0 && (preview->of_uploads ? call.op.uploads.truncated : call.op.list.truncated);
     for (uint32_t i = 0; rc == ERRC_OK && i < count; i++) {
         if (preview->of_uploads) {
-            upload_look(preview, &op.uploads.uploads[i]);
-            preview->key = op.uploads.uploads[i].key;
-            memcpy(preview->upload_id, op.uploads.uploads[i].upload_id, UPLOAD_ID_BYTES);
+            upload_look(preview, &call.op.uploads.uploads[i]);
+            preview->key = call.op.uploads.uploads[i].key;
+            memcpy(preview->upload_id, call.op.uploads.uploads[i].upload_id, UPLOAD_ID_BYTES);
         } else {
-            rc = version_look(preview, &op.list, i, e);
+            rc = version_look(preview, &call.op.list, i, e);
         }
     }
     if (!more && !preview->of_uploads) { /* then its uploads, from the first one on */
@@ -223,8 +216,6 @@ static enum errc page_look(struct preview *preview, json_t **ret_next, struct er
         more = true;
     }
     *ret_next = more ? next_json(preview) : json_null();
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
@@ -232,7 +223,7 @@ static unsigned preview_run(struct preview *preview, const struct admin_query *q
 {
     json_t *next = NULL;
     enum errc rc = bucket_rules_get(preview->server, preview->bucket_id, &preview->rules, e);
-    if (rc == ERRC_OK && preview->rules.document.documents.count == 0) {
+    if (rc == ERRC_OK && preview->rules.document.op.documents.count == 0) {
         return server_fail(e, 404, "the bucket has no lifecycle rules");
     }
     if (rc == ERRC_OK && preview->rules.unreadable) {

@@ -9,6 +9,7 @@
 #include "gateway/request/access/quota_check.h"
 #include "identity/iam/bucket_walk.h"
 #include "identity/store/users_change.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/server.h"
@@ -16,7 +17,6 @@
 
 #include <stdio.h>
 
-#define BUCKET_ARENA_BYTES (64u << 10)
 #define BUCKETS_SHOWN 1000
 
 /* Whose quota a request means. */
@@ -49,22 +49,11 @@ static uint8_t scope_of(struct slice text)
 
 static unsigned bucket_find(struct holder *holder, const char *name, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_BUCKET, .bucket = slice_str(name) };
-    enum errc rc = ERRC_OK;
-    holder->name = ask.bucket;
-    if (ask.bucket.len > 0 && ask.bucket.len <= BUCKET_NAME_BYTES_MAX) { /* else no question that can be asked */
-        arena_init(&arena, BUCKET_ARENA_BYTES);
-        rc = wait_query(&holder->server->meta, holder->server->completions, &arena, &op, &ask, e);
-        holder->bucket_id = rc == ERRC_OK && op.buckets.count > 0 ? op.buckets.buckets[0].id : 0;
-        meta_op_release(&op);
-        arena_done(&arena);
+    holder->name = slice_str(name);
+    if (lifecycle_bucket_find(holder->server, holder->name, &holder->bucket_id, e) != ERRC_OK) {
+        return 503;
     }
-    if (rc != ERRC_OK || holder->bucket_id != 0) {
-        return rc == ERRC_OK ? 200 : 503;
-    }
-    return identity_fail(e, 404, "there is no bucket '%.63s': see 'cairn bucket list'", name);
+    return holder->bucket_id != 0 ? 200 : identity_fail(e, 404, "there is no bucket '%.63s': see 'cairn bucket list'", name);
 }
 
 static unsigned account_find(struct holder *holder, const char *name, struct error *e)

@@ -6,7 +6,6 @@
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/server.h"
 
-#define ARENA_BYTES (4u << 20)
 #define PAGE 1000
 
 static const char *const members[RATE_KINDS] = { "requests_per_second", "bytes_in_per_second", "bytes_out_per_second" };
@@ -14,41 +13,35 @@ static const char *const members[RATE_KINDS] = { "requests_per_second", "bytes_i
 /* ---- the setting ---- */
 
 struct rates {
-    struct arena arena;
-    struct meta_op op; /* that the list borrows */
+    struct meta_call call; /* that the list borrows */
     struct rate_list list;
 };
 
 /* To be ended in any case. FORMAT, CORRUPT: they are there, and cannot be read. */
 static enum errc rates_get(struct server *server, struct rates *ret, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(RATES_SETTING) };
-    ret->list = (struct rate_list){ .count = 0 };
-    arena_init(&ret->arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &ret->arena, &ret->op, &query, e);
-    if (rc != ERRC_OK || ret->op.setting.outcome != META_OK) {
+    *ret = (struct rates){ .list.count = 0 };
+    enum errc rc = meta_call_setting(&server->context, &ret->call, RATES_SETTING, e);
+    if (rc != ERRC_OK || ret->call.op.setting.outcome != META_OK) {
         return rc;
     }
-    rc = rate_list_decode(ret->op.setting.value, &ret->list);
+    rc = rate_list_decode(ret->call.op.setting.value, &ret->list);
     return rc == ERRC_OK ? rc : error_set(e, rc, "the list of rates cannot be read: %s", errc_text(rc));
 }
 
 static enum errc rates_put(struct server *server, const struct rates *rates, struct error *e)
 {
     struct enc value = ENC_INIT;
-    uint8_t outcome;
     rate_list_encode(&value, &rates->list);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(RATES_SETTING), enc_slice(&value) } };
-    enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    const enum errc rc = meta_setting_write(&server->context, RATES_SETTING, enc_slice(&value), e);
     enc_free(&value);
-    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_CONFLICT, "the list of rates was not taken: outcome %u", outcome);
+    return rc;
 }
 
 static void rates_end(struct rates *rates)
 {
     rate_list_free(&rates->list);
-    meta_op_release(&rates->op);
-    arena_done(&rates->arena);
+    meta_call_end(&rates->call);
 }
 
 static json_t *rate_json(const struct rate *rate)

@@ -43,14 +43,13 @@ static unsigned threshold_read(struct server *server, const struct destination_s
     const struct meta_query query = { .type = META_QRY_DOCUMENTS,
                                       .bucket_id = state->bucket_id,
                                       .from = META_DOC_BIT(META_DOC_REPLICATION) };
-    struct job_call call = { .op.client = NULL };
-    const unsigned status = journal_ask(&server->context, &call, &query, e);
+    META_CALL(call);
+    const unsigned status = http_status_of(meta_call_query(&server->context, &call, &query, e));
     if (status == 200) {
         *ret_seconds =
             replication_terms_read(job_document_found(&call.op.documents, META_DOC_REPLICATION), state->remote, state->far_bucket)
                 .threshold_s;
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -138,17 +137,16 @@ unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_
     struct meta_command command = { .type = META_CMD_REPLICATION_PUT,
                                     .replication_put.what = is_failed ? META_REPLICATION_RETRY : META_REPLICATION_RESYNC };
     struct choice choice = { identity_body_text(query, "remote"), &command.replication_put };
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     unsigned status = journal_bucket_find(query->server, bucket, &choice.put->bucket_id, e);
     status = status == 200 ? destinations_visit(query->process, slot_choose, &choice, e) : status;
     if (status == 200 && choice.put->slots == 0) {
         return identity_fail(e, 409, "the bucket %.64s has no such destination: see 'cairn replication status'", bucket);
     }
-    status = status == 200 ? journal_propose(query->server, &call, &command, e) : status;
+    status = status == 200 ? http_status_of(meta_call_propose(&query->server->context, &call, &command, e)) : status;
     if (status == 200 && call.op.result.outcome != META_OK) {
         status = identity_fail(e, 404, "the bucket %.64s is gone", bucket);
     }
-    job_call_end(&call);
     *ret_json = json_pack("{s:s,s:i}", "bucket", bucket, "destinations", __builtin_popcount(choice.put->slots));
     return status;
 }

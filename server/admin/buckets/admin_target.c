@@ -33,7 +33,7 @@ static const struct book of_remotes = { &replicator_trade, "remote",
 struct targets {
     const struct book *book;
     struct server *server;
-    struct job_call call; /* that the list borrows */
+    struct meta_call call; /* that the list borrows */
     struct target_list list;
     struct target *meant; /* by the body */
     bool is_forced;       /* its removal */
@@ -44,8 +44,7 @@ static unsigned targets_get(struct server *server, const struct book *book, stru
 {
     struct target_list stored = { .count = 0 };
     *ret = (struct targets){ .book = book, .server = server };
-    unsigned status = journal_ask(&server->context, &ret->call,
-                                  &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(book->trade->setting) }, e);
+    unsigned status = http_status_of(meta_call_setting(&server->context, &ret->call, book->trade->setting, e));
     if (status == 200 && target_list_decode(ret->call.op.setting.value, &ret->call.arena, &stored) != ERRC_OK) {
         return identity_fail(e, 500, "the list of %ss cannot be read", book->noun);
     }
@@ -78,7 +77,7 @@ static unsigned targets_put(const struct targets *targets, struct error *e)
 static unsigned targets_end(struct targets *targets, unsigned status)
 {
     mem_free(targets->list.targets);
-    job_call_end(&targets->call);
+    meta_call_end(&targets->call);
     return status;
 }
 
@@ -132,8 +131,8 @@ static void record_show(const struct duty_record *record, json_t *json)
 static unsigned rows_make(const struct targets *targets, json_t *rows, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_JOBS, .from = META_JOB_DUTY };
-    struct job_call call = { .op.client = NULL };
-    unsigned status = targets->list.count > 0 ? journal_ask(&targets->server->context, &call, &query, e) : 200;
+    META_CALL(call);
+    unsigned status = targets->list.count > 0 ? http_status_of(meta_call_query(&targets->server->context, &call, &query, e)) : 200;
     for (uint32_t i = 0; status == 200 && i < targets->list.count; i++) {
         json_t *json = target_json(targets, &targets->list.targets[i]);
         struct duty_record record;
@@ -150,7 +149,6 @@ static unsigned rows_make(const struct targets *targets, json_t *rows, struct er
         (void)json_object_set_new(json, "buckets", json_array());
         (void)json_array_append_new(rows, json);
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -405,9 +403,9 @@ static unsigned waiting_find(void *data, const struct meta_reader_row *row, stru
 static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct error *e)
 {
     const struct meta_query query = meta_changes_query(skip->bucket_id, META_READER_TARGET, skip->target, 0, 1);
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     const struct meta_changes_reply *page = &call.op.changes;
-    unsigned status = journal_ask(&skip->server->context, &call, &query, e);
+    unsigned status = http_status_of(meta_call_query(&skip->server->context, &call, &query, e));
     if (status == 200 && page->count == 0) {
         status = identity_fail(e, 409, "no event of a bucket '%.64s' waits for this target: see 'cairn journal'", skip->bucket);
     }
@@ -427,9 +425,8 @@ static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct er
         *ret_json =
             json_pack("{s:s,s:o,s:I,s:b}", "bucket", skip->bucket, "key", change_json_text(is_test ? slice_str("") : page->changes[0].key),
                       "sequence", (json_int_t)cursor, "test_message", is_test);
-        status = journal_propose(skip->server, &call, &command, e);
+        status = http_status_of(meta_call_propose(&skip->server->context, &call, &command, e));
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -463,10 +460,9 @@ static unsigned rest_remove(void *data, const struct meta_reader_row *row, struc
     const struct targets *targets = data;
     const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
         .bucket_id = row->journal.bucket_id, .kind = row->reader.kind, .action = META_READER_REMOVE, .name = row->reader.name } };
-    struct job_call call = { .op.client = NULL };
-    unsigned status = reader_target(targets, row) == targets->meant ? journal_propose(targets->server, &call, &command, e) : 200;
-    job_call_end(&call);
-    return status;
+    META_CALL(call);
+    return reader_target(targets, row) == targets->meant ? http_status_of(meta_call_propose(&targets->server->context, &call, &command, e))
+                                                         : 200;
 }
 
 /* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
@@ -485,7 +481,8 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     *ret_json = target_json(&targets, targets.meant);
     memmove(targets.meant, targets.meant + 1, (size_t)(&targets.list.targets[--targets.list.count] - targets.meant) * sizeof(*targets.meant));
     status = targets_put(&targets, e);
-    return targets_end(&targets, status == 200 ? journal_propose(query->server, &targets.call, &command, e) : status);
+    return targets_end(&targets,
+                       status == 200 ? http_status_of(meta_call_propose(&query->server->context, &targets.call, &command, e)) : status);
 }
 
 unsigned admin_target_remove(const struct admin_query *query, json_t **ret_json, struct error *e)

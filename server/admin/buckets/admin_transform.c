@@ -28,7 +28,7 @@
 
 struct transforms {
     struct server *server;
-    struct job_call call; /* that the list borrows */
+    struct meta_call call; /* that the list borrows */
     struct transform_list list;
     struct transform room[TRANSFORMS_MAX];
     struct transform_path path_room[TRANSFORM_PATHS_MAX];
@@ -38,10 +38,9 @@ typedef unsigned transforms_verb(struct transforms *all, const struct admin_quer
 
 static unsigned verb_run(const struct admin_query *query, transforms_verb *verb, json_t **ret_json, struct error *e)
 {
-    const struct meta_query ask = { .type = META_QRY_SETTING, .name = slice_str(TRANSFORMS_SETTING) };
     struct transforms *all = mem_zalloc(sizeof(*all));
     struct transform_list stored = { .count = 0 };
-    unsigned status = journal_ask(query->process, &all->call, &ask, e);
+    unsigned status = http_status_of(meta_call_setting(query->process, &all->call, TRANSFORMS_SETTING, e));
     if (status == 200 && transform_list_decode(all->call.op.setting.value, &all->call.arena, &stored) != ERRC_OK) {
         status = server_fail(e, 500, "the list of transforms cannot be read");
     }
@@ -56,7 +55,7 @@ static unsigned verb_run(const struct admin_query *query, transforms_verb *verb,
         }
         status = verb(all, query, ret_json, e);
     }
-    job_call_end(&all->call);
+    meta_call_end(&all->call);
     mem_free(all);
     return status;
 }
@@ -237,13 +236,11 @@ static struct transform_path *path_read(struct transforms *all, const struct adm
 /* The path keeps no owner below level 11, nor if its bucket does not exist. */
 static unsigned owner_fill(struct transforms *all, struct transform_path *path, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
-    const unsigned status =
-        journal_ask(&all->server->context, &call, &(struct meta_query){ .type = META_QRY_BUCKET, .bucket = path->bucket }, e);
+    META_CALL(call);
+    const unsigned status = http_status_of(meta_call_bucket(&all->server->context, &call, path->bucket, e));
     if (status == 200 && call.op.buckets.count > 0 && voter_level(all->server->voter) >= LEVEL_TENANTS) {
         path->owner = arena_copy(&all->call.arena, call.op.buckets.buckets[0].owner);
     }
-    job_call_end(&call);
     return status;
 }
 

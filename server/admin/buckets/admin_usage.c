@@ -99,24 +99,17 @@ static bool point_take(struct report *r, const struct meta_usage_point *point, u
 /* Behind all of r->series. */
 static unsigned rows_make(struct report *r, bool *ret_more)
 {
-    struct job_call call = { .op.client = NULL };
-    const struct meta_usage_reply *page = &call.op.usage;
-    struct meta_query query = { .type = META_QRY_USAGE, .prefix = enc_slice(&r->wanted), .from = r->first };
-    bool has_room = true, goes_on = true;
-    enum errc rc = ERRC_OK;
-    for (unsigned questions = 1; goes_on; questions++) {
-        query.marker = enc_slice(&r->series);
-        rc = schedule_ask(r->server, &call, &query, r->e);
-        for (uint32_t i = 0; rc == ERRC_OK && has_room && i < page->count; i++) {
-            has_room = point_take(r, &page->points[i], questions);
-            query.marker_seq = page->points[i].hour;
+    META_PAGES(pages, .type = META_QRY_USAGE, .prefix = enc_slice(&r->wanted), .from = r->first, .marker = enc_slice(&r->series));
+    bool has_room = true;
+    for (unsigned questions = 1; has_room && meta_pages_next(&r->server->context, &pages, r->e); questions++) {
+        for (uint32_t i = 0; has_room && i < pages.call.op.usage.count; i++) {
+            has_room = point_take(r, &pages.call.op.usage.points[i], questions);
         }
-        goes_on = rc == ERRC_OK && has_room && page->truncated && page->count > 0;
+        pages.query.marker = enc_slice(&r->series);
     }
     series_end(r);
-    job_call_end(&call);
     *ret_more = !has_room;
-    return rc == ERRC_OK ? 200 : 503;
+    return http_status_of(pages.status);
 }
 
 /* ---- what is asked ---- */

@@ -21,15 +21,14 @@ static json_t *tracked_json(const struct job_schedule *schedule)
 
 unsigned admin_usage_tracked(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct job_schedule schedule;
     const struct meta_query ask = { .type = META_QRY_JOBS,
                                     .from = META_JOB_SCHEDULE,
                                     .bucket_id = strtoull(admin_param_or(query, "after", "0"), NULL, 10) };
     const struct meta_jobs_reply *page = &call.op.jobs;
     unsigned status = admin_job_level_check(query->server, e);
-    if (status != 200 || schedule_ask(query->server, &call, &ask, e) != ERRC_OK) {
-        job_call_end(&call);
+    if (status != 200 || meta_call_query(&query->server->context, &call, &ask, e) != ERRC_OK) {
         return status != 200 ? status : 503;
     }
     json_t *tracked = json_array();
@@ -41,7 +40,6 @@ unsigned admin_usage_tracked(const struct admin_query *query, json_t **ret_json,
     bool more = page->truncated && page->count > 0;
     json_t *next = more ? json_sprintf("%llu", (unsigned long long)page->jobs[page->count - 1].id) : json_null();
     *ret_json = json_pack("{s:o,s:o}", "tracked", tracked, "next", next);
-    job_call_end(&call);
     return 200;
 }
 
@@ -51,7 +49,7 @@ struct tracking {
     struct server *server;
     uint64_t bucket_id;
     struct enc name;
-    struct job_call rows;
+    struct meta_call rows;
     const struct meta_job *row; /* NULL: it is not tracked */
     struct job_schedule schedule;
     struct error *e;
@@ -71,7 +69,7 @@ static unsigned tracking_read(struct tracking *t, const struct admin_query *quer
     }
     const struct meta_query ask = job_schedule_query(t->bucket_id, META_SCHEDULE_INVENTORIES);
     enc_format(&t->name, "%s/%s", bucket, prefix);
-    if (schedule_ask(t->server, &t->rows, &ask, t->e) != ERRC_OK) {
+    if (meta_call_query(&t->server->context, &t->rows, &ask, t->e) != ERRC_OK) {
         return 503;
     }
     t->row = schedule_find(&t->rows.op.jobs, ask.bucket_id + 1, meta_schedule_id(t->bucket_id + 1, 0), enc_slice(&t->name), &t->schedule);
@@ -83,7 +81,7 @@ static unsigned change_make(struct tracking *t, enum meta_job_action action, str
     const struct meta_job_change change = { (uint8_t)action, row, 0 };
     const struct meta_command command = { .type = META_CMD_JOB_STEP, .job_step = { 1, &change, t->bucket_id, SLICE_EMPTY } };
     uint8_t outcome;
-    if (wait_outcome(&t->server->meta, t->server->completions, &command, &outcome, t->e) != ERRC_OK) {
+    if (meta_call_outcome(&t->server->context, &command, &outcome, t->e) != ERRC_OK) {
         return 503;
     }
     server_jobs_look(atomic_load(&t->server->jobs));
@@ -130,7 +128,7 @@ static unsigned tracking_run(const struct admin_query *query, unsigned (*change)
     if (status == 200) {
         *ret_json = json_pack("{s:o}", "name", identity_text_json(enc_slice(&t.name)));
     }
-    job_call_end(&t.rows);
+    meta_call_end(&t.rows);
     enc_free(&t.name);
     return status;
 }

@@ -6,7 +6,6 @@
 #include "identity/store/users_change.h"
 #include "server/server.h"
 
-#define ARENA_BYTES (1u << 20)
 #define COPIED_DOCUMENTS                                                                                                                   \
     (META_DOC_BIT(META_DOC_OWNERSHIP) | META_DOC_BIT(META_DOC_PUBLIC_ACCESS) | META_DOC_BIT(META_DOC_OPAQUE_ETAGS) |                       \
      META_DOC_BIT(META_DOC_ENCRYPTION))
@@ -16,7 +15,7 @@ static unsigned mark_make(struct server *server, const struct meta_documents_rep
                           struct error *e)
 {
     unsigned level = 0;
-    if (wait_level(&server->meta, server->completions, &level, e) != ERRC_OK) {
+    if (meta_level_read(&server->context, &level, e) != ERRC_OK) {
         return 503;
     }
     const struct bucket_documents documents = access_documents(source);
@@ -35,7 +34,7 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
     struct meta_document documents[META_DOC_COUNT];
     struct meta_command command = { .type = META_CMD_BUCKET_CREATE, .bucket_create.documents = documents };
     struct enc policy = ENC_INIT, mark = ENC_INIT;
-    struct meta_op op;
+    META_CALL(call);
     const unsigned status = mark_make(server, source, read_only, &mark, e);
     if (status != 200) {
         enc_free(&mark);
@@ -57,11 +56,10 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
         snapshot_policy_write(name, &policy);
         documents[command.bucket_create.document_count++] = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, enc_slice(&policy) };
     }
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    bool made = rc == ERRC_OK && op.result.outcome == META_OK;
-    *ret_id = made ? op.result.value : 0;
-    const bool is_at_limit = rc == ERRC_OK && op.result.outcome == META_QUOTA;
-    meta_op_release(&op);
+    enum errc rc = meta_call_propose(&server->context, &call, &command, e);
+    bool made = rc == ERRC_OK && call.op.result.outcome == META_OK;
+    *ret_id = made ? call.op.result.value : 0;
+    const bool is_at_limit = rc == ERRC_OK && call.op.result.outcome == META_QUOTA;
     enc_free(&policy);
     enc_free(&mark);
     if (is_at_limit) {
@@ -71,17 +69,16 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
            : server_fail(e, 409, "there is a bucket of that name already: 'cairn batch copy' copies into one");
 }
 
-static unsigned user_pass(struct server *server, struct arena *arena, uint64_t source_id, uint64_t id, struct error *e)
+static unsigned user_pass(struct server *server, uint64_t source_id, uint64_t id, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_QUOTAS, .bucket_id = source_id };
-    struct meta_op op;
+    META_CALL(call);
     uint8_t outcome;
-    enum errc rc = wait_query(&server->meta, server->completions, arena, &op, &query, e);
-    if (rc == ERRC_OK && op.quotas.user.len > 0) {
-        const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { id, op.quotas.user } };
-        rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    if (rc == ERRC_OK && call.op.quotas.user.len > 0) {
+        const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { id, call.op.quotas.user } };
+        rc = meta_call_outcome(&server->context, &command, &outcome, e);
     }
-    meta_op_release(&op);
     return rc == ERRC_OK ? 200 : 503;
 }
 
@@ -91,14 +88,9 @@ unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct sli
                                       .bucket_id = source_id,
                                       .from = COPIED_DOCUMENTS | META_DOC_BIT(META_DOC_POLICY) | META_DOC_BIT(META_DOC_TAGGING) |
                                               META_DOC_BIT(META_DOC_SNAPSHOT) };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, ARENA_BYTES);
-    unsigned status = wait_query(&server->meta, server->completions, &arena, &op, &query, e) != ERRC_OK ? 503
-                      : op.documents.outcome != META_OK ? server_fail(e, 404, "the bucket is gone")
-                                                        : create(server, &op.documents, name, read_only, ret_id, e);
-    meta_op_release(&op);
-    status = status == 200 ? user_pass(server, &arena, source_id, *ret_id, e) : status;
-    arena_done(&arena);
-    return status;
+    META_CALL(call);
+    unsigned status = meta_call_query(&server->context, &call, &query, e) != ERRC_OK ? 503
+                      : call.op.documents.outcome != META_OK                         ? server_fail(e, 404, "the bucket is gone")
+                                                             : create(server, &call.op.documents, name, read_only, ret_id, e);
+    return status == 200 ? user_pass(server, source_id, *ret_id, e) : status;
 }

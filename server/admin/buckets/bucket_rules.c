@@ -9,12 +9,12 @@
 #define ARENA_BYTES (24u << 20) /* the longest document and what is read from it */
 
 /* Its job, if there is one: the answer's first. */
-static enum errc job_ask(struct server *server, uint64_t bucket_id, struct arena *arena, struct meta_op *op,
-                         const struct meta_job **ret_job, struct error *e)
+static enum errc job_ask(struct server *server, uint64_t bucket_id, struct meta_call *call, const struct meta_job **ret_job,
+                         struct error *e)
 {
     const struct meta_query query = job_row_query(META_JOB_LIFECYCLE, bucket_id);
-    enum errc rc = wait_query(&server->meta, server->completions, arena, op, &query, e);
-    *ret_job = job_row_found(op, bucket_id);
+    enum errc rc = meta_call_query(&server->context, call, &query, e);
+    *ret_job = job_row_found(&call->op, bucket_id);
     return rc;
 }
 
@@ -36,25 +36,21 @@ enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct buc
     const struct meta_job *job = NULL;
     *ret = (struct bucket_rules){ .act = false };
     arena_init(&ret->arena, ARENA_BYTES);
-    enum errc rc = job_ask(server, bucket_id, &ret->arena, &ret->job, &job, e);
+    enum errc rc = job_ask(server, bucket_id, &ret->job, &job, e);
     if (rc == ERRC_OK) {
-        rc = wait_query(&server->meta, server->completions, &ret->arena, &ret->document, &query, e);
+        rc = meta_call_query(&server->context, &ret->document, &query, e);
     }
-    if (rc != ERRC_OK || ret->document.documents.count == 0) {
+    if (rc != ERRC_OK || ret->document.op.documents.count == 0) {
         return rc;
     }
-    bucket_rules_read(ret, ret->document.documents.documents[0].value, job);
+    bucket_rules_read(ret, ret->document.op.documents.documents[0].value, job);
     return ERRC_OK;
 }
 
 void bucket_rules_end(struct bucket_rules *rules)
 {
-    if (rules->job.client != NULL) {
-        meta_op_release(&rules->job);
-    }
-    if (rules->document.client != NULL) {
-        meta_op_release(&rules->document);
-    }
+    meta_call_end(&rules->job);
+    meta_call_end(&rules->document);
     arena_done(&rules->arena);
 }
 
@@ -69,8 +65,7 @@ bool bucket_rules_sleep(struct server *server, uint64_t bucket_id)
     struct error e = ERROR_INIT;
     struct bucket_rules rules = { .act = false };
     const struct meta_job *job;
-    arena_init(&rules.arena, ARENA_BYTES);
-    bool known = job_ask(server, bucket_id, &rules.arena, &rules.job, &job, &e) == ERRC_OK;
+    bool known = job_ask(server, bucket_id, &rules.job, &job, &e) == ERRC_OK;
     bool sleep = known && job == NULL;
     if (job != NULL && (job->value.len == 0 || job->value.data[0] < META_RULES_MOVE)) {
         bucket_rules_end(&rules);

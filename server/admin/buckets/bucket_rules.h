@@ -9,6 +9,7 @@
 #include "gateway/data/metadata_client.h"
 #include "gateway/s3/documents/s3_lifecycle_rules.h"
 #include "jobs/lifecycle/lifecycle_progress.h"
+#include "service/meta_call.h"
 
 #include <jansson.h>
 
@@ -16,7 +17,7 @@ struct server;
 
 struct bucket_rules {
     struct arena arena;
-    struct meta_op document, job;   /* whose slices the others have */
+    struct meta_call document, job; /* whose slices the others have */
     struct lifecycle_rules rules;   /* those that are Enabled */
     bool act;                       /* false: they were stored when nothing acted on them, and nobody has begun them since */
     bool unreadable;                /* what is stored is no document of rules: nothing acts on it */

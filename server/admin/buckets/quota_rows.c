@@ -8,7 +8,6 @@
 
 #include <stdio.h>
 
-#define ARENA_BYTES (4u << 20)
 #define WARNINGS_SHOWN 20
 
 enum quota_state quota_state_of(const struct meta_quota *quota)
@@ -52,18 +51,13 @@ json_t *quota_json(const struct meta_quota *quota, struct identity_set *set)
 
 /* ---- reading ---- */
 
-struct asked {
-    struct arena arena;
-    struct meta_op op;
-    struct meta_quotas_reply reply; /* empty after an error */
-};
-
-/* To be ended in any case. */
-static enum errc ask(struct server *server, const struct meta_query *query, struct asked *ret, struct error *e)
+/* The answer is empty after an error. */
+static enum errc ask(struct server *server, const struct meta_query *query, struct meta_call *call, struct error *e)
 {
-    arena_init(&ret->arena, ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &ret->arena, &ret->op, query, e);
-    ret->reply = rc == ERRC_OK ? ret->op.quotas : (struct meta_quotas_reply){ .count = 0 };
+    const enum errc rc = meta_call_query(&server->context, call, query, e);
+    if (rc != ERRC_OK) {
+        call->op.quotas = (struct meta_quotas_reply){ .count = 0 };
+    }
     if (rc == ERRC_FORMAT) {
         error_clear(e);
         return ERRC_OK;
@@ -71,25 +65,18 @@ static enum errc ask(struct server *server, const struct meta_query *query, stru
     return rc;
 }
 
-static void asked_end(struct asked *asked)
-{
-    meta_op_release(&asked->op);
-    arena_done(&asked->arena);
-}
-
 enum errc quota_rows_get(struct server *server, struct meta_quota *quota, struct error *e)
 {
     const struct meta_amount none = { META_QUOTA_NONE, META_QUOTA_NONE };
     const struct meta_query query = { .type = META_QRY_QUOTAS, .from = quota->scope, .name = quota->name, .marker_inclusive = true,
                                       .limit = 1 };
-    struct asked asked;
+    META_CALL(asked);
     enum errc rc = ask(server, &query, &asked, e);
-    const struct meta_quota *first = asked.reply.quotas;
-    bool is_it = asked.reply.count > 0 && first->scope == quota->scope && slice_equal(first->name, quota->name);
+    const struct meta_quota *first = asked.op.quotas.quotas;
+    bool is_it = asked.op.quotas.count > 0 && first->scope == quota->scope && slice_equal(first->name, quota->name);
     quota->most = is_it ? first->most : none;
     quota->soft = is_it ? first->soft : none;
     quota->used = is_it ? first->used : (struct meta_amount){ 0, 0 };
-    asked_end(&asked);
     return rc;
 }
 
@@ -123,13 +110,12 @@ enum errc quota_rows_page(struct server *server, struct quota_cursor *cursor, vo
                           void *data, struct error *e)
 {
     const struct meta_query query = quota_cursor_query(cursor);
-    struct asked asked;
+    META_CALL(asked);
     enum errc rc = ask(server, &query, &asked, e);
-    for (uint32_t i = 0; i < asked.reply.count; i++) {
-        see(data, &asked.reply.quotas[i]);
+    for (uint32_t i = 0; i < asked.op.quotas.count; i++) {
+        see(data, &asked.op.quotas.quotas[i]);
     }
-    quota_cursor_pass(cursor, &asked.reply);
-    asked_end(&asked);
+    quota_cursor_pass(cursor, &asked.op.quotas);
     return rc;
 }
 
@@ -139,7 +125,7 @@ enum errc quota_rows_put(struct server *server, const struct meta_quota *quota, 
 {
     const struct meta_command command = { .type = META_CMD_QUOTA_PUT, .quota_put = { *quota, !quota_has_limits(quota) } };
     uint8_t outcome;
-    enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    enum errc rc = meta_call_outcome(&server->context, &command, &outcome, e);
     if (rc != ERRC_OK || outcome == META_OK) {
         return rc;
     }
@@ -151,7 +137,7 @@ enum errc quota_rows_assign(struct server *server, uint64_t bucket_id, struct sl
 {
     const struct meta_command command = { .type = META_CMD_BUCKET_USER, .bucket_user = { bucket_id, user } };
     uint8_t outcome; /* OK, or NO_BUCKET */
-    return wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    return meta_call_outcome(&server->context, &command, &outcome, e);
 }
 
 /* ---- for other verbs ---- */
@@ -159,15 +145,14 @@ enum errc quota_rows_assign(struct server *server, uint64_t bucket_id, struct sl
 enum errc quota_rows_of_bucket(struct server *server, uint64_t bucket_id, struct identity_set *set, json_t *json, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_QUOTAS, .bucket_id = bucket_id };
-    struct asked asked;
+    META_CALL(asked);
     json_t *quotas = json_array();
     enum errc rc = ask(server, &query, &asked, e);
-    for (uint32_t i = 0; i < asked.reply.count; i++) {
-        (void)json_array_append_new(quotas, quota_json(&asked.reply.quotas[i], set));
+    for (uint32_t i = 0; i < asked.op.quotas.count; i++) {
+        (void)json_array_append_new(quotas, quota_json(&asked.op.quotas.quotas[i], set));
     }
     (void)json_object_set_new(json, "quotas", quotas);
-    (void)json_object_set_new(json, "quota_user", asked.reply.user.len > 0 ? identity_text_json(asked.reply.user) : json_null());
-    asked_end(&asked);
+    (void)json_object_set_new(json, "quota_user", asked.op.quotas.user.len > 0 ? identity_text_json(asked.op.quotas.user) : json_null());
     return rc;
 }
 
@@ -207,13 +192,19 @@ static void warning_see(void *data, const struct meta_quota *quota)
 enum errc quota_rows_warnings(struct server *server, json_t *json, struct error *e)
 {
     struct warnings warnings = { .server = server, .shown = json_array() };
-    struct quota_cursor cursor = { .scope = 0 };
-    enum errc rc = ERRC_OK;
-    while (rc == ERRC_OK && !cursor.at_end) {
-        rc = quota_rows_page(server, &cursor, warning_see, &warnings, e);
+    META_PAGES(pages, .type = META_QRY_QUOTAS);
+    const struct meta_quotas_reply *page = &pages.call.op.quotas;
+    while (meta_pages_next(&server->context, &pages, e)) {
+        for (uint32_t i = 0; i < page->count; i++) {
+            warning_see(&warnings, &page->quotas[i]);
+        }
+    }
+    if (pages.status == ERRC_FORMAT) {
+        error_clear(e);
+        pages.status = ERRC_OK;
     }
     (void)json_object_set_new(json, "quota_warnings", warnings.shown);
     json_number_set(json, "quota_warning_count", warnings.count);
     users_view_close(warnings.set);
-    return rc;
+    return pages.status;
 }

@@ -70,19 +70,15 @@ static void job_check(struct server *server, const struct job_rows *job)
 
 static void jobs_check(struct rights_watch *watch)
 {
-    struct job_call call = { .op.client = NULL };
-    struct error e = ERROR_INIT;
+    META_PAGES(pages, 0);
     watch->job.number = 0;
-    do {
-        const struct meta_query query = job_rows_query(watch->job.number, PAGE_ROWS);
-        if (journal_ask(&watch->server->context, &call, &query, &e) != 200) {
-            break;
-        }
-        for (uint32_t at = 0; job_rows_next(&call.op.jobs, &at, &watch->job);) {
+    pages.query = job_rows_query(0, PAGE_ROWS);
+    while (meta_pages_next(&watch->server->context, &pages, NULL)) {
+        for (uint32_t at = 0; job_rows_next(&pages.call.op.jobs, &at, &watch->job);) {
             job_check(watch->server, &watch->job);
         }
-    } while (call.op.jobs.truncated);
-    job_call_end(&call);
+        pages.query = job_rows_query(watch->job.number, PAGE_ROWS); /* a page may end within a job's rows */
+    }
 }
 
 static void bindings_upgrade(void *data)

@@ -3,15 +3,6 @@
 #include "identity/store/users_change.h"
 #include "server/server.h"
 
-#define ARENA_BYTES (8u << 20)
-
-enum errc schedule_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e)
-{
-    job_call_end(call);
-    arena_init(&call->arena, ARENA_BYTES);
-    return wait_query(&server->meta, server->completions, &call->arena, &call->op, query, e);
-}
-
 const struct meta_job *schedule_find(const struct meta_jobs_reply *page, uint64_t first_id, uint64_t end_id, struct slice name,
                                      struct job_schedule *ret_schedule)
 {

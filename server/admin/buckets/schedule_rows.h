@@ -13,8 +13,6 @@
 
 struct server;
 
-/* The answer is call->op, until the next one, which must not borrow from it, or job_call_end(). */
-MUST_CHECK enum errc schedule_ask(struct server *server, struct job_call *call, const struct meta_query *query, struct error *e);
 /* The row of that name on a page of job_schedule_query(), between two places of a bucket; NULL: there is none. */
 const struct meta_job *schedule_find(const struct meta_jobs_reply *page, uint64_t first_id, uint64_t end_id, struct slice name,
                                      struct job_schedule *ret_schedule);

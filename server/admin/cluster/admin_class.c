@@ -33,16 +33,10 @@ static const char *body_text(const struct admin_query *query, const char *name)
 static unsigned list_put(struct server *server, const struct storage_classes *list, struct error *e)
 {
     struct enc value = ENC_INIT;
-    uint8_t outcome;
     storage_classes_encode(&value, list);
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                          .setting_put = { slice_str(STORAGE_CLASSES_SETTING), enc_slice(&value) } };
-    enum errc rc = wait_outcome(&server->meta, server->completions, &command, &outcome, e);
+    const enum errc rc = meta_setting_write(&server->context, STORAGE_CLASSES_SETTING, enc_slice(&value), e);
     enc_free(&value);
-    if (rc != ERRC_OK) {
-        return 503;
-    }
-    return outcome == META_OK ? 200 : server_fail(e, 409, "the list of storage classes was not taken");
+    return http_status_of(rc);
 }
 
 static json_t *class_json(const char *name, uint8_t k, uint8_t m)
@@ -166,7 +160,7 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         command.bucket_class.class_k = class->k;
         command.bucket_class.class_m = class->m;
     }
-    if (wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
+    if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
     if (outcome != META_OK) {

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NODES_ARENA_BYTES (4u << 20)
 #define TOKEN_MINUTES_MAX (7 * 24 * 60)
 #define TOKEN_SECRET_BYTES 16
 
@@ -44,9 +43,7 @@ static json_t *node_json(struct server *server, const struct meta_node *node)
 unsigned admin_nodes(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_CLUSTER };
+    META_CALL(call);
     if (server->cluster == NULL) {
         return server_fail(e, 409, "this server is no cluster: it is one process");
     }
@@ -54,13 +51,10 @@ unsigned admin_nodes(const struct admin_query *query, json_t **ret_json, struct 
     json_t *nodes = json_array();
     (void)json_object_set_new(json, "nodes", nodes);
     *ret_json = json;
-    arena_init(&arena, NODES_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.node_count; i++) {
-        (void)json_array_append_new(nodes, node_json(server, &op.cluster.nodes[i]));
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.node_count; i++) {
+        (void)json_array_append_new(nodes, node_json(server, &call.op.cluster.nodes[i]));
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc == ERRC_OK ? 200 : 503;
 }
 
@@ -93,7 +87,7 @@ unsigned admin_token_create(const struct admin_query *query, json_t **ret_json, 
     enum cluster_role role = ROLE_NONE;
     uint8_t secret[TOKEN_SECRET_BYTES];
     char *text = NULL;
-    struct meta_op op;
+    META_CALL(call);
     struct meta_command command = { .type = META_CMD_TOKEN_PUT };
     if (server->cluster == NULL) {
         return server_fail(e, 409, "this server is no cluster: nothing can join it");
@@ -115,12 +109,11 @@ unsigned admin_token_create(const struct admin_query *query, json_t **ret_json, 
     if (rc != ERRC_OK) {
         return 500;
     }
-    rc = wait_propose(&server->meta, server->completions, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome == META_OK) {
+    rc = meta_call_propose(&server->context, &call, &command, e);
+    if (rc == ERRC_OK && call.op.result.outcome == META_OK) {
         *ret_json = json_pack("{s:s,s:s,s:I}", "token", text, "role", name, "expires_minutes", minutes);
     }
-    bool put = rc == ERRC_OK && op.result.outcome == META_OK;
-    meta_op_release(&op);
+    bool put = rc == ERRC_OK && call.op.result.outcome == META_OK;
     mem_wipe(text, strlen(text));
     mem_free(text);
     return put ? 200 : rc == ERRC_OK ? server_fail(e, 500, "the token was not taken") : 503;

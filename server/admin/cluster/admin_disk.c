@@ -129,12 +129,7 @@ static unsigned stand_in_open(struct server *server, const struct meta_cluster_r
 static unsigned disk_put(struct server *server, const struct meta_disk *disk, struct error *e)
 {
     const struct meta_command command = { .type = META_CMD_DISK_PUT, .disk_put.disk = *disk };
-    struct meta_op op;
-    enum errc rc = cluster_map_propose(server, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the disk was not taken into the map: outcome %u", op.result.outcome);
-    }
-    meta_op_release(&op);
+    enum errc rc = cluster_map_propose(server, &command, "the disk", e);
     cluster_topology_changed(server);
     return rc == ERRC_OK ? 200 : rc == ERRC_CONFLICT ? 409 : 503;
 }

@@ -8,7 +8,6 @@
 
 #include <stdio.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
 #define CLASSES_MAX (CODE_K_MAX * (CODE_M_MAX + 1))
 
 struct class_count {
@@ -67,22 +66,17 @@ static bool is_up(void *server, struct disk_id disk)
 
 static enum errc count_all(struct server *server, struct durability *d, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
     if (rc == ERRC_OK) {
-        d->map = &op.cluster;
-        placement_judge_init(&d->judge, &op.cluster, is_up, server);
-        for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.group_count; i++) {
-            rc = strength_walk(server, &op.cluster.groups[i], on_extent, d, e);
+        d->map = &call.op.cluster;
+        placement_judge_init(&d->judge, &call.op.cluster, is_up, server);
+        for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.group_count; i++) {
+            rc = strength_walk(server, &call.op.cluster.groups[i], on_extent, d, e);
         }
         placement_judge_done(&d->judge);
         d->map = NULL;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 

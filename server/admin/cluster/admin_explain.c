@@ -9,8 +9,6 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/server.h"
 
-#define EXPLAIN_ARENA_BYTES (4u << 20)
-
 static json_t *json_slice(struct slice text)
 {
     json_t *json = json_stringn((const char *)text.data, text.len);
@@ -116,22 +114,18 @@ static enum errc explain_extents(struct server *server, const struct meta_cluste
         (void)json_array_append_new(extents, explain_extent(server, map, &first->extents[i]));
     }
     while (until < first->row.size && first->extent_count > 0) {
-        struct arena arena;
-        struct meta_op op;
+        META_CALL(call);
         const struct meta_query query = {
             .type = META_QRY_EXTENTS, .bucket_id = first->bucket.id, .key = key, .has_version = true,
             .version = { first->row.seq, first->row.nonce, false }, .want_data = true, .range_first = until,
             .range_length = first->row.size - until,
         };
-        arena_init(&arena, EXPLAIN_ARENA_BYTES);
-        enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-        bool more = rc == ERRC_OK && op.object.outcome == META_OK && op.object.extents_until > until;
-        for (uint32_t i = 0; more && i < op.object.extent_count; i++) {
-            (void)json_array_append_new(extents, explain_extent(server, map, &op.object.extents[i]));
+        enum errc rc = meta_call_query(&server->context, &call, &query, e);
+        bool more = rc == ERRC_OK && call.op.object.outcome == META_OK && call.op.object.extents_until > until;
+        for (uint32_t i = 0; more && i < call.op.object.extent_count; i++) {
+            (void)json_array_append_new(extents, explain_extent(server, map, &call.op.object.extents[i]));
         }
-        until = more ? op.object.extents_until : UINT64_MAX;
-        meta_op_release(&op);
-        arena_done(&arena);
+        until = more ? call.op.object.extents_until : UINT64_MAX;
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -195,29 +189,25 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
             return server_fail(e, 400, "that is no version id");
         }
     }
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, EXPLAIN_ARENA_BYTES);
+    META_CALL(call);
     unsigned status = 200;
-    if (wait_query(&server->meta, server->completions, &arena, &op, &ask, e) != ERRC_OK) {
+    if (meta_call_query(&server->context, &call, &ask, e) != ERRC_OK) {
         status = 503;
-    } else if (op.object.outcome != META_OK) {
-        status = server_fail(e, 404, op.object.outcome == META_NO_BUCKET ? "no such bucket" : "no such object");
+    } else if (call.op.object.outcome != META_OK) {
+        status = server_fail(e, 404, call.op.object.outcome == META_NO_BUCKET ? "no such bucket" : "no such object");
     } else {
         json_t *json = json_object();
         json_t *extents = json_array();
         (void)json_object_set_new(json, "bucket", json_string(admin_param(query, "bucket")));
         (void)json_object_set_new(json, "key", json_string(admin_param(query, "key")));
-        explain_row(server, &op.object, json);
-        if (explain_extents(server, map, &op.object, slice_str(admin_param(query, "key")), extents, e) != ERRC_OK) {
+        explain_row(server, &call.op.object, json);
+        if (explain_extents(server, map, &call.op.object, slice_str(admin_param(query, "key")), extents, e) != ERRC_OK) {
             status = 503;
         }
         (void)json_object_set_new(json, "extents", extents);
         (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
         *ret_json = json;
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return status;
 }
 

@@ -9,17 +9,9 @@
 #include <string.h>
 #include <time.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
 #define ID_HEX_LEN (2 * ID_BYTES)
 #define ELECTION_NS UINT64_C(5000000000)
 #define PAUSE_NS 200000000
-
-static enum errc map_ask(struct server *server, struct arena *arena, struct meta_op *op, struct error *e)
-{
-    const struct meta_query ask = { .type = META_QRY_CLUSTER };
-    arena_init(arena, MAP_ARENA_BYTES);
-    return wait_query(&server->meta, server->completions, arena, op, &ask, e);
-}
 
 unsigned admin_metadata(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
@@ -67,20 +59,17 @@ static bool node_counts(struct server *server, const struct meta_node *node, enu
 static enum errc node_find(struct server *server, const char *text, enum member_change what, struct node_id *ret_node,
                            char ret_name[CLUSTER_NAME_BYTES_MAX + 1], struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     unsigned found = 0;
-    enum errc rc = map_ask(server, &arena, &op, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.node_count; i++) {
-        const struct meta_node *node = &op.cluster.nodes[i];
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.node_count; i++) {
+        const struct meta_node *node = &call.op.cluster.nodes[i];
         if (node_is(node, text) && node_counts(server, node, what)) {
             found++;
             *ret_node = node->id;
             (void)snprintf(ret_name, CLUSTER_NAME_BYTES_MAX + 1, "%.*s", (int)node->name.len, (const char *)node->name.data);
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     if (rc == ERRC_OK && found != 1) {
         rc = error_set(e, found == 0 ? ERRC_NOT_FOUND : ERRC_CONFLICT,
                        found == 0 ? "no metadata process is called '%s': see 'cairn metadata list'"
@@ -105,19 +94,14 @@ static enum errc member_change(struct server *server, const struct member_reques
 /* It votes no more: neither may it come back, nor is it looked for. */
 static enum errc node_forget(struct server *server, struct node_id id, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    struct meta_op put;
-    enum errc rc = map_ask(server, &arena, &op, e);
-    const struct meta_node *node = rc == ERRC_OK ? meta_cluster_node(&op.cluster, id) : NULL;
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    const struct meta_node *node = rc == ERRC_OK ? meta_cluster_node(&call.op.cluster, id) : NULL;
     if (node != NULL) {
         struct meta_command command = { .type = META_CMD_NODE_PUT, .node_put.node = *node };
         command.node_put.node.state = META_NODE_REMOVED_FOR_EVER;
-        rc = wait_propose(&server->meta, server->completions, &put, &command, e);
-        meta_op_release(&put);
+        rc = meta_call_propose(&server->context, &call, &command, e);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 

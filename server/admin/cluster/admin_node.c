@@ -76,14 +76,8 @@ static enum errc disks_retire(struct server *server, const struct meta_cluster_r
 static enum errc state_put(struct server *server, const struct meta_node *node, uint8_t state, struct error *e)
 {
     struct meta_command command = { .type = META_CMD_NODE_PUT, .node_put.node = *node };
-    struct meta_op op;
     command.node_put.node.state = state;
-    enum errc rc = cluster_map_propose(server, &op, &command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the node's state was not taken: outcome %u", op.result.outcome);
-    }
-    meta_op_release(&op);
-    return rc;
+    return cluster_map_propose(server, &command, "the node's state", e);
 }
 
 static unsigned change(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)

@@ -27,8 +27,6 @@
 
 #include <stdio.h>
 
-#define STATUS_ARENA_BYTES (4u << 20) /* a limit: a group of the map alone is 1 KiB */
-
 static const char *disk_state_text(uint8_t state)
 {
     static const char *const texts[] = { "unknown", "online", "full", "fenced", "absent" };
@@ -93,14 +91,11 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
 /* Asks the node and the map, and joins them. status: gets what else the map tells; NULL: nobody asks. */
 static enum errc disks_json(struct server *server, json_t *disks, json_t *status, struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
+    META_CALL(answer);
     const struct node_disk_status all = { 0 };
     struct enc head = ENC_INIT;
     struct enc heard = ENC_INIT;
     struct node_disk_status_reply *reply = mem_zalloc(sizeof(*reply));
-    arena_init(&arena, STATUS_ARENA_BYTES);
     node_disk_status_encode(&head, &all);
     struct rpc_call call = { .method = RPC_NODE_DISK_STATUS, .head = enc_slice(&head) };
     enum errc rc = ERRC_OK;
@@ -113,26 +108,25 @@ static enum errc disks_json(struct server *server, json_t *disks, json_t *status
     if (rc != ERRC_OK) {
         (void)error_set(e, rc, "the storage node does not answer: %s", errc_text(rc));
     } else {
-        rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-        for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.disk_count; i++) {
-            const struct meta_disk *disk = &op.cluster.disks[i];
+        rc = meta_call_map(&server->context, &answer, e);
+        for (uint32_t i = 0; rc == ERRC_OK && i < answer.op.cluster.disk_count; i++) {
+            const struct meta_disk *disk = &answer.op.cluster.disks[i];
             if (disk->state != META_DISK_REMOVED) {
-                (void)json_array_append_new(disks, disk_json(server, &op.cluster, disk, entry_of(server, reply, disk->id)));
+                (void)json_array_append_new(disks, disk_json(server, &answer.op.cluster, disk, entry_of(server, reply, disk->id)));
             }
         }
         if (rc == ERRC_OK && status != NULL) {
-            status_facts_add(server, &op.cluster, reply, status);
-            json_t *clocks = cluster_clocks_json(server, &op.cluster);
+            status_facts_add(server, &answer.op.cluster, reply, status);
+            json_t *clocks = cluster_clocks_json(server, &answer.op.cluster);
             (void)json_object_set_new(status, "clocks_off", clocks != NULL ? clocks : json_array());
-            (void)json_object_set_new(status, "links", server->cluster != NULL ? cluster_links_json(server, &op.cluster) : json_null());
+            (void)json_object_set_new(status, "links",
+                                      server->cluster != NULL ? cluster_links_json(server, &answer.op.cluster) : json_null());
         }
-        meta_op_release(&op);
     }
     rpc_call_release(&call);
     enc_free(&head);
     enc_free(&heard);
     mem_free(reply);
-    arena_done(&arena);
     return rc;
 }
 
@@ -254,21 +248,17 @@ static void status_fill(struct server *server, const struct meta_status *status,
 unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     const struct meta_query ask = { .type = META_QRY_STATUS };
     json_t *json = json_object();
     json_t *disks = json_array();
     *ret_json = json;
-    arena_init(&arena, STATUS_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
+    enum errc rc = meta_call_query(&server->context, &call, &ask, e);
     struct strength strength;
     rc = rc == ERRC_OK ? strength_count(server, &strength, e) : rc;
     if (rc == ERRC_OK) {
-        status_fill(server, &op.service_status, &strength, json);
+        status_fill(server, &call.op.service_status, &strength, json);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     (void)json_object_set_new(json, "disks", disks);
     if (rc == ERRC_OK) {
         rc = disks_json(server, disks, json, e);

@@ -8,8 +8,6 @@
 
 #include <stdio.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
-
 static void text_set(json_t *json, const char *name, const char *text)
 {
     (void)json_object_set_new(json, name, text != NULL ? json_string(text) : json_null());
@@ -157,26 +155,21 @@ static json_t *voters_json(const struct server *server)
 unsigned admin_topology(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query ask = { .type = META_QRY_CLUSTER };
+    META_CALL(call);
     json_t *json = json_object();
     json_t *disks = json_array();
     json_t *groups = json_array();
     *ret_json = json;
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &ask, e);
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.disk_count; i++) {
-        (void)json_array_append_new(disks, disk_json(&op.cluster.disks[i]));
+    enum errc rc = meta_call_map(&server->context, &call, e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.disk_count; i++) {
+        (void)json_array_append_new(disks, disk_json(&call.op.cluster.disks[i]));
     }
-    for (uint32_t i = 0; rc == ERRC_OK && i < op.cluster.group_count; i++) {
-        (void)json_array_append_new(groups, group_json(&op.cluster.groups[i]));
+    for (uint32_t i = 0; rc == ERRC_OK && i < call.op.cluster.group_count; i++) {
+        (void)json_array_append_new(groups, group_json(&call.op.cluster.groups[i]));
     }
-    (void)json_object_set_new(json, "revision", json_integer(rc == ERRC_OK ? (json_int_t)op.cluster.revision : 0));
+    (void)json_object_set_new(json, "revision", json_integer(rc == ERRC_OK ? (json_int_t)call.op.cluster.revision : 0));
     (void)json_object_set_new(json, "voter", voters_json(server));
     (void)json_object_set_new(json, "disks", disks);
     (void)json_object_set_new(json, "groups", groups);
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc == ERRC_OK ? 200 : 503;
 }

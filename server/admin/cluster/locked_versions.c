@@ -20,7 +20,7 @@ struct cursor {
 struct count {
     struct server *server;
     const char *key_arn;
-    struct job_call buckets, versions, object;
+    struct meta_call buckets, versions, object;
     struct cursor at; /* borrows from these calls */
     bool is_at_end;
     json_int_t locked;
@@ -81,7 +81,7 @@ static enum errc version_count(struct count *count, const struct meta_list_entry
                                       .version = { .seq = entry->row.seq, .nonce = entry->row.nonce },
                                       .want_body = true };
     const struct meta_object_reply *object = &count->object.op.object;
-    const enum errc rc = schedule_ask(count->server, &count->object, &query, count->e);
+    const enum errc rc = meta_call_query(&count->server->context, &count->object, &query, count->e);
     if (rc != ERRC_OK || object->outcome != META_OK || !is_locked(&object->attributes, env_wall_ms(count->server->env))) {
         return rc;
     }
@@ -100,7 +100,7 @@ static enum errc versions_count(struct count *count)
                                       .marker_seq = count->at.seq,
                                       .limit = PAGE_VERSIONS };
     const struct meta_list_reply *page = &count->versions.op.list;
-    enum errc rc = schedule_ask(count->server, &count->versions, &query, count->e);
+    enum errc rc = meta_call_query(&count->server->context, &count->versions, &query, count->e);
     for (uint32_t i = 0; rc == ERRC_OK && i < page->count; i++) {
         count->at.key = page->entries[i].key;
         count->at.seq = page->entries[i].row.seq;
@@ -116,7 +116,7 @@ static enum errc next_bucket_count(struct count *count)
 {
     const struct meta_query query = { .type = META_QRY_BUCKETS, .marker = count->at.bucket, .limit = PAGE_BUCKETS };
     const struct meta_buckets_reply *page = &count->buckets.op.buckets;
-    const enum errc rc = schedule_ask(count->server, &count->buckets, &query, count->e);
+    const enum errc rc = meta_call_query(&count->server->context, &count->buckets, &query, count->e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -143,9 +143,9 @@ unsigned locked_versions_count(const struct admin_query *query, const char *key_
     if (rc == ERRC_OK) {
         *ret_json = json_pack("{s:I,s:o}", "locked_versions", count.locked, "next", count.is_at_end ? json_null() : cursor_json(&count.at));
     }
-    job_call_end(&count.buckets);
-    job_call_end(&count.versions);
-    job_call_end(&count.object);
+    meta_call_end(&count.buckets);
+    meta_call_end(&count.versions);
+    meta_call_end(&count.object);
     enc_free(&after);
     return rc == ERRC_OK ? 200 : 503;
 }

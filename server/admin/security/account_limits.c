@@ -15,16 +15,15 @@
 static unsigned limits_get(struct server *server, struct slice account, struct meta_limits *ret, struct error *e)
 {
     char name[sizeof(META_SETTING_LIMITS) + CANONICAL_ID_BYTES];
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     (void)snprintf(name, sizeof(name), META_SETTING_LIMITS "%.*s", (int)account.len, (const char *)account.data);
     for (unsigned limit = 0; limit < META_LIMIT_COUNT; limit++) {
         ret->most[limit] = ret->used[limit] = META_QUOTA_NONE;
     }
-    unsigned status = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(name) }, e);
+    unsigned status = http_status_of(meta_call_setting(&server->context, &call, name, e));
     if (status == 200 && call.op.setting.outcome == META_OK && !meta_limits_decode(call.op.setting.value, ret)) {
         status = server_fail(e, 500, "the account's limits cannot be read");
     }
-    job_call_end(&call);
     return status;
 }
 
@@ -32,7 +31,7 @@ static unsigned limits_put(struct server *server, const struct meta_limits_put *
 {
     const struct meta_command command = { .type = META_CMD_LIMITS_PUT, .limits_put = *put };
     uint8_t outcome;
-    if (wait_outcome(&server->meta, server->completions, &command, &outcome, e) != ERRC_OK) {
+    if (meta_call_outcome(&server->context, &command, &outcome, e) != ERRC_OK) {
         return 503;
     }
     return outcome == META_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : 200;

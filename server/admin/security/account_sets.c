@@ -70,13 +70,12 @@ json_t *account_set_json(struct server *server, struct slice accounts)
 static unsigned destination_find(struct server *server, const char *remote, const char *bucket,
                                  char ret_setting[META_DESTINATION_SETTING_BYTES], struct error *e)
 {
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     struct target_list remotes;
     if (remote == NULL || bucket == NULL || !s3_bucket_name_valid(slice_str(bucket))) {
         return server_fail(e, 400, "a destination needs the name of a remote and a valid bucket name");
     }
-    unsigned status =
-        journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) }, e);
+    unsigned status = http_status_of(meta_call_setting(&server->context, &call, REMOTES_SETTING, e));
     if (status == 200 && (target_list_decode(call.op.setting.value, &call.arena, &remotes) != ERRC_OK ||
                           target_list_find(&remotes, slice_str(remote)) == NULL)) {
         status = identity_fail(e, 404, "there is no remote '%.64s': see 'cairn remote list'", remote);
@@ -85,7 +84,6 @@ static unsigned destination_find(struct server *server, const char *remote, cons
         char room[REMOTE_SERVICE_BYTES];
         (void)meta_destination_setting(remote_service(target_list_find(&remotes, slice_str(remote)), room), slice_str(bucket), ret_setting);
     }
-    job_call_end(&call);
     if (status != 200) {
         return status;
     }
@@ -95,16 +93,15 @@ static unsigned destination_find(struct server *server, const char *remote, cons
 static unsigned destination_show(struct server *server, const char *remote, const char *bucket, json_t **ret_json, struct error *e)
 {
     char setting[META_DESTINATION_SETTING_BYTES];
-    struct job_call call = { .op.client = NULL };
+    META_CALL(call);
     unsigned status = destination_find(server, remote, bucket, setting, e);
     if (status == 200) {
-        status = journal_ask(&server->context, &call, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(setting) }, e);
+        status = http_status_of(meta_call_setting(&server->context, &call, setting, e));
     }
     if (status == 200) {
         *ret_json = json_pack("{s:s,s:s,s:o}", "name", remote, "bucket", bucket, "accounts",
                               call.op.setting.outcome == META_OK ? account_set_json(server, call.op.setting.value) : json_array());
     }
-    job_call_end(&call);
     return status;
 }
 

@@ -13,8 +13,7 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-#define PAGE_ROWS 1000
-#define DOCUMENT_ARENA_BYTES (1u << 20)
+#define PAGE_ROWS        1000
 #define REGION_BYTES_MAX 32
 
 struct verb {
@@ -297,24 +296,21 @@ static enum errc bucket_see(void *data, const struct meta_bucket *bucket, struct
     struct server *server = server_of(search->verb->kms->process);
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = bucket->id, .from = META_DOC_BIT(META_DOC_ENCRYPTION) };
     struct s3_xml_node *root = NULL;
-    struct arena arena;
-    struct meta_op op;
+    META_CALL(call);
     (void)user;
     if ((bucket->documents & META_DOC_BIT(META_DOC_ENCRYPTION)) == 0) {
         return ERRC_OK;
     }
-    arena_init(&arena, DOCUMENT_ARENA_BYTES);
-    const enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    const bool is_read = rc == ERRC_OK && op.documents.count > 0 &&
-                         s3_document_read(&arena, op.documents.documents[0].value, META_DOCUMENT_BYTES_MAX, &s3_document_encryption, &root, NULL) == S3_ERROR_NONE;
+    const enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    const bool is_read = rc == ERRC_OK && call.op.documents.count > 0 &&
+                         s3_document_read(&call.arena, call.op.documents.documents[0].value, META_DOCUMENT_BYTES_MAX,
+                                          &s3_document_encryption, &root, NULL) == S3_ERROR_NONE;
     for (const struct s3_xml_node *rule = is_read ? s3_xml_child(root, "Rule") : NULL; rule != NULL; rule = s3_xml_again(rule)) {
         const struct s3_xml_node *by_default = s3_xml_child(rule, "ApplyServerSideEncryptionByDefault");
         if (by_default != NULL && is_the_key(search->verb, s3_xml_child_text(by_default, "KMSMasterKeyID"), bucket->owner)) {
             (void)json_array_append_new(search->buckets, identity_text_json(bucket->name));
         }
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 

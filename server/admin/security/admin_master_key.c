@@ -124,10 +124,7 @@ static bool has_recovery_file(const struct admin_query *query)
 unsigned admin_master_key_split(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     static const uint8_t wanted = 1;
-    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                          .setting_put = { slice_str(SHARES_SETTING), slice_of(&wanted, 1) } };
     struct server *server = query->server;
-    uint8_t outcome = META_OK;
     if (server->cluster == NULL) {
         return server_fail(e, 409, "this is for clusters: 'cairn server' shares the key over its directories by itself");
     }
@@ -138,9 +135,8 @@ unsigned admin_master_key_split(const struct admin_query *query, json_t **ret_js
         return server_fail(e, 409, "that is not the recovery file of this cluster: make one with 'cairn credentials --export'");
     }
     enum errc rc = voter_shares_deal(server, e);
-    rc = rc == ERRC_OK ? wait_outcome(&server->meta, server->completions, &command, &outcome, e) : rc;
-    if (rc == ERRC_OK && outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the metadata service refused it: outcome %u", outcome);
+    if (rc == ERRC_OK) {
+        rc = meta_setting_write(&server->context, SHARES_SETTING, slice_of(&wanted, 1), e);
     }
     if (rc == ERRC_OK) {
         process_keys_follow(server);

@@ -22,7 +22,7 @@ static const struct right {
 struct bucket_reach {
     struct identity_set *set;
     struct arena arena;
-    struct meta_op op; /* the bucket's documents point into it */
+    struct meta_call call;         /* the bucket's documents point into it */
     struct slice bucket, arn, all; /* its name, its ARN, that of all its keys */
     struct bucket_access *documents;
     struct public_access_block block;
@@ -63,7 +63,7 @@ static bool is_allowed(const struct bucket_reach *reach, const struct principal 
                        enum policy_assume assume, struct access_ground *ret_ground)
 {
     const struct access_need need = access_action_need(right->action, right->on);
-    const struct slice owner = reach->op.documents.bucket.owner;
+    const struct slice owner = reach->call.op.documents.bucket.owner;
     const struct access_object object = { .exists = need.object_acl != 0, .owner = owner };
     const struct access_question question = {
         .principal = principal,
@@ -210,7 +210,7 @@ void bucket_reach_holder(struct bucket_reach *reach, const struct identity *hold
         return;
     }
     const struct principal *principal = identity_principal(reach->set, holder);
-    if (holder->owns_account && !slice_equal(principal->account.canonical_id, reach->op.documents.bucket.owner)) {
+    if (holder->owns_account && !slice_equal(principal->account.canonical_id, reach->call.op.documents.bucket.owner)) {
         account_run(reach, (struct asker){ .kind = "account", .name = holder->name }, &principal->account, rows);
     }
     if (!holder->disabled && !identity_is_refused(reach->set, holder)) {
@@ -224,13 +224,12 @@ void bucket_reach_holder(struct bucket_reach *reach, const struct identity *hold
 static enum errc block_read(struct server *server, struct bucket_reach *reach, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_SETTING,
-                                      .name = access_block_setting(&reach->arena, reach->op.documents.bucket.owner) };
-    struct meta_op op;
-    const enum errc rc = wait_query(&server->meta, server->completions, &reach->arena, &op, &query, e);
-    if (rc == ERRC_OK && op.setting.outcome == META_OK) {
-        reach->block = public_access_block_parse(op.setting.value);
+                                      .name = access_block_setting(&reach->arena, reach->call.op.documents.bucket.owner) };
+    META_CALL(call);
+    const enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    if (rc == ERRC_OK && call.op.setting.outcome == META_OK) {
+        reach->block = public_access_block_parse(call.op.setting.value);
     }
-    meta_op_release(&op);
     return rc;
 }
 
@@ -246,8 +245,8 @@ enum errc bucket_reach_open(struct server *server, struct identity_set *set, str
     arena_init(&reach->arena, ARENA_BYTES);
     reach->all = slice_str(arena_format(&reach->arena, ARN_PREFIX "%.*s/*", (int)bucket.len, (const char *)bucket.data));
     reach->arn = slice_of(reach->all.data, reach->all.len - 2);
-    enum errc rc = wait_query(&server->meta, server->completions, &reach->arena, &reach->op, &query, e);
-    if (rc == ERRC_OK && reach->op.documents.outcome != META_OK) {
+    enum errc rc = meta_call_query(&server->context, &reach->call, &query, e);
+    if (rc == ERRC_OK && reach->call.op.documents.outcome != META_OK) {
         rc = error_set(e, ERRC_NOT_FOUND, "there is no bucket '%.*s': see 'cairn bucket list'", (int)bucket.len, (const char *)bucket.data);
     }
     rc = rc == ERRC_OK ? block_read(server, reach, e) : rc;
@@ -255,7 +254,7 @@ enum errc bucket_reach_open(struct server *server, struct identity_set *set, str
         bucket_reach_close(reach);
         return rc;
     }
-    const struct bucket_documents documents = access_documents(&reach->op.documents);
+    const struct bucket_documents documents = access_documents(&reach->call.op.documents);
     reach->documents = bucket_access_create(bucket, &documents);
     *ret = reach;
     return ERRC_OK;
@@ -266,7 +265,7 @@ void bucket_reach_close(struct bucket_reach *reach)
     if (reach != NULL) {
         bucket_access_unref(reach->documents);
         json_decref(reach->public);
-        meta_op_release(&reach->op);
+        meta_call_end(&reach->call);
         arena_done(&reach->arena);
         mem_free(reach);
     }

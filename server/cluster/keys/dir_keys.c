@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MAP_ARENA_BYTES (4u << 20)
 #define CHECK_NS UINT64_C(600000000000) /* a share may rot like any other bytes */
 #define RETRY_NS UINT64_C(10000000000)  /* after a write that failed */
 
@@ -228,30 +227,26 @@ static enum errc stored_parity_find(struct server *server, const struct meta_clu
 static enum errc map_take(struct server *server, struct error *e)
 {
     struct key_keeper *keeper = server->keeper;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
     unsigned stored_parity = 0;
     if (rc == ERRC_OK) {
-        rc = stored_parity_find(server, &op.cluster, &stored_parity, e);
+        rc = stored_parity_find(server, &call.op.cluster, &stored_parity, e);
     }
     if (rc == ERRC_OK) {
         keeper->disk_count = 0;
         keeper->parity_max = server->context.class_m > stored_parity ? server->context.class_m : (uint8_t)stored_parity;
-        for (uint32_t i = 0; i < op.cluster.disk_count && keeper->disk_count < SERVER_DIRS_MAX; i++) {
-            if (op.cluster.disks[i].state != META_DISK_REMOVED) {
-                keeper->disks[keeper->disk_count++] = op.cluster.disks[i].id;
+        for (uint32_t i = 0; i < call.op.cluster.disk_count && keeper->disk_count < SERVER_DIRS_MAX; i++) {
+            if (call.op.cluster.disks[i].state != META_DISK_REMOVED) {
+                keeper->disks[keeper->disk_count++] = call.op.cluster.disks[i].id;
             }
         }
-        for (uint32_t i = 0; i < op.cluster.group_count; i++) {
-            keeper->parity_max = op.cluster.groups[i].class_m > keeper->parity_max ? op.cluster.groups[i].class_m : keeper->parity_max;
+        for (uint32_t i = 0; i < call.op.cluster.group_count; i++) {
+            keeper->parity_max =
+                call.op.cluster.groups[i].class_m > keeper->parity_max ? call.op.cluster.groups[i].class_m : keeper->parity_max;
         }
         voter_mirrors_want(server->voter, keeper->parity_max + 1u); /* the metadata survives what the strongest data survives */
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 

@@ -12,8 +12,7 @@
 
 #define LOOK_MS 2000
 #define WAIT_LOG_NS         UINT64_C(15000000000)
-#define ASK_PAUSE_NS 250000000
-#define SETTING_ARENA_BYTES (1u << 20)
+#define ASK_PAUSE_NS        250000000
 
 /* key NULL: in clear. */
 static void file_make(struct server *server, const struct master_key *key, struct sealed_credentials *ret)
@@ -211,14 +210,10 @@ static enum errc secret_await(struct server *server, struct error *e)
 
 static enum errc voter_begin(struct server *server, struct error *e)
 {
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(SHARES_SETTING) };
-    struct arena arena;
-    struct meta_op op;
-    arena_init(&arena, SETTING_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    bool wants_shares = rc == ERRC_OK && op.setting.outcome == META_OK && op.setting.value.len == 1 && op.setting.value.data[0] == 1;
-    meta_op_release(&op);
-    arena_done(&arena);
+    META_CALL(call);
+    enum errc rc = meta_call_setting(&server->context, &call, SHARES_SETTING, e);
+    bool wants_shares =
+        rc == ERRC_OK && call.op.setting.outcome == META_OK && call.op.setting.value.len == 1 && call.op.setting.value.data[0] == 1;
     return rc == ERRC_OK ? voter_follow(server, wants_shares, e) : rc;
 }
 

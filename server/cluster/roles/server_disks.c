@@ -12,19 +12,7 @@
 #include <string.h>
 
 #define UPLOADS_SPARE_BYTES (64u << 20) /* repair, and cells rounded up */
-#define MAP_ARENA_BYTES (4u << 20)
 #define CLASS_SETTING "class" /* k, m; and a 0 while `cairn server` has not shown the keys that it made */
-
-static enum errc propose(struct server *server, const struct meta_command *command, const char *what, struct error *e)
-{
-    struct meta_op op;
-    enum errc rc = wait_propose(&server->meta, server->completions, &op, command, e);
-    if (rc == ERRC_OK && op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "%s: refused with outcome %u", what, op.result.outcome);
-    }
-    meta_op_release(&op);
-    return rc;
-}
 
 enum errc server_class_record(struct server *server, struct error *e)
 {
@@ -32,7 +20,7 @@ enum errc server_class_record(struct server *server, struct error *e)
     size_t len = server->cluster == NULL && server->print_keys ? 3 : 2;
     const struct meta_command command = { .type = META_CMD_SETTING_PUT,
                                           .setting_put = { slice_str(CLASS_SETTING), slice_of(value, len) } };
-    return propose(server, &command, "recording the code", e);
+    return meta_call_require(&server->context, &command, "the erasure scheme", e);
 }
 
 /*
@@ -53,17 +41,12 @@ struct node_disk_config server_disk_config(const struct data_dir *dir)
 static enum errc class_recorded(struct server *server, bool *ret_recorded, bool *ret_shown, uint8_t *ret_k, uint8_t *ret_m,
                                 struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(CLASS_SETTING) };
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
-    *ret_recorded = rc == ERRC_OK && op.setting.outcome == META_OK && op.setting.value.len >= 2;
-    *ret_shown = *ret_recorded && op.setting.value.len == 2;
-    *ret_k = *ret_recorded ? op.setting.value.data[0] : 0;
-    *ret_m = *ret_recorded ? op.setting.value.data[1] : 0;
-    meta_op_release(&op);
-    arena_done(&arena);
+    META_CALL(call);
+    enum errc rc = meta_call_setting(&server->context, &call, CLASS_SETTING, e);
+    *ret_recorded = rc == ERRC_OK && call.op.setting.outcome == META_OK && call.op.setting.value.len >= 2;
+    *ret_shown = *ret_recorded && call.op.setting.value.len == 2;
+    *ret_k = *ret_recorded ? call.op.setting.value.data[0] : 0;
+    *ret_m = *ret_recorded ? call.op.setting.value.data[1] : 0;
     return rc;
 }
 
@@ -188,7 +171,7 @@ enum errc server_disk_put(struct server *server, const struct data_dir *dir, str
         .disk_put.disk = { .id = dir->disk, .node = server->node_id, .state = META_DISK_IN,
                            .bytes = dir_bytes(server, dir), .path = slice_str(dir->path), .replaces = replaces },
     };
-    return propose(server, &command, "adding a disk", e);
+    return meta_call_require(&server->context, &command, "a disk", e);
 }
 
 /* The disk that the map has at this DIR's path, and that is in none. NULL: none. */
@@ -234,16 +217,11 @@ static enum errc with_map(struct server *server,
                           enum errc (*step)(struct server *server, const struct meta_cluster_reply *map, struct error *e),
                           struct error *e)
 {
-    struct arena arena;
-    struct meta_op op;
-    const struct meta_query query = { .type = META_QRY_CLUSTER };
-    arena_init(&arena, MAP_ARENA_BYTES);
-    enum errc rc = wait_query(&server->meta, server->completions, &arena, &op, &query, e);
+    META_CALL(call);
+    enum errc rc = meta_call_map(&server->context, &call, e);
     if (rc == ERRC_OK) {
-        rc = step(server, &op.cluster, e);
+        rc = step(server, &call.op.cluster, e);
     }
-    meta_op_release(&op);
-    arena_done(&arena);
     return rc;
 }
 
