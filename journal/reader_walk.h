@@ -6,8 +6,9 @@
 
 struct service_context;
 
-/* Every reader of every bucket, until `visit` returns another status than 200. None in a cluster that has no journals yet. */
-unsigned journal_rows_visit(struct service_context *process,
-                            unsigned (*visit)(void *data, const struct meta_reader_row *row, struct error *e), void *data, struct error *e);
+/* Every reader of every bucket, until `visit` returns an error. None in a cluster that has no journals yet. */
+enum errc journal_rows_visit(struct service_context *process,
+                             enum errc (*visit)(void *data, const struct meta_reader_row *row, struct error *e), void *data,
+                             struct error *e);
 
 #endif

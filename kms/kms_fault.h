@@ -2,6 +2,7 @@
 #ifndef KMS_KMS_FAULT_H
 #define KMS_KMS_FAULT_H
 
+#include "common/base/error.h"
 #include "gateway/keys/key_service.h"
 
 #define KMS_MESSAGE_BYTES 512
@@ -35,7 +36,7 @@ struct kms_fault {
 
 struct kms_trouble_names {
     const char *type; /* in the protocol of AWS KMS */
-    unsigned admin_status;
+    enum errc code;   /* for other features */
     enum key_status key_status;
 };
 

@@ -14,25 +14,39 @@ unsigned http_status_of(enum errc rc)
     }
 }
 
+unsigned http_status_of_refusal(enum errc rc)
+{
+    switch (rc) {
+    case ERRC_INVALID:
+        return 400;
+    case ERRC_NOT_FOUND:
+        return 404;
+    case ERRC_UNSUPPORTED:
+        return 409;
+    default:
+        return http_status_of(rc);
+    }
+}
+
 unsigned server_fail(struct error *e, unsigned status, const char *text)
 {
     (void)error_set(e, status == 404 ? ERRC_NOT_FOUND : ERRC_INVALID, "%s", text);
     return status;
 }
 
-unsigned limit_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e)
+enum errc service_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e)
 {
     unsigned level = 0;
-    enum errc rc = meta_level_read(process, &level, e);
+    const enum errc rc = meta_level_read(process, &level, e);
     if (rc != ERRC_OK || level >= needed) {
-        return rc == ERRC_OK ? 200 : 503;
+        return rc;
     }
-    (void)error_set(e, ERRC_INVALID,
-                    "%s need level %u, and the cluster is at level %u: upgrade every process, and it rises "
-                    "by itself. 'cairn node list' shows which are behind",
-                    what, needed, level);
-    return 409;
+    return error_set(e, ERRC_CONFLICT,
+                     "%s need level %u, and the cluster is at level %u: upgrade every process, and it rises "
+                     "by itself. 'cairn node list' shows which are behind",
+                     what, needed, level);
 }
+
 void server_targets_key(const struct service_context *process, uint8_t ret_key[SEALED_BOX_KEY_BYTES])
 {
     credentials_derive(process->credentials, "targets of events", ret_key, SEALED_BOX_KEY_BYTES);

@@ -26,8 +26,8 @@ struct service_hooks {
     void (*key_terms_add)(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice name, struct slice box, struct identity_terms *terms);
     /* Quotas and rates refer to users and access keys by name. These three block. */
     enum errc (*user_has_quota)(struct service_context *process, struct slice user, bool *ret_has_quota, struct error *e);
-    unsigned (*user_deleted)(const struct users_change *change);
-    unsigned (*key_deleted)(const struct users_change *change);
+    enum errc (*user_deleted)(const struct users_change *change);
+    enum errc (*key_deleted)(const struct users_change *change);
 };
 
 struct service_context {
@@ -54,10 +54,12 @@ struct service_context {
 
 /* Translates a feature's result at an HTTP edge: CONFLICT is 409, INTERNAL is 500, and any failure of a metadata call is 503. */
 unsigned http_status_of(enum errc rc);
+/* For features that report every metadata failure as UNAVAILABLE: INVALID is also 400, NOT_FOUND 404 and UNSUPPORTED 409. */
+unsigned http_status_of_refusal(enum errc rc);
 /* Sets the error's text and returns the HTTP status. */
 unsigned server_fail(struct error *e, unsigned status, const char *text);
-/* 409 while some process may be too old to know `what` ("quotas"). Blocks. */
-unsigned limit_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e);
+/* ERRC_CONFLICT while some process may be too old to know `what` ("quotas"). Blocks. */
+MUST_CHECK enum errc service_level_check(struct service_context *process, const char *what, unsigned needed, struct error *e);
 /* The key that encrypts the settings of targets and remotes. */
 void server_targets_key(const struct service_context *process, uint8_t ret_key[SEALED_BOX_KEY_BYTES]);
 

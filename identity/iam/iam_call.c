@@ -226,7 +226,7 @@ bool iam_create(struct iam_call *call, struct identity draft, const char *id_pre
         const struct slice called = draft.subject.len > 0 ? draft.subject : draft.name;
         return query_fail(call->query, 409, "EntityAlreadyExists", "%s with name %.*s already exists.", iam_noun(kind), IAM_TEXT(called));
     }
-    if (identity_target_new_in(call->change, call->account, kind, name, id_prefix) != 200) {
+    if (identity_target_new_in(call->change, call->account, kind, name, id_prefix) != ERRC_OK) {
         return query_fail(call->query, 409, "LimitExceeded", "%s", call->change->e->text);
     }
     call->target->path = draft.path;
@@ -266,7 +266,7 @@ struct attempts {
     bool is_preparation;
 };
 
-static unsigned change_decide(struct users_change *change)
+static enum errc change_decide(struct users_change *change)
 {
     struct attempts *attempts = change->data;
     struct query_call *query = attempts->query;
@@ -278,20 +278,20 @@ static unsigned change_decide(struct users_change *change)
     query->values = NULL;
     enc_reset(&query->out);
     if (!context_read(&call) || !subject_find(&call)) {
-        return query->status;
+        return ERRC_DENIED;
     }
     if (call.entity != NULL && call.entity->canned) {
         (void)query_fail(query, 400, "UnmodifiableEntity", "This policy is built in and stays as it is: make one of your own");
-        return query->status;
+        return ERRC_DENIED;
     }
     if (call.entity != NULL) {
         change->target = *call.entity;
     }
     if (!call.action->act(&call)) {
-        return query->status;
+        return ERRC_DENIED;
     }
     attempts->is_preparation = call.is_preparation;
-    return call.is_preparation || stays_bound(&call) ? 200 : query->status;
+    return call.is_preparation || stays_bound(&call) ? ERRC_OK : ERRC_DENIED;
 }
 
 static bool change_run(struct query_call *query)
@@ -301,19 +301,22 @@ static bool change_run(struct query_call *query)
     const struct users_changer changer = {
         .process = query->process, .data = &attempts, .decide = change_decide, .ret_wait_ms = &query->wait_ms
     };
-    unsigned status, writes = 0;
+    unsigned writes = 0;
+    enum errc rc;
     do {
         if (writes++ == PREPARATIONS_MAX) {
             return query_fail(query, 409, "ConcurrentModification", "The change is not finished yet: repeat the call");
         }
-        status = users_change_make(&changer, &e);
-    } while (status == 200 && attempts.is_preparation);
-    if (status == 200 || status == 503) {
-        return status == 200 || query_fail_unavailable(query, &e);
+        rc = users_change_make(&changer, &e);
+    } while (rc == ERRC_OK && attempts.is_preparation);
+    if (rc == ERRC_OK || rc == ERRC_DENIED) {
+        return rc == ERRC_OK;
     }
-    const bool is_for_now = !attempts.is_indexed || strcmp(e.text, ADMIN_STAND_BY) == 0;
-    return query_fail(query, status, status != 409 ? "ServiceFailure" : is_for_now ? "EntityTemporarilyUnmodifiable" : "LimitExceeded",
-                      "%s", e.text);
+    if (rc == ERRC_CONFLICT || rc == ERRC_UNSUPPORTED) {
+        const bool is_temporary = !attempts.is_indexed || rc == ERRC_UNSUPPORTED;
+        return query_fail(query, 409, is_temporary ? "EntityTemporarilyUnmodifiable" : "LimitExceeded", "%s", e.text);
+    }
+    return rc == ERRC_INTERNAL ? query_fail(query, 500, "ServiceFailure", "%s", e.text) : query_fail_unavailable(query, &e);
 }
 
 bool iam_call_run(struct query_call *query)

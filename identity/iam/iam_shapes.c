@@ -171,11 +171,11 @@ bool iam_document_read(struct iam_call *call, const char *parameter, enum policy
     }
     const bool is_newer = policy_needs_level_11(policy);
     policy_destroy(policy);
-    const unsigned status = is_newer ? limit_level_check(call->query->process, "Policies with unknown actions", LEVEL_MINIO, &e) : 200;
-    if (status == 503) {
+    const enum errc rc = is_newer ? service_level_check(call->query->process, "Policies with unknown actions", LEVEL_MINIO, &e) : ERRC_OK;
+    if (rc != ERRC_OK && rc != ERRC_CONFLICT) {
         return query_fail(call->query, 503, "ServiceUnavailable", "%s", e.text);
     }
-    return status == 200 || query_fail(call->query, 400, "MalformedPolicyDocument", "%s", e.text);
+    return rc == ERRC_OK || query_fail(call->query, 400, "MalformedPolicyDocument", "%s", e.text);
 }
 
 bool iam_choice_read(struct iam_call *call, const char *parameter, const char *const *words, size_t *ret_index)

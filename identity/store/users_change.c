@@ -32,40 +32,42 @@ static void rest(uint64_t ms)
 
 /* ---- writing ---- */
 
-static unsigned target_check(struct users_change *change)
+static enum errc target_check(struct users_change *change)
 {
     struct identity_terms terms;
     struct identity *target = &change->target;
     target->account = target->account.len > 0 ? target->account : slice_str(ACCOUNT_ROOT);
     if (!users_view_is_indexed(change->set) && (identity_is_newer(target) || change->former_name.len > 0)) {
-        return identity_fail(change->e, 409, "this needs level %d: upgrade every process, and the cluster rises by itself. "
-                             "'cairn node list' shows which are behind", META_IDENTITY_LEVEL);
+        return error_set(change->e, ERRC_UNSUPPORTED,
+                         "this needs level %d: upgrade every process, and the cluster rises by itself. "
+                         "'cairn node list' shows which are behind",
+                         META_IDENTITY_LEVEL);
     }
     identity_terms_of(target, &terms);
     for (uint32_t i = 0; i < terms.unique_count; i++) {
         const struct identity *other = identity_set_get(change->set, terms.all[i]);
         if (other != NULL && !slice_equal(other->name, target->name) && !slice_equal(other->name, change->former_name)) {
-            return identity_fail(change->e, 409, "there is a %s of this name in the account already, or one with this key or address",
-                                 identity_kind_text(other->kind));
+            return error_set(change->e, ERRC_CONFLICT, "there is a %s of this name in the account already, or one with this key or address",
+                             identity_kind_text(other->kind));
         }
     }
-    return 200;
+    return ERRC_OK;
 }
 
-static unsigned target_seal(struct users_change *change, struct enc *ret_record)
+static enum errc target_seal(struct users_change *change, struct enc *ret_record)
 {
     uint8_t key[SEALED_BOX_KEY_BYTES], nonce[SEALED_BOX_NONCE_BYTES];
     identity_record_key(change->process->credentials, key);
     env_random(change->process->env, nonce, sizeof(nonce));
     const enum errc rc = identity_record_seal(&change->target, key, nonce, ret_record);
     mem_wipe(key, sizeof(key));
-    return rc == ERRC_OK ? 200
-                         : identity_fail(change->e, 409, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
-                                         (int)change->target.name.len, (const char *)change->target.name.data,
-                                         IDENTITY_RECORD_BYTES_MAX >> 10);
+    return rc == ERRC_OK
+               ? ERRC_OK
+               : error_set(change->e, ERRC_CONFLICT, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
+                           (int)change->target.name.len, (const char *)change->target.name.data, IDENTITY_RECORD_BYTES_MAX >> 10);
 }
 
-static unsigned record_write(struct users_change *change, struct slice record, bool *ret_stale)
+static enum errc record_write(struct users_change *change, struct slice record, bool *ret_stale)
 {
     struct service_context *process = change->process;
     struct identity_terms terms;
@@ -85,16 +87,17 @@ static unsigned record_write(struct users_change *change, struct slice record, b
         command.identity_put.revision = identity_set_revision(change->set);
     }
     if (meta_call_outcome(process, &command, &outcome, change->e) != ERRC_OK) {
-        return 503;
+        return ERRC_UNAVAILABLE;
     }
     *ret_stale = outcome == META_STALE;
-    return outcome == META_OK || *ret_stale ? 200
-           : outcome == META_STAND_BY       ? server_fail(change->e, 409, ADMIN_STAND_BY)
-                                            : server_fail(change->e, 500, "the change was not taken");
+    if (outcome == META_STAND_BY) {
+        return error_set(change->e, ERRC_UNSUPPORTED, ADMIN_STAND_BY);
+    }
+    return outcome == META_OK || *ret_stale ? ERRC_OK : error_set(change->e, ERRC_INTERNAL, "the change was not taken");
 }
 
 /* 200 and *ret_stale: once more. */
-static unsigned decide_and_write(const struct users_changer *changer, struct users_change *change, bool *ret_stale)
+static enum errc decide_and_write(const struct users_changer *changer, struct users_change *change, bool *ret_stale)
 {
     struct enc record = ENC_INIT;
     uint8_t outcome;
@@ -102,17 +105,17 @@ static unsigned decide_and_write(const struct users_changer *changer, struct use
         *ret_stale = true;
         return key_use_begin(change->process, change->e) == ERRC_OK &&
                        users_index_build(change->process, identity_set_revision(change->set), &outcome, change->e) == ERRC_OK
-                   ? 200
-                   : 503;
+                   ? ERRC_OK
+                   : ERRC_UNAVAILABLE;
     }
-    unsigned status = changer->decide(change);
+    enum errc rc = changer->decide(change);
     const bool writes = !change->same && !change->remove;
-    status = status == 200 && writes ? target_check(change) : status;
-    status = status == 200 && writes ? target_seal(change, &record) : status;
-    status = users_view_status(change->set, change->e) == ERRC_OK ? status : 503;
-    status = status == 200 && !change->same ? record_write(change, enc_slice(&record), ret_stale) : status;
+    rc = rc == ERRC_OK && writes ? target_check(change) : rc;
+    rc = rc == ERRC_OK && writes ? target_seal(change, &record) : rc;
+    rc = users_view_status(change->set, change->e) == ERRC_OK ? rc : ERRC_UNAVAILABLE;
+    rc = rc == ERRC_OK && !change->same ? record_write(change, enc_slice(&record), ret_stale) : rc;
     enc_free(&record);
-    return status;
+    return rc;
 }
 
 /* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
@@ -145,22 +148,22 @@ static void uses_forget(const struct users_change *change)
     }
 }
 
-static unsigned attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
+static enum errc attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
 {
     struct service_context *process = changer->process;
     struct users_change change = { .process = process, .query = changer->query, .data = changer->data, .e = e };
     *ret_stale = false;
     (void)pthread_mutex_lock(&process->identities_lock);
     change.now_ms = env_wall_ms(process->env);
-    unsigned status = users_view_open(process, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : 503;
+    enum errc rc = users_view_open(process, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : ERRC_UNAVAILABLE;
     (void)pthread_mutex_unlock(&process->identities_lock);
-    if (status == 200 && !*ret_stale) {
+    if (rc == ERRC_OK && !*ret_stale) {
         LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
                  log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
         gateways_await(changer, &change);
         uses_forget(&change);
-        status = change.afterwards != NULL ? change.afterwards(&change) : 200;
-        if (status == 200 && changer->decided != NULL) {
+        rc = change.afterwards != NULL ? change.afterwards(&change) : ERRC_OK;
+        if (rc == ERRC_OK && changer->decided != NULL) {
             changer->decided(&change);
         }
     }
@@ -168,37 +171,46 @@ static unsigned attempt(const struct users_changer *changer, bool *ret_stale, st
     enc_free(&change.list);
     enc_free(&change.pins);
     users_view_close(change.set);
-    return status;
+    return rc;
 }
 
-unsigned users_change_make(const struct users_changer *changer, struct error *e)
+enum errc users_change_make(const struct users_changer *changer, struct error *e)
 {
     for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
         bool stale;
         uint8_t random;
-        const unsigned status = attempt(changer, &stale, e);
-        if (status != 200 || !stale) {
-            return status;
+        const enum errc rc = attempt(changer, &stale, e);
+        if (rc != ERRC_OK || !stale) {
+            return rc;
         }
         env_random(changer->process->env, &random, sizeof(random));
         rest(i > 0 ? random % BACKOFF_MS : 0);
     }
-    return server_fail(e, 503, "others change users, groups or policies all the time: try again");
+    return error_set(e, ERRC_UNAVAILABLE, "others change users, groups or policies all the time: try again");
 }
 
 /* ---- admin verbs ---- */
 
 struct verb {
+    identity_decide *decide;
     identity_answer *answer;
     json_t **ret_json;
     unsigned status;
 };
+
+static enum errc verb_decide(struct users_change *change)
+{
+    struct verb *verb = change->data;
+    verb->status = verb->decide(change);
+    return verb->status == 200 ? ERRC_OK : ERRC_DENIED;
+}
 
 /* The answer says what is there now: a reader of it need not guess what the change has done. */
 static void verb_answer(const struct users_change *change)
 {
     struct verb *verb = change->data;
     struct identity_set *set = NULL;
+    verb->status = 503;
     if (users_view_open(change->process, &set, change->e) == ERRC_OK) {
         *verb->ret_json = verb->answer(change, set);
         verb->status = users_view_status(set, change->e) == ERRC_OK ? 200 : 503;
@@ -209,9 +221,9 @@ static void verb_answer(const struct users_change *change)
 unsigned users_change_run(const struct admin_query *query, identity_decide *decide, identity_answer *answer, json_t **ret_json,
                           struct error *e)
 {
-    struct verb verb = { answer, ret_json, 503 };
-    const unsigned status = users_change_make(&(struct users_changer){ query->process, query, &verb, decide, verb_answer, NULL }, e);
-    return status == 200 ? verb.status : status;
+    struct verb verb = { decide, answer, ret_json, 503 };
+    const enum errc rc = users_change_make(&(struct users_changer){ query->process, query, &verb, verb_decide, verb_answer, NULL }, e);
+    return rc == ERRC_OK || rc == ERRC_DENIED ? verb.status : http_status_of_refusal(rc);
 }
 
 unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, struct identity_set *set,
@@ -271,39 +283,39 @@ uint32_t identity_membership_find(const struct identity *user, struct slice grou
     return i;
 }
 
-unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
-                                const char *id_prefix)
+enum errc identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
+                                 const char *id_prefix)
 {
     const char *what = identity_kind_text(kind);
     const bool is_roots = slice_equal_str(account, ACCOUNT_ROOT);
     if (!identity_name_valid(kind, slice_str(name))) {
-        return identity_fail(change->e, 400, "a %s is called by 1 to %d of A-Z, a-z, 0-9 and _+=,.@-", what,
-                             kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
+        return error_set(change->e, ERRC_INVALID, "a %s is called by 1 to %d of A-Z, a-z, 0-9 and _+=,.@-", what,
+                         kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
     }
     (void)snprintf(change->name, sizeof(change->name), "%.*s%s%s", is_roots ? 0 : (int)account.len, (const char *)account.data,
                    is_roots ? "" : "/", name);
     if (identity_set_find(change->set, kind, slice_str(change->name)) != NULL) {
-        return identity_fail(change->e, 409, "there is a %s '%s' already (names differ in more than case)", what, name);
+        return error_set(change->e, ERRC_CONFLICT, "there is a %s '%s' already (names differ in more than case)", what, name);
     }
     if (!users_view_is_indexed(change->set) && identity_set_count(change->set) >= IDENTITIES_UNINDEXED_MAX) {
-        return identity_fail(change->e, 409, "there are %d users, groups and policies already: delete some, or upgrade every process",
-                             IDENTITIES_UNINDEXED_MAX);
+        return error_set(change->e, ERRC_CONFLICT, "there are %d users, groups and policies already: delete some, or upgrade every process",
+                         IDENTITIES_UNINDEXED_MAX);
     }
     if (!is_roots &&
         identity_set_walk(change->set, identity_term_all_in(account, kind), SLICE_EMPTY, NULL, NULL) >= IDENTITIES_OF_ACCOUNT_MAX) {
-        return identity_fail(change->e, 409, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
+        return error_set(change->e, ERRC_CONFLICT, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
     }
     const bool has_long_id = kind <= IDENTITY_ROLE && users_view_level(change->set) >= IDENTITY_FORMS_LEVEL;
     credentials_id_make_sized(change->process->env, id_prefix, has_long_id ? IDENTITY_LONG_ID_BYTES : IDENTITY_ID_BYTES, change->id);
     change->target = (struct identity){ .kind = kind, .name = slice_str(change->name), .id = slice_str(change->id), .account = account,
                                         .created_ms = change->now_ms };
     change->only_adds = kind <= IDENTITY_ROLE;
-    return 200;
+    return ERRC_OK;
 }
 
 unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix)
 {
-    return identity_target_new_in(change, slice_str(ACCOUNT_ROOT), kind, name, id_prefix);
+    return http_status_of_refusal(identity_target_new_in(change, slice_str(ACCOUNT_ROOT), kind, name, id_prefix));
 }
 
 unsigned identity_target_holder(struct users_change *change)

@@ -32,7 +32,7 @@ struct users_change {
     struct enc pins;
     char name[IDENTITY_FULL_NAME_BYTES_MAX + 1];
     bool replaces;                    /* the key to be added takes the place of one of the target's */
-    unsigned (*afterwards)(const struct users_change *change); /* what follows from it, once it is in force; may be NULL */
+    enum errc (*afterwards)(const struct users_change *change); /* what follows from it, once it is in force; may be NULL */
     char id[IDENTITY_LONG_ID_BYTES + 1];
     char account[ACCOUNT_NUMBER_BYTES + 1];
     char access_key[ACCESS_KEY_BYTES_MAX + 1], secret_key[SECRET_KEY_BYTES_MAX + 1]; /* wiped at the end */
@@ -51,13 +51,13 @@ struct users_changer {
     struct service_context *process;
     const struct admin_query *query;
     void *data;
-    identity_decide *decide;
+    enum errc (*decide)(struct users_change *change);   /* ERRC_DENIED: it refuses, and keeps the reason in `data` */
     void (*decided)(const struct users_change *change); /* it has been written, or was so already; may be NULL */
     uint64_t *ret_wait_ms;            /* not NULL: it is in force at every gateway only after so long, and the caller sees to that */
 };
-/* The status of `decide`; else 409: it is too large, a name or key of it is another's, the cluster's level is too low, or this is a
- * stand-by; 503. */
-unsigned users_change_make(const struct users_changer *changer, struct error *e);
+/* DENIED: by `decide`. CONFLICT: the record is too large, or a name or key is taken. UNSUPPORTED: the format level is too low, or this is
+ * a standby site. UNAVAILABLE, INTERNAL. */
+MUST_CHECK enum errc users_change_make(const struct users_changer *changer, struct error *e);
 
 /* Only reads them. */
 unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, struct identity_set *set,
@@ -72,9 +72,9 @@ unsigned identity_fail(struct error *e, unsigned status, const char *format, ...
 unsigned identity_target(struct users_change *change, enum identity_kind kind, const char *name);
 /* A new identity of that name, into the target. 400, or 409: there is one, or there are too many. */
 unsigned identity_target_new(struct users_change *change, enum identity_kind kind, const char *name, const char *id_prefix);
-/* The same for an account, whose own it is called then (identity_record.h). */
-unsigned identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
-                                const char *id_prefix);
+/* The same for an account, whose own it is called then (identity_record.h). INVALID or CONFLICT. */
+enum errc identity_target_new_in(struct users_change *change, struct slice account, enum identity_kind kind, const char *name,
+                                 const char *id_prefix);
 /* For a role that has been given a new trust policy: pins the users and roles that it names. */
 void identity_target_trust_pin(struct users_change *change);
 /* Whose policies the body means: "user", "group" or "role". */

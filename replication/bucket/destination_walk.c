@@ -7,23 +7,23 @@
 
 struct visit {
     struct service_context *process;
-    unsigned (*visit)(void *data, const struct destination_state *state, struct error *e);
+    enum errc (*visit)(void *data, const struct destination_state *state, struct error *e);
     void *data;
     struct target_list remotes;
 };
 
-static unsigned reader_visit(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc reader_visit(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct visit *visit = data;
     struct destination_state state = { .bucket_id = row->journal.bucket_id, .bucket = row->journal.bucket, .oldest_ms = row->oldest_ms };
     if (row->reader.kind != META_READER_REPLICA || !meta_replica_reader_parse(row->reader.name, &state.remote, &state.slot)) {
-        return 200;
+        return ERRC_OK;
     }
     const struct meta_query query = meta_changes_query(state.bucket_id, META_READER_REPLICA, row->reader.name, 0, 1);
     META_CALL(call);
     const struct meta_changes_reply *page = &call.op.changes;
-    unsigned status = http_status_of(meta_call_query(visit->process, &call, &query, e));
-    if (status == 200 && page->outcome == META_OK) {
+    enum errc rc = meta_call_query(visit->process, &call, &query, e);
+    if (rc == ERRC_OK && page->outcome == META_OK) {
         bool is_known = progress_decode(page->filter, &state.progress) == ERRC_OK && state.progress.edition == page->destination.edition;
         state.far_bucket = page->destination.bucket.len > 0 ? page->destination.bucket : state.bucket;
         state.is_closed = page->reader.closed;
@@ -34,23 +34,23 @@ static unsigned reader_visit(void *data, const struct meta_reader_row *row, stru
         state.missed = page->reader.dropped + meta_reader_lost(&page->journal, &page->reader);
         state.is_catching_up =
             !state.is_closed && (!is_known || state.progress.walk != WALK_NONE || state.progress.is_due || page->has_gap);
-        status = visit->visit(visit->data, &state, e);
+        rc = visit->visit(visit->data, &state, e);
     }
-    return status;
+    return rc;
 }
 
-unsigned destinations_visit(struct service_context *process,
-                            unsigned (*visit)(void *data, const struct destination_state *state, struct error *e), void *data,
-                            struct error *e)
+enum errc destinations_visit(struct service_context *process,
+                             enum errc (*visit)(void *data, const struct destination_state *state, struct error *e), void *data,
+                             struct error *e)
 {
     struct visit walk = { .process = process, .visit = visit, .data = data };
     META_CALL(call);
-    unsigned status = http_status_of(meta_call_setting(process, &call, REMOTES_SETTING, e));
-    if (status == 200 && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
-        status = server_fail(e, 500, "the list of remotes cannot be read");
+    enum errc rc = meta_call_setting(process, &call, REMOTES_SETTING, e);
+    if (rc == ERRC_OK && target_list_decode(call.op.setting.value, &call.arena, &walk.remotes) != ERRC_OK) {
+        rc = error_set(e, ERRC_INTERNAL, "the list of remotes cannot be read");
     }
-    if (status == 200) {
-        status = journal_rows_visit(process, reader_visit, &walk, e);
+    if (rc == ERRC_OK) {
+        rc = journal_rows_visit(process, reader_visit, &walk, e);
     }
-    return status;
+    return rc;
 }

@@ -20,9 +20,9 @@ struct destination_state {
     struct progress progress;
 };
 
-/* Each destination, the mirror's too, until `visit` returns another status than 200. */
-unsigned destinations_visit(struct service_context *process,
-                            unsigned (*visit)(void *data, const struct destination_state *state, struct error *e), void *data,
-                            struct error *e);
+/* Each destination, the mirror's too, until `visit` returns an error. */
+enum errc destinations_visit(struct service_context *process,
+                             enum errc (*visit)(void *data, const struct destination_state *state, struct error *e), void *data,
+                             struct error *e);
 
 #endif

@@ -6,22 +6,22 @@
 #define VERSION     1
 #define BEAT_ROW    REMOTE_IDS_FROM /* no remote has it */
 
-unsigned site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e)
+enum errc site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e)
 {
     command.replica = (struct meta_replica){ .given = is_mirrors, .is_mirror = is_mirrors };
     if (meta_call_outcome(process, &command, ret_outcome, e) != ERRC_OK) {
-        return 503;
+        return ERRC_UNAVAILABLE;
     }
-    return *ret_outcome == META_NO_STAND_BY ? server_fail(e, SITE_REPLACED, "it has been promoted") : 200;
+    return *ret_outcome == META_NO_STAND_BY ? error_set(e, ERRC_CONFLICT, "it has been promoted") : ERRC_OK;
 }
 
-static unsigned setting_put(struct service_context *process, const char *name, struct enc *value, bool is_mirrors, struct error *e)
+static enum errc setting_put(struct service_context *process, const char *name, struct enc *value, bool is_mirrors, struct error *e)
 {
     const struct meta_command command = { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str(name), enc_slice(value) } };
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(process, command, is_mirrors, &outcome, e);
+    enum errc rc = site_propose(process, command, is_mirrors, &outcome, e);
     enc_free(value);
-    return status != 200 || outcome == META_OK ? status : server_fail(e, 503, "the setting was not taken");
+    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "the setting was not taken");
 }
 
 static void text_decode(struct dec *dec, char *text, size_t bytes)
@@ -46,24 +46,24 @@ bool site_state_decode(struct slice bytes, struct site_state *ret)
     return is_known && ret->role < META_SITE_ROLE_END && dec_done(&dec);
 }
 
-unsigned site_state_get(struct service_context *process, struct site_state *ret, struct error *e)
+enum errc site_state_get(struct service_context *process, struct site_state *ret, struct error *e)
 {
     META_CALL(call);
     *ret = (struct site_state){ .role = META_SITE_NONE };
-    unsigned status = http_status_of(meta_call_setting(process, &call, META_SETTING_SITE, e));
-    if (status == 200 && call.op.setting.value.len > 0 && !site_state_decode(call.op.setting.value, ret)) {
+    enum errc rc = meta_call_setting(process, &call, META_SETTING_SITE, e);
+    if (rc == ERRC_OK && call.op.setting.value.len > 0 && !site_state_decode(call.op.setting.value, ret)) {
         *ret = (struct site_state){ .role = META_SITE_NONE };
-        status = server_fail(e, 500, "the role of this site cannot be read");
+        rc = error_set(e, ERRC_INTERNAL, "the role of this site cannot be read");
     }
-    return status;
+    return rc;
 }
 
-unsigned site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e)
+enum errc site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e)
 {
     struct enc value = ENC_INIT;
-    unsigned status = is_new ? site_report_put(process, &(struct site_report){ .cursor_ms = 0 }, false, e) : 200;
-    if (status != 200) {
-        return status;
+    enum errc rc = is_new ? site_report_put(process, &(struct site_report){ .cursor_ms = 0 }, false, e) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        return rc;
     }
     enc_u8(&value, VERSION);
     enc_u8(&value, state->role);
@@ -75,28 +75,28 @@ unsigned site_state_put(struct service_context *process, const struct site_state
 
 /* ---- the beat ---- */
 
-unsigned site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e)
+enum errc site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e)
 {
     META_CALL(call);
     const struct meta_query query = job_row_query(META_JOB_DUTY, BEAT_ROW);
-    unsigned status = http_status_of(meta_call_query(process, &call, &query, e));
+    enum errc rc = meta_call_query(process, &call, &query, e);
     const struct meta_job *row = job_row_found(&call.op, BEAT_ROW);
     struct dec dec = dec_of(row != NULL ? row->value : SLICE_EMPTY);
     *ret = (struct site_beat){ .count = dec_uint(&dec), .generation = row != NULL ? row->generation : 0 };
-    return status;
+    return rc;
 }
 
-unsigned site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e)
+enum errc site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e)
 {
     struct enc value = ENC_INIT;
     uint8_t outcome = META_OK;
     enc_uint(&value, count);
     const struct meta_job_change change = { .action = META_ROW_PUT,
                                             .job = { META_JOB_DUTY, BEAT_ROW, was->generation, enc_slice(&value) } };
-    unsigned status = site_propose(
-        process, (struct meta_command){ .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } }, false, &outcome, e);
+    enum errc rc = site_propose(process, (struct meta_command){ .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } },
+                                false, &outcome, e);
     enc_free(&value);
-    return status != 200 || outcome == META_OK ? status : server_fail(e, 503, "another process has counted meanwhile");
+    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "another process has counted meanwhile");
 }
 
 /* ---- the report ---- */
@@ -127,17 +127,17 @@ bool site_report_decode(struct slice bytes, struct site_report *ret)
     return bytes.len == 0 || (is_known && dec_done(&dec));
 }
 
-unsigned site_report_get(struct service_context *process, struct site_report *ret, struct error *e)
+enum errc site_report_get(struct service_context *process, struct site_report *ret, struct error *e)
 {
     META_CALL(call);
-    unsigned status = http_status_of(meta_call_setting(process, &call, SITE_REPORT_SETTING, e));
+    enum errc rc = meta_call_setting(process, &call, SITE_REPORT_SETTING, e);
     if (!site_report_decode(call.op.setting.value, ret)) {
-        status = server_fail(e, 500, "the report of this site cannot be read");
+        rc = error_set(e, ERRC_INTERNAL, "the report of this site cannot be read");
     }
-    return status;
+    return rc;
 }
 
-unsigned site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e)
+enum errc site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e)
 {
     struct enc value = ENC_INIT;
     site_report_encode(&value, report);

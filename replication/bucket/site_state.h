@@ -1,7 +1,7 @@
 /*
  * site_state - what this site is to another one, and how far the mirror has come: two settings of the metadata (docs/formats/sites.md).
  *
- * Functions that return `unsigned`, here and in the site mirror, return an HTTP status. They wait. Thread: any that may block.
+ * ERRC_INTERNAL means that a stored value cannot be read. Thread: any that may block.
  */
 #ifndef REPLICATION_BUCKET_SITE_STATE_H
 #define REPLICATION_BUCKET_SITE_STATE_H
@@ -9,7 +9,6 @@
 #include "service/job_call.h"
 
 #define SITE_REPORT_SETTING "site-report"
-#define SITE_REPLACED       410 /* the status of a site that has been promoted, to the one that it stood by for */
 
 struct service_context;
 
@@ -38,21 +37,22 @@ struct site_report {
 struct site_beat {
     uint64_t count, generation;
 };
-unsigned site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e);
-unsigned site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e);
+enum errc site_beat_get(struct service_context *process, struct site_beat *ret, struct error *e);
+enum errc site_beat_put(struct service_context *process, const struct site_beat *was, uint64_t count, struct error *e);
 
 MUST_CHECK bool site_state_decode(struct slice bytes, struct site_state *ret); /* `ret` must be zeroed */
-unsigned site_state_get(struct service_context *process, struct site_state *ret, struct error *e);
+enum errc site_state_get(struct service_context *process, struct site_state *ret, struct error *e);
 /* With is_new the report of an earlier pair goes first. */
-unsigned site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e);
+enum errc site_state_put(struct service_context *process, const struct site_state *state, bool is_new, struct error *e);
 
 const char *site_role_word(const struct site_state *state, const struct site_report *report); /* any thread */
 void site_report_encode(struct enc *out, const struct site_report *in);
 bool site_report_decode(struct slice bytes, struct site_report *ret); /* none: nothing has happened yet */
-unsigned site_report_get(struct service_context *process, struct site_report *ret, struct error *e);
-unsigned site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e);
+enum errc site_report_get(struct service_context *process, struct site_report *ret, struct error *e);
+enum errc site_report_put(struct service_context *process, const struct site_report *report, bool is_mirrors, struct error *e);
 
-/* is_mirrors: marked so, and SITE_REPLACED unless this site is a stand-by when it is decided. */
-unsigned site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome, struct error *e);
+/* is_mirrors: marked so, and ERRC_CONFLICT unless this site is a stand-by when it is decided. */
+enum errc site_propose(struct service_context *process, struct meta_command command, bool is_mirrors, uint8_t *ret_outcome,
+                       struct error *e);
 
 #endif

@@ -19,13 +19,13 @@ static void hold_note(struct site_mirrors *mirrors, const struct destination_sta
     }
 }
 
-static unsigned mirror_add(void *data, const struct destination_state *state, struct error *e)
+static enum errc mirror_add(void *data, const struct destination_state *state, struct error *e)
 {
     struct site_mirrors *mirrors = data;
     struct site_mirror mirror = { state->bucket_id, state->cursor, state->last, 0, state->is_catching_up };
     (void)e;
     if (state->slot != META_SLOT_MIRROR) {
-        return 200;
+        return ERRC_OK;
     }
     hold_note(mirrors, state);
     mirrors->pending += state->lag.pending;
@@ -34,7 +34,7 @@ static unsigned mirror_add(void *data, const struct destination_state *state, st
     mirrors->deletes_lost += (state->missed > compared ? state->missed - compared : 0) + state->progress.deletes_refused;
     if (state->is_closed) {
         site_items_add(&mirrors->closed, state->bucket, SLICE_EMPTY);
-        return 200;
+        return ERRC_OK;
     }
     for (unsigned reason = REASON_NONE + 1; reason < REASON_END; reason++) {
         mirror.passed_over += reason_waits((enum reason)reason) ? 0 : state->progress.failures[reason];
@@ -43,15 +43,15 @@ static unsigned mirror_add(void *data, const struct destination_state *state, st
         mirrors->all = mem_realloc(mirrors->all, (mirrors->count > 0 ? 2 * mirrors->count : 1) * sizeof(mirror));
     }
     mirrors->all[mirrors->count++] = mirror;
-    return 200;
+    return ERRC_OK;
 }
 
-unsigned site_mirrors_read(struct service_context *process, struct site_mirrors *ret, struct error *e)
+enum errc site_mirrors_read(struct service_context *process, struct site_mirrors *ret, struct error *e)
 {
     *ret = (struct site_mirrors){ .count = 0 };
-    unsigned status = destinations_visit(process, mirror_add, ret, e);
+    enum errc rc = destinations_visit(process, mirror_add, ret, e);
     site_items_sort(&ret->closed);
-    return status;
+    return rc;
 }
 
 static int mirror_order(const void *id, const void *mirror)

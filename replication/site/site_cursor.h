@@ -31,7 +31,7 @@ struct site_mark {
 };
 
 /* *ret is to be ended in any case. */
-unsigned site_mirrors_read(struct service_context *process, struct site_mirrors *ret, struct error *e);
+enum errc site_mirrors_read(struct service_context *process, struct site_mirrors *ret, struct error *e);
 const struct site_mirror *site_mirrors_find(const struct site_mirrors *mirrors, uint64_t bucket_id); /* NULL: it has none */
 void site_mirrors_end(struct site_mirrors *mirrors);
 

@@ -71,10 +71,15 @@ static unsigned refuse(struct error *e, const char *what, struct slice name, con
     return identity_fail(e, SITE_ITEM_REFUSED, "%s '%.*s' %s", what, (int)name.len, (const char *)name.data, why);
 }
 
+unsigned site_status_of(enum errc rc)
+{
+    return rc == ERRC_CONFLICT ? SITE_REPLACED : http_status_of(rc);
+}
+
 static unsigned mirror_propose(struct service_context *process, const struct meta_command *command, struct error *e)
 {
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(process, *command, true, &outcome, e);
+    unsigned status = site_status_of(site_propose(process, *command, true, &outcome, e));
     return status != 200 || outcome == META_OK ? status : identity_fail(e, SITE_ITEM_REFUSED, "its metadata refuse: outcome %u", outcome);
 }
 
@@ -218,7 +223,7 @@ static unsigned bucket_remove(struct service_context *process, const struct meta
 {
     const struct meta_command command = { .type = META_CMD_BUCKET_DELETE, .bucket_delete = { bucket->name, bucket->id } };
     uint8_t outcome = META_OK;
-    unsigned status = site_propose(process, command, true, &outcome, e);
+    unsigned status = site_status_of(site_propose(process, command, true, &outcome, e));
     return status != 200 || outcome != META_BUCKET_NOT_EMPTY
                ? status : identity_fail(e, SITE_ITEM_STAYS, "it still has objects in an earlier bucket '%.*s'", (int)bucket->name.len,
                                         (const char *)bucket->name.data);

@@ -8,6 +8,8 @@
 
 #include "replication/bucket/site_state.h"
 
+/* Functions that return `unsigned` return a status of the site protocol. */
+#define SITE_REPLACED      410 /* what a promoted standby answers to its former primary */
 #define SITE_ITEM_REFUSED 422 /* the status of one item that is not taken: others may be */
 #define SITE_ITEM_STAYS 423   /* a bucket is not removed, for it has objects */
 #define SITE_SCOPE_UNKNOWN 400   /* what a standby answers for a scope of a later level */
@@ -41,6 +43,8 @@ void site_items_sort(struct site_items *items);
 struct site_item *site_items_find(const struct site_items *items, struct slice name); /* NULL: none */
 void site_items_end(struct site_items *items);                                        /* wipes the values */
 
+/* Translates the result of a change that was marked as the mirror's. */
+unsigned site_status_of(enum errc rc);
 /* At a stand-by. value NULL: it goes. */
 unsigned site_item_take(struct service_context *process, const struct site_place *place, struct slice name, const struct slice *value,
                         struct error *e);

@@ -54,7 +54,7 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
     }
     link->process = process;
     link->partner = state->partner;
-    return status == 200 ? site_beat_get(process, &link->beat, e) : status;
+    return status == 200 ? http_status_of(site_beat_get(process, &link->beat, e)) : status;
 }
 
 /* ---- a message ---- */
@@ -103,10 +103,10 @@ bool site_mirror_check(void *data, struct s3_link *link, const struct remote_con
 {
     struct site_link borrowed = { .process = data, .config = *config, .link = link };
     struct site_state state;
-    unsigned status = site_state_get(data, &state, e);
+    unsigned status = http_status_of(site_state_get(data, &state, e));
     borrowed.partner = state.partner;
     status = status != 200 || state.role == META_SITE_FIRST ? status : server_fail(e, 409, "this site is not mirrored any more");
-    status = status == 200 ? site_beat_get(data, &borrowed.beat, e) : status;
+    status = status == 200 ? http_status_of(site_beat_get(data, &borrowed.beat, e)) : status;
     status = status == 200 ? site_link_ask(&borrowed, (struct site_message){ .ask = SITE_CHECK }, e) : status;
     enc_free(&borrowed.text);
     return status == 200;

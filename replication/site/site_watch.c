@@ -193,7 +193,7 @@ static unsigned limits_copy(struct round *round)
     return 200;
 }
 
-static unsigned mirror_set(struct service_context *process, uint64_t bucket_id, const char *remote, uint8_t *ret_outcome, struct error *e)
+static enum errc mirror_set(struct service_context *process, uint64_t bucket_id, const char *remote, uint8_t *ret_outcome, struct error *e)
 {
     const struct meta_destination destination = { .remote = slice_str(remote) };
     const struct meta_command command = { .type = META_CMD_REPLICATION_PUT, .replication_put = {
@@ -217,7 +217,7 @@ static unsigned bucket_copy(struct round *round, struct site_item *bucket)
     }
     bucket->revision = round->refusals == refusals ? bucket->revision : 0;
     if (status == 200 && round->refusals == refusals && site_mirrors_find(&round->mirrors, bucket->id) == NULL) {
-        status = mirror_set(round->watch->process, bucket->id, round->state->remote, &outcome, &round->e);
+        status = http_status_of(mirror_set(round->watch->process, bucket->id, round->state->remote, &outcome, &round->e));
         hold(round, outcome == META_TOO_LARGE ? "a bucket has too many readers for a mirror: see 'cairn journal'" : "a new bucket begins");
     }
     return status;
@@ -227,7 +227,7 @@ static unsigned all_copy(struct round *round)
 {
     struct site_watch *watch = round->watch;
     struct site_report *report = &round->report;
-    unsigned status = site_mirrors_read(watch->process, &round->mirrors, &round->e);
+    unsigned status = http_status_of(site_mirrors_read(watch->process, &round->mirrors, &round->e));
     if (status != 200) {
         return status;
     }
@@ -275,7 +275,7 @@ static unsigned tell(struct round *round)
     enc_free(&value);
     round->report.told_ms = env_wall_ms(watch->process->env);
     watch->memory.told_ns = env_now_ns(watch->process->env);
-    return status == 200 ? site_beat_put(watch->process, &watch->link.beat, watch->link.beat.count + 1, &round->e) : status;
+    return status == 200 ? http_status_of(site_beat_put(watch->process, &watch->link.beat, watch->link.beat.count + 1, &round->e)) : status;
 }
 
 static unsigned round_run(struct round *round)
@@ -358,7 +358,7 @@ static void first_round(struct site_watch *watch, const struct site_state *state
 
 /* ---- leaving ---- */
 
-static unsigned mirror_end(void *data, const struct destination_state *state, struct error *e)
+static enum errc mirror_end(void *data, const struct destination_state *state, struct error *e)
 {
     char name[META_REPLICA_READER_BYTES];
     uint8_t outcome;
@@ -366,17 +366,17 @@ static unsigned mirror_end(void *data, const struct destination_state *state, st
         .bucket_id = state->bucket_id, .kind = META_READER_REPLICA, .action = META_READER_REMOVE,
         .name = meta_replica_reader_name(state->remote, state->slot, name) } };
     if (state->slot != META_SLOT_MIRROR) {
-        return 200;
+        return ERRC_OK;
     }
-    unsigned status = mirror_set(data, state->bucket_id, "", &outcome, e);
-    return status == 200 && outcome == META_NO_BUCKET ? site_propose(data, remove, false, &outcome, e) : status;
+    enum errc rc = mirror_set(data, state->bucket_id, "", &outcome, e);
+    return rc == ERRC_OK && outcome == META_NO_BUCKET ? site_propose(data, remove, false, &outcome, e) : rc;
 }
 
 static void leave(struct service_context *process)
 {
     struct error e = ERROR_INIT;
-    if (destinations_visit(process, mirror_end, process, &e) == 200 &&
-        site_state_put(process, &(struct site_state){ .role = META_SITE_NONE }, true, &e) == 200) {
+    if (destinations_visit(process, mirror_end, process, &e) == ERRC_OK &&
+        site_state_put(process, &(struct site_state){ .role = META_SITE_NONE }, true, &e) == ERRC_OK) {
         LOG_INFO(log_event("site_removed"));
     }
 }
@@ -424,8 +424,8 @@ static void work(struct cluster_duty *duty)
     struct error e = ERROR_INIT;
     bool looks =
         watch->has_begun && atomic_load(&process->ready) && process->hooks->leads(process); /* the start does not wait for a round */
-    bool knows = looks && site_state_get(process, &state, &e) == 200 &&
-                 (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == 200);
+    bool knows = looks && site_state_get(process, &state, &e) == ERRC_OK &&
+                 (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == ERRC_OK);
     if (knows && state.role == META_SITE_FIRST) {
         first_round(watch, &state, &report);
     } else {

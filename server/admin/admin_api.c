@@ -21,6 +21,7 @@
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
 #include "server/cluster/roles/server_logs.h"
+#include "server/metrics/server_observe.h"
 #include "server/server.h"
 #include "service/wait.h"
 

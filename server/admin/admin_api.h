@@ -29,12 +29,6 @@ bool admin_host_is_bucket(const struct server *server, struct http_request *http
 /* For a voter that still waits for its quorum (others: admin_gate.h). Is the request, body included, signed with the root keys? */
 bool admin_authenticate(struct server *server, struct admin_call *call);
 
-/* admin_status.c, on voters: would a new object of an ordinary bucket find a place? NULL: yes; else why not. Any thread */
-const char *server_writes_refused(struct server *server);
-/* server_observe.c: what /metrics says of this process. for_root: the caller has proved the root keys, and is told names */
-void server_metrics_write(struct server *server, bool for_root, struct enc *text);
-json_t *server_mirrors_json(struct server *server);
-
 /* A verb that needs the map of the cluster. */
 typedef unsigned admin_with_map(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json,
                                 struct error *e);

@@ -9,7 +9,7 @@
 #include "gateway/s3/metric_text.h"
 #include "identity/store/users_directory.h"
 #include "identity/store/users_read.h"
-#include "server/admin/buckets/quota_rows.h"
+#include "server/metrics/quota_state.h"
 #include "server/server.h"
 #include "service/cluster_duty.h"
 

@@ -1,10 +1,10 @@
 /* What /metrics and `cairn status` say of the composition: disks, metadata, repair; S3 counters are the gateway's. */
+#include "server/metrics/server_observe.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "identity/store/users_directory.h"
 #include "kms/kms.h"
 #include "replication/site/site_watch.h"
-#include "server/admin/admin_api.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_greeting.h"
@@ -322,4 +322,36 @@ json_t *server_mirrors_json(struct server *server)
         (void)json_array_append_new(json, item);
     }
     return json;
+}
+
+static const char *metadata_refusal(struct server *server)
+{
+    struct voter_status voter;
+    if (server->voter == NULL) {
+        return NULL;
+    }
+    voter_status(server->voter, &voter);
+    if (voter.is_read_only) {
+        return "too few of the directories that hold the metadata can be written";
+    }
+    if (voter.room == VOTER_ROOM_ENOUGH) {
+        return NULL;
+    }
+    return server->cluster != NULL ? "the disks of the metadata voters are full: delete, or add space there"
+                                   : "the disks are full: delete, or add disks";
+}
+
+const char *server_writes_refused(struct server *server)
+{
+    static const struct extent_id any;
+    struct cluster_map_placement placed;
+    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
+    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, NULL, 0, &placed)) {
+    case ERRC_OK:
+        return metadata_refusal(server);
+    case ERRC_NO_SPACE:
+        return "the disks are full: delete, or add disks";
+    default:
+        return "too few disks take writes";
+    }
 }

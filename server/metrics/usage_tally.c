@@ -1,7 +1,7 @@
 #include "server/metrics/usage_tally.h"
 
 #include "gateway/s3/metric_text.h"
-#include "server/admin/buckets/limit_verbs.h"
+#include "server/metrics/quota_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>

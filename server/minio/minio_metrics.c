@@ -4,6 +4,7 @@
 #include "server/admin/admin_api.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/metrics/server_observe.h"
 #include "server/server.h"
 #include "service/wait.h"
 

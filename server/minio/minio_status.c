@@ -40,7 +40,7 @@ unsigned minio_kms_key_status(struct minio_request *request, json_t **ret_json)
 unsigned minio_site_status(struct minio_request *request, json_t **ret_json)
 {
     struct site_state site;
-    const unsigned status = site_state_get(&request->server->context, &site, &request->e);
+    const unsigned status = http_status_of(site_state_get(&request->server->context, &site, &request->e));
     if (status != 200) {
         return status;
     }

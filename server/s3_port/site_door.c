@@ -62,16 +62,16 @@ static unsigned join(struct server *server, const struct site_state *before, str
     if (before->role == META_SITE_STAND_BY && !is_same(before->partner, first)) {
         return server_fail(e, 409, "it is the stand-by of another site");
     }
-    unsigned status = limit_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e);
+    unsigned status = http_status_of(service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
     status = status == 200 ? emptiness_check(server, e) : status;
-    status = status == 200 ? site_state_put(&server->context, &state, true, e) : status;
+    status = status == 200 ? http_status_of(site_state_put(&server->context, &state, true, e)) : status;
     if (status != 200) {
         return status;
     }
     status = emptiness_check(server, e);
     if (status == 200) {
         LOG_INFO(log_event("site_stands_by"));
-    } else if (site_state_put(&server->context, before, false, &later) != 200) {
+    } else if (site_state_put(&server->context, before, false, &later) != ERRC_OK) {
         LOG_ERROR(log_event("site_join_not_undone"), log_text("error", later.text), log_text("note", "run 'cairn site promote --force'"));
     }
     return status;
@@ -99,19 +99,19 @@ static unsigned report_take(struct server *server, struct slice value, struct er
         return server_fail(e, 400, "it cannot read the report: upgrade it");
     }
     report.told_ms = env_wall_ms(server->env);
-    return site_report_put(&server->context, &report, true, e);
+    return site_status_of(site_report_put(&server->context, &report, true, e));
 }
 
 static unsigned message_answer(struct server *server, const struct site_message *message, struct enc *ret_answer, struct error *e)
 {
     struct site_state state;
     struct site_beat beat;
-    unsigned status = site_state_get(&server->context, &state, e);
-    status = status == 200 ? site_beat_get(&server->context, &beat, e) : status;
+    unsigned status = http_status_of(site_state_get(&server->context, &state, e));
+    status = status == 200 ? http_status_of(site_beat_get(&server->context, &beat, e)) : status;
     if (status != 200 || message->ask == SITE_JOIN) {
         enc_raw(ret_answer, server->credentials.cluster.bytes, sizeof(server->credentials.cluster.bytes));
         status = status == 200 ? join(server, &state, message->from, e) : status;
-        return status == 200 ? site_beat_put(&server->context, &beat, message->beat, e) : status;
+        return status == 200 ? http_status_of(site_beat_put(&server->context, &beat, message->beat, e)) : status;
     }
     if (!is_same(message->to, server->credentials.cluster)) {
         return server_fail(e, 409, "it is another store than the one that was added: mend the remote, or 'cairn site remove' and add it");
@@ -128,7 +128,7 @@ static unsigned message_answer(struct server *server, const struct site_message 
     case SITE_CHECK: return 200;
     case SITE_INDEX: return index_write(server, &message->place, ret_answer, e);
     case SITE_TELL:
-        status = site_beat_put(&server->context, &beat, message->beat + 1, e);
+        status = http_status_of(site_beat_put(&server->context, &beat, message->beat + 1, e));
         return status == 200 ? report_take(server, message->value, e) : status;
     default:
         return site_item_take(&server->context, &message->place, message->name, message->ask == SITE_PUT ? &message->value : NULL, e);

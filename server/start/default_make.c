@@ -158,7 +158,7 @@ enum errc server_step_defaults(struct server *server, struct error *e)
         return rc;
     }
     struct site_state site = { .role = META_SITE_NONE };
-    if (things.bucket_count + things.user_count > 0 && site_state_get(&server->context, &site, e) != 200) {
+    if (things.bucket_count + things.user_count > 0 && site_state_get(&server->context, &site, e) != ERRC_OK) {
         rc = ERRC_UNAVAILABLE;
     }
     if (site.role == META_SITE_STAND_BY) { /* it has those of the first site */

@@ -48,7 +48,7 @@ static unsigned reader_put(const struct admin_query *query, struct meta_reader_p
         put.is_operator = true;
     }
     unsigned status = reader_find(query->server, bucket, name, &put.bucket_id, e);
-    status = status == 200 ? limit_level_check(query->process, "journals", META_JOURNAL_LEVEL, e) : status;
+    status = status == 200 ? http_status_of(service_level_check(query->process, "journals", META_JOURNAL_LEVEL, e)) : status;
     status = status == 200 ? http_status_of(meta_call_propose(&query->server->context, &call,
                                                               &(struct meta_command){ .type = META_CMD_READER_PUT, .reader_put = put }, e))
                            : status;

@@ -10,7 +10,7 @@
 
 unsigned journal_setting_put(struct server *server, const char *name, struct slice value, struct error *e)
 {
-    const unsigned status = limit_level_check(&server->context, "journals and targets", META_JOURNAL_LEVEL, e);
+    const unsigned status = http_status_of(service_level_check(&server->context, "journals and targets", META_JOURNAL_LEVEL, e));
     return status == 200 && meta_setting_write(&server->context, name, value, e) != ERRC_OK ? 503 : status;
 }
 
@@ -63,7 +63,7 @@ struct listing {
     json_t *readers;
 };
 
-static unsigned row_add(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc row_add(void *data, const struct meta_reader_row *row, struct error *e)
 {
     static const char *const kinds[] = { [META_READER_FEED] = "feed", [META_READER_WATCH] = "watch", [META_READER_TARGET] = "target",
                                          [META_READER_REPLICA] = "replica" };
@@ -71,7 +71,7 @@ static unsigned row_add(void *data, const struct meta_reader_row *row, struct er
     const struct meta_reader *reader = &row->reader;
     (void)e;
     if (listing->bucket != NULL && !slice_equal_str(row->journal.bucket, listing->bucket)) {
-        return 200;
+        return ERRC_OK;
     }
     json_t *json = json_pack("{s:o,s:s,s:o,s:b,s:o,s:o}", "bucket", identity_text_json(row->journal.bucket), "kind", kinds[reader->kind],
                              "name", identity_text_json(reader->name), "closed", reader->closed, "oldest", identity_time_json(row->oldest_ms),
@@ -82,7 +82,7 @@ static unsigned row_add(void *data, const struct meta_reader_row *row, struct er
     json_number_set(json, "dropped", reader->dropped + meta_reader_lost(&row->journal, reader));
     json_number_set(json, "journal_bytes", row->journal.bytes);
     (void)json_array_append_new(listing->readers, json);
-    return 200;
+    return ERRC_OK;
 }
 
 unsigned admin_journal(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -92,5 +92,5 @@ unsigned admin_journal(const struct admin_query *query, json_t **ret_json, struc
     unsigned status = limits_get(query->server, &limits, e);
     *ret_json = limits_json(&limits);
     (void)json_object_set_new(*ret_json, "readers", listing.readers);
-    return status == 200 ? journal_rows_visit(query->process, row_add, &listing, e) : status;
+    return status == 200 ? http_status_of(journal_rows_visit(query->process, row_add, &listing, e)) : status;
 }

@@ -261,7 +261,7 @@ static unsigned quota_set(const json_t *body, struct holder *holder, struct erro
     if (status != 200 || (is_first && !quota_has_limits(&quota))) {
         return status;
     }
-    status = limit_level_check(&holder->server->context, "quotas", META_QUOTA_LEVEL, e);
+    status = http_status_of(service_level_check(&holder->server->context, "quotas", META_QUOTA_LEVEL, e));
     if (status == 200 && is_first && holder->user != NULL && holder->user->owns_account) {
         const struct bucket_walk walk = { true, adopt_see, holder };
         status = status_of(bucket_walk_run(&holder->server->context, &walk, e));
@@ -347,7 +347,7 @@ static json_t *assign_run(const struct admin_query *query, struct identity_set *
     if (status == 200 && !json_is_null(name)) {
         status = holder_find(query, set, META_QUOTA_USER, json_string_value(name), &user, e);
     }
-    status = status == 200 ? limit_level_check(query->process, "quotas", META_QUOTA_LEVEL, e) : status;
+    status = status == 200 ? http_status_of(service_level_check(query->process, "quotas", META_QUOTA_LEVEL, e)) : status;
     *ret_status = status == 200 ? status_of(quota_rows_assign(query->server, bucket.bucket_id, user.name, e)) : status;
     return holder_show(&bucket, ret_status, e);
 }

@@ -126,7 +126,7 @@ static unsigned limits_read(const json_t *body, const struct rate *there, struct
 static unsigned rate_set(const struct admin_query *query, struct rates *rates, struct rate *rate, struct error *e)
 {
     unsigned status = limits_read(query->body, rate_list_find(&rates->list, rate->scope, rate->id), rate, e);
-    status = status == 200 ? limit_level_check(query->process, "rates", META_QUOTA_LEVEL, e) : status;
+    status = status == 200 ? http_status_of(service_level_check(query->process, "rates", META_QUOTA_LEVEL, e)) : status;
     if (status == 200 && rate_list_put(&rates->list, rate) != ERRC_OK) {
         return identity_fail(e, 409, "there are %d rates already: remove some", RATES_MAX);
     }

@@ -38,22 +38,22 @@ static void failures_show(const struct progress *progress, json_t *json)
     json_number_set(json, "deletes_refused", progress->deletes_refused);
 }
 
-static unsigned threshold_read(struct server *server, const struct destination_state *state, uint64_t *ret_seconds, struct error *e)
+static enum errc threshold_read(struct server *server, const struct destination_state *state, uint64_t *ret_seconds, struct error *e)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS,
                                       .bucket_id = state->bucket_id,
                                       .from = META_DOC_BIT(META_DOC_REPLICATION) };
     META_CALL(call);
-    const unsigned status = http_status_of(meta_call_query(&server->context, &call, &query, e));
-    if (status == 200) {
+    const enum errc rc = meta_call_query(&server->context, &call, &query, e);
+    if (rc == ERRC_OK) {
         *ret_seconds =
             replication_terms_read(job_document_found(&call.op.documents, META_DOC_REPLICATION), state->remote, state->far_bucket)
                 .threshold_s;
     }
-    return status;
+    return rc;
 }
 
-static unsigned row_add(void *data, const struct destination_state *state, struct error *e)
+static enum errc row_add(void *data, const struct destination_state *state, struct error *e)
 {
     const struct listing *listing = data;
     const struct progress *progress = &state->progress;
@@ -63,12 +63,12 @@ static unsigned row_add(void *data, const struct destination_state *state, struc
     const bool is_shown = !listing->only_troubled || waits || state->lag.failed > 0;
     uint64_t threshold_s = 0;
     if ((listing->bucket != NULL && !slice_equal_str(state->bucket, listing->bucket)) || (!is_shown && lag_s == 0)) {
-        return 200;
+        return ERRC_OK;
     }
-    const unsigned status = state->slot != META_SLOT_MIRROR ? threshold_read(listing->server, state, &threshold_s, e) : 200;
+    const enum errc rc = state->slot != META_SLOT_MIRROR ? threshold_read(listing->server, state, &threshold_s, e) : ERRC_OK;
     const bool is_late = threshold_s > 0 && lag_s >= threshold_s;
-    if (status != 200 || (!is_shown && !is_late)) {
-        return status;
+    if (rc != ERRC_OK || (!is_shown && !is_late)) {
+        return rc;
     }
     json_t *json = json_pack("{s:o,s:o,s:o,s:b,s:s,s:o,s:o}", "bucket", identity_text_json(state->bucket), "remote",
                              identity_text_json(state->remote),
@@ -93,7 +93,7 @@ static unsigned row_add(void *data, const struct destination_state *state, struc
                                                identity_time_json(state->oldest_ms != 0 ? state->oldest_ms : wall_ms)));
     }
     (void)json_array_append_new(listing->rows, json);
-    return 200;
+    return ERRC_OK;
 }
 
 unsigned admin_replication(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -102,7 +102,7 @@ unsigned admin_replication(const struct admin_query *query, json_t **ret_json, s
     uint64_t id;
     *ret_json = json_pack("{s:o}", "destinations", listing.rows);
     unsigned status = admin_param(query, "bucket") != NULL ? journal_bucket_find(query->server, admin_param(query, "bucket"), &id, e) : 200;
-    return status == 200 ? destinations_visit(query->process, row_add, &listing, e) : status;
+    return status == 200 ? http_status_of(destinations_visit(query->process, row_add, &listing, e)) : status;
 }
 
 json_t *admin_replication_troubled(struct server *server)
@@ -120,14 +120,14 @@ struct choice {
     struct meta_replication_put *put;
 };
 
-static unsigned slot_choose(void *data, const struct destination_state *state, struct error *e)
+static enum errc slot_choose(void *data, const struct destination_state *state, struct error *e)
 {
     const struct choice *choice = data;
     (void)e;
     if (state->bucket_id == choice->put->bucket_id && (choice->remote[0] == '\0' || slice_equal_str(state->remote, choice->remote))) {
         choice->put->slots |= (uint8_t)(1u << state->slot);
     }
-    return 200;
+    return ERRC_OK;
 }
 
 unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -139,7 +139,7 @@ unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_
     struct choice choice = { identity_body_text(query, "remote"), &command.replication_put };
     META_CALL(call);
     unsigned status = journal_bucket_find(query->server, bucket, &choice.put->bucket_id, e);
-    status = status == 200 ? destinations_visit(query->process, slot_choose, &choice, e) : status;
+    status = status == 200 ? http_status_of(destinations_visit(query->process, slot_choose, &choice, e)) : status;
     if (status == 200 && choice.put->slots == 0) {
         return identity_fail(e, 409, "the bucket %.64s has no such destination: see 'cairn replication status'", bucket);
     }

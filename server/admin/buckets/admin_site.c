@@ -40,8 +40,8 @@ static json_t *site_json(struct server *server, const struct site_state *state, 
 static unsigned site_show(struct server *server, struct site_state *ret_state, json_t **ret_json, struct error *e)
 {
     struct site_report report = { .cursor_ms = 0 };
-    unsigned status = site_state_get(&server->context, ret_state, e);
-    status = status == 200 && ret_state->role != META_SITE_NONE ? site_report_get(&server->context, &report, e) : status;
+    unsigned status = http_status_of(site_state_get(&server->context, ret_state, e));
+    status = status == 200 && ret_state->role != META_SITE_NONE ? http_status_of(site_report_get(&server->context, &report, e)) : status;
     *ret_json = status == 200 ? site_json(server, ret_state, &report) : NULL;
     return status;
 }
@@ -66,7 +66,7 @@ json_t *admin_site_json(struct server *server)
 unsigned admin_site_writes_check(struct server *server, struct error *e)
 {
     struct site_state state;
-    unsigned status = site_state_get(&server->context, &state, e);
+    unsigned status = http_status_of(site_state_get(&server->context, &state, e));
     return status == 200 && state.role == META_SITE_STAND_BY ? server_fail(e, 409, ADMIN_STAND_BY) : status;
 }
 
@@ -97,8 +97,8 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
         return server_fail(e, 400, "name the remote that is the other site: see 'cairn remote list'");
     }
     memcpy(state.remote, remote, strlen(remote));
-    unsigned status = limit_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e);
-    status = status == 200 ? site_state_get(&server->context, &before, e) : status;
+    unsigned status = http_status_of(service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
+    status = status == 200 ? http_status_of(site_state_get(&server->context, &before, e)) : status;
     if (status == 200 && before.role == META_SITE_STAND_BY) {
         return server_fail(e, 409, ADMIN_STAND_BY);
     }
@@ -109,7 +109,7 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
     if (status == 200) {
         status = admin_remote_reserve(server, remote, e);
     }
-    status = status == 200 ? site_state_put(&server->context, &state, true, e) : status;
+    status = status == 200 ? http_status_of(site_state_put(&server->context, &state, true, e)) : status;
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }
 
@@ -121,8 +121,8 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     struct server *server = query->server;
     struct site_state state;
     struct site_report report;
-    unsigned status = site_state_get(&server->context, &state, e);
-    status = status == 200 ? site_report_get(&server->context, &report, e) : status;
+    unsigned status = http_status_of(site_state_get(&server->context, &state, e));
+    status = status == 200 ? http_status_of(site_report_get(&server->context, &report, e)) : status;
     if (status != 200 || state.role == META_SITE_PROMOTED) {
         return status == 200 ? admin_site(query, ret_json, e) : status;
     }
@@ -134,7 +134,7 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     }
     state.role = META_SITE_PROMOTED;
     state.since_ms = env_wall_ms(server->env);
-    status = site_state_put(&server->context, &state, false, e);
+    status = http_status_of(site_state_put(&server->context, &state, false, e));
     if (status == 200) {
         LOG_WARN(log_event("site_promoted"), log_text("note", "it takes writes of clients, and none of the first site"));
     }
@@ -145,18 +145,18 @@ unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, s
 {
     struct server *server = query->server;
     struct site_state state;
-    unsigned status = site_state_get(&server->context, &state, e);
+    unsigned status = http_status_of(site_state_get(&server->context, &state, e));
     if (status == 200 && (state.role == META_SITE_NONE || state.role == META_SITE_STAND_BY)) {
         return server_fail(e, 409, state.role == META_SITE_NONE ? "there is no other site"
                                                                 : "this site is a stand-by: 'cairn site promote' ends that");
     }
     if (status == 200 && state.role != META_SITE_LEAVING) {
         state.role = state.role == META_SITE_FIRST ? META_SITE_LEAVING : META_SITE_NONE;
-        status = site_state_put(&server->context, &state, false, e);
+        status = http_status_of(site_state_put(&server->context, &state, false, e));
     }
     for (unsigned looks = 0; status == 200 && state.role == META_SITE_LEAVING && looks < LEAVE_LOOKS; looks++) {
         (void)nanosleep(&(struct timespec){ .tv_nsec = LEAVE_PAUSE_NS }, NULL);
-        status = site_state_get(&server->context, &state, e);
+        status = http_status_of(site_state_get(&server->context, &state, e));
     }
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }

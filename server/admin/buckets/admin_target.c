@@ -162,7 +162,7 @@ static void number_add(json_t *json, const char *name, uint64_t more)
     json_number_set(json, name, (uint64_t)json_integer_value(json_object_get(json, name)) + more);
 }
 
-static unsigned reader_count(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc reader_count(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct listing *listing = data;
     const struct target *target = reader_target(listing->targets, row);
@@ -175,7 +175,7 @@ static unsigned reader_count(void *data, const struct meta_reader_row *row, stru
     if (json != NULL && !row->reader.closed) {
         (void)json_array_append_new(json_object_get(json, "buckets"), identity_text_json(row->journal.bucket));
     }
-    return 200;
+    return ERRC_OK;
 }
 
 static unsigned targets_list(struct server *server, const struct book *book, json_t *rows, struct error *e)
@@ -184,8 +184,9 @@ static unsigned targets_list(struct server *server, const struct book *book, jso
     struct listing listing = { &targets, rows };
     unsigned status = targets_get(server, book, &targets, e);
     status = status == 200 ? rows_make(&targets, rows, e) : status;
-    return targets_end(&targets,
-                       status == 200 && targets.list.count > 0 ? journal_rows_visit(&server->context, reader_count, &listing, e) : status);
+    return targets_end(&targets, status == 200 && targets.list.count > 0
+                                     ? http_status_of(journal_rows_visit(&server->context, reader_count, &listing, e))
+                                     : status);
 }
 
 unsigned admin_targets(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -275,7 +276,7 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     for (uint32_t i = 0; i < remotes->count; i++) {
         remotes->targets[i].is_default = false;
     }
-    return limit_level_check(query->process, "default remotes", LEVEL_TENANTS, e);
+    return http_status_of(service_level_check(query->process, "default remotes", LEVEL_TENANTS, e));
 }
 
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
@@ -337,7 +338,7 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     if (!target_name_valid(name) || name.len > META_REMOTE_NAME_BYTES_MAX || !json_is_object(settings)) {
         return server_fail(e, 400, "a remote has a URL and keys, and a name of 1 to 62 letters, digits, '-', '_' and '.'");
     }
-    unsigned status = limit_level_check(query->process, "remotes and replication", META_REPLICATION_LEVEL, e);
+    unsigned status = http_status_of(service_level_check(query->process, "remotes and replication", META_REPLICATION_LEVEL, e));
     if (status != 200) {
         return status;
     }
@@ -389,7 +390,7 @@ struct skip {
     uint64_t bucket_id; /* by its journal: it may be gone. 0: nothing waits there */
 };
 
-static unsigned waiting_find(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc waiting_find(void *data, const struct meta_reader_row *row, struct error *e)
 {
     struct skip *skip = data;
     (void)e;
@@ -397,7 +398,7 @@ static unsigned waiting_find(void *data, const struct meta_reader_row *row, stru
         slice_equal_str(row->journal.bucket, skip->bucket) && meta_reader_waiting(&row->journal, &row->reader) > 0) {
         skip->bucket_id = row->journal.bucket_id;
     }
-    return 200;
+    return ERRC_OK;
 }
 
 static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct error *e)
@@ -435,34 +436,34 @@ unsigned admin_target_skip(const struct admin_query *query, json_t **ret_json, s
     struct skip skip = { query->server, slice_str(identity_body_text(query, "name")), identity_body_text(query, "bucket"), 0 };
     struct targets targets;
     unsigned status = targets_end(&targets, targets_get_meant(query, &of_targets, &targets, e));
-    status = status == 200 ? journal_rows_visit(query->process, waiting_find, &skip, e) : status;
+    status = status == 200 ? http_status_of(journal_rows_visit(query->process, waiting_find, &skip, e)) : status;
     return status == 200 ? first_skip(&skip, ret_json, e) : status;
 }
 
 /* ---- remove ---- */
 
-static unsigned use_refuse(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc use_refuse(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct targets *targets = data;
     struct slice remote;
     unsigned slot = 0;
     const bool is_mirror = meta_replica_reader_parse(row->reader.name, &remote, &slot) && slot == META_SLOT_MIRROR;
     if (targets->is_forced && !is_mirror) {
-        return 200;
+        return ERRC_OK;
     }
     return reader_target(targets, row) != targets->meant || row->reader.closed
-               ? 200 : identity_fail(e, 409, "the bucket %.*s %s", (int)row->journal.bucket.len, (const char *)row->journal.bucket.data,
-                                     targets->book->use);
+               ? ERRC_OK
+               : error_set(e, ERRC_CONFLICT, "the bucket %.*s %s", (int)row->journal.bucket.len, (const char *)row->journal.bucket.data,
+                           targets->book->use);
 }
 
-static unsigned rest_remove(void *data, const struct meta_reader_row *row, struct error *e)
+static enum errc rest_remove(void *data, const struct meta_reader_row *row, struct error *e)
 {
     const struct targets *targets = data;
     const struct meta_command command = { .type = META_CMD_READER_PUT, .reader_put = {
         .bucket_id = row->journal.bucket_id, .kind = row->reader.kind, .action = META_READER_REMOVE, .name = row->reader.name } };
     META_CALL(call);
-    return reader_target(targets, row) == targets->meant ? http_status_of(meta_call_propose(&targets->server->context, &call, &command, e))
-                                                         : 200;
+    return reader_target(targets, row) == targets->meant ? meta_call_propose(&targets->server->context, &call, &command, e) : ERRC_OK;
 }
 
 /* A bucket that names it meanwhile keeps its events for a target of that name, within the journal's limits. */
@@ -471,8 +472,8 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
     targets.is_forced = json_is_true(json_object_get(query->body, "force"));
-    status = status == 200 ? journal_rows_visit(query->process, use_refuse, &targets, e) : status;
-    status = status == 200 ? journal_rows_visit(query->process, rest_remove, &targets, e) : status;
+    status = status == 200 ? http_status_of(journal_rows_visit(query->process, use_refuse, &targets, e)) : status;
+    status = status == 200 ? http_status_of(journal_rows_visit(query->process, rest_remove, &targets, e)) : status;
     if (status != 200) {
         return targets_end(&targets, status);
     }

@@ -75,7 +75,7 @@ static unsigned transforms_put(const struct transforms *all, struct error *e)
 {
     struct enc value = ENC_INIT;
     transform_list_encode(&value, &all->list);
-    unsigned status = limit_level_check(&all->server->context, "transforms", TRANSFORMS_LEVEL, e);
+    unsigned status = http_status_of(service_level_check(&all->server->context, "transforms", TRANSFORMS_LEVEL, e));
     status = status == 200 ? journal_setting_put(all->server, TRANSFORMS_SETTING, enc_slice(&value), e) : status;
     if (status == 200) {
         gateways_await(all->server, enc_slice(&value));

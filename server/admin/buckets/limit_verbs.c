@@ -28,11 +28,6 @@ unsigned limit_account_find(struct server *server, struct identity_set *set, con
     return 200;
 }
 
-struct slice limit_account_name(const struct principal *owner)
-{
-    return owner->name.len > 0 ? owner->name : slice_str(ACCOUNT_ROOT_NAME);
-}
-
 unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64_t none, uint64_t *limit, struct error *e)
 {
     const json_t *value = json_object_get(body, name);

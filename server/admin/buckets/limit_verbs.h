@@ -7,6 +7,7 @@
 #define SERVER_ADMIN_BUCKETS_LIMIT_VERBS_H
 
 #include "gateway/access/identity_login.h"
+#include "server/metrics/quota_state.h"
 #include "service/service_context.h"
 
 #include <jansson.h>
@@ -16,7 +17,6 @@ struct server;
 /* By the user whose account it is, root, or its number. *ret_owner: borrowed from the set. 404, 400: with what to say instead. */
 unsigned limit_account_find(struct server *server, struct identity_set *set, const char *name, const struct principal **ret_owner,
                             struct error *e);
-struct slice limit_account_name(const struct principal *owner); /* his, or root */
 
 /* A member of the body into *limit: absent leaves it, null makes it `none`. 400: no whole number from `least` on. */
 unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64_t none, uint64_t *limit, struct error *e);

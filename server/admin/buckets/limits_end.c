@@ -5,21 +5,21 @@
 #include "server/admin/security/account_limits.h"
 #include "server/server.h"
 
-unsigned limits_end_of_user(const struct users_change *change)
+enum errc limits_end_of_user(const struct users_change *change)
 {
     if (admin_rate_user_end(server_of(change->process), &change->target, change->e) == ERRC_OK &&
         admin_quota_user_end(server_of(change->process), &change->target, change->e) == ERRC_OK && account_limits_follow(change) == 200) {
-        return 200;
+        return ERRC_OK;
     }
     (void)error_wrap(change->e, "the user is deleted, but limits of his may be left ('cairn quota list', 'cairn rate list')");
-    return 503;
+    return ERRC_UNAVAILABLE;
 }
 
-unsigned limits_end_of_key(const struct users_change *change)
+enum errc limits_end_of_key(const struct users_change *change)
 {
     if (admin_rate_key_end(server_of(change->process), slice_str(change->access_key), change->e) == ERRC_OK) {
-        return 200;
+        return ERRC_OK;
     }
     (void)error_wrap(change->e, "the key is deleted, but its rate may be left ('cairn rate list')");
-    return 503;
+    return ERRC_UNAVAILABLE;
 }

@@ -2,14 +2,13 @@
  * limits_end - quotas and rates end with their user or key, whichever door has deleted him.
  *
  * For users_change.afterwards, and not before: a user whose deletion fails must not be left without his limits.
- * They return the HTTP status.
  */
 #ifndef SERVER_ADMIN_BUCKETS_LIMITS_END_H
 #define SERVER_ADMIN_BUCKETS_LIMITS_END_H
 
 #include "identity/store/users_change.h"
 
-unsigned limits_end_of_user(const struct users_change *change); /* the target */
-unsigned limits_end_of_key(const struct users_change *change);  /* change->access_key */
+enum errc limits_end_of_user(const struct users_change *change); /* the target */
+enum errc limits_end_of_key(const struct users_change *change);  /* change->access_key */
 
 #endif

@@ -8,7 +8,8 @@ unsigned outbound_settings_check(const struct admin_query *query, struct error *
     static const char *const names[] = { "proxy", "session-token", "addressing" };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (json_object_get(json_object_get(query->body, "settings"), names[i]) != NULL) {
-            return limit_level_check(query->process, "the settings proxy, session-token and addressing", LEVEL_TENANTS, e);
+            return http_status_of(
+                service_level_check(query->process, "the settings proxy, session-token and addressing", LEVEL_TENANTS, e));
         }
     }
     return 200;

@@ -10,32 +10,6 @@
 
 #define WARNINGS_SHOWN 20
 
-enum quota_state quota_state_of(const struct meta_quota *quota)
-{
-    if (quota->used.bytes >= quota->most.bytes || quota->used.objects >= quota->most.objects) {
-        return QUOTA_FULL;
-    }
-    return quota->used.bytes > quota->soft.bytes || quota->used.objects > quota->soft.objects ? QUOTA_SOFT : QUOTA_OK;
-}
-
-const char *quota_state_text(enum quota_state state)
-{
-    return state == QUOTA_FULL ? "full" : state == QUOTA_SOFT ? "soft" : "ok";
-}
-
-bool quota_has_limits(const struct meta_quota *quota)
-{
-    return (quota->most.bytes & quota->most.objects & quota->soft.bytes & quota->soft.objects) != META_QUOTA_NONE;
-}
-
-struct slice quota_name(const struct meta_quota *quota, struct identity_set *set)
-{
-    struct principal *owner =
-        quota->scope == META_QUOTA_ACCOUNT && set != NULL ? identity_account(set, ACCOUNT_BY_CANONICAL_ID, quota->name) : NULL;
-    struct slice name = owner != NULL ? limit_account_name(owner) : quota->name;
-    return name;
-}
-
 json_t *quota_json(const struct meta_quota *quota, struct identity_set *set)
 {
     json_t *json = json_pack("{s:s,s:o,s:s}", "scope", quota_scope_text(quota->scope), "name", identity_text_json(quota_name(quota, set)),
@@ -89,21 +63,6 @@ enum errc quota_rows_add(struct server *server, uint8_t scope, struct slice name
         (void)json_array_append_new(quotas, quota_json(&quota, set));
     }
     return rc;
-}
-
-struct meta_query quota_cursor_query(const struct quota_cursor *cursor)
-{
-    return (struct meta_query){ .type = META_QRY_QUOTAS, .from = cursor->scope, .name = slice_str(cursor->name) };
-}
-
-void quota_cursor_pass(struct quota_cursor *cursor, const struct meta_quotas_reply *page)
-{
-    cursor->at_end = !page->truncated || page->count == 0;
-    if (page->count > 0) {
-        const struct meta_quota *last = &page->quotas[page->count - 1];
-        cursor->scope = last->scope;
-        (void)snprintf(cursor->name, sizeof(cursor->name), "%.*s", (int)last->name.len, (const char *)last->name.data);
-    }
 }
 
 enum errc quota_rows_page(struct server *server, struct quota_cursor *cursor, void (*see)(void *data, const struct meta_quota *quota),

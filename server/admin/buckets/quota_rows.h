@@ -1,31 +1,19 @@
 /*
  * quota_rows - quotas in the metadata: read, written, and as the admin API shows them.
  *
- * Voters below level 5 have none. Thread: server->admin_jobs, and waits; what is pure says so.
+ * Voters below level 5 have none. Thread: server->admin_jobs, and waits.
  */
 #ifndef SERVER_ADMIN_BUCKETS_QUOTA_ROWS_H
 #define SERVER_ADMIN_BUCKETS_QUOTA_ROWS_H
 
 #include "common/messages/metadata_messages.h"
 #include "gateway/access/identity_login.h"
+#include "server/metrics/quota_state.h"
 
 #include <jansson.h>
 
 struct server;
 
-enum quota_state {
-    QUOTA_OK,
-    QUOTA_SOFT, /* beyond a soft limit */
-    QUOTA_FULL, /* at a limit, or beyond */
-};
-
-/* ---- pure ---- */
-
-enum quota_state quota_state_of(const struct meta_quota *quota);
-const char *quota_state_text(enum quota_state state);
-bool quota_has_limits(const struct meta_quota *quota);
-/* For people: of an account its user's, or root; its canonical id where the set knows none. Borrowed from both. */
-struct slice quota_name(const struct meta_quota *quota, struct identity_set *set);
 json_t *quota_json(const struct meta_quota *quota, struct identity_set *set);
 
 /* ---- metadata ---- */
@@ -40,14 +28,6 @@ MUST_CHECK enum errc quota_rows_put(struct server *server, const struct meta_quo
 /* Empty: the bucket counts for no user. One that is gone is passed over. */
 MUST_CHECK enum errc quota_rows_assign(struct server *server, uint64_t bucket_id, struct slice user, struct error *e);
 
-/* Where a walk over all quotas is. */
-struct quota_cursor {
-    uint8_t scope; /* 0: before the first */
-    char name[META_QUOTA_NAME_BYTES_MAX + 1];
-    bool at_end;
-};
-struct meta_query quota_cursor_query(const struct quota_cursor *cursor); /* pure, like the next; borrows the cursor */
-void quota_cursor_pass(struct quota_cursor *cursor, const struct meta_quotas_reply *page);
 /* Shows the next page, and moves behind it. */
 MUST_CHECK enum errc quota_rows_page(struct server *server, struct quota_cursor *cursor,
                                      void (*see)(void *data, const struct meta_quota *quota), void *data, struct error *e);

@@ -7,6 +7,7 @@
 #include "gateway/s3/version_id.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/metrics/server_observe.h"
 #include "server/server.h"
 
 static json_t *json_slice(struct slice text)

@@ -22,6 +22,7 @@
 #include "server/cluster/stripe_strength.h"
 #include "server/compat_mode.h"
 #include "server/fsck/disk_logs.h"
+#include "server/metrics/server_observe.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -171,38 +172,6 @@ static json_t *repair_json(struct server *server, const struct strength *strengt
                               : rate > 0   ? json_integer((json_int_t)((double)waiting / rate) + 1)
                                            : json_null());
     return json;
-}
-
-static const char *metadata_refusal(struct server *server)
-{
-    struct voter_status voter;
-    if (server->voter == NULL) {
-        return NULL;
-    }
-    voter_status(server->voter, &voter);
-    if (voter.is_read_only) {
-        return "too few of the directories that hold the metadata can be written";
-    }
-    if (voter.room == VOTER_ROOM_ENOUGH) {
-        return NULL;
-    }
-    return server->cluster != NULL ? "the disks of the metadata voters are full: delete, or add space there"
-                                   : "the disks are full: delete, or add disks";
-}
-
-const char *server_writes_refused(struct server *server)
-{
-    static const struct extent_id any;
-    struct cluster_map_placement placed;
-    unsigned width = (unsigned)server->context.class_k + server->context.class_m;
-    switch (cluster_map_place(server->map, any, server->context.class_k, server->context.class_m, (uint8_t)width, NULL, 0, &placed)) {
-    case ERRC_OK:
-        return metadata_refusal(server);
-    case ERRC_NO_SPACE:
-        return "the disks are full: delete, or add disks";
-    default:
-        return "too few disks take writes";
-    }
 }
 
 static const char *state_text(const struct strength *strength, uint64_t degraded)

@@ -52,7 +52,7 @@ static unsigned limits_change(const struct admin_query *query, struct slice acco
     if (named == 0 || named + 1 != json_object_size(query->body)) {
         return server_fail(e, 400, "the body must have 'name' and one or more limits, such as 'buckets', and nothing else");
     }
-    status = limit_level_check(query->process, "limits of accounts", LEVEL_TENANTS, e);
+    status = http_status_of(service_level_check(query->process, "limits of accounts", LEVEL_TENANTS, e));
     return status == 200 ? limits_put(query->server, &put, e) : status;
 }
 

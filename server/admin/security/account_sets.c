@@ -43,7 +43,7 @@ unsigned account_set_read(const struct admin_query *query, struct slice before, 
     if (json_array_size(names) == 0 || json_array_size(names) > META_ACCOUNT_SET_MAX) {
         return identity_fail(e, 400, "'accounts' must be a list of 1 to %d accounts, or null for all", META_ACCOUNT_SET_MAX);
     }
-    const unsigned status = limit_level_check(query->process, "lists of accounts", LEVEL_TENANTS, e);
+    const unsigned status = http_status_of(service_level_check(query->process, "lists of accounts", LEVEL_TENANTS, e));
     return status == 200 ? names_resolve(query->server, names, out, e) : status;
 }
 
@@ -87,7 +87,7 @@ static unsigned destination_find(struct server *server, const char *remote, cons
     if (status != 200) {
         return status;
     }
-    return limit_level_check(&server->context, "owners of destinations", LEVEL_TENANTS, e);
+    return http_status_of(service_level_check(&server->context, "owners of destinations", LEVEL_TENANTS, e));
 }
 
 static unsigned destination_show(struct server *server, const char *remote, const char *bucket, json_t **ret_json, struct error *e)

@@ -125,6 +125,6 @@ static json_t *state_answer(const struct users_change *change, struct identity_s
 
 unsigned admin_account_state(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    const unsigned status = limit_level_check(query->process, "suspended accounts", LEVEL_TENANTS, e);
+    const unsigned status = http_status_of(service_level_check(query->process, "suspended accounts", LEVEL_TENANTS, e));
     return status == 200 ? users_change_run(query, state_decide, state_answer, ret_json, e) : status;
 }

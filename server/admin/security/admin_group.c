@@ -95,7 +95,7 @@ static unsigned state_decide(struct users_change *change)
     }
     change->same = change->target.disabled == json_is_false(enabled);
     change->target.disabled = json_is_false(enabled);
-    return change->same ? 200 : limit_level_check(change->process, "disabled groups", LEVEL_MINIO, change->e);
+    return change->same ? 200 : http_status_of(service_level_check(change->process, "disabled groups", LEVEL_MINIO, change->e));
 }
 
 unsigned admin_group_state(const struct admin_query *query, json_t **ret_json, struct error *e)

@@ -233,8 +233,8 @@ static unsigned add_decide(struct users_change *change)
     if (!is_roots && (user == NULL || user->damage != ERRC_OK)) {
         return identity_fail(change->e, 404, "--account is root or a user of the account, and there is no user '%.128s'", whose);
     }
-    const unsigned status = identity_target_new_in(change, is_roots ? slice_str(ACCOUNT_ROOT) : user->account, IDENTITY_PROVIDER,
-                                                   identity_body_text(change->query, "name"), "AOPA");
+    const unsigned status = http_status_of_refusal(identity_target_new_in(
+        change, is_roots ? slice_str(ACCOUNT_ROOT) : user->account, IDENTITY_PROVIDER, identity_body_text(change->query, "name"), "AOPA"));
     change->target.disabled = json_is_false(json_object_get(change->query->body, "enabled"));
     return status == 200 ? settings_write(change, json_pack("{s:s}", "type", identity_body_text(change->query, "type"))) : status;
 }
@@ -317,12 +317,12 @@ static json_t *orphans_show(const struct admin_query *query, struct identity_set
     return orphans;
 }
 
-static unsigned orphan_decide(struct users_change *change)
+static enum errc orphan_decide(struct users_change *change)
 {
     change->target = (struct identity){ .kind = IDENTITY_MAPPING, .name = slice_str(json_string_value(change->data)) };
     change->remove = true;
     change->only_adds = true; /* no session goes by it any more: no gateway is waited for */
-    return 200;
+    return ERRC_OK;
 }
 
 /* Mappings go after their provider, and also where an earlier call, or IAM, has left them: they would keep policies from being deleted. */
@@ -333,8 +333,8 @@ unsigned admin_idp_remove(const struct admin_query *query, json_t **ret_json, st
     json_t *orphans = NULL;
     unsigned swept = status == 200 || status == 404 ? identity_show_run(query, orphans_show, &orphans, &later) : 200;
     for (size_t i = 0; swept == 200 && i < json_array_size(orphans); i++) {
-        swept = users_change_make(
-            &(struct users_changer){ .process = query->process, .data = json_array_get(orphans, i), .decide = orphan_decide }, &later);
+        swept = http_status_of_refusal(users_change_make(
+            &(struct users_changer){ .process = query->process, .data = json_array_get(orphans, i), .decide = orphan_decide }, &later));
     }
     json_decref(orphans);
     return status == 200 && swept != 200
@@ -389,7 +389,7 @@ static unsigned mapping_target(struct users_change *change)
     if (status == 200 && found == NULL) {
         mapping_subject(&provider, is_group, enc_slice(&who), &change->list);
         new_mapping_name(change->set, &provider, is_group, enc_slice(&who), name);
-        status = identity_target_new_in(change, provider.account, IDENTITY_MAPPING, name, "AMPA");
+        status = http_status_of_refusal(identity_target_new_in(change, provider.account, IDENTITY_MAPPING, name, "AMPA"));
     }
     if (found != NULL && found->damage != ERRC_OK) {
         status =

@@ -19,7 +19,8 @@
 
 unsigned admin_kms_fail(const struct kms_fault *fault, struct error *e)
 {
-    return fault->trouble == KMS_FINE ? 200 : server_fail(e, kms_trouble_names(fault->trouble)->admin_status, fault->message);
+    return fault->trouble == KMS_FINE ? 200
+                                      : server_fail(e, http_status_of_refusal(kms_trouble_names(fault->trouble)->code), fault->message);
 }
 
 void admin_kms_rest(uint64_t ms)

@@ -134,7 +134,9 @@ unsigned identity_policy_check(struct users_change *change, enum policy_kind kin
     }
     const bool is_newer = policy_needs_level_11(policy);
     policy_destroy(policy);
-    return is_newer ? limit_level_check(change->process, "policies with unknown actions or in MinIO's forms", LEVEL_MINIO, change->e) : 200;
+    return is_newer ? http_status_of(
+                          service_level_check(change->process, "policies with unknown actions or in MinIO's forms", LEVEL_MINIO, change->e))
+                    : 200;
 }
 
 static unsigned inline_put(struct users_change *change, struct identity_document document)

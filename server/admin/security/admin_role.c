@@ -107,8 +107,8 @@ static unsigned create_decide(struct users_change *change)
     if (description.len > DESCRIPTION_BYTES_MAX) {
         return identity_fail(change->e, 400, "a description has at most %d bytes", DESCRIPTION_BYTES_MAX);
     }
-    unsigned status =
-        identity_target_new_in(change, owner->account.number, IDENTITY_ROLE, identity_body_text(change->query, "name"), "AROA");
+    unsigned status = http_status_of_refusal(
+        identity_target_new_in(change, owner->account.number, IDENTITY_ROLE, identity_body_text(change->query, "name"), "AROA"));
     change->target.description = description;
     change->target.session_seconds_max = SESSION_SECONDS_USUAL;
     status = status == 200 ? trust_take(change) : status;
