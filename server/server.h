@@ -1,10 +1,7 @@
 /*
  * server - `cairn server`: one metadata voter, one storage node, gateways on every core, composed in one process.
  *
- * Threads: main (start-up, signals, shutdown), one loop for each S3 listener, the admin loop, `meta` (the voter's
- * serial executor), `meta-read` (queries that must go to disk), `server` (completions of waited calls and background
- * jobs), `admin` (admin verbs, may block), `fsck` (idle but for a run of it), `site` (admin/site_watch.h), and those of each
- * disk (storage-node/README.md).
+ * Its threads are listed in docs/internals/architecture.md.
  * Start-up order and what a crash leaves at each step: server/README.md.
  */
 #ifndef SERVER_SERVER_H
@@ -70,6 +67,8 @@ struct server_admin {
     struct site_watch *site;           /* likewise */
     struct rights_watch *rights;
     atomic_uint verbs;                 /* begun and not yet ended there */
+    atomic_uint runs;                  /* of admin_run.h; the admin thread must outlive their timers */
+    struct admin_run *cleanup_owner;   /* on admin_jobs: the run whose wait.unfinished is set, or NULL */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;
 };
@@ -110,6 +109,8 @@ struct server {
     struct executor *query_pool;
     struct executor *completions;      /* serial: done of waited calls, background workers */
     struct executor *admin_jobs;       /* serial, may block */
+    struct executor *topology_jobs;    /* serial, may block: decides about disks and groups */
+    pthread_mutex_t topology_lock;     /* recursive; held by that work, and by admin commands that share its state */
     struct dirs_look look;             /* dir_change.c */
 
     struct cluster *cluster;           /* NULL in `cairn server`, which is alone (cluster.h) */

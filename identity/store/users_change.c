@@ -119,13 +119,17 @@ static enum errc decide_and_write(const struct users_changer *changer, struct us
 }
 
 /* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
-static void gateways_await(const struct users_changer *changer, const struct users_change *change)
+static void gateways_await(const struct users_changer *changer, const struct users_change *change, struct admin_wait *wait)
 {
     const uint64_t lease_ms = IDENTITY_DIRECTORY_LEASE_MS + 100; /* clocks do not run quite alike */
     if (change->only_adds && users_view_is_indexed(change->set)) {
         return;
     }
-    if (!change->process->is_cluster) {
+    if (wait != NULL && change->process->is_cluster) {
+        admin_delay(change->query, lease_ms);
+    } else if (wait != NULL) {
+        wait->needs_identities = true;
+    } else if (!change->process->is_cluster) {
         server_identities_await(change->process);
     } else if (changer->ret_wait_ms != NULL) {
         *changer->ret_wait_ms = lease_ms;
@@ -148,30 +152,57 @@ static void uses_forget(const struct users_change *change)
     }
 }
 
+static void change_free(struct users_change *change)
+{
+    mem_wipe(change->secret_key, sizeof(change->secret_key));
+    enc_free(&change->list);
+    enc_free(&change->pins);
+    users_view_close(change->set);
+    mem_free(change);
+}
+
+enum errc users_change_finish(struct users_change *change, struct error *e)
+{
+    change->query = change->data = NULL; /* the request is gone */
+    change->e = e;
+    const enum errc rc = change->afterwards(change);
+    change_free(change);
+    return rc;
+}
+
 static enum errc attempt(const struct users_changer *changer, bool *ret_stale, struct error *e)
 {
     struct service_context *process = changer->process;
-    struct users_change change = { .process = process, .query = changer->query, .data = changer->data, .e = e };
+    struct admin_wait *wait = changer->query != NULL ? changer->query->wait : NULL;
+    struct users_change *change = mem_alloc(sizeof(*change));
+    *change = (struct users_change){ .process = process, .query = changer->query, .data = changer->data, .e = e };
     *ret_stale = false;
     (void)pthread_mutex_lock(&process->identities_lock);
-    change.now_ms = env_wall_ms(process->env);
-    enum errc rc = users_view_open(process, &change.set, e) == ERRC_OK ? decide_and_write(changer, &change, ret_stale) : ERRC_UNAVAILABLE;
+    change->now_ms = env_wall_ms(process->env);
+    const enum errc rc =
+        users_view_open(process, &change->set, e) == ERRC_OK ? decide_and_write(changer, change, ret_stale) : ERRC_UNAVAILABLE;
     (void)pthread_mutex_unlock(&process->identities_lock);
-    if (rc == ERRC_OK && !*ret_stale) {
-        LOG_INFO(log_event(change.remove ? "identity_removed" : "identity_changed"),
-                 log_text("kind", identity_kind_text(change.target.kind)), log_slice("name", change.target.name));
-        gateways_await(changer, &change);
-        uses_forget(&change);
-        rc = change.afterwards != NULL ? change.afterwards(&change) : ERRC_OK;
-        if (rc == ERRC_OK && changer->decided != NULL) {
-            changer->decided(&change);
-        }
+    if (rc != ERRC_OK || *ret_stale) {
+        change_free(change);
+        return rc;
     }
-    mem_wipe(change.secret_key, sizeof(change.secret_key));
-    enc_free(&change.list);
-    enc_free(&change.pins);
-    users_view_close(change.set);
-    return rc;
+    LOG_INFO(log_event(change->remove ? "identity_removed" : "identity_changed"), log_text("kind", identity_kind_text(change->target.kind)),
+             log_slice("name", change->target.name));
+    gateways_await(changer, change, wait);
+    uses_forget(change);
+    if (changer->decided != NULL) {
+        changer->decided(change);
+    }
+    if (change->afterwards == NULL) {
+        change_free(change);
+        return ERRC_OK;
+    }
+    if (wait == NULL) {
+        return users_change_finish(change, e);
+    }
+    ASSERT(wait->unfinished == NULL);
+    wait->unfinished = change;
+    return ERRC_OK;
 }
 
 enum errc users_change_make(const struct users_changer *changer, struct error *e)

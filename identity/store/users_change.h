@@ -59,6 +59,8 @@ struct users_changer {
  * a standby site. UNAVAILABLE, INTERNAL. */
 MUST_CHECK enum errc users_change_make(const struct users_changer *changer, struct error *e);
 
+/* Runs `afterwards` of a change that was left in struct admin_wait, and frees it. Its target must not borrow from the request. */
+MUST_CHECK enum errc users_change_finish(struct users_change *change, struct error *e);
 /* Only reads them. */
 unsigned identity_show_run(const struct admin_query *query, json_t *(*show)(const struct admin_query *query, struct identity_set *set,
                                                                            unsigned *ret_status, struct error *e),

@@ -38,6 +38,8 @@ struct admin_job {
     struct admin_task task;
     const struct admin_route *route;
     struct admin_answer answer;
+    struct admin_forward forward;
+    bool runs_here; /* a command that has begun here also repeats here */
 };
 
 /* Texts quote names as they came, or cut off: what is not UTF-8 then is said in ASCII. */
@@ -134,13 +136,23 @@ static json_t *params_json(const struct s3_param *params, size_t count)
     return json;
 }
 
+unsigned admin_failure_status(unsigned status, const struct error *e)
+{
+    return status >= 500 && e->code == ERRC_NO_SPACE ? 507 : status;
+}
+
 static struct admin_answer verb_answer(const struct admin_route *route, const struct admin_query *query)
 {
     struct error e = ERROR_INIT;
     json_t *json = NULL;
-    unsigned status = route->verb(query, &json, &e);
-    if (status >= 500 && e.code == ERRC_NO_SPACE) {
-        status = 507;
+    struct server *server = query->server;
+    const bool locks = route->lock == LOCK_TOPOLOGY || (route->lock == LOCK_DIRS && server->cluster == NULL);
+    if (locks) {
+        (void)pthread_mutex_lock(&server->topology_lock);
+    }
+    const unsigned status = admin_failure_status(route->verb(query, &json, &e), &e);
+    if (locks) {
+        (void)pthread_mutex_unlock(&server->topology_lock);
     }
     char *text = status == 200 ? json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
     json_decref(json);
@@ -150,10 +162,13 @@ static struct admin_answer verb_answer(const struct admin_route *route, const st
     return status == 200 ? admin_answer_error(500, "the answer is not valid UTF-8") : admin_answer_error(status, e.text);
 }
 
-struct admin_answer admin_verb_run(struct server *server, const struct admin_route *route, struct slice raw_query,
-                                   struct slice body)
+struct admin_answer admin_verb_run(struct admin_run *run, const struct admin_route *route, struct slice raw_query, struct slice body)
 {
-    struct admin_query query = { .server = server, .process = &server->context };
+    struct server *server = run->server;
+    struct admin_query query = { .server = server, .process = &server->context, .wait = &run->wait };
+    if (strcmp(route->method, "GET") != 0) {
+        admin_cleanup_flush(server);
+    }
     struct admin_answer answer;
     struct s3_param *params = NULL;
     size_t count = 0;
@@ -168,6 +183,9 @@ struct admin_answer admin_verb_run(struct server *server, const struct admin_rou
     } else {
         query.params = params_json(params, count);
         answer = verb_answer(route, &query);
+    }
+    if (run->wait.unfinished != NULL) {
+        server->admin.cleanup_owner = run;
     }
     json_decref(query.params);
     json_decref(query.body);
@@ -207,12 +225,20 @@ static unsigned job_run(struct admin_task *task)
     if (body != NULL) {
         passed.body = slice_str(body);
     }
-    job->answer = admin_forward_wanted(job->task.server, job->route)
-                      ? admin_forward(job->task.server, &passed)
-                      : admin_verb_run(job->task.server, job->route, passed.query, passed.body);
+    free(job->answer.text);
+    job->runs_here = job->runs_here || (!job->forward.is_sent && !admin_forward_wanted(task->server, job->route));
+    job->answer = job->runs_here ? admin_verb_run(&task->turn, job->route, passed.query, passed.body)
+                                 : admin_forward_step(&task->turn, &job->forward, &passed);
     free(body);
     task->change = *request;
     return job->answer.status;
+}
+
+static void job_refuse(struct admin_task *task, unsigned status, const char *text)
+{
+    struct admin_job *job = container_of(task, struct admin_job, task);
+    free(job->answer.text);
+    job->answer = admin_answer_error(status, text);
 }
 
 static void verb_begin(struct server *server, struct admin_call *call, struct admin_caller *caller)
@@ -222,8 +248,10 @@ static void verb_begin(struct server *server, struct admin_call *call, struct ad
         return;
     }
     struct admin_job *job = mem_zalloc(sizeof(*job));
-    *job = (struct admin_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },
-                               .route = admin_route_find(call->request.method, call->request.path) };
+    *job = (struct admin_job){
+        .task = { .server = server, .call = call, .caller = caller, .run = job_run, .fail = job_refuse, .reply = job_reply },
+        .route = admin_route_find(call->request.method, call->request.path)
+    };
     admin_task_start(&job->task);
 }
 
@@ -254,8 +282,11 @@ unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, jso
 {
     struct server *server = query->server;
     META_CALL(call);
+    (void)pthread_mutex_lock(&server->topology_lock);
     cluster_map_begin(server);
-    return meta_call_map(&server->context, &call, e) == ERRC_OK ? run(query, &call.op.cluster, ret_json, e) : 503;
+    const unsigned status = meta_call_map(&server->context, &call, e) == ERRC_OK ? run(query, &call.op.cluster, ret_json, e) : 503;
+    (void)pthread_mutex_unlock(&server->topology_lock);
+    return status;
 }
 
 static void metrics(struct server *server, struct admin_call *call, struct admin_caller *caller)

@@ -32,7 +32,7 @@ bool admin_authenticate(struct server *server, struct admin_call *call);
 /* A verb that needs the map of the cluster. */
 typedef unsigned admin_with_map(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json,
                                 struct error *e);
-/* Asks metadata for the map, and runs the verb; 503 where it can't be had. */
+/* Asks metadata for the map, and runs the verb under topology_lock; 503 where it can't be had. */
 unsigned admin_map_run(const struct admin_query *query, admin_with_map *run, json_t **ret_json, struct error *e);
 
 /* admin_lifecycle.c */

@@ -10,11 +10,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define ANSWER_TIMEOUT_NS UINT64_C(25000000000)
 #define ELECTION_NS UINT64_C(5000000000)
-#define PAUSE_NS 200000000
+#define PAUSE_MS          200
 
 bool admin_forward_wanted(struct server *server, const struct admin_route *route)
 {
@@ -36,47 +35,57 @@ static struct admin_answer answer_take(const struct rpc_call *call)
     return (struct admin_answer){ reply.status, text };
 }
 
-/* UNAVAILABLE: not by that voter. Else there is an answer. */
-static enum errc ask(struct server *server, struct rpc_channel *channel, struct slice head, struct admin_answer *ret_answer)
+static void on_reply(struct rpc_call *call)
 {
-    struct rpc_call call = { .method = RPC_ADMIN_REQUEST, .head = head,
-                             .deadline_ns = env_now_ns(server->env) + ANSWER_TIMEOUT_NS };
-    enum errc rc = wait_call(channel, server->completions, &call);
-    if (rc == ERRC_OK) {
-        *ret_answer = answer_take(&call);
-    } else if (rc != ERRC_UNAVAILABLE) {
-        char *text = mem_format("the leading voter did not answer, and may have done it: %s",
-                                call.error.code != ERRC_OK ? call.error.text : errc_text(rc));
-        *ret_answer = admin_answer_error(503, text);
-        mem_free(text);
-    }
-    rpc_call_release(&call);
-    return rc == ERRC_UNAVAILABLE ? rc : ERRC_OK;
+    admin_run_resume(call->data);
 }
 
-struct admin_answer admin_forward(struct server *server, const struct admin_request *request)
+static struct admin_answer reply_take(struct admin_run *run, struct admin_forward *forward)
 {
-    const struct timespec pause = { 0, PAUSE_NS };
+    struct rpc_call *call = &forward->call;
     struct admin_answer answer = { 0 };
-    struct enc head = ENC_INIT;
-    enum errc rc = ERRC_UNAVAILABLE;
-    uint64_t until_ns = env_now_ns(server->env) + ELECTION_NS;
-    admin_request_encode(&head, request);
-    do {
-        struct metadata_voter voters[CLUSTER_VOTERS_MAX];
-        unsigned count = voter_links_list(server, voters);
-        for (unsigned i = 0; i < count && rc == ERRC_UNAVAILABLE; i++) {
-            rc = ask(server, voters[i].channel, enc_slice(&head), &answer);
-        }
-        if (rc == ERRC_UNAVAILABLE) {
-            (void)nanosleep(&pause, NULL);
-        }
-    } while (rc == ERRC_UNAVAILABLE && env_now_ns(server->env) < until_ns && !voter_leads(server->voter));
-    enc_free(&head);
-    if (rc != ERRC_OK && voter_leads(server->voter)) { /* it was elected meanwhile */
-        return admin_verb_run(server, admin_route_find(request->method, request->path), request->query, request->body);
+    if (call->status == ERRC_OK) {
+        answer = answer_take(call);
+    } else if (call->status == ERRC_UNAVAILABLE) {
+        admin_repeat(&run->wait, 0); /* with the next voter */
+    } else {
+        char *text = mem_format("the leading voter did not answer, and may have done it: %s",
+                                call->error.code != ERRC_OK ? call->error.text : errc_text(call->status));
+        answer = admin_answer_error(503, text);
+        mem_free(text);
     }
-    if (rc != ERRC_OK) {
+    rpc_call_release(call);
+    enc_free(&forward->head);
+    forward->is_sent = false;
+    return answer;
+}
+
+struct admin_answer admin_forward_step(struct admin_run *run, struct admin_forward *forward, const struct admin_request *request)
+{
+    struct server *server = run->server;
+    struct metadata_voter voters[CLUSTER_VOTERS_MAX];
+    struct admin_answer answer = { 0 };
+    const uint64_t now_ns = env_now_ns(server->env);
+    if (forward->is_sent) {
+        return reply_take(run, forward);
+    }
+    if (forward->until_ns == 0) {
+        forward->until_ns = now_ns + ELECTION_NS;
+    }
+    if (forward->next_voter < voter_links_list(server, voters)) {
+        admin_request_encode(&forward->head, request);
+        forward->call = (struct rpc_call){ .method = RPC_ADMIN_REQUEST,
+                                           .head = enc_slice(&forward->head),
+                                           .deadline_ns = now_ns + ANSWER_TIMEOUT_NS,
+                                           .reply_to = server->admin_jobs,
+                                           .done = on_reply,
+                                           .data = run };
+        forward->is_sent = run->is_suspended = true;
+        rpc_call_start(voters[forward->next_voter++].channel, &forward->call);
+    } else if (now_ns < forward->until_ns) {
+        forward->next_voter = 0;
+        admin_repeat(&run->wait, PAUSE_MS);
+    } else {
         char *text = quorum_view_waiting_text(server);
         answer = admin_answer_error(503, text);
         mem_free(text);
@@ -87,21 +96,32 @@ struct admin_answer admin_forward(struct server *server, const struct admin_requ
 /* ---- at the leader, or at a storage node ---- */
 
 struct forwarded {
-    struct task task;
-    struct server *server;
+    struct admin_run run;
+    struct admin_answer answer;
     struct rpc_call *call;
     struct admin_request request; /* borrows call->head */
 };
 
-static void forwarded_run(struct task *task)
+static void forwarded_step(struct admin_run *run)
 {
-    struct forwarded *forwarded = container_of(task, struct forwarded, task);
+    struct forwarded *forwarded = container_of(run, struct forwarded, run);
     const struct admin_request *request = &forwarded->request;
-    struct rpc_call *call = forwarded->call;
     const struct admin_route *route = admin_route_find(request->method, request->path);
-    bool known = route != NULL && admin_route_is_nodes(route) == (forwarded->server->voter == NULL);
-    struct admin_answer answer = known ? admin_verb_run(forwarded->server, route, request->query, request->body)
-                                       : admin_answer_error(404, "the process that was asked does not know this request");
+    bool known = route != NULL && admin_route_is_nodes(route) == (run->server->voter == NULL);
+    free(forwarded->answer.text);
+    forwarded->answer = known ? admin_verb_run(run, route, request->query, request->body)
+                              : admin_answer_error(404, "the process that was asked does not know this request");
+}
+
+static void forwarded_finish(struct admin_run *run)
+{
+    struct forwarded *forwarded = container_of(run, struct forwarded, run);
+    struct rpc_call *call = forwarded->call;
+    struct admin_answer answer = forwarded->answer;
+    if (run->cleanup_error.code != ERRC_OK) {
+        free(answer.text);
+        answer = admin_answer_error(admin_failure_status(503, &run->cleanup_error), run->cleanup_error.text);
+    }
     if (strlen(answer.text) > ADMIN_FORWARD_TEXT_BYTES_MAX) {
         free(answer.text);
         answer = admin_answer_error(503, "the answer is too long: ask the voter that leads, see 'cairn metadata list'");
@@ -120,11 +140,11 @@ void admin_forwarded(struct server *server, struct rpc_call *call)
         return;
     }
     struct forwarded *forwarded = mem_zalloc(sizeof(*forwarded));
-    *forwarded = (struct forwarded){ .task.run = forwarded_run, .server = server, .call = call };
+    *forwarded = (struct forwarded){ .run = { .server = server, .step = forwarded_step, .finish = forwarded_finish }, .call = call };
     if (admin_request_decode(call->head, &forwarded->request) != ERRC_OK) {
         mem_free(forwarded);
         rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the admin request makes no sense"));
         return;
     }
-    executor_post(server->admin_jobs, &forwarded->task);
+    admin_run_start(&forwarded->run);
 }

@@ -7,15 +7,24 @@
 #ifndef SERVER_ADMIN_ADMIN_FORWARD_H
 #define SERVER_ADMIN_ADMIN_FORWARD_H
 
+#include "common/rpc/rpc.h"
 #include "server/admin/admin_verb.h"
 
-struct rpc_call;
 struct admin_request;
+
+/* Zeroed at first. */
+struct admin_forward {
+    struct rpc_call call;
+    struct enc head;
+    bool is_sent; /* the next step has to look at `call` */
+    unsigned next_voter;
+    uint64_t until_ns;
+};
 
 /* Is it for another process to answer? */
 bool admin_forward_wanted(struct server *server, const struct admin_route *route);
-/* Waits, on admin_jobs. 503: nobody leads, or the leader did not answer and may have done it. */
-struct admin_answer admin_forward(struct server *server, const struct admin_request *request);
+/* Suspends or repeats the run until there is an answer. 503: nobody leads, or the leader did not answer and may have done it. */
+struct admin_answer admin_forward_step(struct admin_run *run, struct admin_forward *forward, const struct admin_request *request);
 /* RPC_ADMIN_REQUEST, at the voter that leads from another one, at a storage node from the leader; any thread. */
 void admin_forwarded(struct server *server, struct rpc_call *call);
 /* node_side.c: a storage node answers the voter that leads. */

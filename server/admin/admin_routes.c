@@ -3,7 +3,7 @@
 #include "server/server.h"
 
 static const struct admin_route routes[] = {
-#define ROUTE(...) { __VA_ARGS__ },
+#define ROUTE(...) { .method = __VA_ARGS__ },
 #include "server/admin/admin_routes.def"
 #undef ROUTE
 };

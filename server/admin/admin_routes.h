@@ -22,12 +22,20 @@ enum admin_place {
     BY_NODE     /* by storage nodes, whom the voter that leads asks over RPC; not served by HTTP */
 };
 
+/* When a command holds server->topology_lock. admin_map_run() takes it in any case. */
+enum admin_lock {
+    LOCK_NOTHING,
+    LOCK_DIRS,     /* it uses server->dirs or server->keeper, which the topology thread of `cairn server` changes */
+    LOCK_TOPOLOGY, /* it changes disks, nodes or classes */
+};
+
 struct admin_route {
     const char *method;
     const char *path;
     admin_verb verb;
     enum admin_place place;
     enum operator_action action;
+    enum admin_lock lock;
 };
 
 bool admin_route_is_served(const struct server *server, const struct admin_route *route); /* by this process, over HTTP */

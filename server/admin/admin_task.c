@@ -1,6 +1,7 @@
 #include "server/admin/admin_task.h"
 
 #include "gateway/request/access/gate.h"
+#include "server/admin/admin_verb.h"
 #include "server/server.h"
 
 static void on_loop(struct task *posted)
@@ -9,15 +10,24 @@ static void on_loop(struct task *posted)
     task->reply(task);
 }
 
-static void on_admin_thread(struct task *posted)
+static void on_step(struct admin_run *turn)
 {
-    struct admin_task *task = container_of(posted, struct admin_task, task);
+    struct admin_task *task = container_of(turn, struct admin_task, turn);
+    task->status = task->run(task);
+}
+
+static void on_finish(struct admin_run *turn)
+{
+    struct admin_task *task = container_of(turn, struct admin_task, turn);
     struct server *server = task->server;
-    const unsigned status = task->run(task);
+    if (turn->cleanup_error.code != ERRC_OK) {
+        task->status = admin_failure_status(503, &turn->cleanup_error);
+        task->fail(task, task->status, turn->cleanup_error.text);
+    }
     task->caller->change = task->needs_no_record ? NULL : &task->change;
-    gate_leave(task->call->gate, status);
-    posted->run = on_loop;
-    executor_post(task->call->http->executor, posted);
+    gate_leave(task->call->gate, task->status);
+    task->task.run = on_loop;
+    executor_post(task->call->http->executor, &task->task);
     (void)atomic_fetch_sub(&server->admin.verbs, 1);
 }
 
@@ -25,7 +35,7 @@ void admin_task_start(struct admin_task *task)
 {
     ASSERT(task->caller->status == 200);
     task->change = (struct admin_request){ .method = task->call->request.method, .path = task->call->request.path };
-    task->task.run = on_admin_thread;
+    task->turn = (struct admin_run){ .server = task->server, .step = on_step, .finish = on_finish };
     (void)atomic_fetch_add(&task->server->admin.verbs, 1);
-    executor_post(task->server->admin_jobs, &task->task);
+    admin_run_start(&task->turn);
 }

@@ -3,17 +3,17 @@
  *
  * What nodes say of their disks, repair and collection are known to the leader alone; so every voter answers for the whole
  * cluster, and a gateway or voter for itself (its log, its options).
- * Thread: server->admin_jobs, one at a time; it may wait.
+ * Thread: server->admin_jobs, one at a time; it may block on a call, but never sleeps.
  */
 #ifndef SERVER_ADMIN_ADMIN_VERB_H
 #define SERVER_ADMIN_ADMIN_VERB_H
 
 #include "common/base/error.h"
 #include "common/base/slice.h"
+#include "server/admin/admin_run.h"
 
 #include <stdbool.h>
 
-struct server;
 struct admin_route;
 
 struct admin_answer {
@@ -27,8 +27,8 @@ bool admin_route_is_leaders(const struct admin_route *route);
 bool admin_route_is_nodes(const struct admin_route *route);
 
 /* Runs the verb in this process. `query` as received, without '?'. */
-struct admin_answer admin_verb_run(struct server *server, const struct admin_route *route, struct slice query,
-                                   struct slice body);
+struct admin_answer admin_verb_run(struct admin_run *run, const struct admin_route *route, struct slice query, struct slice body);
+unsigned admin_failure_status(unsigned status, const struct error *e); /* 507 in place of a 5xx whose cause is a full disk */
 struct admin_answer admin_answer_error(unsigned status, const char *text);
 
 #endif

@@ -20,7 +20,7 @@ void cluster_program_json(struct server *server, struct node_id node, json_t *js
 json_t *cluster_links_json(struct server *server, const struct meta_cluster_reply *map);
 /* The highest that all of them speak; 0: one that counts is not heard now. */
 unsigned cluster_level_spoken(struct server *server, const struct meta_cluster_reply *map);
-/* The leader, on admin_jobs. */
+/* The leader, on topology_jobs. */
 void cluster_level_follow(struct server *server, const struct meta_cluster_reply *map);
 /* `cairn server`, which has nobody to wait for. Waits. */
 MUST_CHECK enum errc server_level_settle(struct server *server, struct error *e);

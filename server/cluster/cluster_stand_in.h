@@ -4,7 +4,7 @@
  * An empty directory at a known disk's path is a new disk, or the folder below a mount that is missing: from here nobody can tell.
  * So it is used for nothing until the disk that was there is given up (cluster_watch.h) or `cairn disk replace` says so. A disk
  * that was replaced and is back takes its places again, while what replaced it lacks more than it has, or is given up and has less.
- * Thread: admin_jobs.
+ * Thread: the holder of topology_lock.
  */
 #ifndef SERVER_CLUSTER_CLUSTER_STAND_IN_H
 #define SERVER_CLUSTER_CLUSTER_STAND_IN_H
@@ -15,7 +15,7 @@
 
 struct server;
 
-/* On admin_jobs. Written by cluster_stand_in.c. */
+/* Under topology_lock. Written by cluster_stand_in.c. */
 struct stand_ins {
     uint64_t judge_again_ns;       /* not before: it looks at many extents */
     bool judging;                  /* in this look */

@@ -315,10 +315,9 @@ static bool map_follow(struct server *server, const struct meta_cluster_reply *m
     return changed || grouping;
 }
 
-static void topology_run(struct task *task)
+static void topology_check(struct server *server)
 {
-    struct cluster *cluster = container_of(task, struct cluster, topology.task);
-    struct server *server = cluster->server;
+    struct cluster *cluster = server->cluster;
     META_CALL(call);
     if (!voter_leads(server->voter)) { /* the leader makes the map */
         cluster_watch_forget(cluster); /* who is away is watched from its lead on */
@@ -344,6 +343,14 @@ static void topology_run(struct task *task)
         cluster->topology.posted = false;
         (void)pthread_mutex_unlock(&cluster->guard);
     }
+}
+
+static void topology_run(struct task *task)
+{
+    struct server *server = container_of(task, struct cluster, topology.task)->server;
+    (void)pthread_mutex_lock(&server->topology_lock);
+    topology_check(server);
+    (void)pthread_mutex_unlock(&server->topology_lock);
 }
 
 void cluster_topology_plan_later(struct server *server)
@@ -390,7 +397,7 @@ void cluster_topology_kick(struct server *server)
     if (!cluster->topology.posted && !cluster->jobs_ended) {
         cluster->topology.posted = true;
         cluster->topology.task.run = topology_run;
-        executor_post(server->admin_jobs, &cluster->topology.task); /* under the guard: they are there still */
+        executor_post(server->topology_jobs, &cluster->topology.task); /* under the guard: they are there still */
     }
     (void)pthread_mutex_unlock(&cluster->guard);
 }

@@ -17,7 +17,7 @@ struct cluster_topology {
     uint64_t changed_ns;           /* when a disk or a node's state last changed in the map; 0: groups are planned */
     bool posted;
     uint64_t health_seen;          /* of the map when the repair worker was last told to look */
-    struct task task;              /* on admin_jobs, as is what follows */
+    struct task task;              /* on topology_jobs; what follows is under topology_lock */
     uint64_t map_lead_ns;          /* voter_lead_taken_ns() before the map that is worked with was read */
     struct disk_id left_out[NODE_DISKS_MAX]; /* disks that took no data when groups were last planned */
     unsigned left_out_count;
@@ -27,7 +27,7 @@ struct cluster_topology {
 
 /*
  * Disks, nodes and groups are put into the map whole, as they were read with what is to change, so nobody else may have changed
- * them between. On admin_jobs, where one thing is done at a time: begin, read the map, propose. UNAVAILABLE: another voter led
+ * them between. With topology_lock held throughout: begin, read the map, propose. UNAVAILABLE: another voter led
  * meanwhile, or does now.
  */
 void cluster_map_begin(struct server *server);

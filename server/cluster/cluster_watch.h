@@ -5,7 +5,7 @@
  * holds is rebuilt elsewhere. It is IN again as soon as it is back. One that is drained stays so: its shards are moved away
  * whether it serves or not. Where half of the storage nodes or more are silent, that is no loss of disks but of power or
  * network, and nothing is given up without the operator's word.
- * Thread: admin_jobs.
+ * Thread: the holder of topology_lock.
  */
 #ifndef SERVER_CLUSTER_CLUSTER_WATCH_H
 #define SERVER_CLUSTER_CLUSTER_WATCH_H
@@ -23,7 +23,7 @@ struct cluster_away {
     uint64_t since_ns;
 };
 
-/* On admin_jobs. Written by cluster_watch.c. */
+/* Under topology_lock. Written by cluster_watch.c. */
 struct cluster_watch {
     struct cluster_away away[NODE_DISKS_MAX];
     unsigned count;

@@ -444,7 +444,7 @@ static void dir_try(struct server *server, struct data_dir *dir, struct disk_id 
     }
 }
 
-/* Only admin_jobs, where this runs, changes the DIRs of a server that is up. */
+/* Only the holder of topology_lock changes the DIRs of a server that is up. */
 static void dirs_look(struct server *server)
 {
     struct disk_id found;
@@ -464,7 +464,9 @@ static void on_look(struct task *task)
 {
     struct server *server = container_of(task, struct server, look.task);
     uint64_t begun_ns = env_now_ns(server->env);
+    (void)pthread_mutex_lock(&server->topology_lock);
     dirs_look(server);
+    (void)pthread_mutex_unlock(&server->topology_lock);
     uint64_t ended_ns = env_now_ns(server->env);
     atomic_store(&server->look.again_ns, ended_ns + LOOK_PAUSE_FACTOR * (ended_ns - begun_ns));
     atomic_store(&server->look.under_way, false);
@@ -485,7 +487,8 @@ void server_dirs_look(struct server *server)
     (void)pthread_mutex_unlock(&server->dirs_lock);
     if (missing && !atomic_exchange(&server->look.under_way, true)) {
         server->look.task.run = on_look;
-        executor_post(server->admin_jobs, &server->look.task);
+        /* In a cluster this decides nothing about the map, and shares its state with the key keeper. */
+        executor_post(server->cluster == NULL ? server->topology_jobs : server->admin_jobs, &server->look.task);
     }
 }
 

@@ -1,6 +1,6 @@
 /*
  * dir_change - DIRs of a process that runs: a lost one is replaced, one that had gone returns, a new one is added.
- * Thread: admin_jobs, where alone server->dirs changes once the process is up (under dirs_lock: others read it).
+ * Thread: the holder of topology_lock, under which alone server->dirs changes once the process is up (under dirs_lock: others read it).
  */
 #ifndef SERVER_CLUSTER_DIR_CHANGE_H
 #define SERVER_CLUSTER_DIR_CHANGE_H
@@ -14,7 +14,7 @@ struct server;
 MUST_CHECK enum errc server_disk_replace(struct server *server, const char *path, const char *for_disk,
                                          struct disk_id *ret_new, struct disk_id *ret_replaced, struct error *e);
 
-/* On `completions`: looks, on admin_jobs, whether a DIR that was missing or not to be read at the start has its disk again, or
+/* On `completions`: looks, on a worker, whether a DIR that was missing or not to be read at the start has its disk again, or
  * another disk than the one that went out of service there, and takes it in. Does nothing while the look before it runs, or where
  * every DIR has its disk. */
 void server_dirs_look(struct server *server);

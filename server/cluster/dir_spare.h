@@ -1,6 +1,6 @@
 /*
  * dir_spare - `cairn server` restores redundancy by itself once a disk has been offline for --repair-wait: on an empty directory of its
- * command line if there is one, else on its other disks if there are enough of them. Thread: admin_jobs.
+ * command line if there is one, else on its other disks if there are enough of them. Under topology_lock.
  */
 #ifndef SERVER_CLUSTER_DIR_SPARE_H
 #define SERVER_CLUSTER_DIR_SPARE_H

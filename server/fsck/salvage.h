@@ -37,7 +37,7 @@ struct salvage *salvage_create(struct server *server);
 void salvage_destroy(struct salvage *salvage);
 /* Begins a run; false: one is under way. */
 bool salvage_start(struct salvage *salvage, struct salvage_options options);
-/* The leader calls it regularly, on admin_jobs. It starts the run that follows `cairn metadata recover`. */
+/* The leader calls it regularly, on topology_jobs. It starts the run that follows `cairn metadata recover`. */
 void salvage_start_if_due(struct salvage *salvage, const struct meta_cluster_reply *map);
 /* Names: docs/reference/admin-api.md, "metadata/salvage". Gives. */
 json_t *salvage_answer(struct salvage *salvage);

@@ -94,6 +94,7 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
 {
     const struct admin_request *request = &job->task.call->request;
     struct minio_request asked = { .server = job->task.server,
+                                   .run = &job->task.turn,
                                    .peer = job->task.call->http->peer,
                                    .caller = job->task.caller,
                                    .code = "InvalidRequest",
@@ -158,6 +159,15 @@ static unsigned job_run(struct admin_task *task)
     return job->status;
 }
 
+static void job_refuse(struct admin_task *task, unsigned status, const char *text)
+{
+    struct minio_job *job = container_of(task, struct minio_job, task);
+    job->status = status;
+    task->needs_no_record = false;
+    enc_reset(&job->answer);
+    error_write(&job->answer, "InvalidRequest", text);
+}
+
 static void refuse(struct admin_call *call, struct admin_caller *caller, unsigned status, const char *why)
 {
     struct enc text = ENC_INIT;
@@ -182,8 +192,10 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
         minio_trace_begin(server, admin_call_take(call, 200), caller->access_key);
     } else {
         struct minio_job *job = mem_zalloc(sizeof(*job));
-        *job = (struct minio_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },
-                                   .answer = ENC_INIT };
+        *job = (struct minio_job){
+            .task = { .server = server, .call = call, .caller = caller, .run = job_run, .fail = job_refuse, .reply = job_reply },
+            .answer = ENC_INIT
+        };
         admin_task_start(&job->task);
     }
 }

@@ -5,7 +5,7 @@
 #include "gateway/s3/s3_uri.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_audit.h"
-#include "server/admin/admin_forward.h"
+#include "server/admin/admin_verb.h"
 #include "server/minio/minio_idp.h"
 #include "server/server.h"
 
@@ -146,14 +146,6 @@ bool minio_are_texts(json_t *list)
     return all;
 }
 
-/* The same verbs as on the admin port. A gateway of a cluster runs those of users by itself: all that they need is in the metadata. */
-static struct admin_answer verb_run(struct server *server, const struct admin_request *request)
-{
-    const struct admin_route *route = admin_route_find(request->method, request->path);
-    return admin_forward_wanted(server, route) ? admin_forward(server, request)
-                                               : admin_verb_run(server, route, request->query, request->body);
-}
-
 /* `parameter`: "name=" or "after=". */
 static unsigned page_ask(struct minio_request *request, const char *method, const char *path, const char *parameter, const char *name,
                          json_t *body, json_t **ret_json)
@@ -165,7 +157,8 @@ static unsigned page_ask(struct minio_request *request, const char *method, cons
     }
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
     const struct admin_request asked = { slice_str(method), slice_str(path), enc_slice(&query), slice_str(text != NULL ? text : "") };
-    struct admin_answer answer = verb_run(request->server, &asked);
+    /* A gateway of a cluster runs these by itself: all that they need is in the metadata. */
+    struct admin_answer answer = admin_verb_run(request->run, admin_route_find(asked.method, asked.path), asked.query, asked.body);
     admin_change_log(request->server, request->peer, slice_str(request->caller->arn), &asked, answer.status);
     request->is_recorded = true;
     json_t *json = json_loads(answer.text, 0, NULL);

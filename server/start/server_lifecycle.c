@@ -43,6 +43,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define RUNS_POLL_NS    5000000
 #define QUERY_THREADS 2
 #define CALL_TIMEOUT_MS 30000
 #define LAST_CALLS_NS   UINT64_C(3000000000) /* to voters, which may be gone too, of a process that ends */
@@ -146,6 +147,8 @@ enum errc server_step_executors(struct server *server, struct error *e)
     server->query_pool = env->vt->executor_create(env, "meta-read", QUERY_THREADS);
     server->completions = server->context.completions = env->vt->executor_create(env, "server", 1);
     server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
+    server->topology_jobs = env->vt->executor_create(env, "topology", 1);
+    server->topology_lock = (pthread_mutex_t)PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
     return ERRC_OK;
 }
 
@@ -582,6 +585,10 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     if (server->completions != NULL) {
         wait_run(server->completions, jobs_end_there, server);
     }
+    while (atomic_load(&server->admin.runs) > 0) { /* forwarded commands whose timers have not fired */
+        (void)nanosleep(&(struct timespec){ .tv_nsec = RUNS_POLL_NS }, NULL);
+    }
+    executor_end(server->topology_jobs);
     executor_end(server->admin_jobs);
     if (server->cluster == NULL && !server->failed) { /* what was lost or damaged a moment ago must not be needed for the next start */
         dir_keys_check(server);

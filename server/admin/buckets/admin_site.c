@@ -1,5 +1,6 @@
 #include "server/admin/buckets/admin_site.h"
 
+#include "common/base/mem.h"
 #include "common/io/log.h"
 #include "identity/store/users_change.h"
 #include "replication/site/site_link.h"
@@ -8,10 +9,8 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-#include <time.h>
-
 #define LEAVE_LOOKS 50 /* then the answer says that it goes on */
-#define LEAVE_PAUSE_NS 100000000
+#define LEAVE_PAUSE_MS 100
 
 static json_t *site_json(struct server *server, const struct site_state *state, const struct site_report *report)
 {
@@ -141,8 +140,23 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }
 
+/* Repeats until the site thread has removed the mirrors. */
+static unsigned leave_await(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct site_state state;
+    unsigned *looks = query->wait->state;
+    const unsigned status = site_show(query->server, &state, ret_json, e);
+    if (status == 200 && state.role == META_SITE_LEAVING && (*looks)++ < LEAVE_LOOKS) {
+        admin_repeat(query->wait, LEAVE_PAUSE_MS);
+    }
+    return status;
+}
+
 unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
+    if (query->wait->state != NULL) {
+        return leave_await(query, ret_json, e);
+    }
     struct server *server = query->server;
     struct site_state state;
     unsigned status = http_status_of(site_state_get(&server->context, &state, e));
@@ -154,9 +168,6 @@ unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, s
         state.role = state.role == META_SITE_FIRST ? META_SITE_LEAVING : META_SITE_NONE;
         status = http_status_of(site_state_put(&server->context, &state, false, e));
     }
-    for (unsigned looks = 0; status == 200 && state.role == META_SITE_LEAVING && looks < LEAVE_LOOKS; looks++) {
-        (void)nanosleep(&(struct timespec){ .tv_nsec = LEAVE_PAUSE_NS }, NULL);
-        status = http_status_of(site_state_get(&server->context, &state, e));
-    }
-    return status == 200 ? admin_site(query, ret_json, e) : status;
+    query->wait->state = mem_zalloc(sizeof(unsigned));
+    return status == 200 ? leave_await(query, ret_json, e) : status;
 }

@@ -17,7 +17,6 @@
 #include "server/server.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 #define TIMEOUT_S 60 /* as at AWS */
 #define TIMEOUT_S_MAX 900
@@ -28,6 +27,7 @@
 
 struct transforms {
     struct server *server;
+    const struct admin_query *query;
     struct meta_call call; /* that the list borrows */
     struct transform_list list;
     struct transform room[TRANSFORMS_MAX];
@@ -46,6 +46,7 @@ static unsigned verb_run(const struct admin_query *query, transforms_verb *verb,
     }
     if (status == 200) {
         all->server = query->server;
+        all->query = query;
         all->list = (struct transform_list){ stored.count, stored.path_count, all->room, all->path_room };
         for (uint32_t i = 0; i < stored.count; i++) {
             all->room[i] = stored.transforms[i];
@@ -61,13 +62,11 @@ static unsigned verb_run(const struct admin_query *query, transforms_verb *verb,
 }
 
 /* The answer says that every gateway goes by the new list. */
-static void gateways_await(struct server *server, struct slice setting)
+static void gateways_await(const struct admin_query *query, struct slice setting)
 {
-    const long ms = TRANSFORM_LEASE_MS + CLOCKS_MS;
-    struct timespec rest = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000 };
+    struct server *server = query->server;
     if (server->cluster != NULL || gateway_transforms_set(server->s3.gateway, setting, env_now_ns(server->env)) != ERRC_OK) {
-        while (nanosleep(&rest, &rest) != 0) {
-        }
+        admin_delay(query, TRANSFORM_LEASE_MS + CLOCKS_MS);
     }
 }
 
@@ -78,7 +77,7 @@ static unsigned transforms_put(const struct transforms *all, struct error *e)
     unsigned status = http_status_of(service_level_check(&all->server->context, "transforms", TRANSFORMS_LEVEL, e));
     status = status == 200 ? journal_setting_put(all->server, TRANSFORMS_SETTING, enc_slice(&value), e) : status;
     if (status == 200) {
-        gateways_await(all->server, enc_slice(&value));
+        gateways_await(all->query, enc_slice(&value));
     }
     enc_free(&value);
     return status;

@@ -2,7 +2,7 @@
  * Admin verbs of storage classes: names of x-amz-storage-class with a code of their own, and the code of a bucket.
  *
  * A class gets placement groups first and its name last: what a gateway finds in the list can be written. A crash between leaves
- * groups that nothing uses yet; the same verb again goes on. Changes are made in one job of admin_jobs, by the voter that leads.
+ * groups that nothing uses yet; the same verb again goes on. Changes are made under topology_lock, by the voter that leads.
  */
 #include "common/base/storage_class.h"
 #include "common/io/log.h"

@@ -2,7 +2,7 @@
  * Admin verbs that change which disks there are: add, replace, drain, in, remove.
  *
  * In a cluster the voter that leads judges them, asks the node where it has to open a directory (node_side.c), and then changes the
- * map, in one job of admin_jobs: what nodes tell meanwhile is looked at afterwards (cluster_topology.c). A crash between leaves a
+ * map, under topology_lock: what nodes tell meanwhile is looked at afterwards (cluster_topology.c). A crash between leaves a
  * formatted disk at the node that the map does not have; it joins as a new one with the next heartbeats, or waits where another
  * one stood (cluster_stand_in.h): the same command goes on with it.
  */

@@ -7,11 +7,10 @@
 #include "server/cluster/cluster_level.h"
 
 #include <string.h>
-#include <time.h>
 
 #define ID_HEX_LEN (2 * ID_BYTES)
 #define ELECTION_NS UINT64_C(5000000000)
-#define PAUSE_NS 200000000
+#define PAUSE_MS    200
 
 unsigned admin_metadata(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
@@ -78,19 +77,6 @@ static enum errc node_find(struct server *server, const char *text, enum member_
     return rc;
 }
 
-/* While an election is under way, or a leader that is to go hands over, it is tried again. */
-static enum errc member_change(struct server *server, const struct member_request *request, struct error *e)
-{
-    const struct timespec pause = { 0, PAUSE_NS };
-    uint64_t until_ns = env_now_ns(server->env) + ELECTION_NS;
-    enum errc rc = cluster_member_change(server, request, e);
-    while (rc == ERRC_UNAVAILABLE && env_now_ns(server->env) < until_ns) {
-        (void)nanosleep(&pause, NULL);
-        rc = cluster_member_change(server, request, e);
-    }
-    return rc;
-}
-
 /* It votes no more: neither may it come back, nor is it looked for. */
 static enum errc node_forget(struct server *server, struct node_id id, struct error *e)
 {
@@ -105,36 +91,64 @@ static enum errc node_forget(struct server *server, struct node_id id, struct er
     return rc;
 }
 
+/* What a change of members keeps between its repeats. */
+struct member_work {
+    struct member_request request;
+    struct node_id node;
+    char name[CLUSTER_NAME_BYTES_MAX + 1];
+    bool is_forgotten;
+    uint64_t until_ns;
+};
+
+/* While an election is under way, or a leader that is to go hands over, the command repeats. */
+static enum errc member_change(const struct admin_query *query, struct member_work *work, struct error *e)
+{
+    struct server *server = query->server;
+    enum errc rc = cluster_member_change(server, &work->request, e);
+    if (rc == ERRC_UNAVAILABLE && env_now_ns(server->env) < work->until_ns) {
+        admin_repeat(query->wait, PAUSE_MS);
+    }
+    if (rc != ERRC_OK || work->request.change != MEMBER_REMOVE || work->is_forgotten) {
+        return rc;
+    }
+    rc = node_forget(server, work->node, e);
+    if (rc == ERRC_OK && !node_id_equal(work->node, server->node_id)) {
+        work->is_forgotten = true;
+        work->request.id = cluster_raft_id(work->node); /* started anew between the two, it was taken back under this */
+        work->until_ns = env_now_ns(server->env) + ELECTION_NS;
+        admin_repeat(query->wait, 0);
+    }
+    return rc;
+}
+
 static unsigned change(const struct admin_query *query, enum member_change what, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     const char *name = json_string_value(json_object_get(query->body, "node"));
-    char known_as[CLUSTER_NAME_BYTES_MAX + 1] = "";
-    struct node_id node;
+    struct member_work *work = query->wait->state;
     if (server->cluster == NULL) {
         return server_fail(e, 409, "this server is no cluster: its metadata has one voter");
     }
     if (name == NULL) {
         return server_fail(e, 400, "name the metadata process");
     }
-    enum errc rc = node_find(server, name, what, &node, known_as, e);
+    enum errc rc = ERRC_OK;
+    if (work == NULL) {
+        work = query->wait->state = mem_zalloc(sizeof(*work));
+        rc = node_find(server, name, what, &work->node, work->name, e);
+        const uint64_t id = member_id(server, work->node);
+        work->request = (struct member_request){ .change = (uint8_t)what, .id = id != 0 ? id : cluster_raft_id(work->node) };
+        id_hex(work->node.bytes, work->request.node);
+        work->until_ns = env_now_ns(server->env) + ELECTION_NS;
+    }
     if (rc == ERRC_OK) {
-        uint64_t id = member_id(server, node);
-        struct member_request request = { .change = (uint8_t)what, .id = id != 0 ? id : cluster_raft_id(node) };
-        id_hex(node.bytes, request.node);
-        rc = member_change(server, &request, e);
-        rc = rc == ERRC_OK && what == MEMBER_REMOVE ? node_forget(server, node, e) : rc;
-        if (rc == ERRC_OK && what == MEMBER_REMOVE && !node_id_equal(node, server->node_id)) {
-            request.id = cluster_raft_id(node); /* started anew between the two, it was taken back under this */
-            rc = member_change(server, &request, e);
-        }
+        rc = member_change(query, work, e);
     }
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? 404 : rc == ERRC_CONFLICT || rc == ERRC_LIMIT ? 409 : 503;
     }
-    char hex[ID_HEX_BYTES];
-    id_hex(node.bytes, hex);
-    *ret_json = json_pack("{s:s,s:s,s:s}", "node", hex, "name", known_as, "role", what == MEMBER_PROMOTE ? "voter" : "removed");
+    *ret_json =
+        json_pack("{s:s,s:s,s:s}", "node", work->request.node, "name", work->name, "role", what == MEMBER_PROMOTE ? "voter" : "removed");
     return 200;
 }
 

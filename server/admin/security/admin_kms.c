@@ -10,8 +10,6 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-#include <time.h>
-
 #define NAME_BYTES_MAX 40
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
 #define KEYS_TRIED_MAX 20
@@ -21,13 +19,6 @@ unsigned admin_kms_fail(const struct kms_fault *fault, struct error *e)
 {
     return fault->trouble == KMS_FINE ? 200
                                       : server_fail(e, http_status_of_refusal(kms_trouble_names(fault->trouble)->code), fault->message);
-}
-
-void admin_kms_rest(uint64_t ms)
-{
-    struct timespec left = { .tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000 };
-    while (ms > 0 && nanosleep(&left, &left) != 0) {
-    }
 }
 
 /* ---- the status ---- */
@@ -216,7 +207,7 @@ static unsigned service_change(const struct admin_query *query, bool (*decide)(s
     kms_service_record_name(edit.name, record);
     if (name_check(edit.name, &fault) && kms_change_make(kms->store, &change)) {
         kms_keeper_services_watch(kms);
-        admin_kms_rest(change.wait_ms);
+        admin_delay(query, change.wait_ms);
     }
     return admin_kms_fail(&fault, e);
 }

@@ -14,7 +14,6 @@ struct kms;
 struct kms_record;
 
 unsigned admin_kms_fail(const struct kms_fault *fault, struct error *e); /* 200 where there is none */
-void admin_kms_rest(uint64_t ms);
 bool admin_kms_service_get(struct kms *kms, const char *name, struct kms_record **ret_service, struct kms_fault *fault);
 
 #endif

@@ -63,7 +63,7 @@ static bool action_run(struct verb *verb, const char *name, json_t *in)
         memcpy(verb->id, id, sizeof(verb->id));
     }
     verb->fault = request.fault;
-    admin_kms_rest(request.wait_ms);
+    admin_delay(verb->query, request.wait_ms);
     kms_request_end(&request);
     return verb->fault.trouble == KMS_FINE;
 }

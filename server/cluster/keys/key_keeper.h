@@ -2,7 +2,7 @@
  * key_keeper - how the credentials of this process rest on its disks, and what `cairn status` says of it.
  *
  * dir_keys.c keeps those of `cairn server`, process_keys.c those of a voter or a gateway, voter_shares.c the shares of a cluster.
- * Thread: the start, then server->admin_jobs, then the stop; but for what says otherwise.
+ * Thread: the start, then admin_jobs (`cairn server`: the holder of topology_lock), then the stop; but for what says otherwise.
  */
 #ifndef SERVER_CLUSTER_KEYS_KEY_KEEPER_H
 #define SERVER_CLUSTER_KEYS_KEY_KEEPER_H

@@ -83,6 +83,7 @@ struct coordinator_sim *coordinator_sim_open(struct data_sim *worker, uint32_t r
     server->completions = server->context.completions = worker->process.home;
     server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
     env_sim_may_wait(server->admin_jobs);
+    server->topology_jobs = server->admin_jobs; /* fibers cannot wait for the topology lock */
     server->map = server->context.map = worker->map;
     server->cluster = &c->cluster;
     server->voter = &c->voter;
