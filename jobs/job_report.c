@@ -67,7 +67,8 @@ void report_page(struct run *run)
     struct enc key = ENC_INIT;
     if (run->report.len > 0) {
         job_report_prefix(&key, run->job.number, &run->job.head);
-        enc_format(&key, "results/%02u-%06llu-%llu.csv", run->job.index, (unsigned long long)run->range.files, (unsigned long long)run->generation);
+        enc_format(&key, "results/%02u-%06llu-%llu.csv", run->job.index, (unsigned long long)run->range.files,
+                   (unsigned long long)run->lease.generation);
         report_put(run, &key, "text/csv");
     }
 }

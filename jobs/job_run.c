@@ -16,7 +16,7 @@ static uint64_t now_ns(const struct run *run)
 
 static struct meta_job_change row_change(const struct run *run, enum meta_job_action action, unsigned index, struct slice value)
 {
-    uint64_t generation = index == run->job.index ? run->generation : run->rows.rows[index].generation;
+    uint64_t generation = index == run->job.index ? run->lease.generation : run->rows.rows[index].generation;
     return (struct meta_job_change){ (uint8_t)action, { META_JOB_RANGE, job_range_id(run->job.number, index), generation, value }, 0 };
 }
 
@@ -102,7 +102,7 @@ static void rows_changed(struct meta_op *op)
 {
     struct run *run = op->data;
     bool has_range = run->job.index > 0 && run->state != RUN_TAKING;
-    run->lease_busy = false;
+    (void)row_lease_settle(&run->lease); /* a run is stricter: any failure ends it */
     if (op->status == ERRC_OK && op->result.outcome == META_FENCED && op->result.detail == FENCE_HEAD && has_range) {
         run->yields = true;
     } else if (!job_call_ok(op)) {
@@ -111,7 +111,6 @@ static void rows_changed(struct meta_op *op)
         struct enc before = run->saved;
         run->saved = run->saving;
         run->saving = before;
-        run->generation = op->result.value != 0 ? op->result.value : run->generation;
     }
     enc_reset(&run->saving);
     run_tick(run);
@@ -119,9 +118,7 @@ static void rows_changed(struct meta_op *op)
 
 static void rows_change(struct run *run, const struct meta_job_change *changes, uint32_t count)
 {
-    ASSERT(!run->lease_busy);
-    run->lease_busy = true;
-    job_call_step(&run->job.shop->caller, &run->lease, changes, count, NULL, rows_changed, run);
+    row_lease_write(&run->job.shop->caller, &run->lease, changes, count, rows_changed, run);
 }
 
 /* Its own row last: the answer has the generation of that one. */
@@ -136,7 +133,7 @@ static void own_row_write(struct run *run, enum meta_job_action action, struct s
     }
     changes[count++] = row_change(run, action, run->job.index, enc_slice(&run->saving));
     rows_change(run, changes, count);
-    timer_start(run->job.shop->caller.executor, &run->beat_timer, JOB_BEAT_MS);
+    timer_start(run->job.shop->caller.executor, &run->beat_timer, ROW_LEASE_BEAT_MS);
 }
 
 void run_row_write(struct run *run, enum meta_job_action action, struct slice value, const struct meta_job_change *other)
@@ -150,8 +147,8 @@ static void beat_run(struct task *task)
     if (run->lost || run->state == RUN_OVER || run->state == RUN_ENDING_JOB) {
         return;
     }
-    if (run->lease_busy || run->state == RUN_SPLITTING) {
-        timer_start(run->job.shop->caller.executor, &run->beat_timer, JOB_BEAT_MS / 4);
+    if (row_lease_is_busy(&run->lease) || run->state == RUN_SPLITTING) {
+        timer_start(run->job.shop->caller.executor, &run->beat_timer, ROW_LEASE_BEAT_MS / 4);
     } else {
         run_row_write(run, META_ROW_SAVE, enc_slice(&run->saved), NULL);
     }
@@ -396,7 +393,7 @@ static void run_free(struct run *run)
         run->kind->end(job);
     }
     atomic_fetch_sub(&job->shop->metrics.runs, 1);
-    meta_call_end(&run->lease);
+    meta_call_end(&run->lease.call);
     page_free(&run->page);
     rights_free(run);
     job_identities_end(&run->key_user);
@@ -428,7 +425,7 @@ static void run_step(struct task *task)
         timer_stop(run->job.shop->caller.executor, &run->rest_timer);
         run->pending--;
     }
-    while (run_feed(run) && run->pending == 0 && !run->lease_busy && !run->posted) {
+    while (run_feed(run) && run->pending == 0 && !row_lease_is_busy(&run->lease) && !run->posted) {
         if (run->state == RUN_OVER) {
             run_free(run);
             return;
@@ -476,7 +473,7 @@ struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsign
     run->job.head = run->rows.head;
     run->kind = job_kind_of(run->job.head.kind);
     run->job.state = mem_zalloc(run->kind->state_bytes + 1);
-    run->generation = run->rows.rows[index].generation;
+    run->lease.generation = run->rows.rows[index].generation;
     run->taken_ns = now_ns(run);
     run->over = over;
     run->data = data;

@@ -15,9 +15,8 @@
 
 #include "jobs/job_identities.h"
 #include "jobs/job_kind.h"
+#include "service/row_lease.h"
 
-#define JOB_BEAT_MS 1500
-#define JOB_LEASE_MS 6000 /* a range whose beat has stood still for so long is taken */
 #define JOB_FENCES_MAX 3
 
 struct object_seal;
@@ -70,13 +69,11 @@ struct run {
     void *data;
 
     struct job_rows rows;                /* as they were when it was taken; in job.arena */
-    uint64_t generation;                 /* of its row */
     struct job_range range;              /* as far as it has come; `key` is the next */
     uint8_t key[KEY_BYTES_MAX];
     struct enc saved, saving;            /* its row, as the metadata have it; as it is on its way there */
     uint64_t beat;
-    struct meta_call lease; /* changes of its row, one at a time */
-    bool lease_busy;
+    struct row_lease lease; /* changes of its row, one at a time */
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;
     uint64_t page_bytes;                 /* that the page's acts read or write */

@@ -9,12 +9,6 @@
 #define PAGE_ROWS 256
 #define WATCHES_MAX 512
 
-/* A lease of somebody else, as it was first seen so. No clock but this process's own has a say. */
-struct watch {
-    uint64_t id, generation, beat;
-    uint64_t since_ns;
-};
-
 struct job_worker {
     struct job_shop shop;
     struct timer timer;
@@ -25,7 +19,7 @@ struct job_worker {
     uint64_t after;                  /* the look goes on behind this job: each has its turn */
     bool from_first;                 /* it has come by the first job */
     struct run *runs[RUNS_MAX];
-    struct watch watches[WATCHES_MAX]; /* by a hash of the id; one that is pushed out only waits longer */
+    struct row_watch watches[WATCHES_MAX]; /* by a hash of the id; one that is pushed out only waits longer */
     struct job_rows job;
     uint64_t unreadable;             /* the last job that was said to be */
 };
@@ -79,18 +73,8 @@ static void run_over(struct run *run, void *data)
 static bool is_free(struct job_worker *worker, const struct meta_job *row, const struct job_lease *lease)
 {
     uint64_t now_ns = env_now_ns(worker->shop.caller.env);
-    struct watch *watch = &worker->watches[(job_of_range(row->id) * (JOB_RANGES_MAX + 1) + job_range_index(row->id)) % WATCHES_MAX];
-    if (lease->holder.len == 0) {
-        return true;
-    }
-    bool is_old = now_ns - watch->since_ns >= JOB_LEASE_MS * UINT64_C(1000000);
-    if (watch->id == row->id && watch->generation == row->generation && watch->beat == lease->beat) {
-        return is_old;
-    }
-    if (watch->id == row->id || watch->id == 0 || is_old) {
-        *watch = (struct watch){ row->id, row->generation, lease->beat, now_ns };
-    }
-    return false;
+    struct row_watch *watch = &worker->watches[(job_of_range(row->id) * (JOB_RANGES_MAX + 1) + job_range_index(row->id)) % WATCHES_MAX];
+    return lease->holder.len == 0 || row_watch_expired(watch, row, lease->beat, now_ns);
 }
 
 /* A range; or 0, the closing, when none is left to do and their workers have said what they did. */

@@ -1,31 +1,37 @@
 #include "journal/duty.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "journal/trade.h"
+#include "service/row_lease.h"
 
-#define BEAT_MS 1500
-#define LEASE_MS 6000
 #define LOOK_MS 500
 #define IDLE_MS 60000    /* then the link is closed, and no beat is written any more */
 #define FAILING_MS 60000 /* then another process may try: the fault may be this one's way to the target */
 #define ABSTAIN_MS 2000
 #define NS_PER_MS UINT64_C(1000000)
 
+enum duty_state {
+    DUTY_SLEEPING, /* nothing waits for the target */
+    DUTY_WAITING,  /* for the timer: the next look at the row, or the next beat */
+    DUTY_CALLING,  /* the row is being read or written */
+    DUTY_LEAVING,  /* the worker stops, then the row is given back */
+};
+
 struct duty {
+    enum duty_state state;
     struct journal_shop *shop;
     struct target target;      /* borrows texts */
     struct enc texts;
     struct backlog backlog;
     struct duty_record record; /* as it was read last; while it is held, as it is to be saved */
-    uint64_t generation;       /* of the row */
-    struct meta_call call;
+    struct row_lease lease;
+    struct row_watch watch;
     struct timer timer;
     void *worker;              /* of the shop's trade */
-    bool holds, is_busy;       /* is_busy: a call is under way, or the worker stops */
     bool has_news;             /* the record is worth saving at once */
-    bool sleeps;               /* nothing waits, and no timer runs */
-    uint64_t since_ns;         /* another's row has been seen as it is; this one's has been held */
+    uint64_t since_ns;         /* deliveries last worked, or the row was taken */
     uint64_t wanted_ns;        /* something waited last */
     void (*stopped)(void *data);
     void *stopped_data;
@@ -36,10 +42,22 @@ static uint64_t now_ns(const struct duty *duty)
     return env_now_ns(duty->shop->caller.env);
 }
 
+static bool is_busy(const struct duty *duty)
+{
+    return duty->state == DUTY_CALLING || duty->state == DUTY_LEAVING;
+}
+
+static void duty_check(const struct duty *duty)
+{
+    ASSERT(IMPLIES(row_lease_is_busy(&duty->lease), is_busy(duty)));
+    ASSERT(IMPLIES(!is_busy(duty), (duty->worker != NULL) == (duty->lease.state == ROW_LEASE_HELD)));
+    ASSERT(IMPLIES(duty->state == DUTY_SLEEPING, duty->worker == NULL));
+}
+
 static void again(struct duty *duty, uint64_t delay_ms)
 {
-    meta_call_end(&duty->call);
-    duty->is_busy = false;
+    meta_call_end(&duty->lease.call);
+    duty->state = DUTY_WAITING;
     timer_start(duty->shop->caller.executor, &duty->timer, duty->stopped != NULL || duty->has_news ? 0 : delay_ms);
 }
 
@@ -48,11 +66,10 @@ static void row_write(struct duty *duty, enum meta_job_action action, void (*don
     struct enc value = ENC_INIT;
     duty->record.beat++;
     duty->has_news = false;
-    duty->is_busy = true;
     duty_record_encode(&value, &duty->record);
     const struct meta_job_change change = { .action = (uint8_t)action,
-                                            .job = { META_JOB_DUTY, duty->target.id, duty->generation, enc_slice(&value) } };
-    job_call_step(&duty->shop->caller, &duty->call, &change, 1, NULL, done, duty);
+                                            .job = { META_JOB_DUTY, duty->target.id, duty->lease.generation, enc_slice(&value) } };
+    row_lease_write(&duty->shop->caller, &duty->lease, &change, 1, done, duty);
     enc_free(&value);
 }
 
@@ -61,7 +78,7 @@ static void row_write(struct duty *duty, enum meta_job_action action, void (*don
 static void left(struct meta_op *op)
 {
     struct duty *duty = op->data;
-    duty->generation = 0;
+    duty->lease.state = ROW_LEASE_FREE; /* if the save has failed, the lease expires */
     again(duty, duty->backlog.count > 0 ? ABSTAIN_MS : 0);
 }
 
@@ -69,24 +86,29 @@ static void worker_stopped(void *data)
 {
     struct duty *duty = data;
     duty->worker = NULL;
-    duty->holds = duty->record.is_held = false;
+    duty->record.is_held = false;
     (void)atomic_fetch_sub(&duty->shop->metrics.duties, 1);
-    row_write(duty, META_ROW_SAVE, left); /* refused where another has it by now */
+    if (duty->lease.state == ROW_LEASE_HELD) {
+        row_write(duty, META_ROW_SAVE, left);
+    } else {
+        duty->has_news = false;
+        again(duty, duty->backlog.count > 0 ? ABSTAIN_MS : 0);
+    }
 }
 
 static void leave(struct duty *duty)
 {
-    duty->is_busy = true;
+    duty->state = DUTY_LEAVING;
     duty->shop->trade->stop(duty->worker, worker_stopped);
 }
 
 static void beaten(struct meta_op *op)
 {
     struct duty *duty = op->data;
-    if (op->status == ERRC_OK && op->result.outcome == META_FENCED) {
+    if (!row_lease_settle(&duty->lease)) {
         leave(duty);
     } else {
-        again(duty, BEAT_MS);
+        again(duty, ROW_LEASE_BEAT_MS);
     }
 }
 
@@ -94,7 +116,7 @@ static void told(void *data)
 {
     struct duty *duty = data;
     duty->has_news = true;
-    if (!duty->is_busy) {
+    if (!is_busy(duty)) {
         timer_start(duty->shop->caller.executor, &duty->timer, 0);
     }
 }
@@ -106,6 +128,7 @@ static void held_step(struct duty *duty)
     if (duty->stopped != NULL || is_idle || (!duty->shop->alone && now_ns(duty) - duty->since_ns > FAILING_MS * NS_PER_MS)) {
         leave(duty);
     } else {
+        duty->state = DUTY_CALLING;
         row_write(duty, META_ROW_SAVE, beaten);
     }
 }
@@ -115,15 +138,15 @@ static void held_step(struct duty *duty)
 static void taken(struct meta_op *op)
 {
     struct duty *duty = op->data;
-    duty->holds = job_call_ok(op);
-    duty->generation = duty->holds ? op->result.value : 0;
-    if (duty->holds) {
+    const bool holds = row_lease_settle(&duty->lease);
+    duty->watch = (struct row_watch){ .id = 0 };
+    if (holds) {
         duty->since_ns = now_ns(duty);
         (void)atomic_fetch_add(&duty->shop->metrics.duties, 1);
         duty->worker = duty->shop->trade->start(duty->shop, &duty->target,
                                                 &(struct trade_post){ &duty->backlog, &duty->record, told, duty });
     }
-    again(duty, duty->holds ? BEAT_MS : LOOK_MS);
+    again(duty, holds ? ROW_LEASE_BEAT_MS : LOOK_MS);
 }
 
 static bool is_wanted(const struct duty *duty)
@@ -136,7 +159,6 @@ static void asked(struct meta_op *op)
 {
     struct duty *duty = op->data;
     const struct meta_job *row = job_row_found(op, duty->target.id);
-    uint64_t beat = duty->record.beat, generation = row != NULL ? row->generation : 0;
     if (op->status != ERRC_OK || duty->stopped != NULL) {
         again(duty, LOOK_MS);
         return;
@@ -144,10 +166,10 @@ static void asked(struct meta_op *op)
     if (duty_record_decode(row != NULL ? row->value : SLICE_EMPTY, &duty->record) != ERRC_OK) {
         duty->record = (struct duty_record){ .is_held = false };
     }
-    duty->since_ns = generation == duty->generation && beat == duty->record.beat ? duty->since_ns : now_ns(duty);
-    duty->generation = generation;
+    const bool is_expired = row == NULL || row_watch_expired(&duty->watch, row, duty->record.beat, now_ns(duty));
+    duty->lease.generation = row != NULL ? row->generation : 0;
     bool is_own = node_id_equal(duty->record.holder, duty->shop->node); /* of a life before */
-    if (!is_wanted(duty) || (duty->record.is_held && !is_own && now_ns(duty) - duty->since_ns < LEASE_MS * NS_PER_MS)) {
+    if (!is_wanted(duty) || (duty->record.is_held && !is_own && !is_expired)) {
         again(duty, LOOK_MS);
         return;
     }
@@ -171,29 +193,32 @@ static void step(struct task *task)
 {
     struct duty *duty = container_of(container_of(task, struct timer, task), struct duty, timer);
     duty->wanted_ns = is_wanted(duty) ? now_ns(duty) : duty->wanted_ns;
-    if (duty->holds) {
+    duty_check(duty);
+    ASSERT(!is_busy(duty));
+    if (duty->lease.state == ROW_LEASE_HELD) {
         held_step(duty);
     } else if (duty->stopped != NULL) {
         end(duty);
     } else if (is_wanted(duty)) {
         const struct meta_query query = job_row_query(META_JOB_DUTY, duty->target.id);
-        duty->is_busy = true;
-        job_call_query(&duty->shop->caller, &duty->call, &query, asked, duty);
+        duty->state = DUTY_CALLING;
+        job_call_query(&duty->shop->caller, &duty->lease.call, &query, asked, duty);
     } else {
-        duty->sleeps = true;
+        duty->state = DUTY_SLEEPING;
     }
 }
 
 static void wake(struct duty *duty)
 {
+    duty_check(duty);
     if (!is_wanted(duty)) {
         return;
     }
     duty->wanted_ns = now_ns(duty);
     if (duty->worker != NULL) {
         duty->shop->trade->kick(duty->worker);
-    } else if (duty->sleeps) {
-        duty->sleeps = false;
+    } else if (duty->state == DUTY_SLEEPING) {
+        duty->state = DUTY_WAITING;
         timer_start(duty->shop->caller.executor, &duty->timer, 0);
     }
 }
@@ -203,7 +228,7 @@ static void wake(struct duty *duty)
 struct duty *duty_start(struct journal_shop *shop, const struct target *target)
 {
     struct duty *duty = mem_zalloc(sizeof(*duty));
-    *duty = (struct duty){ .shop = shop, .target.id = target->id, .timer.task.run = step, .sleeps = true };
+    *duty = (struct duty){ .shop = shop, .target.id = target->id, .timer.task.run = step, .state = DUTY_SLEEPING };
     enc_bytes(&duty->texts, target->name);
     enc_bytes(&duty->texts, target->kind);
     enc_bytes(&duty->texts, target->box);
@@ -243,9 +268,10 @@ void duty_backlog(struct duty *duty, uint64_t *buckets, size_t count)
 
 void duty_stop(struct duty *duty, void (*done)(void *data), void *data)
 {
+    duty_check(duty);
     duty->stopped = done;
     duty->stopped_data = data;
-    if (!duty->is_busy) {
+    if (!is_busy(duty)) {
         timer_start(duty->shop->caller.executor, &duty->timer, 0);
     }
 }

@@ -1,8 +1,7 @@
 /*
- * duty - the lease under which one process at a time delivers to a target: its row of kind DUTY, taken as a job's range is.
+ * duty - the lease under which one process at a time delivers to a target: its row of kind DUTY, held through service/row_lease.h.
  *
- *   FREE -(something waits)-> ASKED -(nobody has it, or his beat stands still)-> TAKING -> HELD: a worker runs, and a beat is saved
- *   HELD -(long idle, long failing, the end)-> LEAVING: the worker stops, the row is given back -> FREE;  -(fenced)-> likewise
+ * The row is taken when something waits, and a worker runs while it is held. It is given back after a long time idle or failing.
  *
  * The lease spares repeats; nothing else rests on it. Whoever sends begins at a cursor that was acknowledged, and keeps each key's order.
  * Thread: the shop's executor.

@@ -11,12 +11,11 @@
 #include "common/messages/metadata_envelope.h"
 #include "kms/external/key_answer.h"
 #include "kms/locked_memory.h"
+#include "service/job_call.h"
 #include "service/service_context.h"
 
 #define SETTING "cluster-key"
 #define GENERATIONS_READY 120 /* later ones are derived at each use */
-#define LEASE_NS (CLUSTER_KEY_LEASE_MS * UINT64_C(1000000))
-#define ARENA_BYTES 4096
 
 struct secrets {
     uint8_t root[SHA256_BYTES];
@@ -26,10 +25,10 @@ struct secrets {
 struct cluster_key {
     struct service_context *process;
     struct secrets *secrets;
-    atomic_uint_fast64_t generation, until_ns;
-    atomic_bool is_looking;
+    atomic_uint_fast64_t generation;
+    struct leased_cache cache;
 
-    pthread_mutex_t lock;     /* of the next two, and of changes of is_looking */
+    pthread_mutex_t lock;     /* of the next two, and of changes of cache.is_reading */
     struct key_call *waiting; /* for the next look; linked by `own` */
     struct waiter *end;
 
@@ -38,8 +37,7 @@ struct cluster_key {
     struct key_call *served;  /* by this look */
     bool has_level;
     uint64_t begun_ns;
-    struct meta_op op;
-    struct arena arena;
+    struct meta_call call;
 };
 
 static void key_derive(const struct secrets *secrets, uint64_t generation, uint8_t ret_key[WRAPPING_KEY_BYTES])
@@ -90,7 +88,9 @@ static void look_end(struct cluster_key *keys, const struct kms_fault *fault)
     (void)pthread_mutex_lock(&keys->lock);
     const bool again = keys->waiting != NULL;
     struct waiter *end = again ? NULL : keys->end;
-    atomic_store(&keys->is_looking, again);
+    if (!again) {
+        leased_cache_read_end(&keys->cache);
+    }
     (void)pthread_mutex_unlock(&keys->lock);
     if (again) {
         executor_post(keys->process->completions, &keys->task);
@@ -106,13 +106,12 @@ static void on_setting(struct meta_op *op)
     struct cluster_key *keys = op->data;
     struct kms_fault fault = { .trouble = KMS_FINE };
     const uint64_t number = op->status == ERRC_OK ? number_of(&op->setting) : 0;
-    meta_op_release(op);
-    arena_done(&keys->arena);
+    meta_call_end(&keys->call);
     if (number == 0) {
         (void)kms_fail(&fault, KMS_UNAVAILABLE, "The metadata service does not answer, which says what key new objects get.");
     } else if (keys->has_level) {
         atomic_store(&keys->generation, number);
-        atomic_store(&keys->until_ns, keys->begun_ns + LEASE_NS);
+        leased_cache_renew(&keys->cache, keys->begun_ns);
     } else if (number < META_SEAL_LEVEL) {
         (void)kms_fail_early(&fault);
     } else {
@@ -126,9 +125,8 @@ static void on_setting(struct meta_op *op)
 static void setting_ask(struct cluster_key *keys)
 {
     const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(keys->has_level ? SETTING : META_SETTING_LEVEL) };
-    arena_init(&keys->arena, ARENA_BYTES);
-    meta_op_init(&keys->op, keys->process->completions, &keys->arena, on_setting, keys);
-    meta_query(keys->process->meta, &keys->op, &query);
+    const struct job_caller caller = { keys->process->meta, keys->process->env, keys->process->completions };
+    job_call_query(&caller, &keys->call, &query, on_setting, keys);
 }
 
 static void look_begin(struct task *task)
@@ -150,7 +148,7 @@ static void look_want(struct cluster_key *keys, struct key_call *call)
         call->own = keys->waiting;
         keys->waiting = call;
     }
-    const bool begins = !atomic_exchange(&keys->is_looking, true);
+    const bool begins = leased_cache_read_begin(&keys->cache);
     (void)pthread_mutex_unlock(&keys->lock);
     if (begins) {
         executor_post(keys->process->completions, &keys->task);
@@ -159,13 +157,12 @@ static void look_want(struct cluster_key *keys, struct key_call *call)
 
 bool cluster_key_make(struct cluster_key *keys, struct key_call *call)
 {
-    const uint64_t now_ns = env_now_ns(keys->process->env);
-    const uint64_t until_ns = atomic_load(&keys->until_ns);
-    if (now_ns >= until_ns) {
+    const enum leased_state lease = leased_cache_state(&keys->cache, env_now_ns(keys->process->env));
+    if (lease == LEASED_EXPIRED) {
         look_want(keys, call);
         return false;
     }
-    if (until_ns - now_ns < LEASE_NS / 2 && !atomic_load(&keys->is_looking)) {
+    if (lease == LEASED_AGING && !atomic_load(&keys->cache.is_reading)) {
         look_want(keys, NULL);
     }
     made_give(keys, call);
@@ -187,6 +184,7 @@ struct cluster_key *cluster_key_create(struct service_context *process)
 {
     struct cluster_key *keys = mem_zalloc(sizeof(*keys));
     keys->process = process;
+    keys->cache.lease_ms = CLUSTER_KEY_LEASE_MS;
     keys->task.run = look_begin;
     keys->secrets = locked_memory_create(sizeof(*keys->secrets));
     (void)pthread_mutex_init(&keys->lock, NULL);
@@ -203,7 +201,7 @@ void cluster_key_destroy(struct cluster_key *keys)
     waiter_init(&end);
     (void)pthread_mutex_lock(&keys->lock);
     keys->end = &end;
-    const bool is_looking = atomic_load(&keys->is_looking);
+    const bool is_looking = atomic_load(&keys->cache.is_reading);
     (void)pthread_mutex_unlock(&keys->lock);
     if (!is_looking) {
         waiter_wake(&end, ERRC_OK);

@@ -8,6 +8,7 @@
 #ifndef KMS_CLUSTER_KEY_H
 #define KMS_CLUSTER_KEY_H
 
+#include "common/base/leased_cache.h"
 #include "gateway/keys/key_service.h"
 
 #define CLUSTER_KEY_LEASE_MS 3000

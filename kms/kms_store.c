@@ -14,8 +14,6 @@
 #include "service/admin_query.h"
 #include "service/service_context.h"
 
-#define LEASE_NS (KMS_LEASE_MS * UINT64_C(1000000))
-#define LEASE_MARGIN_MS 100 /* clocks do not run quite alike */
 #define THREADS 4
 #define CHAINS 1024
 #define KNOWN_MAX       4096 /* then all is forgotten, and read again as it is needed */
@@ -31,12 +29,12 @@ struct kms_store {
     struct service_context *process;
     uint8_t *key; /* of records, in locked memory */
     struct task renewal;
-    atomic_bool renews;
+    struct leased_cache cache; /* renewed under the lock */
     atomic_uint_fast64_t listed_count;
 
     pthread_mutex_t lock;
     struct executor *threads; /* begin with the first task */
-    uint64_t revision, until_ns;
+    uint64_t revision;
     unsigned known_count;
     struct known *chains[CHAINS];
 };
@@ -85,7 +83,7 @@ static bool revision_take(struct kms_store *store, uint64_t revision, uint64_t b
         all_forget(store);
     }
     store->revision = revision;
-    store->until_ns = begun_ns + LEASE_NS > store->until_ns ? begun_ns + LEASE_NS : store->until_ns;
+    leased_cache_renew(&store->cache, begun_ns);
     return true;
 }
 
@@ -164,7 +162,7 @@ static void renewal_run(struct task *task)
     struct kms_fault fault;
     struct reading reading;
     (void)record_read(store, NULL, &reading, &fault); /* who comes when the lease is over asks, and is told */
-    atomic_store(&store->renews, false);
+    leased_cache_read_end(&store->cache);
 }
 
 static bool known_get(struct kms_store *store, const char *name, struct kms_record **ret_record)
@@ -172,11 +170,11 @@ static bool known_get(struct kms_store *store, const char *name, struct kms_reco
     const struct identity_term term = term_of(name);
     const uint64_t now_ns = env_now_ns(store->process->env);
     (void)pthread_mutex_lock(&store->lock);
-    const struct known *known = now_ns < store->until_ns ? *known_place(store, &term) : NULL;
-    const bool is_late = known != NULL && store->until_ns - now_ns < LEASE_NS / 2;
+    const enum leased_state lease = leased_cache_state(&store->cache, now_ns);
+    const struct known *known = lease != LEASED_EXPIRED ? *known_place(store, &term) : NULL;
     *ret_record = known != NULL && known->record != NULL ? kms_record_ref(known->record) : NULL;
     (void)pthread_mutex_unlock(&store->lock);
-    if (is_late && !atomic_exchange(&store->renews, true)) {
+    if (known != NULL && lease == LEASED_AGING && leased_cache_read_begin(&store->cache)) {
         kms_store_post(store, &store->renewal);
     }
     return known != NULL;
@@ -325,7 +323,7 @@ bool kms_change_make(struct kms_store *store, struct kms_change *change)
         (void)pthread_mutex_unlock(&process->identities_lock);
     }
     /* Also where nothing was written: who has made it so may still be waiting. */
-    change->wait_ms = ok && process->is_cluster && !change->only_adds ? KMS_LEASE_MS + LEASE_MARGIN_MS : 0;
+    change->wait_ms = ok && process->is_cluster && !change->only_adds ? leased_cache_wait_ms(KMS_LEASE_MS) : 0;
     return ok && (!again || kms_fail(change->fault, KMS_UNAVAILABLE, "Others change keys or users all the time: try again."));
 }
 
@@ -369,6 +367,7 @@ struct kms_store *kms_store_create(struct service_context *process)
 {
     struct kms_store *store = mem_zalloc(sizeof(*store));
     store->process = process;
+    store->cache.lease_ms = KMS_LEASE_MS;
     store->key = locked_memory_create(SEALED_BOX_KEY_BYTES);
     store->renewal.run = renewal_run;
     identity_record_key(process->credentials, store->key);

@@ -8,6 +8,7 @@
 #ifndef KMS_KMS_STORE_H
 #define KMS_KMS_STORE_H
 
+#include "common/base/leased_cache.h"
 #include "kms/kms_fault.h"
 #include "kms/kms_record.h"
 

@@ -53,7 +53,7 @@ struct gateway {
 /* Else a request that reads objects begins with request_transforms_ask(). */
 static inline bool gateway_knows_transforms(struct gateway *gateway, const struct http_request *http)
 {
-    return http->started_ns < atomic_load(&gateway->transforms.until_ns);
+    return leased_cache_state(&gateway->transforms.cache, http->started_ns) != LEASED_EXPIRED;
 }
 
 /* At the end of a request; access has all its fields. */

@@ -39,7 +39,8 @@ static struct transform_snapshot *snapshot_ref(struct transform_view *view)
 void transform_view_init(struct transform_view *view, bool is_used)
 {
     spin_lock_init(&view->lock);
-    atomic_store(&view->until_ns, is_used ? 0 : UINT64_MAX);
+    view->cache.lease_ms = TRANSFORM_LEASE_MS;
+    atomic_store(&view->cache.until_ns, is_used ? 0 : UINT64_MAX);
 }
 
 void transform_view_done(struct transform_view *view)
@@ -62,18 +63,17 @@ enum errc gateway_transforms_set(struct gateway *gateway, struct slice setting, 
 {
     struct transform_view *view = &gateway->transforms;
     struct transform_snapshot *spare = mem_zalloc(sizeof(*spare));
-    uint64_t until_ns = asked_ns + TRANSFORM_LEASE_MS * UINT64_C(1000000);
     atomic_init(&spare->references, 1);
     arena_init(&spare->arena, ARENA_BYTES);
     struct slice kept = arena_copy(&spare->arena, setting);
     enum errc rc = setting.len > 0 && kept.data == NULL ? ERRC_CORRUPT : transform_list_decode(kept, &spare->arena, &spare->list);
     spin_lock_take(&view->lock);
-    if (rc == ERRC_OK && until_ns > atomic_load(&view->until_ns)) { /* answers may overtake one another */
+    if (rc == ERRC_OK && leased_cache_is_newer(&view->cache, asked_ns)) { /* answers may overtake one another */
         struct transform_snapshot *newest = spare;
         spare = view->snapshot;
         view->snapshot = newest;
         atomic_store(&view->has_paths, newest->list.path_count > 0);
-        atomic_store(&view->until_ns, until_ns);
+        leased_cache_renew(&view->cache, asked_ns);
     }
     spin_lock_give(&view->lock);
     snapshot_unref(spare);

@@ -8,6 +8,7 @@
 #ifndef GATEWAY_REQUEST_TRANSFORM_VIEW_H
 #define GATEWAY_REQUEST_TRANSFORM_VIEW_H
 
+#include "common/base/leased_cache.h"
 #include "common/base/spin_lock.h"
 #include "gateway/transform/transform_list.h"
 
@@ -20,7 +21,7 @@ struct transform_snapshot;
 enum transform_result { TRANSFORM_OK, TRANSFORM_REFUSED, TRANSFORM_FAILED, TRANSFORM_BUSY, TRANSFORM_ABANDONED, TRANSFORM_RESULTS };
 
 struct transform_view {
-    _Atomic uint64_t until_ns;           /* of the lease */
+    struct leased_cache cache;
     atomic_bool has_paths;
     struct spin_lock lock;
     struct transform_snapshot *snapshot; /* under the lock; NULL: none yet */

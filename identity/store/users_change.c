@@ -121,7 +121,7 @@ static enum errc decide_and_write(const struct users_changer *changer, struct us
 /* When the verb has ended, the change is in force at every gateway: what one knew before it does not count any more. */
 static void gateways_await(const struct users_changer *changer, const struct users_change *change, struct admin_wait *wait)
 {
-    const uint64_t lease_ms = IDENTITY_DIRECTORY_LEASE_MS + 100; /* clocks do not run quite alike */
+    const uint64_t lease_ms = leased_cache_wait_ms(IDENTITY_DIRECTORY_LEASE_MS);
     if (change->only_adds && users_view_is_indexed(change->set)) {
         return;
     }

@@ -28,7 +28,6 @@ struct users_directory {
     struct users_directory_config config;
     struct users_read read;     /* the executor's, like the next ones */
     struct timer timer;
-    bool reading;
     enum errc said;                /* of the last read: each change is logged once */
     uint64_t began_ns;
     struct list served;            /* those who wait for the read under way */
@@ -37,7 +36,7 @@ struct users_directory {
 
     pthread_mutex_t lock;
     struct identity_set *set;
-    _Atomic uint64_t current_until_ns;
+    struct leased_cache cache;
     struct list waiting;           /* for the next read */
     unsigned waiting_count;
     struct task kick;
@@ -73,21 +72,21 @@ static void on_read(struct users_read *read)
 {
     struct users_directory *directory = read->data;
     if (read->status == ERRC_OK) {
-        directory->current_until_ns = directory->began_ns + IDENTITY_DIRECTORY_LEASE_MS * UINT64_C(1000000);
+        leased_cache_renew(&directory->cache, directory->began_ns);
     }
     if (read->status != directory->said && read->status != ERRC_OK) {
         LOG_WARN(log_event("identities_not_read"), log_error_of(&read->error));
     }
     directory->said = read->status;
-    directory->reading = false;
+    leased_cache_read_end(&directory->cache);
     list_answer(&directory->served, read->status);
     directory_sleep(directory);
 }
 
 static void read_begin(struct users_directory *directory)
 {
-    ASSERT(!directory->reading);
-    directory->reading = true;
+    const bool was_idle = leased_cache_read_begin(&directory->cache);
+    ASSERT(was_idle);
     directory->began_ns = env_now_ns(directory->config.env);
     (void)pthread_mutex_lock(&directory->lock);
     list_move_all(&directory->served, &directory->waiting);
@@ -118,7 +117,7 @@ static void directory_sleep(struct users_directory *directory)
     bool rests = directory->config.on_demand && directory->waiting_count == 0;
     uint64_t pause_ms = directory->waiting_count == 0 ? POLL_MS : identity_set_wants(directory->set) ? 0 : PAUSE_MS;
     (void)pthread_mutex_unlock(&directory->lock);
-    if (directory->reading || kicked) {
+    if (directory->cache.is_reading || kicked) {
         return; /* either comes here again */
     }
     if (stopping) {
@@ -144,6 +143,7 @@ struct users_directory *users_directory_start(const struct users_directory_confi
 {
     struct users_directory *directory = mem_zalloc(sizeof(*directory));
     directory->config = *config;
+    directory->cache.lease_ms = IDENTITY_DIRECTORY_LEASE_MS;
     directory->set = users_set_create(config->credentials, config->root, NULL);
     directory->timer.task.run = on_timer;
     directory->kick.run = on_kick;
@@ -284,7 +284,7 @@ struct auth_identities users_directory_identities(struct users_directory *direct
 bool users_directory_is_current(void *data)
 {
     const struct users_directory *directory = data;
-    return env_now_ns(directory->config.env) < directory->current_until_ns;
+    return leased_cache_state(&directory->cache, env_now_ns(directory->config.env)) != LEASED_EXPIRED;
 }
 
 static bool account_find(void *data, enum account_question question, struct slice text, struct principal **ret_found)

@@ -10,6 +10,7 @@
 #ifndef IDENTITY_STORE_USERS_DIRECTORY_H
 #define IDENTITY_STORE_USERS_DIRECTORY_H
 
+#include "common/base/leased_cache.h"
 #include "gateway/access/principal.h"
 #include "gateway/auth/auth_request.h"
 #include "gateway/data/metadata_client.h"

@@ -23,7 +23,6 @@
 #define PARALLEL 32
 #define SIZE_BYTES (UINT64_C(5) << 30)
 #define PREFIX_BYTES_MAX 1024
-#define CLOCKS_MS 100 /* they do not run quite alike */
 
 struct transforms {
     struct server *server;
@@ -66,7 +65,7 @@ static void gateways_await(const struct admin_query *query, struct slice setting
 {
     struct server *server = query->server;
     if (server->cluster != NULL || gateway_transforms_set(server->s3.gateway, setting, env_now_ns(server->env)) != ERRC_OK) {
-        admin_delay(query, TRANSFORM_LEASE_MS + CLOCKS_MS);
+        admin_delay(query, leased_cache_wait_ms(TRANSFORM_LEASE_MS));
     }
 }
 

@@ -12,8 +12,7 @@
 
 #define NAME_BYTES_MAX 40
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
-#define KEYS_TRIED_MAX 20
-#define LEASE_MARGIN_MS 100
+#define KEYS_TRIED_MAX  20
 
 unsigned admin_kms_fail(const struct kms_fault *fault, struct error *e)
 {
@@ -99,7 +98,8 @@ unsigned admin_kms_cluster_key_rotate(const struct admin_query *query, json_t **
         cluster_key_generation_put(query->process, generation + 1, e) != ERRC_OK) {
         return 503;
     }
-    *ret_json = json_pack("{s:I,s:i}", "generation", (json_int_t)generation + 1, "in_force_in_ms", CLUSTER_KEY_LEASE_MS + LEASE_MARGIN_MS);
+    *ret_json =
+        json_pack("{s:I,s:i}", "generation", (json_int_t)generation + 1, "in_force_in_ms", (int)leased_cache_wait_ms(CLUSTER_KEY_LEASE_MS));
     return 200;
 }
 
