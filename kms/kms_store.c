@@ -1,5 +1,6 @@
 #include "kms/kms_store.h"
 
+#include "common/base/assert.h"
 #include "common/base/bytes.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -25,6 +26,12 @@ struct known {
     struct kms_record *record; /* NULL: there is none */
 };
 
+enum store_state {
+    STORE_IDLE, /* no task has needed a thread yet */
+    STORE_RUNNING,
+    STORE_DRAINED, /* its threads have ended: nothing may be posted */
+};
+
 struct kms_store {
     struct service_context *process;
     uint8_t *key; /* of records, in locked memory */
@@ -33,6 +40,7 @@ struct kms_store {
     atomic_uint_fast64_t listed_count;
 
     pthread_mutex_t lock;
+    enum store_state state;
     struct executor *threads; /* begin with the first task */
     uint64_t revision;
     unsigned known_count;
@@ -52,6 +60,14 @@ static struct identity_term term_of(const char *name)
 }
 
 /* ---- what is known; under the lock ---- */
+
+static void store_lock(struct kms_store *store)
+{
+    (void)pthread_mutex_lock(&store->lock);
+    ASSERT((store->state == STORE_RUNNING) == (store->threads != NULL));
+    ASSERT(store->known_count <= KNOWN_MAX);
+    ASSERT(IMPLIES(store->known_count > 0, atomic_load(&store->cache.until_ns) != 0));
+}
 
 static struct known **known_place(struct kms_store *store, const struct identity_term *term)
 {
@@ -100,7 +116,7 @@ static bool metadata_fail(struct kms_fault *fault, const struct error *e)
 /* term NULL: only the revision. */
 static void reading_keep(struct kms_store *store, const struct identity_term *term, const struct reading *reading, uint64_t begun_ns)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    store_lock(store);
     struct known **place = revision_take(store, reading->revision, begun_ns) && term != NULL ? known_place(store, term) : NULL;
     if (place != NULL && *place == NULL) {
         *place = mem_alloc(sizeof(**place));
@@ -169,7 +185,7 @@ static bool known_get(struct kms_store *store, const char *name, struct kms_reco
 {
     const struct identity_term term = term_of(name);
     const uint64_t now_ns = env_now_ns(store->process->env);
-    (void)pthread_mutex_lock(&store->lock);
+    store_lock(store);
     const enum leased_state lease = leased_cache_state(&store->cache, now_ns);
     const struct known *known = lease != LEASED_EXPIRED ? *known_place(store, &term) : NULL;
     *ret_record = known != NULL && known->record != NULL ? kms_record_ref(known->record) : NULL;
@@ -299,6 +315,7 @@ static bool attempt(struct kms_store *store, struct kms_change *change, bool *re
     if (!reading.is_indexed) {
         return index_build(store->process, reading.revision, ret_again, change->fault);
     }
+    ASSERT(change->secret.len == 0); /* material of an earlier attempt must not get into this record */
     change->before = reading.record;
     change->json = reading.record != NULL ? json_deep_copy(reading.record->json) : json_object();
     change->remove = change->same = change->only_adds = false;
@@ -357,8 +374,13 @@ bool kms_store_terms_renew(struct kms_store *store, const char *name, struct kms
 void kms_store_post(struct kms_store *store, struct task *task)
 {
     struct env *env = store->process->env;
-    (void)pthread_mutex_lock(&store->lock);
-    struct executor *threads = store->threads = store->threads != NULL ? store->threads : env->vt->executor_create(env, "keys", THREADS);
+    store_lock(store);
+    ASSERT(store->state != STORE_DRAINED);
+    if (store->state == STORE_IDLE) {
+        store->threads = env->vt->executor_create(env, "keys", THREADS);
+        store->state = STORE_RUNNING;
+    }
+    struct executor *threads = store->threads;
     (void)pthread_mutex_unlock(&store->lock);
     executor_post(threads, task);
 }
@@ -380,11 +402,17 @@ void kms_store_drain(struct kms_store *store)
     if (store->threads != NULL) {
         executor_destroy(store->threads);
     }
+    store_lock(store);
+    store->threads = NULL;
+    store->state = STORE_DRAINED;
+    (void)pthread_mutex_unlock(&store->lock);
 }
 
 void kms_store_destroy(struct kms_store *store)
 {
+    ASSERT(store->state == STORE_DRAINED);
     all_forget(store);
+    ASSERT(store->known_count == 0);
     locked_memory_destroy(store->key, SEALED_BOX_KEY_BYTES);
     (void)pthread_mutex_destroy(&store->lock);
     mem_free(store);

@@ -1,5 +1,6 @@
 #include "replication/bucket/progress.h"
 
+#include "common/base/assert.h"
 #include "common/base/crc32c.h"
 #include "journal/duty_record.h"
 
@@ -29,8 +30,16 @@ bool reason_waits(enum reason reason)
 #define NUMBERS(X) \
     X(edition) X(resyncs) X(walked) X(retry_ms) X(retries) X(copied) X(copied_bytes) X(copied_ms) X(deletes_refused) X(waiting_ms)
 
+/* progress_decode() refuses stored bytes that would break these. */
+static void progress_check(const struct progress *progress)
+{
+    ASSERT(progress->walk <= WALK_ALL && progress->reason < REASON_END);
+    ASSERT(progress->key_len <= sizeof(progress->key));
+}
+
 void progress_encode(struct enc *out, const struct progress *in)
 {
+    progress_check(in);
     enc_u8(out, PROGRESS_VERSION);
 #define X(field) enc_uint(out, in->field);
     NUMBERS(X)
@@ -93,6 +102,7 @@ static void walk_begin(struct progress *progress, enum walk walk)
 
 void progress_plan(struct progress *progress, const struct meta_changes_reply *page, uint64_t wall_ms)
 {
+    progress_check(progress);
     const struct meta_destination *destination = &page->destination;
     uint32_t rules_sum = crc32c(destination->rules.data, destination->rules.len);
     bool is_changed = destination->edition != progress->edition, is_owed = page->lag.pending + page->lag.failed > 0;

@@ -1,5 +1,6 @@
 #include "replication/bucket/replicator.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -24,6 +25,13 @@ struct known {
     uint64_t edition;    /* of the backlog: with another one it is looked at sooner. 0: not */
 };
 
+enum replicator_state {
+    REPLICATOR_IDLE,
+    REPLICATOR_COPYING, /* in this state and the next, `turn` and `task` belong to the driver */
+    REPLICATOR_TESTING,
+    REPLICATOR_STOPPING, /* it is freed when `task` comes back */
+};
+
 struct replicator {
     struct partner partner;
     struct error broken;
@@ -34,7 +42,7 @@ struct replicator {
     size_t known_count;
     struct task task;                /* there and back */
     struct timer timer;
-    bool is_busy;
+    enum replicator_state state;
     struct turn turn;
     uint64_t place, edition, tests;  /* of what is under way; tests 0: a turn */
     void (*stopped)(void *data);
@@ -45,6 +53,14 @@ static void next(struct replicator *replicator);
 static uint64_t now_ns(const struct replicator *replicator)
 {
     return env_now_ns(replicator->partner.shop->caller.env);
+}
+
+static void replicator_check(const struct replicator *replicator)
+{
+    const bool is_stopping = replicator->state == REPLICATOR_STOPPING;
+    ASSERT(is_stopping == (replicator->stopped != NULL));
+    ASSERT(IMPLIES(is_stopping, atomic_load(&replicator->partner.stops) && !replicator->timer.armed));
+    ASSERT(IMPLIES(replicator->state == REPLICATOR_COPYING, replicator->turn.bucket_id == replicator->place / META_SLOTS));
 }
 
 static struct known *known_of(struct replicator *replicator, uint64_t place)
@@ -140,18 +156,20 @@ static void over(struct task *task)
 {
     struct replicator *replicator = container_of(task, struct replicator, task);
     struct duty_record *record = replicator->post.record;
-    replicator->is_busy = false;
-    if (replicator->stopped != NULL) {
+    replicator_check(replicator);
+    ASSERT(replicator->state != REPLICATOR_IDLE);
+    if (replicator->state == REPLICATOR_STOPPING) {
         end(task);
         return;
     }
-    if (replicator->tests == 0) {
+    if (replicator->state == REPLICATOR_COPYING) {
         turn_judge(replicator);
     } else {
         record->tests = replicator->tests;
         duty_record_text(record->test_problem, sizeof(record->test_problem), slice_str(replicator->turn.problem));
         replicator->post.told(replicator->post.data);
     }
+    replicator->state = REPLICATOR_IDLE;
     next(replicator);
 }
 
@@ -190,7 +208,7 @@ static void driver_run(struct task *task)
 
 static void begin(struct replicator *replicator, uint64_t tests, struct habit habit)
 {
-    replicator->is_busy = true;
+    replicator->state = tests != 0 ? REPLICATOR_TESTING : REPLICATOR_COPYING;
     replicator->tests = tests;
     replicator->edition = replicator->post.backlog->edition;
     replicator->turn = (struct turn){ .partner = &replicator->partner, .threads = replicator->threads, .lanes = replicator->lanes,
@@ -203,7 +221,8 @@ static void next(struct replicator *replicator)
 {
     const struct backlog *backlog = replicator->post.backlog;
     size_t first = 0;
-    if (replicator->is_busy || replicator->stopped != NULL) {
+    replicator_check(replicator);
+    if (replicator->state != REPLICATOR_IDLE) {
         return;
     }
     if (backlog->tests > replicator->post.record->tests) {
@@ -276,10 +295,14 @@ static void stop(void *worker, void (*done)(void *data))
 {
     struct replicator *replicator = worker;
     struct executor *executor = replicator->partner.shop->caller.executor;
+    const bool was_idle = replicator->state == REPLICATOR_IDLE;
+    replicator_check(replicator);
+    ASSERT(replicator->state != REPLICATOR_STOPPING);
+    replicator->state = REPLICATOR_STOPPING;
     replicator->stopped = done;
     timer_stop(executor, &replicator->timer);
     atomic_store(&replicator->partner.stops, true);
-    if (!replicator->is_busy) {
+    if (was_idle) {
         replicator->task.run = end;
         executor_post(executor, &replicator->task);
     }

@@ -1,5 +1,6 @@
 #include "replication/bucket/site_state.h"
 
+#include "common/base/assert.h"
 #include "replication/bucket/remote_config.h"
 #include "service/service_context.h"
 
@@ -65,6 +66,7 @@ enum errc site_state_put(struct service_context *process, const struct site_stat
     if (rc != ERRC_OK) {
         return rc;
     }
+    ASSERT(state->role < META_SITE_ROLE_END);
     enc_u8(&value, VERSION);
     enc_u8(&value, state->role);
     enc_raw(&value, state->partner.bytes, sizeof(state->partner.bytes));

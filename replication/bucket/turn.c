@@ -1,5 +1,6 @@
 #include "replication/bucket/turn.h"
 
+#include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -253,6 +254,7 @@ static void item_count(struct run *run, const struct item *item)
 /* Marks that do not fit the last command go before it, with the progress of before. Ends the work. */
 static bool work_tell(struct run *run, const struct progress *before, uint64_t cursor)
 {
+    ASSERT(atomic_load(&run->work.running) == 0); /* no lane may still change what is acknowledged */
     struct meta_mark *marks = mem_alloc(META_MARKS_MAX * sizeof(*marks));
     struct progress *progress = &run->progress;
     uint32_t count = 0;
@@ -530,6 +532,7 @@ static enum turn_end page_do(struct run *run)
 
 void turn_run(struct turn *turn)
 {
+    ASSERT(turn->slot < META_SLOTS && turn->reason == REASON_NONE);
     struct run *run = mem_zalloc(sizeof(*run));
     run->turn = turn;
     run->reader = meta_replica_reader_name(slice_str(turn->partner->name), turn->slot, run->name);
@@ -543,6 +546,8 @@ void turn_run(struct turn *turn)
         wait_note(run, reason, turn->lanes[0].problem);
     }
     turn->end = reason != REASON_NONE ? TURN_WAITS : errand_make(run) ? page_do(run) : TURN_THROUGH;
+    ASSERT(run->work.count == 0);
+    ASSERT(IMPLIES(turn->end == TURN_WAITS, turn->reason != REASON_NONE));
     rule_rights_close(&run->rights);
     meta_call_end(&run->call);
     mem_free(run);

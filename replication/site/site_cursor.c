@@ -1,5 +1,6 @@
 #include "replication/site/site_cursor.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "replication/bucket/destination_walk.h"
 
@@ -114,6 +115,7 @@ static uint64_t mark_judge(struct site_mark *mark, const struct site_items *buck
 
 uint64_t site_mark_follow(struct site_mark *mark, uint64_t wall_ms, const struct site_items *buckets, const struct site_mirrors *mirrors)
 {
+    ASSERT(IMPLIES(mark->wall_ms != 0, mark->all != NULL));
     if (mirrors->failed > 0 || mirrors->closed.count > 0) {
         return 0;
     }

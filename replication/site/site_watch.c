@@ -6,6 +6,7 @@
  */
 #include "replication/site/site_watch.h"
 
+#include "common/base/assert.h"
 #include "common/base/digest.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
@@ -36,12 +37,19 @@ struct memory {
     struct sum quiet;                     /* of a round after which nothing was owed */
 };
 
+enum watch_state {
+    WATCH_STARTING, /* the start of the process does not wait for a round */
+    WATCH_IDLE,     /* this voter is not known to lead a primary site */
+    WATCH_MIRRORING,
+};
+
 struct site_watch {
+    enum watch_state state;
     struct service_context *process;
     struct executor *executor;
     struct cluster_duty duty;
     atomic_bool stops;
-    bool has_begun, fails;
+    bool fails;
     struct site_link link;
     struct memory memory;
     struct site_mark mark;
@@ -61,6 +69,15 @@ struct round {
     struct site_report report;
     struct error e;
 };
+
+/* Another voter may mirror while this one is idle, so nothing that it knew of the standby may survive that. */
+static void watch_check(const struct site_watch *watch)
+{
+    if (watch->state != WATCH_MIRRORING) {
+        ASSERT(watch->link.link == NULL && watch->mark.all == NULL);
+        ASSERT(watch->memory.buckets.count == 0 && watch->memory.told_ns == 0);
+    }
+}
 
 static void memory_clear(struct site_watch *watch)
 {
@@ -422,11 +439,12 @@ static void work(struct cluster_duty *duty)
     struct site_state state = { .role = META_SITE_NONE };
     struct site_report report = { .cursor_ms = 0 };
     struct error e = ERROR_INIT;
-    bool looks =
-        watch->has_begun && atomic_load(&process->ready) && process->hooks->leads(process); /* the start does not wait for a round */
+    watch_check(watch);
+    bool looks = watch->state != WATCH_STARTING && atomic_load(&process->ready) && process->hooks->leads(process);
     bool knows = looks && site_state_get(process, &state, &e) == ERRC_OK &&
                  (state.role == META_SITE_NONE || site_report_get(process, &report, &e) == ERRC_OK);
-    if (knows && state.role == META_SITE_FIRST) {
+    watch->state = knows && state.role == META_SITE_FIRST ? WATCH_MIRRORING : WATCH_IDLE;
+    if (watch->state == WATCH_MIRRORING) {
         first_round(watch, &state, &report);
     } else {
         memory_clear(watch);
@@ -439,7 +457,6 @@ static void work(struct cluster_duty *duty)
     if (knows || !looks) {
         metrics_set(watch, &state, &report);
     }
-    watch->has_begun = true;
     cluster_duty_sleep(duty, ROUND_MS);
 }
 
@@ -465,6 +482,7 @@ void site_watch_stop(struct site_watch *watch)
     atomic_store(&watch->stops, true);
     cluster_duty_stop(&watch->duty);
     executor_destroy(watch->executor);
+    watch_check(watch);
     memory_clear(watch);
     site_mark_end(&watch->mark);
     site_link_close(&watch->link);
