@@ -99,8 +99,11 @@ unsigned admin_account_limits_set(const struct admin_query *query, json_t **ret_
 unsigned account_limits_follow(const struct users_change *change)
 {
     char account[CANONICAL_ID_BYTES + 1];
-    if (change->target.damage != ERRC_OK || !change->target.owns_account ||
-        voter_level(server_of(change->process)->voter) < LEVEL_TENANTS) {
+    unsigned level = 0; /* from the metadata: `mc admin` gets here in a gateway, which has no voter */
+    if (change->target.damage == ERRC_OK && change->target.owns_account && meta_level_read(change->process, &level, change->e) != ERRC_OK) {
+        return 503;
+    }
+    if (level < LEVEL_TENANTS) {
         return 200;
     }
     account_canonical_id(change->target.account, account);
