@@ -16,7 +16,7 @@ from runner import catalog
 
 SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors", "tenant_jobs",
-          "applications", "outbound", "minio_scripts", "aws_answers", "objects"]
+          "applications", "outbound", "minio_scripts", "aws_answers", "objects", "admin_waits"]
 
 
 def run_case(preset, suite, case):

@@ -1,0 +1,68 @@
+/* The role, the beat and the cursor of a site. */
+#include "replication/bucket/site_state.h"
+#include "replication/site/site_cursor.h"
+#include "tests/lib/feature_world.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+static void a_promoted_site_refuses_the_mirror(void **state)
+{
+    struct feature_world *world = *state;
+    struct site_report report = { .cursor_ms = 5 };
+    assert_int_equal(site_state_put(&world->process, &(struct site_state){ .role = META_SITE_STAND_BY }, true, NULL), ERRC_OK);
+    assert_int_equal(site_report_put(&world->process, &report, true, NULL), ERRC_OK);
+    world->failure = ERRC_DENIED;
+    assert_int_equal(site_status_of(site_report_put(&world->process, &report, true, NULL)), 503);
+    world->failure = ERRC_OK;
+    assert_int_equal(site_state_put(&world->process, &(struct site_state){ .role = META_SITE_PROMOTED }, false, NULL), ERRC_OK);
+    report.cursor_ms = 6;
+    assert_int_equal(site_status_of(site_report_put(&world->process, &report, true, NULL)), SITE_REPLACED);
+    assert_int_equal(site_report_get(&world->process, &report, NULL), ERRC_OK);
+    assert_int_equal(report.cursor_ms, 5);
+}
+
+static void a_former_leader_cannot_set_the_beat_back(void **state)
+{
+    (void)state;
+    struct site_beat beat;
+    assert_int_equal(site_beat_get(&world->process, &beat, NULL), ERRC_OK);
+    assert_int_equal(site_beat_put(&world->process, &beat, 9, NULL), ERRC_OK);
+    assert_int_equal(site_beat_put(&world->process, &beat, 1, NULL), ERRC_UNAVAILABLE);
+    assert_int_equal(site_beat_get(&world->process, &beat, NULL), ERRC_OK);
+    assert_int_equal(beat.count, 9);
+}
+
+static void the_cursor_passes_only_what_has_arrived(void **state)
+{
+    (void)state;
+    struct site_item bucket = { .id = 1 };
+    struct site_mirror mirror = { .bucket_id = 1, .last = 10 };
+    const struct site_items buckets = { &bucket, 1 };
+    const struct site_mirrors mirrors = { .all = &mirror, .count = 1 };
+    struct site_mark mark = { 0 };
+    assert_int_equal(site_mark_follow(&mark, 100, &buckets, &mirrors), 0);
+    mirror = (struct site_mirror){ .bucket_id = 1, .cursor = 10, .last = 20, .is_catching_up = true };
+    assert_int_equal(site_mark_follow(&mark, 200, &buckets, &mirrors), 0);
+    mirror.is_catching_up = false;
+    assert_int_equal(site_mark_follow(&mark, 300, &buckets, &mirrors), 100);
+    mirror = (struct site_mirror){ .bucket_id = 1, .cursor = 20, .last = 30, .passed_over = 1 };
+    assert_int_equal(site_mark_follow(&mark, 400, &buckets, &mirrors), 0);
+    mirror.cursor = 30;
+    assert_int_equal(site_mark_follow(&mark, 500, &buckets, &mirrors), 500);
+    site_mark_end(&mark);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_promoted_site_refuses_the_mirror, feature_world_open, feature_world_close),
+        cmocka_unit_test(a_former_leader_cannot_set_the_beat_back),
+        cmocka_unit_test(the_cursor_passes_only_what_has_arrived),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
