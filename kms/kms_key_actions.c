@@ -6,6 +6,7 @@
 #include "kms/kms_keeper.h"
 #include "kms/kms_key.h"
 #include "kms/kms_request.h"
+#include "service/json_set.h"
 #include "service/service_context.h"
 
 #include <stdlib.h>
@@ -26,11 +27,6 @@
 static void text_set(json_t *json, const char *name, const char *text)
 {
     (void)json_object_set_new(json, name, json_string(text));
-}
-
-static void number_set(json_t *json, const char *name, uint64_t number)
-{
-    (void)json_object_set_new(json, name, json_integer((json_int_t)number));
 }
 
 static void time_set(json_t *json, const char *name, uint64_t wall_ms)
@@ -215,7 +211,7 @@ static bool rotation_show_run(struct kms_request *request)
     text_set(request->out, "KeyId", kms_text(key, "arn"));
     (void)json_object_set_new(request->out, "KeyRotationEnabled", json_boolean(rotates));
     if (rotates) {
-        number_set(request->out, "RotationPeriodInDays", kms_number(key, "rotation_days"));
+        json_number_set(request->out, "RotationPeriodInDays", kms_number(key, "rotation_days"));
         time_set(request->out, "NextRotationDate", kms_key_rotation_ms(key, request->kms->day_ms));
     }
     return key != NULL;
@@ -378,11 +374,11 @@ static bool schedule_edit(struct kms_request *request, struct kms_change *change
         return false;
     }
     text_set(change->json, "state", KEY_STATE_PENDING);
-    number_set(change->json, "deletion_from", wall_ms > reached_ms ? wall_ms : reached_ms);
-    number_set(change->json, "deletion_days", days);
+    json_number_set(change->json, "deletion_from", wall_ms > reached_ms ? wall_ms : reached_ms);
+    json_number_set(change->json, "deletion_days", days);
     text_set(request->out, "KeyId", kms_text(change->json, "arn"));
     text_set(request->out, "KeyState", KEY_STATE_PENDING);
-    number_set(request->out, "PendingWindowInDays", days);
+    json_number_set(request->out, "PendingWindowInDays", days);
     time_set(request->out, "DeletionDate", kms_key_deletion_ms(change->json, request->kms->day_ms));
     return true;
 }
@@ -402,10 +398,10 @@ static bool rotation_edit(struct kms_request *request, struct kms_change *change
 {
     uint32_t days = strcmp(request->action->name, "EnableKeyRotation") == 0 ? ROTATION_DAYS : 0;
     if (kms_number(change->json, "rotation_days") == 0) {
-        number_set(change->json, "rotation_from", env_wall_ms(request->kms->process->env));
+        json_number_set(change->json, "rotation_from", env_wall_ms(request->kms->process->env));
     }
     const bool ok = request_number(request, "RotationPeriodInDays", ROTATION_DAYS_MIN, ROTATION_DAYS_MAX, &days);
-    number_set(change->json, "rotation_days", days);
+    json_number_set(change->json, "rotation_days", days);
     return ok;
 }
 

@@ -33,16 +33,11 @@ void server_on_voter_event(void *data, const char *event, const char *path, cons
     LOG_WARN(log_event(event), log_text("path", path), log_text("reason", text));
 }
 
-static void on_refreshed(void *data, enum errc status)
-{
-    waiter_wake(data, status);
-}
-
 enum errc server_map_await(struct server *server, struct error *e)
 {
     struct waiter waiter;
     waiter_init(&waiter);
-    cluster_map_refresh(server->map, on_refreshed, &waiter);
+    cluster_map_refresh(server->map, waiter_on_status, &waiter);
     enum errc rc = waiter_wait(&waiter);
     return rc == ERRC_OK ? rc : error_set(e, rc, "reading the cluster map: %s", errc_text(rc));
 }

@@ -25,16 +25,11 @@ void wait_run(struct executor *executor, void (*fn)(void *data), void *data)
     (void)waiter_wait(&run.waiter); /* always OK */
 }
 
-static void on_client_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 void wait_client_end(struct rpc_client *client)
 {
     struct waiter waiter;
     waiter_init(&waiter);
-    rpc_client_destroy(client, on_client_ended, &waiter);
+    rpc_client_destroy(client, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter); /* always OK */
 }
 
@@ -52,4 +47,14 @@ enum errc wait_call(struct rpc_channel *channel, struct executor *completions, s
     call->data = &waiter;
     rpc_call_start(channel, call);
     return waiter_wait(&waiter);
+}
+
+void waiter_on_done(void *waiter)
+{
+    waiter_wake(waiter, ERRC_OK);
+}
+
+void waiter_on_status(void *waiter, enum errc status)
+{
+    waiter_wake(waiter, status);
 }

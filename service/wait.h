@@ -34,5 +34,8 @@ void wait_client_end(struct rpc_client *client);
 
 /* Any rpc call with method and head set; release it afterwards. Returns its status. */
 MUST_CHECK enum errc wait_call(struct rpc_channel *channel, struct executor *completions, struct rpc_call *call);
+/* Callbacks whose data is a waiter. */
+void waiter_on_done(void *waiter);
+void waiter_on_status(void *waiter, enum errc status);
 
 #endif

@@ -630,11 +630,6 @@ const char *tls_stream_address(const struct tls_stream *self)
     return self->address;
 }
 
-struct loop *tls_stream_loop(const struct tls_stream *self)
-{
-    return self->loop;
-}
-
 enum errc tls_stream_peer(const struct tls_stream *self, struct certificate_identity *ret, struct error *e)
 {
     X509 *certificate = SSL_get0_peer_certificate(self->ssl);

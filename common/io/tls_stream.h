@@ -84,8 +84,6 @@ void tls_stream_finish(struct tls_stream *stream);
 
 const char *tls_stream_address(const struct tls_stream *stream); /* of the peer: "ADDR:PORT" */
 /* Who the peer's verified certificate names. NOT_FOUND if it has shown none, DENIED if it names nobody. */
-MUST_CHECK enum errc tls_stream_peer(const struct tls_stream *stream, struct certificate_identity *ret,
-                                     struct error *e);
-struct loop *tls_stream_loop(const struct tls_stream *stream);
+MUST_CHECK enum errc tls_stream_peer(const struct tls_stream *stream, struct certificate_identity *ret, struct error *e);
 
 #endif

@@ -22,14 +22,3 @@ bool account_may_use_target(const struct target *target, const char *audit_targe
     }
     return account_may_use(target->accounts, owner);
 }
-
-void account_targets_keep(struct target_list *list, const char *audit_target, struct slice owner)
-{
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (account_may_use_target(&list->targets[i], audit_target, owner)) {
-            list->targets[kept++] = list->targets[i];
-        }
-    }
-    list->count = kept;
-}

@@ -8,8 +8,6 @@
 bool account_may_use(struct slice accounts, struct slice owner);
 /* The same for a target. `audit_target` names the one that is for root's account only; it may be NULL. */
 bool account_may_use_target(const struct target *target, const char *audit_target, struct slice owner);
-/* Takes the others off the list, so that they answer like ones that do not exist. */
-void account_targets_keep(struct target_list *list, const char *audit_target, struct slice owner);
 bool account_is_root(struct slice owner);
 
 #endif

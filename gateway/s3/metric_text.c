@@ -18,3 +18,9 @@ void metric_text_label(struct enc *out, struct slice value)
         enc_u8(out, c == '\n' ? 'n' : c);
     }
 }
+
+void metric_text_single(struct enc *out, const char *name, const char *type, const char *help, uint64_t value)
+{
+    metric_text_family(out, name, type, help);
+    enc_format(out, "%s %llu\n", name, (unsigned long long)value);
+}

@@ -4,8 +4,6 @@
 #include "service/job_call.h"
 #include "service/service_context.h"
 
-#include <stdio.h>
-
 #define PAGE 1000
 
 struct user_ask {

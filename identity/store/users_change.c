@@ -372,3 +372,9 @@ void identity_target_trust_pin(struct users_change *change)
     }
     change->target.pins = enc_slice(&change->pins);
 }
+
+json_t *identity_name_answer(const struct users_change *change, struct identity_set *set)
+{
+    (void)set;
+    return json_pack("{s:o}", "name", identity_text_json(change->target.name));
+}

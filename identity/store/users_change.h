@@ -99,5 +99,6 @@ json_t *identity_keys_json(const struct identity *user, uint64_t now_ms);
 
 /* The index in user->groups, or group_count. Case is ignored: an interrupted rename may have left another spelling. */
 uint32_t identity_membership_find(const struct identity *user, struct slice group);
+identity_answer identity_name_answer; /* only the target's name */
 
 #endif

@@ -33,17 +33,12 @@ static void start_there(void *data)
     process->identities = users_directory_start(&config);
 }
 
-static void on_refreshed(void *data, enum errc status)
-{
-    waiter_wake(data, status);
-}
-
 void server_identities_await(struct service_context *process)
 {
     struct waiter waiter;
     if (process->identities != NULL) { /* a storage node has none */
         waiter_init(&waiter);
-        users_directory_refresh(process->identities, on_refreshed, &waiter);
+        users_directory_refresh(process->identities, waiter_on_status, &waiter);
         (void)waiter_wait(&waiter); /* what is not known now will be: it looks twice a second */
     }
 }
@@ -60,15 +55,10 @@ struct stop {
     struct waiter waiter;
 };
 
-static void on_stopped(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void stop_there(void *data)
 {
     struct stop *stop = data;
-    users_directory_stop(stop->identities, on_stopped, &stop->waiter);
+    users_directory_stop(stop->identities, waiter_on_done, &stop->waiter);
 }
 
 void server_identities_stop(struct service_context *process)

@@ -50,16 +50,6 @@ static void act_fail(struct job_act *act, const char *why)
     job_act_end(act, ROW_ERROR);
 }
 
-static struct slice document_of(const struct meta_documents_reply *reply, enum meta_document_kind kind)
-{
-    for (uint32_t i = 0; i < reply->count; i++) {
-        if (reply->documents[i].kind == kind) {
-            return reply->documents[i].value;
-        }
-    }
-    return SLICE_EMPTY;
-}
-
 /* Of a file's MD5 in hex, for a sum that tells whether all are still there. */
 static uint64_t md5_term(struct slice hex)
 {
@@ -76,9 +66,13 @@ static void target_answered(struct job_act *act)
     const struct meta_documents_reply *reply = &act->call.op.documents;
     const struct delivery delivery = {
         .service = DELIVERY_INVENTORY,
-        .source = head->source.bucket, .source_owner = inventory->source.owner, .target = head->target.bucket,
-        .target_owner = reply->bucket.owner, .target_policy = document_of(reply, META_DOC_POLICY),
-        .target_account = inventory->scheduled.order.account, .key = enc_slice(&inventory->key),
+        .source = head->source.bucket,
+        .source_owner = inventory->source.owner,
+        .target = head->target.bucket,
+        .target_owner = reply->bucket.owner,
+        .target_policy = job_document_found(reply, META_DOC_POLICY),
+        .target_account = inventory->scheduled.order.account,
+        .key = enc_slice(&inventory->key),
         .wall_ms = env_wall_ms(act->run->shop->caller.env),
     };
     const char *why = reply->outcome == META_OK ? delivery_refusal(&delivery) : "the destination bucket does not exist";
@@ -114,9 +108,9 @@ static void range_begin(struct job_act *act)
     struct job_run *run = act->run;
     struct inventory *inventory = run->state;
     const struct meta_documents_reply *reply = &act->call.op.documents;
-    const struct bucket_documents documents = { .ownership = document_of(reply, META_DOC_OWNERSHIP) };
+    const struct bucket_documents documents = { .ownership = job_document_found(reply, META_DOC_OWNERSHIP) };
     struct bucket_access *access = bucket_access_create(reply->bucket.name, &documents);
-    struct slice rules = arena_copy(&run->arena, document_of(reply, META_DOC_LIFECYCLE));
+    struct slice rules = arena_copy(&run->arena, job_document_found(reply, META_DOC_LIFECYCLE));
     inventory->source.owns_all = access->ownership == OWNERSHIP_BUCKET_OWNER_ENFORCED;
     bucket_access_unref(access);
     if (rules.len > 0 && (rules.data == NULL || lifecycle_rules_read(&run->arena, rules, &inventory->source.rules) != S3_ERROR_NONE)) {

@@ -19,8 +19,7 @@
 #define RECORD_COUNTS_PARTS 2  /* of the counters of a bucket that has bytes in parts */
 #define RECORD_COUNTS_PART_ROWS 3  /* also with the number of parts; from level 11 on */
 #define RECORD_GC_KEY 2      /* version of a gc item of kind GC_BODY, and of GC_BUCKET once it has a place */
-#define RECORD_PART_CHUNK 128 /* part references in one PART_LIST record */
-#define RECORD_CHUNKS_MAX ((PARTS_MAX + RECORD_PART_CHUNK - 1) / RECORD_PART_CHUNK)
+#define RECORD_PART_CHUNK       128    /* part references in one PART_LIST record */
 
 struct machine_counters {
     struct meta_status status; /* its index is not kept */

@@ -6,7 +6,6 @@
 #include "remote/http/answer_text.h"
 #include "replication/bucket/rule_rights.h"
 #include "service/service_context.h"
-#include "service/wait.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -19,8 +19,6 @@
 #include "service/cluster_duty.h"
 #include "service/service_context.h"
 
-#include <inttypes.h>
-
 #define ROUND_MS 1000
 #define NS_PER_S UINT64_C(1000000000)
 #define QUIET_TELL_NS (5 * NS_PER_S) /* each one is a synced write at both sites */
@@ -400,12 +398,6 @@ static void leave(struct service_context *process)
 
 /* ---- /metrics ---- */
 
-static void gauge_write(struct enc *out, const char *name, const char *help, uint64_t value)
-{
-    metric_text_family(out, name, "gauge", help);
-    enc_format(out, "%s %" PRIu64 "\n", name, value);
-}
-
 static void metrics_set(struct site_watch *watch, const struct site_state *state, const struct site_report *report)
 {
     struct enc *out = &watch->text;
@@ -414,9 +406,11 @@ static void metrics_set(struct site_watch *watch, const struct site_state *state
     if (state->role != META_SITE_NONE) {
         metric_text_family(out, "cairn_site_role", "gauge", "Always 1. The label gives this site's role.");
         enc_format(out, "cairn_site_role{role=\"%s\"} 1\n", site_role_word(state, report));
-        gauge_write(out, "cairn_site_cursor_seconds", "Unix time up to which the standby has all writes, or 0.", report->cursor_ms / 1000);
-        gauge_write(out, "cairn_site_pending_objects", "Versions not yet sent to the standby.", report->pending);
-        gauge_write(out, "cairn_site_failed_objects", "Failed versions that hold the standby's cursor back.", report->failed);
+        metric_text_single(out, "cairn_site_cursor_seconds", "gauge", "Unix time up to which the standby has all writes, or 0.",
+                           report->cursor_ms / 1000);
+        metric_text_single(out, "cairn_site_pending_objects", "gauge", "Versions not yet sent to the standby.", report->pending);
+        metric_text_single(out, "cairn_site_failed_objects", "gauge", "Failed versions that hold the standby's cursor back.",
+                           report->failed);
     }
     (void)pthread_mutex_unlock(&watch->lock);
 }

@@ -23,7 +23,6 @@
 #include "server/cluster/roles/server_logs.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 #include <openssl/crypto.h>
 #include <stdlib.h>

@@ -158,16 +158,11 @@ static enum errc join_write(struct server *server, const struct cluster_join_rep
     return rc == ERRC_OK ? process_identity_write(server->env, server->options.data, identity, e) : rc;
 }
 
-static void on_destroyed(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void client_end(struct rpc_client *client)
 {
     struct waiter waiter;
     waiter_init(&waiter);
-    rpc_client_destroy(client, on_destroyed, &waiter);
+    rpc_client_destroy(client, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter); /* always OK */
 }
 

@@ -18,7 +18,6 @@
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/voter_links.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define SETTLE_NS      UINT64_C(3000000000)

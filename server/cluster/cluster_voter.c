@@ -13,7 +13,6 @@
 #include "server/cluster/voter_links.h"
 #include "service/wait.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -191,17 +190,12 @@ enum errc cluster_member_change(struct server *server, const struct member_reque
     return rc;
 }
 
-static void on_handed_over(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 void cluster_hand_over(struct server *server)
 {
     struct waiter waiter;
     (void)pthread_mutex_lock(&server->cluster->yield_guard);
     waiter_init(&waiter);
-    voter_hand_over(server->voter, on_handed_over, &waiter);
+    voter_hand_over(server->voter, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter); /* always OK */
     (void)pthread_mutex_unlock(&server->cluster->yield_guard);
 }

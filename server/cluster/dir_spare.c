@@ -7,7 +7,6 @@
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 /* An empty directory where a disk used to be is no spare: it may be the mount point of a disk that is not mounted. */
 static const char *spare_path(const struct server *server, const struct meta_cluster_reply *map)

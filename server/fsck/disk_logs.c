@@ -254,19 +254,13 @@ unsigned disk_logs_doubts(const struct disk_logs *logs, const struct disk_id *di
     return count;
 }
 
-static bool in_service(struct server *server, struct disk_id disk)
-{
-    enum disk_state state = server_disk_state(server, disk);
-    return state == DISK_ONLINE || state == DISK_FULL;
-}
-
 /* Those in service will be looked through. Returns how many there are. */
 static unsigned run_prepare(struct disk_logs *logs)
 {
     unsigned count = 0;
     for (unsigned i = 0; i < logs->count; i++) {
         struct disk_log *disk = &logs->disks[i];
-        disk->in_run = disk->doubted && in_service(logs->server, disk->disk);
+        disk->in_run = disk->doubted && server_disk_serves(logs->server, disk->disk);
         count += disk->in_run ? 1 : 0;
     }
     return count;
@@ -295,7 +289,7 @@ static unsigned run_settle(struct disk_logs *logs, const json_t *answer)
     for (unsigned i = 0; i < logs->count; i++) {
         struct disk_log *disk = &logs->disks[i];
         if (disk->doubted && disk->in_run) {
-            disk->doubted = run_missed(answer, disk->disk) || !in_service(logs->server, disk->disk);
+            disk->doubted = run_missed(answer, disk->disk) || !server_disk_serves(logs->server, disk->disk);
             missed += disk->doubted ? 1 : 0;
         }
     }

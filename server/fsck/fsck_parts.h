@@ -7,6 +7,7 @@
 #include "common/rpc/rpc.h"
 #include "server/cluster/placement_judge.h"
 #include "server/fsck/fsck.h"
+#include "service/meta_call.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -60,9 +61,8 @@ struct fsck_doubt {
 
 /* The map as one answer had it, with memory of its own. */
 struct fsck_map {
-    struct arena arena;
-    struct meta_cluster_reply reply;
-    struct enc bytes;
+    struct meta_call call;
+    struct meta_cluster_reply reply; /* borrows from the call */
 };
 
 struct fsck_walk {

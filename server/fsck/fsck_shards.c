@@ -17,7 +17,6 @@
 #define LIST_NAMES 10000
 #define LIST_TRIES 5 /* a second between: a node that was just started is connected to by then */
 #define NAME_BYTES (ID_BYTES + 1)
-#define FSCK_ARENA_BYTES (4u << 20)
 
 struct page {
     const struct extent *extents;
@@ -30,24 +29,18 @@ struct page {
 
 enum errc fsck_map_get(struct fsck_walk *walk, struct fsck_map *ret_map)
 {
-    META_CALL(call);
-    arena_init(&ret_map->arena, FSCK_ARENA_BYTES);
-    ret_map->bytes = (struct enc)ENC_INIT;
-    enum errc rc = meta_call_map(&walk->server->context, &call, walk->e);
-    if (rc == ERRC_OK) { /* its slices must outlive the op */
-        meta_cluster_reply_encode(&ret_map->bytes, &call.op.cluster);
-        rc = meta_cluster_reply_decode(enc_slice(&ret_map->bytes), &ret_map->arena, &ret_map->reply);
-    }
+    ret_map->call = (struct meta_call){ .op.client = NULL };
+    const enum errc rc = meta_call_map(&walk->server->context, &ret_map->call, walk->e);
     if (rc != ERRC_OK) {
         fsck_map_free(ret_map);
     }
+    ret_map->reply = ret_map->call.op.cluster;
     return rc;
 }
 
 void fsck_map_free(struct fsck_map *map)
 {
-    arena_done(&map->arena);
-    enc_free(&map->bytes);
+    meta_call_end(&map->call);
 }
 
 const struct meta_group *fsck_group(const struct meta_cluster_reply *map, uint32_t id)

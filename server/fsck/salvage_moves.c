@@ -5,7 +5,6 @@
 #include "server/fsck/salvage_parts.h"
 
 #include "server/server.h"
-#include "service/wait.h"
 
 static bool move_read(const struct salvage_extent *found, struct arena *arena, struct meta_command *ret)
 {

@@ -3,7 +3,6 @@
 
 #include "common/base/mem.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 #include <stdlib.h>
 #include <string.h>

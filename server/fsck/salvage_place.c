@@ -67,11 +67,6 @@ static void disk_append(struct meta_group *group, struct disk_id disk)
     }
 }
 
-static void on_map(void *data, enum errc status)
-{
-    waiter_wake(data, status);
-}
-
 /* The disks become spares, which moves nothing. A group without a class has no spares. False: the metadata did not take it. */
 static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct salvage_shard *shards, uint32_t count)
 {
@@ -92,7 +87,7 @@ static bool group_widen(struct salvage_walk *walk, uint32_t id, const struct sal
             return false;
         }
         waiter_init(&waiter);
-        cluster_map_refresh(server->map, on_map, &waiter);
+        cluster_map_refresh(server->map, waiter_on_status, &waiter);
         if (waiter_wait(&waiter) != ERRC_OK) {
             return false;
         }

@@ -38,12 +38,6 @@ struct config {
     const char *type, *name; /* as MinIO calls it; ours, NULL: all of the type */
 };
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text != NULL ? text : "";
-}
-
 static unsigned config_read(struct minio_request *request, bool needs_name, struct config *ret)
 {
     const struct slice rest = slice_skip(request->name, strlen(MINIO_IDP_CONFIG));
@@ -61,8 +55,8 @@ static unsigned config_read(struct minio_request *request, bool needs_name, stru
 
 static bool is_of_type(const json_t *provider, const struct config *config)
 {
-    return strcmp(text_of(provider, "type"), config->is_ldap ? "ldap" : "oidc") == 0 &&
-           strcmp(text_of(provider, "account"), ACCOUNT_ROOT) == 0;
+    return strcmp(minio_text(provider, "type"), config->is_ldap ? "ldap" : "oidc") == 0 &&
+           strcmp(minio_text(provider, "account"), ACCOUNT_ROOT) == 0;
 }
 
 static unsigned provider_ask(struct minio_request *request, const struct config *config, json_t **ret_provider)
@@ -77,14 +71,14 @@ static unsigned provider_ask(struct minio_request *request, const struct config 
 /* Programs that were given it send it as RoleArn; any of this form means "no role". NULL: it has no policy for all. */
 static const char *role_arn(struct minio_request *request, const json_t *provider)
 {
-    return *text_of(json_object_get(provider, "settings"), "policy") != '\0' && strcmp(text_of(provider, "type"), "oidc") == 0
-               ? arena_format(&request->arena, "arn:minio:iam:::role/%s", text_of(provider, "name"))
+    return *minio_text(json_object_get(provider, "settings"), "policy") != '\0' && strcmp(minio_text(provider, "type"), "oidc") == 0
+               ? arena_format(&request->arena, "arn:minio:iam:::role/%s", minio_text(provider, "name"))
                : NULL;
 }
 
 static const char *name_shown(const json_t *provider, const struct config *config)
 {
-    return strcmp(text_of(provider, "name"), config->type) == 0 ? NAMELESS : text_of(provider, "name");
+    return strcmp(minio_text(provider, "name"), config->type) == 0 ? NAMELESS : minio_text(provider, "name");
 }
 
 static unsigned list(struct minio_request *request, const struct config *config, json_t **ret_json)
@@ -95,9 +89,9 @@ static unsigned list(struct minio_request *request, const struct config *config,
     *ret_json = json_array();
     json_array_foreach(json_object_get(answer, "providers"), index, provider) {
         if (is_of_type(provider, config)) {
-            (void)json_array_append_new(*ret_json, json_pack("{s:s,s:s,s:b,s:s*}", "type", config->type, "name", name_shown(provider, config),
-                                                             "enabled", strcmp(text_of(provider, "state"), "enabled") == 0, "roleARN",
-                                                             role_arn(request, provider)));
+            (void)json_array_append_new(
+                *ret_json, json_pack("{s:s,s:s,s:b,s:s*}", "type", config->type, "name", name_shown(provider, config), "enabled",
+                                     strcmp(minio_text(provider, "state"), "enabled") == 0, "roleARN", role_arn(request, provider)));
         }
     }
     json_decref(answer);
@@ -122,12 +116,12 @@ unsigned minio_idp_get(struct minio_request *request, json_t **ret_json)
     status = provider_ask(request, &config, &provider);
     const json_t *settings = json_object_get(provider, "settings");
     json_t *info = json_array();
-    info_add(info, "enable", strcmp(text_of(provider, "state"), "enabled") == 0 ? "on" : "off", true);
+    info_add(info, "enable", strcmp(minio_text(provider, "state"), "enabled") == 0 ? "on" : "off", true);
     info_add(info, config.is_ldap ? "server_addr" : "config_url",
-             arena_format(&request->arena, "%s%s", text_of(settings, "url"), config.is_ldap ? "" : WELL_KNOWN), true);
+             arena_format(&request->arena, "%s%s", minio_text(settings, "url"), config.is_ldap ? "" : WELL_KNOWN), true);
     for (size_t i = 0; i < KEY_COUNT; i++) {
         if (keys[i].is_ldap == config.is_ldap && keys[i].ours != NULL) {
-            info_add(info, keys[i].theirs, text_of(settings, keys[i].ours), true);
+            info_add(info, keys[i].theirs, minio_text(settings, keys[i].ours), true);
         }
     }
     info_add(info, "roleARN", role_arn(request, provider), false);
@@ -140,12 +134,12 @@ unsigned minio_idp_get(struct minio_request *request, json_t **ret_json)
 
 static bool is_on(const json_t *pairs, const char *key)
 {
-    return strcmp(text_of(pairs, key), "on") == 0 || strcmp(text_of(pairs, key), "true") == 0;
+    return strcmp(minio_text(pairs, key), "on") == 0 || strcmp(minio_text(pairs, key), "true") == 0;
 }
 
 static unsigned address_translate(struct minio_request *request, const json_t *pairs, json_t *settings)
 {
-    const char *address = text_of(pairs, "server_addr");
+    const char *address = minio_text(pairs, "server_addr");
     const bool is_plain = is_on(pairs, "server_insecure") || is_on(pairs, "server_starttls");
     struct enc urls = ENC_INIT;
     if (is_on(pairs, "tls_skip_verify")) {
@@ -169,7 +163,7 @@ static unsigned address_translate(struct minio_request *request, const json_t *p
 
 static unsigned issuer_translate(struct minio_request *request, const json_t *pairs, json_t *settings)
 {
-    const char *url = text_of(pairs, "config_url"), *end = strstr(url, WELL_KNOWN);
+    const char *url = minio_text(pairs, "config_url"), *end = strstr(url, WELL_KNOWN);
     if (*url != '\0' && (end == NULL || end[strlen(WELL_KNOWN)] != '\0')) {
         return server_fail(&request->e, 400, "config_url ends in " WELL_KNOWN "; for another, see discovery-url of 'cairn idp add'");
     }
@@ -206,7 +200,7 @@ static unsigned config_write(struct minio_request *request, bool adds)
     unsigned status = config_read(request, true, &config);
     status = status == 200 && !adds ? provider_ask(request, &config, &provider) : status;
     status = status == 200 ? settings_translate(request, config.is_ldap, pairs, settings) : status;
-    if (adds && !config.is_ldap && *text_of(settings, "policy") == '\0' && *text_of(settings, "policy-claim") == '\0') {
+    if (adds && !config.is_ldap && *minio_text(settings, "policy") == '\0' && *minio_text(settings, "policy-claim") == '\0') {
         (void)json_object_set_new(settings, "policy-claim", json_string("policy"));
     }
     json_t *enabled = json_object_get(pairs, "enable") != NULL ? json_boolean(is_on(pairs, "enable")) : NULL;
@@ -252,7 +246,7 @@ static unsigned directory_ask(struct minio_request *request, json_t **ret_provid
     struct config config = { true, "ldap", "ldap" };
     json_t *all = NULL;
     unsigned status = list(request, &config, &all);
-    const char *only = json_array_size(all) == 1 ? text_of(json_array_get(all, 0), "name") : NAMELESS;
+    const char *only = json_array_size(all) == 1 ? minio_text(json_array_get(all, 0), "name") : NAMELESS;
     config.name = strcmp(only, NAMELESS) != 0 ? only : config.name;
     status = status == 200 ? provider_ask(request, &config, ret_provider) : status;
     json_decref(all);
@@ -266,7 +260,7 @@ static unsigned user_find(struct minio_request *request, const json_t *provider,
     const bool is_dn = strchr(user, '=') != NULL || *user == '\0';
     const unsigned status = is_dn ? 200
                                   : minio_ask(request, "POST", "/admin/v1/idps/test", NULL,
-                                              json_pack("{s:s,s:s}", "name", text_of(provider, "name"), "user", user), &answer);
+                                              json_pack("{s:s,s:s}", "name", minio_text(provider, "name"), "user", user), &answer);
     *ret_person = is_dn ? json_pack("{s:s}", "dn", user) : json_incref(json_object_get(answer, "user"));
     json_decref(answer);
     return status;
@@ -277,11 +271,11 @@ static unsigned associate(struct minio_request *request, bool attaches, json_t *
     char now[S3_TIME_ISO_BYTES];
     json_t *body = minio_body(request), *provider = NULL, *person = NULL, *policies = json_object_get(body, "policies");
     unsigned status = body != NULL ? directory_ask(request, &provider) : 400;
-    status = status == 200 ? user_find(request, provider, text_of(body, "user"), &person) : status;
+    status = status == 200 ? user_find(request, provider, minio_text(body, "user"), &person) : status;
     if (status == 200) {
         status = minio_change(request, attaches ? "/admin/v1/idps/attach" : "/admin/v1/idps/detach",
-                              json_pack("{s:s,s:s,s:s,s:O*}", "name", text_of(provider, "name"), "user", text_of(person, "dn"), "group",
-                                        text_of(body, "group"), "policies", policies));
+                              json_pack("{s:s,s:s,s:s,s:O*}", "name", minio_text(provider, "name"), "user", minio_text(person, "dn"),
+                                        "group", minio_text(body, "group"), "policies", policies));
     }
     s3_time_iso(env_wall_ms(request->server->env), now);
     *ret_json =
@@ -339,12 +333,12 @@ unsigned minio_ldap_entities(struct minio_request *request, json_t **ret_json)
     json_array_foreach(json_object_get(provider, "mappings"), index, one) {
         const char *kind = json_object_get(one, "user") != NULL ? "user" : "group";
         const json_t *has = json_object_get(one, "policies");
-        if (is_named(request, kind, text_of(one, kind))) {
+        if (is_named(request, kind, minio_text(one, kind))) {
             (void)json_array_append(*kind == 'u' ? users : groups, one);
         }
         for (size_t i = 0; by_policies && i < json_array_size(has); i++) {
             if (minio_is_asked(request, "policy", json_string_value(json_array_get(has, i)))) {
-                holder_note(by_policy, json_string_value(json_array_get(has, i)), kind, text_of(one, kind));
+                holder_note(by_policy, json_string_value(json_array_get(has, i)), kind, minio_text(one, kind));
             }
         }
     }

@@ -8,20 +8,14 @@
 #define NO_KEY "XMinioInvalidIAMCredentials"
 #define NEVER "1970-01-01T00:00:00Z" /* of new keys and in lists, as `mc` reads it: without any time it breaks off */
 
-static const char *text_of(const json_t *json, const char *name)
-{
-    const char *text = json_string_value(json_object_get(json, name));
-    return text != NULL ? text : "";
-}
-
 /* `never`: what stands for no end; NULL: null. */
 static json_t *key_json(json_t *key, const char *never)
 {
-    const char *end = *text_of(key, "expires") != '\0' ? text_of(key, "expires") : never;
-    return json_pack("{s:s,s:s,s:s,s:b,s:s,s:s,s:s?}", "accessKey", text_of(key, "access_key"), "parentUser", text_of(key, "user"),
-                     "accountStatus", strcmp(text_of(key, "state"), "enabled") == 0 ? "on" : "off", "impliedPolicy",
-                     !json_is_true(json_object_get(key, "has_policy")), "name", text_of(key, "name"), "description",
-                     text_of(key, "description"), "expiration", end);
+    const char *end = *minio_text(key, "expires") != '\0' ? minio_text(key, "expires") : never;
+    return json_pack("{s:s,s:s,s:s,s:b,s:s,s:s,s:s?}", "accessKey", minio_text(key, "access_key"), "parentUser", minio_text(key, "user"),
+                     "accountStatus", strcmp(minio_text(key, "state"), "enabled") == 0 ? "on" : "off", "impliedPolicy",
+                     !json_is_true(json_object_get(key, "has_policy")), "name", minio_text(key, "name"), "description",
+                     minio_text(key, "description"), "expiration", end);
 }
 
 /* Is it the key that the user signs in with, named like him? */
@@ -61,7 +55,7 @@ static unsigned changer_check(struct minio_request *request)
         return 200;
     }
     const unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", request->caller->access_key, NULL, &key);
-    const bool ends = *text_of(key, "expires") != '\0';
+    const bool ends = *minio_text(key, "expires") != '\0';
     json_decref(key);
     return ends ? denied(request, "access denied: a key that expires makes and changes no keys without cairn:IdentityWrite") : status;
 }
@@ -122,7 +116,7 @@ unsigned minio_keys_of_all(struct minio_request *request, json_t **ret_json)
     status = status == 200 ? minio_ask(request, "GET", "/admin/v1/keys", request->caller->only_own ? user : NULL, NULL, &answer) : status;
     json_array_foreach(json_object_get(answer, "keys"), index, key) {
         bool shows_key = shows_keys && !is_own(key);
-        user = text_of(key, "user");
+        user = minio_text(key, "user");
         if (!is_asked_for(request, user) || (!shows_users && !shows_key)) {
             continue;
         }
@@ -154,7 +148,7 @@ unsigned minio_key(struct minio_request *request, json_t **ret_json)
     json_t *key = NULL;
     request->code = NO_KEY;
     unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", minio_param(request, "accessKey"), NULL, &key);
-    if (status == 404 || (status == 200 && request->caller->only_own && strcmp(text_of(key, "user"), request->caller->user) != 0)) {
+    if (status == 404 || (status == 200 && request->caller->only_own && strcmp(minio_text(key, "user"), request->caller->user) != 0)) {
         minio_forget(request);
         status = server_fail(&request->e, 404, "there is no such access key: see 'cairn key list'");
     }
@@ -194,7 +188,7 @@ static void limits_take(json_t *asked, json_t *body, const char *policy_member, 
         (void)json_object_set_new(asked, "minio_forms", json_true());
     }
     member_take(asked, "expires_at", body, end_member);
-    if (strcmp(text_of(body, end_member), NEVER) == 0) {
+    if (strcmp(minio_text(body, end_member), NEVER) == 0) {
         (void)json_object_set_new(asked, "expires_at", json_null());
     }
 }
@@ -218,7 +212,7 @@ static unsigned root_key_add(struct minio_request *request, json_t *asked, json_
 static unsigned key_add(struct minio_request *request, json_t *body, json_t **ret_made)
 {
     const char *user;
-    unsigned status = user_meant(request, text_of(body, "targetUser"), &user);
+    unsigned status = user_meant(request, minio_text(body, "targetUser"), &user);
     status = status == 200 ? changer_check(request) : status;
     if (status == 200 && *user == '\0') {
         request->code = "NotImplemented";
@@ -245,8 +239,9 @@ unsigned minio_key_add(struct minio_request *request, json_t **ret_json)
     json_t *body = minio_body(request);
     const unsigned status = body != NULL ? key_add(request, body, &made) : 400;
     if (status == 200) {
-        *ret_json = json_pack("{s:{s:s,s:s,s:s}}", "credentials", "accessKey", text_of(made, "access_key"), "secretKey",
-                              text_of(made, "secret_key"), "expiration", is_given(made, "expires") ? text_of(made, "expires") : NEVER);
+        *ret_json =
+            json_pack("{s:{s:s,s:s,s:s}}", "credentials", "accessKey", minio_text(made, "access_key"), "secretKey",
+                      minio_text(made, "secret_key"), "expiration", is_given(made, "expires") ? minio_text(made, "expires") : NEVER);
     }
     json_decref(made);
     json_decref(body);
@@ -256,7 +251,7 @@ unsigned minio_key_add(struct minio_request *request, json_t **ret_json)
 /* "on" and "off" are what `mc` says. */
 static unsigned key_change(struct minio_request *request, json_t *body)
 {
-    const char *state = text_of(body, "newStatus");
+    const char *state = minio_text(body, "newStatus");
     const bool enabled = strcmp(state, "on") == 0 || strcmp(state, "enabled") == 0;
     if (is_given(body, "newStatus") && !enabled && strcmp(state, "off") != 0 && strcmp(state, "disabled") != 0) {
         return server_fail(&request->e, 400, "the status of a key is on or off");

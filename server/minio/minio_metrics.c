@@ -6,7 +6,6 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -10,6 +10,7 @@
 #include "identity/iam/iam_actions.h"
 #include "identity/iam/query_form.h"
 #include "identity/iam/sts_actions.h"
+#include "kms/external/service_http.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_audit.h"
 #include "server/admin/call_gate.h"
@@ -105,14 +106,6 @@ static void answer_write(const struct query_call *call, const char *id, struct e
     enc_format(out, "<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></%sResponse>\n", id, name);
 }
 
-static void secret_free(struct enc *text)
-{
-    if (text->len > 0) {
-        mem_wipe(text->data, text->len);
-    }
-    enc_free(text);
-}
-
 static void answer(struct door_call *at)
 {
     struct query_call *call = &at->call;
@@ -131,8 +124,8 @@ static void answer(struct door_call *at)
     const struct http_response response = { .status = call->code != NULL ? call->status : 200, .headers = headers, .header_count = 2 };
     http_respond_whole(admin_call_take(at->received, response.status), &response, (struct http_part){ buffer_slice(copy), copy });
     buffer_unref(copy);
-    secret_free(&text);
-    secret_free(&call->out);
+    secret_enc_free(&text);
+    secret_enc_free(&call->out);
     enc_free(&call->context);
     principal_unref(call->principal);
     arena_done(&call->arena);

@@ -80,11 +80,6 @@ enum errc server_step_admin(struct server *server, struct error *e)
     return rc;
 }
 
-static void on_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void nothing(void *data)
 {
     (void)data;
@@ -100,7 +95,7 @@ void server_admin_drain(struct server *server)
         return;
     }
     waiter_init(&waiter);
-    http_front_drain(server->admin.front, ADMIN_DRAIN_MS, on_ended, &waiter);
+    http_front_drain(server->admin.front, ADMIN_DRAIN_MS, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter);
     http_front_destroy(server->admin.front);
     while (atomic_load(&server->admin.verbs) > 0) { /* they have all that they need until they end, though nobody hears how */

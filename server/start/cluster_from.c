@@ -185,16 +185,11 @@ static enum errc source_open(struct server *server, struct voter **ret_voter, st
     return voter_open(&config, ret_voter, e);
 }
 
-static void on_closed(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void source_close(struct voter *source)
 {
     struct waiter waiter;
     waiter_init(&waiter);
-    voter_close(source, on_closed, &waiter);
+    voter_close(source, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter); /* always OK */
 }
 

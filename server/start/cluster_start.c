@@ -391,11 +391,6 @@ void cluster_banner_print(const struct server *server)
 
 /* ---- end ---- */
 
-static void on_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 void cluster_stop_port(struct server *server)
 {
     struct cluster *cluster = server->cluster;
@@ -414,7 +409,7 @@ void cluster_stop_port(struct server *server)
         cluster->port_ended = true;
         (void)pthread_mutex_unlock(&cluster->guard);
         waiter_init(&waiter);
-        rpc_server_stop(cluster->port, PORT_GRACE_MS, on_ended, &waiter);
+        rpc_server_stop(cluster->port, PORT_GRACE_MS, waiter_on_done, &waiter);
         (void)waiter_wait(&waiter); /* always OK */
     }
     (void)pthread_mutex_lock(&cluster->guard);

@@ -53,11 +53,6 @@ static void on_overload_changed(unsigned loop_index, const char *what, bool refu
     }
 }
 
-static void on_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void on_rates_unreadable(enum errc why)
 {
     LOG_ERROR(log_event("rates_unreadable"), log_text("reason", errc_text(why)));
@@ -74,13 +69,13 @@ static void watch_start_there(void *data)
     const struct server *server = call->server;
     const struct limits_watch_config config = { server->completions, server->cluster != NULL ? server->node_id : (struct node_id){ { 0 } },
                                                 on_rates_unreadable };
-    limits_watch_start(server->s3.gateway, &config, on_ended, &call->waiter);
+    limits_watch_start(server->s3.gateway, &config, waiter_on_done, &call->waiter);
 }
 
 static void watch_stop_there(void *data)
 {
     struct watch_call *call = data;
-    limits_watch_stop(call->server->s3.gateway, on_ended, &call->waiter);
+    limits_watch_stop(call->server->s3.gateway, waiter_on_done, &call->waiter);
 }
 
 static void watch_await(struct server *server, void (*there)(void *data))
@@ -249,7 +244,7 @@ void server_s3_drain(struct server *server)
     for (size_t i = 0; i < 2; i++) {
         if (fronts[i] != NULL) {
             waiter_init(&waiters[i]);
-            http_front_drain(fronts[i], DRAIN_MS, on_ended, &waiters[i]);
+            http_front_drain(fronts[i], DRAIN_MS, waiter_on_done, &waiters[i]);
         }
     }
     for (size_t i = 0; i < 2; i++) {

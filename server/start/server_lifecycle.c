@@ -38,7 +38,6 @@
 #include "server/start/server_steps.h"
 #include "server/start/stop_watch.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -313,11 +312,6 @@ static enum errc start_joins(struct server *server, struct error *e)
     return rc;
 }
 
-static void on_ended_wake(void *data, enum errc status)
-{
-    waiter_wake(data, status);
-}
-
 static enum errc start_map(struct server *server, struct error *e)
 {
     enum errc rc = server_level_settle(server, e);
@@ -339,13 +333,13 @@ struct session_call {
 static void session_open_there(void *data)
 {
     struct session_call *call = data;
-    session_open(call->session, on_ended_wake, &call->waiter);
+    session_open(call->session, waiter_on_status, &call->waiter);
 }
 
 static void session_close_there(void *data)
 {
     struct session_call *call = data;
-    session_close(call->session, on_ended_wake, &call->waiter);
+    session_close(call->session, waiter_on_status, &call->waiter);
 }
 
 static void session_destroy_there(void *data)
@@ -485,11 +479,6 @@ void server_reload(struct server *server)
     }
 }
 
-static void on_ended(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void nothing(void *data)
 {
     (void)data;
@@ -526,7 +515,7 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     }
     if (server->map != NULL) { /* nobody asks for it any more */
         waiter_init(&waiter);
-        cluster_map_quiesce(server->map, on_ended_wake, &waiter);
+        cluster_map_quiesce(server->map, waiter_on_status, &waiter);
         (void)waiter_wait(&waiter); /* how the last refresh ended is of no interest */
     }
     if (server->completions != NULL) { /* which alone still uses the store: the packer's last writer may be waiting for answers */
@@ -535,13 +524,13 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     if (server->node != NULL) {
         stop_watch_step(watch, "the disks");
         waiter_init(&waiter);
-        node_close(server->node, on_ended, &waiter);
+        node_close(server->node, waiter_on_done, &waiter);
         (void)waiter_wait(&waiter);
     }
     if (server->voter != NULL) {
         stop_watch_step(watch, "the metadata");
         waiter_init(&waiter);
-        voter_close(server->voter, on_ended, &waiter);
+        voter_close(server->voter, waiter_on_done, &waiter);
         (void)waiter_wait(&waiter);
     }
 }

@@ -110,11 +110,6 @@ enum errc waiting_port_begin(struct server *server, struct error *e)
     return rc;
 }
 
-static void on_drained(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 void waiting_port_end(struct server *server)
 {
     struct waiting_port *port = server->cluster != NULL ? server->cluster->waiting_port : NULL;
@@ -125,7 +120,7 @@ void waiting_port_end(struct server *server)
     if (port->front != NULL) {
         struct waiter waiter;
         waiter_init(&waiter);
-        http_front_drain(port->front, DRAIN_MS, on_drained, &waiter);
+        http_front_drain(port->front, DRAIN_MS, waiter_on_done, &waiter);
         (void)waiter_wait(&waiter); /* always OK */
         http_front_destroy(port->front);
     }

@@ -6,12 +6,6 @@
 
 #include <inttypes.h>
 
-static void single(struct enc *out, const char *name, const char *type, const char *help, uint64_t value)
-{
-    metric_text_family(out, name, type, help);
-    enc_format(out, "%s %" PRIu64 "\n", name, value);
-}
-
 void edge_metrics_write(const struct gateway_config *config, struct enc *out)
 {
     struct edge_cache_stats stats = { .size_bytes = 0 };
@@ -23,17 +17,20 @@ void edge_metrics_write(const struct gateway_config *config, struct enc *out)
         edge_cache_stats(config->edge_cache, &stats);
     }
     edge_answers_stats(config->edge_answers, &hits, &bytes);
-    single(out, "cairn_cache_hit_bytes_total", "counter", "Bytes of objects that were read from the cache.", stats.hit_bytes);
-    single(out, "cairn_cache_miss_bytes_total", "counter", "Object bytes fetched from storage nodes.", stats.miss_bytes);
-    single(out, "cairn_cache_written_bytes_total", "counter", "Bytes of objects that were written to the cache.", stats.written_bytes);
-    single(out, "cairn_cache_skipped_bytes_total", "counter", "Bytes not cached because the disk was too slow.", stats.skipped_bytes);
-    single(out, "cairn_cache_read_errors_total", "counter", "Records of the cache that were damaged or unreadable.", stats.read_errors);
-    single(out, "cairn_cache_write_errors_total", "counter", "Cache writes that failed.", stats.write_errors);
-    single(out, "cairn_cache_late_reads_total", "counter", "Cache reads that timed out.", stats.late_reads);
-    single(out, "cairn_cache_used_bytes", "gauge", "Cache space in use.", stats.used_bytes);
-    single(out, "cairn_cache_size_bytes", "gauge", "Cache capacity, or 0 if its file could not be created.", stats.size_bytes);
-    single(out, "cairn_cache_queued_bytes", "gauge", "Bytes that wait to be written to the cache.", stats.queued_bytes);
-    single(out, "cairn_cache_loading", "gauge", "1 while the existing cache is being indexed.", stats.is_loading ? 1 : 0);
-    single(out, "cairn_cache_stale_reads_total", "counter", "Reads served from cached metadata.", hits);
-    single(out, "cairn_cache_answers_bytes", "gauge", "Memory used by cached metadata.", bytes);
+    metric_text_single(out, "cairn_cache_hit_bytes_total", "counter", "Bytes of objects that were read from the cache.", stats.hit_bytes);
+    metric_text_single(out, "cairn_cache_miss_bytes_total", "counter", "Object bytes fetched from storage nodes.", stats.miss_bytes);
+    metric_text_single(out, "cairn_cache_written_bytes_total", "counter", "Bytes of objects that were written to the cache.",
+                       stats.written_bytes);
+    metric_text_single(out, "cairn_cache_skipped_bytes_total", "counter", "Bytes not cached because the disk was too slow.",
+                       stats.skipped_bytes);
+    metric_text_single(out, "cairn_cache_read_errors_total", "counter", "Records of the cache that were damaged or unreadable.",
+                       stats.read_errors);
+    metric_text_single(out, "cairn_cache_write_errors_total", "counter", "Cache writes that failed.", stats.write_errors);
+    metric_text_single(out, "cairn_cache_late_reads_total", "counter", "Cache reads that timed out.", stats.late_reads);
+    metric_text_single(out, "cairn_cache_used_bytes", "gauge", "Cache space in use.", stats.used_bytes);
+    metric_text_single(out, "cairn_cache_size_bytes", "gauge", "Cache capacity, or 0 if its file could not be created.", stats.size_bytes);
+    metric_text_single(out, "cairn_cache_queued_bytes", "gauge", "Bytes that wait to be written to the cache.", stats.queued_bytes);
+    metric_text_single(out, "cairn_cache_loading", "gauge", "1 while the existing cache is being indexed.", stats.is_loading ? 1 : 0);
+    metric_text_single(out, "cairn_cache_stale_reads_total", "counter", "Reads served from cached metadata.", hits);
+    metric_text_single(out, "cairn_cache_answers_bytes", "gauge", "Memory used by cached metadata.", bytes);
 }

@@ -12,9 +12,6 @@
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
 #include "service/json_set.h"
-#include "service/wait.h"
-
-#include <stdio.h>
 
 #define PAGE      1000
 #define ASLEEP_NS UINT64_C(60000000000) /* so long is the list of sleeping rules good */

@@ -4,7 +4,6 @@
 #include "server/server.h"
 #include "service/job_call.h"
 #include "service/json_set.h"
-#include "service/wait.h"
 
 #define ARENA_BYTES (24u << 20) /* the longest document and what is read from it */
 

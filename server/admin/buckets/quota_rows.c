@@ -6,8 +6,6 @@
 #include "server/server.h"
 #include "service/json_set.h"
 
-#include <stdio.h>
-
 #define WARNINGS_SHOWN 20
 
 json_t *quota_json(const struct meta_quota *quota, struct identity_set *set)

@@ -6,13 +6,13 @@
  */
 #include "common/base/storage_class.h"
 #include "common/io/log.h"
+#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/keys/dir_keys.h"
 #include "server/server.h"
-#include "service/wait.h"
 
 #include <string.h>
 
@@ -22,12 +22,6 @@
 static void code_text(uint8_t k, uint8_t m, char text[CODE_TEXT_BYTES])
 {
     (void)snprintf(text, CODE_TEXT_BYTES, "%u+%u", k, m); /* two digits each at most */
-}
-
-static const char *body_text(const struct admin_query *query, const char *name)
-{
-    const char *text = json_string_value(json_object_get(query->body, name));
-    return text != NULL ? text : "";
 }
 
 static unsigned list_put(struct server *server, const struct storage_classes *list, struct error *e)
@@ -77,14 +71,14 @@ static unsigned name_check(const char *name, struct error *e)
 static unsigned class_set(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    const char *name = body_text(query, "name");
+    const char *name = identity_body_text(query, "name");
     struct storage_classes list;
     struct layout_class class;
     unsigned status = name_check(name, e);
     if (status != 200) {
         return status;
     }
-    if (storage_class_code_parse(body_text(query, "erasure"), &class.k, &class.m, e) != ERRC_OK) {
+    if (storage_class_code_parse(identity_body_text(query, "erasure"), &class.k, &class.m, e) != ERRC_OK) {
         return 400;
     }
     if (class.m == 0) {
@@ -124,7 +118,7 @@ unsigned admin_class_set(const struct admin_query *query, json_t **ret_json, str
 unsigned admin_class_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    const char *name = body_text(query, "name");
+    const char *name = identity_body_text(query, "name");
     struct storage_classes list;
     if (class_list_get(server, &list, e) != ERRC_OK) {
         return 503;
@@ -143,8 +137,8 @@ unsigned admin_class_remove(const struct admin_query *query, json_t **ret_json, 
 unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    const char *bucket = body_text(query, "bucket");
-    const char *name = body_text(query, "class");
+    const char *bucket = identity_body_text(query, "bucket");
+    const char *name = identity_body_text(query, "class");
     struct storage_classes list;
     uint8_t outcome;
     if (class_list_get(server, &list, e) != ERRC_OK) {

@@ -6,7 +6,6 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define TOKEN_MINUTES_MAX (7 * 24 * 60)

@@ -55,12 +55,6 @@ static unsigned replace_here(const struct admin_query *query, json_t **ret_json,
 
 /* ---- of a cluster ---- */
 
-static bool serves(struct server *server, struct disk_id id)
-{
-    enum disk_state state = server_disk_state(server, id);
-    return state == DISK_ONLINE || state == DISK_FULL;
-}
-
 /* The one disk whose id begins so, or that is at "NODE:PATH". */
 static unsigned disk_named(const struct meta_cluster_reply *map, const char *text, const struct meta_disk **ret_disk, struct error *e)
 {
@@ -223,7 +217,7 @@ static unsigned replace(const struct admin_query *query, const struct meta_clust
     if (path != NULL && path[0] != '/') {
         return server_fail(e, 400, "name an absolute path, as the node has it");
     }
-    if (serves(server, old->id)) {
+    if (server_disk_serves(server, old->id)) {
         return server_fail(e, 409, "the disk is in service: 'cairn disk drain' empties it");
     }
     if (cluster_watch_replaceable(server, map, old->id, true, e) != ERRC_OK) {

@@ -49,15 +49,9 @@ static unsigned create_decide(struct users_change *change)
     return identity_target_new(change, IDENTITY_GROUP, identity_body_text(change->query, "name"), "AGPA");
 }
 
-static json_t *name_answer(const struct users_change *change, struct identity_set *set)
-{
-    (void)set;
-    return json_pack("{s:o}", "name", identity_text_json(change->target.name));
-}
-
 unsigned admin_group_create(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return users_change_run(query, create_decide, name_answer, ret_json, e);
+    return users_change_run(query, create_decide, identity_name_answer, ret_json, e);
 }
 
 static unsigned delete_decide(struct users_change *change)
@@ -80,7 +74,7 @@ static unsigned delete_decide(struct users_change *change)
 
 unsigned admin_group_delete(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return users_change_run(query, delete_decide, name_answer, ret_json, e);
+    return users_change_run(query, delete_decide, identity_name_answer, ret_json, e);
 }
 
 static unsigned state_decide(struct users_change *change)
@@ -100,7 +94,7 @@ static unsigned state_decide(struct users_change *change)
 
 unsigned admin_group_state(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return users_change_run(query, state_decide, name_answer, ret_json, e);
+    return users_change_run(query, state_decide, identity_name_answer, ret_json, e);
 }
 
 /* ---- add, remove ---- */

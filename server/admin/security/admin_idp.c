@@ -282,12 +282,6 @@ static unsigned remove_decide(struct users_change *change)
     return 200;
 }
 
-static json_t *name_answer(const struct users_change *change, struct identity_set *set)
-{
-    (void)set;
-    return json_pack("{s:o}", "name", identity_text_json(change->target.name));
-}
-
 static bool orphan_note(void *data, const struct identity *mapping)
 {
     return json_array_append_new(data, json_pack("[o,o]", identity_text_json(mapping->name), identity_text_json(mapping->description))) ==
@@ -328,7 +322,7 @@ static enum errc orphan_decide(struct users_change *change)
 /* Mappings go after their provider, and also where an earlier call, or IAM, has left them: they would keep policies from being deleted. */
 unsigned admin_idp_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    const unsigned status = users_change_run(query, remove_decide, name_answer, ret_json, e);
+    const unsigned status = users_change_run(query, remove_decide, identity_name_answer, ret_json, e);
     struct error later = ERROR_INIT;
     json_t *orphans = NULL;
     unsigned swept = status == 200 || status == 404 ? identity_show_run(query, orphans_show, &orphans, &later) : 200;

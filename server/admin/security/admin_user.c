@@ -268,13 +268,7 @@ static unsigned delete_decide(struct users_change *change)
     return user->damage == ERRC_OK && user->owns_account ? account_leave(change) : 200;
 }
 
-static json_t *name_answer(const struct users_change *change, struct identity_set *set)
-{
-    (void)set;
-    return json_pack("{s:o}", "name", identity_text_json(change->target.name));
-}
-
 unsigned admin_user_delete(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return users_change_run(query, delete_decide, name_answer, ret_json, e);
+    return users_change_run(query, delete_decide, identity_name_answer, ret_json, e);
 }

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "gateway/s3/documents/s3_lifecycle_rules.h"
+#include "gateway/s3/metric_text.h"
 #include "identity/store/users_directory.h"
 #include "identity/store/users_view.h"
 #include "jobs/job_identities.h"
@@ -176,14 +177,9 @@ uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs)
     return jobs != NULL && jobs->planner != NULL ? job_planner_day_waits_ms(jobs->planner) : 0;
 }
 
-static void family_write(struct enc *text, const char *name, const char *type, const char *help)
-{
-    enc_format(text, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
-}
-
 static void kinds_write(struct enc *text, const char *name, const char *help, const _Atomic uint64_t values[JOB_KIND_END])
 {
-    family_write(text, name, "counter", help);
+    metric_text_family(text, name, "counter", help);
     for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
         if (atomic_load(&values[kind]) > 0) {
             enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_of(kind)->name, (unsigned long long)atomic_load(&values[kind]));
@@ -193,13 +189,13 @@ static void kinds_write(struct enc *text, const char *name, const char *help, co
 
 static void worker_write(const struct job_metrics *metrics, struct enc *text)
 {
-    family_write(text, "cairn_job_ranges", "gauge", "Job ranges that this process is working on.");
+    metric_text_family(text, "cairn_job_ranges", "gauge", "Job ranges that this process is working on.");
     enc_format(text, "cairn_job_ranges %u\n", atomic_load(&metrics->runs));
-    family_write(text, "cairn_job_checks_total", "counter", "Times that this process has checked the list of jobs for work.");
+    metric_text_family(text, "cairn_job_checks_total", "counter", "Times that this process has checked the list of jobs for work.");
     enc_format(text, "cairn_job_checks_total %llu\n", (unsigned long long)atomic_load(&metrics->checks));
     kinds_write(text, "cairn_job_rows_seen_total", "Versions and uploads examined by jobs.", metrics->seen);
     kinds_write(text, "cairn_job_bytes_total", "Total size of the versions processed by jobs.", metrics->bytes);
-    family_write(text, "cairn_job_rows_total", "counter", "Versions processed by jobs, by result.");
+    metric_text_family(text, "cairn_job_rows_total", "counter", "Versions processed by jobs, by result.");
     for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
         for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
             uint64_t count = atomic_load(&metrics->results[kind][result]);
@@ -214,13 +210,15 @@ static void worker_write(const struct job_metrics *metrics, struct enc *text)
 void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
 {
     const struct job_metrics *metrics = jobs != NULL && jobs->worker != NULL ? job_worker_metrics(jobs->worker) : NULL;
-    family_write(text, "cairn_lifecycle_removed_total", "counter", "Versions and unfinished uploads that this process removed by a lifecycle rule.");
+    metric_text_family(text, "cairn_lifecycle_removed_total", "counter",
+                       "Versions and unfinished uploads that this process removed by a lifecycle rule.");
     enc_format(text, "cairn_lifecycle_removed_total %llu\n", metrics != NULL ? (unsigned long long)atomic_load(&metrics->lifecycle_removed) : 0);
     if (jobs != NULL && jobs->planner != NULL) {
-        family_write(text, "cairn_lifecycle_day_waits_seconds", "gauge", "Size of the clock jump that has paused lifecycle rules, or 0.");
+        metric_text_family(text, "cairn_lifecycle_day_waits_seconds", "gauge",
+                           "Size of the clock jump that has paused lifecycle rules, or 0.");
         enc_format(text, "cairn_lifecycle_day_waits_seconds %llu\n", (unsigned long long)server_jobs_day_waits_ms(jobs) / 1000);
-        family_write(text, "cairn_job_planner_rounds_total", "counter",
-                     "Times that this process has checked which scheduled jobs are due.");
+        metric_text_family(text, "cairn_job_planner_rounds_total", "counter",
+                           "Times that this process has checked which scheduled jobs are due.");
         enc_format(text, "cairn_job_planner_rounds_total %llu\n", (unsigned long long)job_planner_rounds(jobs->planner));
     }
     if (metrics != NULL) {

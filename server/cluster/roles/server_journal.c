@@ -45,11 +45,6 @@ static unsigned leaders_level(void *data)
     return voter_leads_since(data, 0) ? voter_level(data) : 0;
 }
 
-static void on_refreshed(void *data, enum errc status)
-{
-    waiter_wake(data, status);
-}
-
 struct directory_look {
     const struct server *server;
     struct users_directory *directory; /* NULL: the process is still starting */
@@ -82,7 +77,7 @@ static enum errc rules_author_find(void *data, struct slice access_key, struct p
         }
         if (*ret_principal == NULL) {
             waiter_init(&waiter);
-            users_directory_refresh(identities.data, on_refreshed, &waiter);
+            users_directory_refresh(identities.data, waiter_on_status, &waiter);
             rc = waiter_wait(&waiter);
         }
     }

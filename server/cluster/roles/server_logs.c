@@ -138,15 +138,10 @@ void server_logs_metrics_write(const struct server_logs *logs, struct enc *text)
 
 /* ---- the end ---- */
 
-static void on_stopped(void *data)
-{
-    waiter_wake(data, ERRC_OK);
-}
-
 static void buckets_stop_there(void *data)
 {
     struct server_logs *logs = data;
-    bucket_logs_stop(logs->buckets, on_stopped, &logs->stopped);
+    bucket_logs_stop(logs->buckets, waiter_on_done, &logs->stopped);
 }
 
 void server_logs_stop_buckets(struct server_logs *logs)
@@ -167,7 +162,7 @@ static void outlet_stop_there(void *data)
 static void outlet_end(struct server_logs *logs, struct outlet *outlet)
 {
     waiter_init(&logs->stopped);
-    outlet->stopped = on_stopped;
+    outlet->stopped = waiter_on_done;
     outlet->stopped_data = &logs->stopped;
     wait_run(outlet->queue.executor, outlet_stop_there, outlet);
     (void)waiter_wait(&logs->stopped); /* always OK */
