@@ -67,8 +67,8 @@ struct server_admin {
     struct site_watch *site;           /* likewise */
     struct rights_watch *rights;
     atomic_uint verbs;                 /* begun and not yet ended there */
-    atomic_uint runs;                  /* of admin_run.h; the admin thread must outlive their timers */
-    struct admin_run *cleanup_owner;   /* on admin_jobs: the run whose wait.unfinished is set, or NULL */
+    atomic_uint runs;                  /* of admin_turn.h; the admin thread must outlive their timers */
+    struct admin_turn *cleanup_owner;  /* on admin_jobs: the run whose wait.unfinished is set, or NULL */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;
 };

@@ -16,7 +16,7 @@
 struct server;
 struct users_change;
 
-/* A command never sleeps. It notes here what its answer must wait for, and returns (server/admin/admin_run.h). */
+/* A command never sleeps. It notes here what its answer must wait for, and returns (server/admin/admin_turn.h). */
 struct admin_wait {
     uint64_t delay_ms;               /* from the command's return */
     bool needs_identities;           /* instead of a delay: until this process has read the identities again */

@@ -161,7 +161,7 @@ static struct admin_answer verb_answer(const struct admin_route *route, const st
     return status == 200 ? admin_answer_error(500, "the answer is not valid UTF-8") : admin_answer_error(status, e.text);
 }
 
-struct admin_answer admin_verb_run(struct admin_run *run, const struct admin_route *route, struct slice raw_query, struct slice body)
+struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_route *route, struct slice raw_query, struct slice body)
 {
     struct server *server = run->server;
     struct admin_query query = { .server = server, .process = &server->context, .wait = &run->wait };

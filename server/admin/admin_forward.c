@@ -37,10 +37,10 @@ static struct admin_answer answer_take(const struct rpc_call *call)
 
 static void on_reply(struct rpc_call *call)
 {
-    admin_run_resume(call->data);
+    admin_turn_resume(call->data);
 }
 
-static struct admin_answer reply_take(struct admin_run *run, struct admin_forward *forward)
+static struct admin_answer reply_take(struct admin_turn *run, struct admin_forward *forward)
 {
     struct rpc_call *call = &forward->call;
     struct admin_answer answer = { 0 };
@@ -60,7 +60,7 @@ static struct admin_answer reply_take(struct admin_run *run, struct admin_forwar
     return answer;
 }
 
-struct admin_answer admin_forward_step(struct admin_run *run, struct admin_forward *forward, const struct admin_request *request)
+struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forward *forward, const struct admin_request *request)
 {
     struct server *server = run->server;
     struct metadata_voter voters[CLUSTER_VOTERS_MAX];
@@ -96,13 +96,13 @@ struct admin_answer admin_forward_step(struct admin_run *run, struct admin_forwa
 /* ---- at the leader, or at a storage node ---- */
 
 struct forwarded {
-    struct admin_run run;
+    struct admin_turn run;
     struct admin_answer answer;
     struct rpc_call *call;
     struct admin_request request; /* borrows call->head */
 };
 
-static void forwarded_step(struct admin_run *run)
+static void forwarded_step(struct admin_turn *run)
 {
     struct forwarded *forwarded = container_of(run, struct forwarded, run);
     const struct admin_request *request = &forwarded->request;
@@ -113,7 +113,7 @@ static void forwarded_step(struct admin_run *run)
                               : admin_answer_error(404, "the process that was asked does not know this request");
 }
 
-static void forwarded_finish(struct admin_run *run)
+static void forwarded_finish(struct admin_turn *run)
 {
     struct forwarded *forwarded = container_of(run, struct forwarded, run);
     struct rpc_call *call = forwarded->call;
@@ -146,5 +146,5 @@ void admin_forwarded(struct server *server, struct rpc_call *call)
         rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the admin request makes no sense"));
         return;
     }
-    admin_run_start(&forwarded->run);
+    admin_turn_start(&forwarded->run);
 }

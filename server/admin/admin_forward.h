@@ -24,7 +24,7 @@ struct admin_forward {
 /* Is it for another process to answer? */
 bool admin_forward_wanted(struct server *server, const struct admin_route *route);
 /* Suspends or repeats the run until there is an answer. 503: nobody leads, or the leader did not answer and may have done it. */
-struct admin_answer admin_forward_step(struct admin_run *run, struct admin_forward *forward, const struct admin_request *request);
+struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forward *forward, const struct admin_request *request);
 /* RPC_ADMIN_REQUEST, at the voter that leads from another one, at a storage node from the leader; any thread. */
 void admin_forwarded(struct server *server, struct rpc_call *call);
 /* node_side.c: a storage node answers the voter that leads. */

@@ -10,13 +10,13 @@ static void on_loop(struct task *posted)
     task->reply(task);
 }
 
-static void on_step(struct admin_run *turn)
+static void on_step(struct admin_turn *turn)
 {
     struct admin_task *task = container_of(turn, struct admin_task, turn);
     task->status = task->run(task);
 }
 
-static void on_finish(struct admin_run *turn)
+static void on_finish(struct admin_turn *turn)
 {
     struct admin_task *task = container_of(turn, struct admin_task, turn);
     struct server *server = task->server;
@@ -35,7 +35,7 @@ void admin_task_start(struct admin_task *task)
 {
     ASSERT(task->caller->status == 200);
     task->change = (struct admin_request){ .method = task->call->request.method, .path = task->call->request.path };
-    task->turn = (struct admin_run){ .server = task->server, .step = on_step, .finish = on_finish };
+    task->turn = (struct admin_turn){ .server = task->server, .step = on_step, .finish = on_finish };
     (void)atomic_fetch_add(&task->server->admin.verbs, 1);
-    admin_run_start(&task->turn);
+    admin_turn_start(&task->turn);
 }

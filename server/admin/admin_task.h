@@ -7,10 +7,10 @@
 #define SERVER_ADMIN_ADMIN_TASK_H
 
 #include "server/admin/admin_gate.h"
-#include "server/admin/admin_run.h"
+#include "server/admin/admin_turn.h"
 
 struct admin_task {
-    struct admin_run turn;
+    struct admin_turn turn;
     struct server *server;
     struct admin_call *call;
     struct admin_caller *caller;

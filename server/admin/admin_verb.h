@@ -10,7 +10,7 @@
 
 #include "common/base/error.h"
 #include "common/base/slice.h"
-#include "server/admin/admin_run.h"
+#include "server/admin/admin_turn.h"
 
 #include <stdbool.h>
 
@@ -27,7 +27,7 @@ bool admin_route_is_leaders(const struct admin_route *route);
 bool admin_route_is_nodes(const struct admin_route *route);
 
 /* Runs the verb in this process. `query` as received, without '?'. */
-struct admin_answer admin_verb_run(struct admin_run *run, const struct admin_route *route, struct slice query, struct slice body);
+struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_route *route, struct slice query, struct slice body);
 unsigned admin_failure_status(unsigned status, const struct error *e); /* 507 in place of a 5xx whose cause is a full disk */
 struct admin_answer admin_answer_error(unsigned status, const char *text);
 

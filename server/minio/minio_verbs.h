@@ -20,7 +20,7 @@ struct server;
 
 struct minio_request {
     struct server *server;
-    struct admin_run *run;
+    struct admin_turn *run;
     const char *peer;        /* who asks, for the log of changes */
     const struct admin_caller *caller;
     struct slice name;       /* its path below /minio/admin/v3/ */

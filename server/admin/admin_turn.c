@@ -1,4 +1,4 @@
-#include "server/admin/admin_run.h"
+#include "server/admin/admin_turn.h"
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
@@ -8,7 +8,7 @@
 
 void admin_cleanup_flush(struct server *server)
 {
-    struct admin_run *run = server->admin.cleanup_owner;
+    struct admin_turn *run = server->admin.cleanup_owner;
     struct error e = ERROR_INIT;
     if (run == NULL) {
         return;
@@ -22,10 +22,10 @@ void admin_cleanup_flush(struct server *server)
 
 static void on_waited(struct task *task)
 {
-    struct admin_run *run = container_of(task, struct admin_run, timer.task);
+    struct admin_turn *run = container_of(task, struct admin_turn, timer.task);
     struct server *server = run->server;
     if (run->wait.repeats) {
-        admin_run_resume(run);
+        admin_turn_resume(run);
         return;
     }
     if (run->wait.unfinished != NULL) {
@@ -39,12 +39,12 @@ static void on_waited(struct task *task)
 
 static void on_identities(void *data, enum errc status)
 {
-    struct admin_run *run = data;
+    struct admin_turn *run = data;
     (void)status; /* after a failure the directory tries again by itself */
     executor_post(run->server->admin_jobs, &run->timer.task);
 }
 
-void admin_run_resume(struct admin_run *run)
+void admin_turn_resume(struct admin_turn *run)
 {
     run->is_suspended = run->wait.repeats = false;
     run->wait.delay_ms = 0;
@@ -61,7 +61,7 @@ void admin_run_resume(struct admin_run *run)
     }
 }
 
-void admin_run_start(struct admin_run *run)
+void admin_turn_start(struct admin_turn *run)
 {
     run->wait = (struct admin_wait){ .repeats = true };
     run->timer.task.run = on_waited;
