@@ -68,7 +68,7 @@ static bool head_split(struct slice lines, struct head_fields *ret)
     for (ret->count = 0; lines.len > 0; ret->count++) {
         const uint8_t *end = memchr(lines.data, '\n', lines.len);
         struct slice line = slice_of(lines.data, end != NULL ? (size_t)(end - lines.data) : lines.len);
-        lines = slice_skip(lines, line.len + 1);
+        lines = slice_skip(slice_skip(lines, line.len), 1); /* in one step, gcc 14 warns of a length of SIZE_MAX */
         line.len -= line.len > 0 && line.data[line.len - 1] == '\r';
         if (ret->count == FIELDS_MAX || !field_read(line, &ret->all[ret->count])) {
             return false;
