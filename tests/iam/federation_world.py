@@ -85,6 +85,12 @@ class Certificate:
         made = x509.CertificateBuilder((by or self).name, self.name, self.key.public_key(), x509.random_serial_number(),
                                        now - datetime.timedelta(days=1), self.end)
         made = made.add_extension(x509.BasicConstraints(signs or not by, None), True)
+        # Python 3.13 verifies strictly, and wants the next three.
+        made = made.add_extension(x509.SubjectKeyIdentifier.from_public_key(self.key.public_key()), False)
+        made = made.add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key((by or self).key.public_key()), False)
+        if signs or not by:
+            made = made.add_extension(x509.KeyUsage(True, False, False, False, False, key_cert_sign=True, crl_sign=True,
+                                                    encipher_only=False, decipher_only=False), True)
         if by and usage and not signs:
             made = made.add_extension(x509.ExtendedKeyUsage([usage]), False)
             made = made.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]), False)

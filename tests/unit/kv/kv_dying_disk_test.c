@@ -102,7 +102,7 @@ int fdatasync(int fd)
 
 int rename(const char *from, const char *to)
 {
-    return fails(CALL_RENAME) ? -1 : (int)syscall(SYS_rename, from, to);
+    return fails(CALL_RENAME) ? -1 : (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
 }
 
 /* The file is closed all the same, as Linux does it. */
@@ -125,7 +125,7 @@ int fallocate(int fd, int mode, off_t offset, off_t len)
 
 int link(const char *from, const char *to)
 {
-    return fails(CALL_LINK) ? -1 : (int)syscall(SYS_link, from, to);
+    return fails(CALL_LINK) ? -1 : (int)syscall(SYS_linkat, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
 /* ---- what a child does ---- */
