@@ -9,29 +9,44 @@ MINUTES ?= 10
 TARGET ?= all
 BASE ?= HEAD
 PART ?= full
+PREFIX ?= /usr/local
+DESTDIR ?=
+ARCHITECTURES ?= amd64 arm64
+export DESTDIR
+# Not every shell expands the tilde in PREFIX=~/.local.
+install_prefix = $(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
-.PHONY: help install build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+
+.NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
 
-install: ## install the Debian packages that building needs (says which)
+deps: ## install the Debian packages that building needs (says which)
 	@tools/install.sh build
 
 build: ## build build/release/cairn; installs nothing
 	@tools/build.sh release cairn
 
-serve: install build ## install, build, start an S3 server on six directories under ./data
+install: $(if $(DESTDIR),,deps) build ## install the program, manual, completions and units in PREFIX=/usr/local; deps first, unless DESTDIR is set
+	@umask 022 && cmake --install build/release --prefix "$(install_prefix)" >/dev/null
+	@echo "cairn: installed $(DESTDIR)$(install_prefix)/bin/cairn"
+
+uninstall: ## remove them from PREFIX; configuration and data stay
+	@tools/uninstall.sh "$(install_prefix)"
+
+serve: deps build ## deps, build, start an S3 server on six directories under ./data
 	@mkdir -p $(DISKS)
 	@exec build/release/cairn server $(DISKS)
 
-cluster: install build ## install, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
+cluster: deps build ## deps, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
-test: ## install, build, run the linters and the quick tier of tests (about seven minutes on two cores, the first time)
+test: ## deps, build, run the linters and the quick tier of tests (about seven minutes on two cores, the first time)
 	@exec tests/run.sh quick
 
-test-full: ## install, build, run every test (hours), or some parts of them: PART="core servers" (docs/internals/testing.md)
+test-full: ## deps, build, run every test (hours), or some parts of them: PART="core servers" (docs/internals/testing.md)
 	@exec tests/run.sh $(PART)
 
 lint: ## clang-tidy, ruff, mypy and shellcheck on the files that are new since the release 97b3db3
@@ -172,12 +187,16 @@ bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 
 bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it (13 minutes)
 	@tools/bench/scaling.py
 
-deb: build ## a Debian package in build/deb
-	@tools/package_deb.sh
+dist: ## a program for any Linux with glibc 2.34, as tarball, .deb, .rpm and image in build/dist: ARCHITECTURES="amd64 arm64"
+	@tools/install.sh dist image
+	@tools/dist/dist.py all $(ARCHITECTURES)
 
-image: build ## a container image in build/image, made without a container engine
+deb: build ## this machine's build as a package for its Debian release, in build/deb
+	@tools/dist/dist.py deb
+
+image: build ## this machine's build as a container image in build/image, made without a container engine
 	@tools/install.sh image
-	@tools/image.sh
+	@tools/dist/dist.py image
 
 image-test: ## make that image, and run it with runc
 	@tests/run.sh --suites image

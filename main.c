@@ -29,13 +29,6 @@ static const struct {
 #include "tools/cli/command/commands.def"
 };
 
-int version_command(const struct command_call *call)
-{
-    (void)call;
-    (void)printf("cairn %s\n", CAIRN_VERSION);
-    return 0;
-}
-
 /* The options of server roles are in a table of their own, which tools/cli cannot see. */
 static void role_options_offer(enum server_command role, const char *typed)
 {

@@ -6,7 +6,7 @@ elseif(CAIRN_SANITIZE STREQUAL "thread")
     add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
     add_link_options(-fsanitize=thread)
 else()
-    if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+    if(CAIRN_OPTIMIZED)
         # GCC 12 at -O2 has taken a list head's load out of the loop that changes it, through a node's pointer of the same type.
         add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -fno-strict-aliasing)
     endif()

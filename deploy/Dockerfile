@@ -4,19 +4,12 @@
 FROM debian:12-slim AS build
 WORKDIR /cairn
 COPY tools/install.sh tools/backports_source.sh tools/packages.txt tools/
-RUN tools/install.sh build
+RUN tools/install.sh build image
 COPY . .
-RUN tools/build.sh release cairn && mv "$(tools/package_deb.sh)" /cairn.deb
+RUN make image
 
-FROM debian:12-slim
-COPY --from=build /cairn.deb /cairn.deb
-RUN apt-get update \
-    && apt-get install -y --no-install-recommends /cairn.deb ca-certificates curl $(dpkg-deb -f /cairn.deb Recommends | tr -d ,) \
-    && rm -rf /cairn.deb /var/lib/apt/lists/* \
-    && install -m 1777 -d /data
-COPY deploy/image/entrypoint /usr/local/bin/cairn-entrypoint
-COPY deploy/image/healthcheck /usr/local/bin/cairn-healthcheck
-COPY deploy/image/mc /usr/local/bin/mc
+FROM scratch
+COPY --from=build /cairn/build/image/rootfs/ /
 EXPOSE 9000 9001
 VOLUME /data
 STOPSIGNAL SIGTERM

@@ -7,14 +7,16 @@
 # (.sources) and one-line (.list) files are understood; security archives and other releases are passed over. What the
 # entry says about Signed-By, Check-Valid-Until, Trusted, Architectures and the like is kept: a mirror of old
 # snapshots works if the machine's own entry does. Exit status 1: there is no such entry.
+# A CODENAME such as bookworm-security asks for the entry of the security archive instead.
 set -eu
 apt_dir=${1:?APT-DIR}
 codename=${2:?CODENAME}
 suite=${3:?SUITE}
+case $codename in *-security) stable=stable-security ;; *) stable=stable ;; esac
 
 # deb822: stanzas end with an empty line; a field may go on in lines that begin with a blank.
 from_deb822() {
-    awk -v codename="$codename" -v suite="$suite" '
+    awk -v codename="$codename" -v stable="$stable" -v suite="$suite" '
         function has(list, word,   parts, n, i) {
             n = split(list, parts, /[ \t\n]+/)
             for (i = 1; i <= n; i++) if (parts[i] == word) return 1
@@ -22,8 +24,8 @@ from_deb822() {
         }
         function finish(   i, name) {
             if (count > 0 && has(value["types"], "deb") && tolower(value["enabled"]) !~ /^ *no/ &&
-                (has(value["suites"], codename) || has(value["suites"], "stable")) &&
-                value["uris"] !~ /security/ && !found) {
+                (has(value["suites"], codename) || has(value["suites"], stable)) &&
+                (stable != "stable" || value["uris"] !~ /security/) && !found) {
                 found = 1
                 print "Types: deb"
                 for (i = 1; i <= count; i++) {
@@ -53,7 +55,7 @@ from_deb822() {
 
 # deb [option=value ...] URI suite component ...
 from_list() {
-    awk -v codename="$codename" -v suite="$suite" '
+    awk -v codename="$codename" -v stable="$stable" -v suite="$suite" '
         BEGIN {
             name["arch"] = "Architectures"; name["lang"] = "Languages"; name["target"] = "Targets"
             name["signed-by"] = "Signed-By"; name["trusted"] = "Trusted"; name["pdiffs"] = "PDiffs"
@@ -74,7 +76,7 @@ from_list() {
                 line = substr(line, close_at + 1)
             }
             split(line, word, " ")
-            if ((word[2] != codename && word[2] != "stable") || word[1] ~ /security/) next
+            if ((word[2] != codename && word[2] != stable) || (stable == "stable" && word[1] ~ /security/)) next
             found = 1
             print "Types: deb"
             print "URIs: " word[1]

@@ -2,6 +2,8 @@
 # Configure one preset where that has not been done, and build targets of it.
 #
 #   tools/build.sh PRESET [TARGET...]       default: everything
+#
+# CAIRN_WERROR=ON or OFF says whether warnings are errors; the build folder remembers it (cmake/warnings.cmake).
 set -eu
 cd "$(dirname "$0")/.."
 preset=$1
@@ -14,10 +16,13 @@ if [ ! -f "build/$preset/build.ninja" ]; then
     cmake --preset "$preset" -Wno-dev >"/tmp/cairn-configure.$$" 2>&1 || {
         cat "/tmp/cairn-configure.$$" >&2
         rm -f "/tmp/cairn-configure.$$"
-        echo "cairn: not configured; 'make install' fetches what is missing" >&2
+        echo "cairn: not configured; 'make deps' fetches what is missing" >&2
         exit 1
     }
     rm -f "/tmp/cairn-configure.$$"
+fi
+if [ -n "${CAIRN_WERROR:-}" ] && ! grep -qx "CAIRN_WERROR:BOOL=$CAIRN_WERROR" "build/$preset/CMakeCache.txt"; then
+    cmake "-DCAIRN_WERROR=$CAIRN_WERROR" "build/$preset" >/dev/null
 fi
 [ $# -gt 0 ] || set -- all
 if [ -t 1 ]; then # one line that tells how far it is

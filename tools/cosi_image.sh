@@ -3,15 +3,12 @@
 #
 #   tools/cosi_image.sh
 #
-# Needs Go, no container engine and no root. GOARCH=arm64 makes it for another machine. Its version is the chart's appVersion.
+# Needs Go, no container engine and no root. GOARCH=arm64 makes it for another machine.
 set -eu
 umask 022
 cd "$(dirname "$0")/.."
 out=$PWD/build/cosi-image
-version=$(sed -n 's/^appVersion: *//p' deploy/helm/cairn/Chart.yaml | tr -d '"')
-image=$out/cairn-cosi_${version}_$(go env GOARCH).tar
-: "${SOURCE_DATE_EPOCH:=$(git log -1 --format=%ct 2>/dev/null || date +%s)}"
-export SOURCE_DATE_EPOCH CGO_ENABLED=0
+export CGO_ENABLED=0
 
 rm -rf "$out"
 install -d "$out/tree/var/lib/cosi"
@@ -24,7 +21,5 @@ install -D -m 644 LICENSE "$out/tree/licenses/cairn/LICENSE"
     find "$folder/" -maxdepth 1 \( -name 'LICENSE*' -o -name 'NOTICE*' \) -exec install -D -m 644 -t "$out/tree/licenses/$module" {} +
 done
 chmod 1777 "$out/tree/var/lib/cosi"
-tar -C "$out/tree" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$out/root.tar" .
-tools/image_pack.py "$out/root.tar" "$image"
-rm -rf "$out/tree" "$out/root.tar"
-echo "${image#"$PWD"/}"
+tools/dist/dist.py cosi "$(go env GOARCH)" "$out/tree"
+rm -rf "$out/tree"

@@ -9,6 +9,19 @@ here=$(cd "$(dirname "$0")" && pwd)
 list=$here/packages.txt
 apt_dir=${CAIRN_APT_DIR:-/etc/apt}
 [ $# -gt 0 ] || set -- build
+os_release=${CAIRN_OS_RELEASE:-/etc/os-release}
+# shellcheck source=/dev/null
+[ ! -r "$os_release" ] || . "$os_release"
+codename=${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}
+
+refuse_system() { # refuse_system WHAT-WORKS-WHERE
+    echo "cairn: $1 only, and this is ${PRETTY_NAME:-$(uname -s)}. Run 'make dist' in a Debian 12 container and install" \
+        "its package or tarball here (docs/start/install.md):" >&2
+    cat >&2 <<'END'
+    docker run --rm -v "$PWD:/cairn:z" -w /cairn debian:12 sh -c 'apt-get update && apt-get install -y make && make dist'
+END
+    exit 1
+}
 
 as_root() {
     if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
@@ -46,6 +59,8 @@ is_there() { # a line of the list
     package=$1
     command=$(option command "$@")
     arch=$(option arch "$@")
+    release=$(option release "$@")
+    if [ -n "$release" ] && [ "$release" != "$codename" ]; then return 0; fi
     if [ -n "$arch" ] && [ "$arch" != "$(dpkg --print-architecture 2>/dev/null)" ]; then return 0; fi
     if [ -n "$command" ] && command -v "$command" >/dev/null 2>&1; then return 0; fi
     enough "$(installed_version "$package")" "$(option least "$@")"
@@ -60,10 +75,9 @@ missing() { # missing SECTION : its lines that are not satisfied
 
 # A second source entry, where the release's own version of a package is too old.
 backports_add() { # package least suite-word
-    . /etc/os-release
-    full_suite=$VERSION_CODENAME-$3
+    full_suite=$codename-$3
     if ! grep -rqs "$full_suite" "$apt_dir/sources.list" "$apt_dir/sources.list.d"; then
-        entry=$("$here/backports_source.sh" "$apt_dir" "$VERSION_CODENAME" "$full_suite")
+        entry=$("$here/backports_source.sh" "$apt_dir" "$codename" "$full_suite")
         target=$apt_dir/sources.list.d/cairn-$3.sources
         echo "cairn: $1 >= $2 comes from $full_suite: adding $target, derived from this machine's Debian entry:"
         echo "$entry" | sed 's/^/    /'
@@ -88,20 +102,20 @@ install_special() { # a line with least=
     fi
     [ -n "$suite" ] || { echo "cairn: $1 >= $least cannot be had here" >&2; return 1; }
     backports_add "$1" "$least" "$suite"
-    echo "cairn: installing $1 from $VERSION_CODENAME-$suite"
-    apt_get install --no-install-recommends -t "$VERSION_CODENAME-$suite" "$1"
+    echo "cairn: installing $1 from $codename-$suite"
+    apt_get install --no-install-recommends -t "$codename-$suite" "$1"
     enough "$(installed_version "$1")" "$least"
 }
 
 for name in "$@"; do
+    if [ "$name" = dist ] && [ "$codename" != bookworm ]; then
+        refuse_system "'make dist' runs on Debian 12"
+    fi
     lines=$(missing "$name")
     plain=$(echo "$lines" | grep -v 'least=' | awk 'NF { print $1 }' | tr '\n' ' ')
     special=$(echo "$lines" | grep 'least=' || true)
     [ -n "$plain$special" ] || continue
-    if ! command -v apt-get >/dev/null 2>&1; then
-        echo "cairn: this machine has no apt-get; these Debian packages (or their like) are missing: $plain$special" >&2
-        exit 1
-    fi
+    case $codename in bookworm | trixie) ;; *) refuse_system "the build sets itself up on Debian 12 and 13" ;; esac
     if [ -n "$plain" ]; then
         echo "cairn: installing for '$name': $plain"
         update_once

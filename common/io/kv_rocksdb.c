@@ -395,6 +395,29 @@ static int rocks_background_threads(const struct kv_options *given)
     return given->background_threads > BACKGROUND_THREADS_MIN ? (int)given->background_threads : BACKGROUND_THREADS_MIN;
 }
 
+#if CAIRN_ROCKSDB_MAJOR > 7
+static void rocks_log_discard(void *data, unsigned level, char *line, size_t len)
+{
+    (void)data;
+    (void)level;
+    (void)line;
+    (void)len;
+}
+#endif
+
+/* RocksDB keeps a text log beside its tables, and ends the process when a line follows one that could not be written. What it has to say of
+ * a failure comes with its answers, and ends in our own log. 7.8 takes no logger from C, and 9.10 refuses our level as an option. */
+static void rocks_log_silence(rocksdb_options_t *options)
+{
+#if CAIRN_ROCKSDB_MAJOR > 7
+    rocksdb_logger_t *logger = rocksdb_logger_create_callback_logger(LOG_LEVEL_NOTHING, rocks_log_discard, NULL);
+    rocksdb_options_set_info_log(options, logger); /* takes a reference */
+    rocksdb_logger_destroy(logger);
+#else
+    rocksdb_options_set_info_log_level(options, LOG_LEVEL_NOTHING);
+#endif
+}
+
 static rocksdb_options_t *rocks_options(const struct kv_options *given)
 {
     rocksdb_options_t *options = rocksdb_options_create();
@@ -413,9 +436,7 @@ static rocksdb_options_t *rocks_options(const struct kv_options *given)
     rocksdb_options_set_level0_stop_writes_trigger(options, LEVEL0_FILES_STOP);
     rocksdb_options_set_compression(options, rocksdb_lz4_compression);
     rocksdb_options_set_bytes_per_sync(options, 1u << 20); /* smooths what a flush leaves to its fsync */
-    /* RocksDB keeps a text log beside its tables, and ends the process when a line follows one that could not be written. What it
-     * has to say of a failure comes with its answers, and ends in our own log. */
-    rocksdb_options_set_info_log_level(options, LOG_LEVEL_NOTHING);
+    rocks_log_silence(options);
     rocksdb_options_set_keep_log_file_num(options, 1);
     rocksdb_options_set_stats_dump_period_sec(options, 0);
     rocksdb_options_set_max_manifest_file_size(options, 4u << 20);
@@ -439,8 +460,7 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
     rocks->background_threads = rocks_background_threads(given);
     rocks_threads_count(rocks->background_threads, true);
     rocks->options = rocks_options(given);
-    rocks->write = rocksdb_writeoptions_create();
-    rocksdb_writeoptions_disable_WAL(rocks->write, 1);
+    rocks->write = rocks_write_options();
     rocks->read = rocksdb_readoptions_create();
     rocksdb_readoptions_set_verify_checksums(rocks->read, 1);
     rocks->read_cached = rocksdb_readoptions_create();

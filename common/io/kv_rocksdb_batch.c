@@ -94,11 +94,8 @@ struct slice rocks_batch_bytes(struct kv_batch *batch)
 
 enum errc rocks_batch_write(struct kv *kv, struct kv_batch *batch, struct error *e)
 {
-    struct rocks *rocks = rocks_of(kv);
-    char *text = NULL;
     if (batch->rc != ERRC_OK) {
         return error_set(e, batch->rc, "%s", batch->error.text);
     }
-    rocksdb_write(rocks->db, rocks->write, batch->written != NULL ? batch->written : batch->told, &text);
-    return rocks_check(text, e, "write batch");
+    return rocks_write(rocks_of(kv), batch->written != NULL ? batch->written : batch->told, e, "write batch");
 }

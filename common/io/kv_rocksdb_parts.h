@@ -57,6 +57,12 @@ void rocks_batch_delete_range(struct kv_batch *batch, struct slice first, struct
 struct slice rocks_batch_bytes(struct kv_batch *batch);
 enum errc rocks_batch_write(struct kv *kv, struct kv_batch *batch, struct error *e);
 
+/* ---- kv_rocksdb_write.c ---- */
+
+rocksdb_writeoptions_t *rocks_write_options(void);
+/* Waits while flushes or compactions are behind, unless they fail. */
+enum errc rocks_write(struct rocks *rocks, rocksdb_writebatch_t *batch, struct error *e, const char *what);
+
 /* ---- kv_rocksdb_ranges.c ---- */
 
 /* Compacts a map that was just opened until it holds no range deletion; those that there may be lie in [first, end). */

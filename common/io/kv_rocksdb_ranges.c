@@ -23,15 +23,14 @@ static enum errc ranges_count(struct rocks *rocks, uint64_t *ret_count, struct e
 /* With empty bounds all of the map. RocksDB says nothing here of a failure, but refuses all writes after one, unless there was no room. */
 static enum errc ranges_compact(struct rocks *rocks, struct slice first, struct slice end, struct error *e)
 {
-    char *text = NULL;
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_writebatch_t *nothing = rocksdb_writebatch_create();
     rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE_BOTTOMMOST);
     rocksdb_compact_range_opt(rocks->db, options, (const char *)first.data, first.len, (const char *)end.data, end.len);
-    rocksdb_write(rocks->db, rocks->write, nothing, &text);
+    const enum errc rc = rocks_write(rocks, nothing, e, "compact");
     rocksdb_writebatch_destroy(nothing);
     rocksdb_compactoptions_destroy(options);
-    return rocks_check(text, e, "compact");
+    return rc;
 }
 
 /* On a full disk they may stay: RocksDB says nothing of that. Then this life's walks look for them, as those of 0.1.0 did. */

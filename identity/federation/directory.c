@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "identity/federation/bind_guard.h"
+#include "remote/http/system_ca.h"
 #include "remote/library.h"
 #include "remote/target_address.h"
 
@@ -11,7 +12,6 @@
 #include <ldap.h>
 #include <stdio.h>
 
-#define SYSTEM_AUTHORITIES "/etc/ssl/certs/ca-certificates.crt"
 #define LOGIN_TIMEOUTS 4 /* all searches at one server take at most so many times `timeout` */
 #define HINTS 64
 #define ATTRIBUTE_BYTES 64
@@ -24,11 +24,7 @@ static void library_begin(void);
     X(ldap_initialize) X(ldap_set_option) X(ldap_get_option) X(ldap_start_tls_s) X(ldap_sasl_bind_s) X(ldap_search_ext_s)             \
     X(ldap_first_entry) X(ldap_next_entry) X(ldap_get_dn) X(ldap_get_values_len) X(ldap_value_free_len) X(ldap_msgfree) X(ldap_memfree) \
     X(ldap_unbind_ext_s) X(ldap_err2string) X(ldap_dn_normalize)
-#if LDAP_VENDOR_VERSION_MINOR == 5
-LIBRARY(FUNCTIONS, "libldap-2.5.so.0", "libldap-2.5-0", library_begin);
-#else
-LIBRARY(FUNCTIONS, "libldap.so.2", "libldap2", library_begin);
-#endif
+LIBRARY(FUNCTIONS, LIBRARY_LDAP, library_begin);
 
 struct link {
     const struct provider *provider;
@@ -195,7 +191,7 @@ static enum errc link_open(struct link *link, const struct provider *provider, s
         !link_set(link, LDAP_OPT_CONNECT_CB, &link->on_connect)) {
         return link_fail(link, "the URL", LDAP_PARAM_ERROR, e);
     }
-    ca_file = ca_file != NULL ? ca_file : SYSTEM_AUTHORITIES;
+    ca_file = ca_file != NULL ? ca_file : system_ca_find().bundle;
     if ((is_ldaps || starts_tls) &&
         (!link_set(link, LDAP_OPT_X_TLS_CACERTFILE, ca_file) || !link_set(link, LDAP_OPT_X_TLS_REQUIRE_CERT, &demand) ||
          !link_set(link, LDAP_OPT_X_TLS_PROTOCOL_MIN, &least) || !link_set(link, LDAP_OPT_X_TLS_NEWCTX, &as_client))) {

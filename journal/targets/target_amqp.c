@@ -3,12 +3,21 @@
  */
 #include "common/base/mem.h"
 #include "journal/targets/target_kind.h"
+#include "remote/http/system_ca.h"
 #include "remote/library.h"
 #include "remote/target_address.h"
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/ssl_socket.h>
+#include <rabbitmq-c/tcp_socket.h>
+/* amqp_set_initialize_ssl_library() does nothing in these versions, but an older library may be loaded. */
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+#else
 #include <amqp.h>
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
+#endif
 #include <sys/time.h>
 
 #define FUNCTIONS(X)                                                                                                              \
@@ -17,11 +26,10 @@
     X(amqp_login) X(amqp_channel_open) X(amqp_confirm_select) X(amqp_get_rpc_reply) X(amqp_basic_publish)                         \
     X(amqp_simple_wait_frame_noblock) X(amqp_maybe_release_buffers) X(amqp_error_string2) X(amqp_connection_close)
 static void library_init(void);
-LIBRARY(FUNCTIONS, "librabbitmq.so.4", "librabbitmq4", library_init);
+LIBRARY(FUNCTIONS, LIBRARY_AMQP, library_init);
 
 #define CHANNEL 1
 #define HEARTBEAT_S 10 /* ends a write to a broker that reads nothing. None is sent between runs: see idle_ms_max */
-#define SYSTEM_CAS "/etc/ssl/certs/ca-certificates.crt"
 
 struct link {
     const struct target_config *config;
@@ -77,8 +85,8 @@ static enum errc link_connect(struct link *link, struct error *e)
     bool has_tls = strcmp(config->scheme, "amqps") == 0;
     amqp_socket_t *socket = has_tls ? lib.amqp_ssl_socket_new(link->connection) : lib.amqp_tcp_socket_new(link->connection);
     int status = socket == NULL ? AMQP_STATUS_NO_MEMORY
-                 : has_tls      ? lib.amqp_ssl_socket_set_cacert(socket, target_config_text(config, "ca-file", SYSTEM_CAS))
-                 : AMQP_STATUS_OK;
+                 : has_tls      ? lib.amqp_ssl_socket_set_cacert(socket, target_config_text(config, "ca-file", system_ca_find().bundle))
+                                : AMQP_STATUS_OK;
     status = status == AMQP_STATUS_OK ? lib.amqp_set_handshake_timeout(link->connection, &wait) : status;
     status = status == AMQP_STATUS_OK ? lib.amqp_set_rpc_timeout(link->connection, &wait) : status;
     int port = config->port != 0 ? (int)config->port : has_tls ? 5671 : 5672;

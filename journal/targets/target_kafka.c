@@ -15,7 +15,7 @@
     X(rd_kafka_conf_new) X(rd_kafka_conf_destroy) X(rd_kafka_conf_set) X(rd_kafka_conf_set_opaque) X(rd_kafka_conf_set_dr_msg_cb) \
     X(rd_kafka_conf_set_error_cb) X(rd_kafka_conf_set_log_cb) X(rd_kafka_conf_set_connect_cb) X(rd_kafka_new) X(rd_kafka_destroy) \
     X(rd_kafka_producev) X(rd_kafka_poll) X(rd_kafka_purge) X(rd_kafka_err2str)
-LIBRARY(FUNCTIONS, "librdkafka.so.1", "librdkafka1", NULL);
+LIBRARY(FUNCTIONS, LIBRARY_KAFKA, NULL);
 
 struct link {
     const struct target_config *config;

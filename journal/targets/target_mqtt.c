@@ -3,6 +3,7 @@
  */
 #include "common/base/mem.h"
 #include "journal/targets/target_kind.h"
+#include "remote/http/system_ca.h"
 #include "remote/library.h"
 #include "remote/target_address.h"
 
@@ -18,10 +19,9 @@
     X(mosquitto_disconnect) X(mosquitto_strerror) X(mosquitto_reason_string)
 /* clang-format on */
 static void library_init(void);
-LIBRARY(FUNCTIONS, "libmosquitto.so.1", "libmosquitto1", library_init);
+LIBRARY(FUNCTIONS, LIBRARY_MQTT, library_init);
 
 #define KEEPALIVE_S 120 /* no ping is sent between runs: see idle_ms_max */
-#define SYSTEM_CAS "/etc/ssl/certs/ca-certificates.crt"
 
 struct link {
     const struct target_config *config;
@@ -104,7 +104,8 @@ static int connect_begin(struct link *link)
         status = lib.mosquitto_username_pw_set(link->client, user, target_config_text(config, "password", NULL));
     }
     if (status == MOSQ_ERR_SUCCESS && has_tls) {
-        status = lib.mosquitto_tls_set(link->client, target_config_text(config, "ca-file", SYSTEM_CAS), NULL, NULL, NULL, NULL);
+        status =
+            lib.mosquitto_tls_set(link->client, target_config_text(config, "ca-file", system_ca_find().bundle), NULL, NULL, NULL, NULL);
     }
     if (status != MOSQ_ERR_SUCCESS) {
         return status;

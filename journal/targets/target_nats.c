@@ -17,7 +17,7 @@
     X(natsConnection_JetStream) X(jsCtx_Destroy) X(jsPubOptions_Init) X(js_Publish) X(natsStatus_GetText) X(nats_GetLastError)       \
     X(jsPubAck_Destroy)
 /* clang-format on */
-LIBRARY(FUNCTIONS, "libnats.so." LIBRARY_TEXT(NATS_VERSION_MAJOR) "." LIBRARY_TEXT(NATS_VERSION_MINOR), "libnats3.4", NULL);
+LIBRARY(FUNCTIONS, LIBRARY_NATS, NULL);
 
 struct link {
     const struct target_config *config;
@@ -100,14 +100,17 @@ static enum errc link_open(const struct target_config *config, void **ret_link, 
 /* The library takes any JSON without an error for an acknowledgement, even the answer of a plain subscriber. */
 static enum errc publish(struct link *link, const struct target_message *message, struct error *e)
 {
-    jsPubOptions options;
+    struct {
+        jsPubOptions known;
+        uint8_t room[256]; /* for the fields that a library newer than our header has added */
+    } options = { 0 };
     jsPubAck *ack = NULL;
     jsErrCode refusal = 0;
-    (void)lib.jsPubOptions_Init(&options);
-    options.MsgId = message->id;
-    options.MaxWait = link->config->timeout_ms;
+    (void)lib.jsPubOptions_Init(&options.known);
+    options.known.MsgId = message->id;
+    options.known.MaxWait = link->config->timeout_ms;
     const natsStatus status =
-        lib.js_Publish(&ack, link->stream, link->config->path, message->body.data, (int)message->body.len, &options, &refusal);
+        lib.js_Publish(&ack, link->stream, link->config->path, message->body.data, (int)message->body.len, &options.known, &refusal);
     const bool is_stored = status == NATS_OK && ack->Stream != NULL && ack->Stream[0] != '\0';
     lib.jsPubAck_Destroy(ack);
     if (is_stored) {

@@ -15,7 +15,7 @@
     X(PQfreemem) X(PQsendQueryParams) X(PQflush) X(PQsocket) X(PQconsumeInput) X(PQisBusy) X(PQgetResult) X(PQresultStatus)          \
     X(PQresultErrorMessage) X(PQgetisnull) X(PQntuples) X(PQclear) X(PQresultErrorField)
 /* clang-format on */
-LIBRARY(FUNCTIONS, "libpq.so.5", "libpq5", NULL);
+LIBRARY(FUNCTIONS, LIBRARY_POSTGRESQL, NULL);
 
 #define COLUMNS 5
 

@@ -1,16 +1,12 @@
 /*
  * A stream of Redis or Valkey (hiredis): one XADD for each message, with the fields id, event, bucket, key and message.
+ * Unlike the other clients hiredis is linked, because the structures that its callers read differ between its versions.
  */
 #include "common/base/mem.h"
 #include "journal/targets/target_kind.h"
-#include "remote/library.h"
 #include "remote/target_address.h"
 
 #include <hiredis/hiredis.h>
-
-#define FUNCTIONS(X) \
-    X(redisConnectWithTimeout) X(redisSetTimeout) X(redisAppendCommandArgv) X(redisGetReply) X(freeReplyObject) X(redisFree)
-LIBRARY(FUNCTIONS, "libhiredis.so." LIBRARY_TEXT(HIREDIS_SONAME), "libhiredis" LIBRARY_TEXT(HIREDIS_SONAME), NULL);
 
 #define WORDS_MAX 16
 
@@ -30,18 +26,18 @@ static void command_append(struct link *link, const struct slice *words, size_t 
         lens[used] = words[i].len;
         used += words[i].data != NULL;
     }
-    (void)lib.redisAppendCommandArgv(link->context, used, texts, lens); /* what fails here fails its reply */
+    (void)redisAppendCommandArgv(link->context, used, texts, lens); /* what fails here fails its reply */
 }
 
 static enum errc reply_take(struct link *link, struct error *e)
 {
     void *data = NULL;
-    if (lib.redisGetReply(link->context, &data) != REDIS_OK) {
+    if (redisGetReply(link->context, &data) != REDIS_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "%s", link->context->errstr);
     }
     const redisReply *reply = data;
     enum errc rc = reply->type != REDIS_REPLY_ERROR ? ERRC_OK : error_set(e, ERRC_UNAVAILABLE, "%s", reply->str);
-    lib.freeReplyObject(data);
+    freeReplyObject(data);
     return rc;
 }
 
@@ -55,7 +51,7 @@ static enum errc link_prepare(struct link *link, struct timeval wait, struct err
     const struct target_config *config = link->config;
     const char *password = target_config_text(config, "password", NULL);
     enum errc rc = ERRC_OK;
-    if (link->context == NULL || link->context->err != 0 || lib.redisSetTimeout(link->context, wait) != REDIS_OK) {
+    if (link->context == NULL || link->context->err != 0 || redisSetTimeout(link->context, wait) != REDIS_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "%s", link->context != NULL ? link->context->errstr : "no memory");
     }
     if (password != NULL) {
@@ -72,20 +68,19 @@ static enum errc link_prepare(struct link *link, struct timeval wait, struct err
 static void link_close(void *data)
 {
     struct link *link = data;
-    lib.redisFree(link->context);
+    redisFree(link->context);
     mem_free(link);
 }
 
 static enum errc link_open(const struct target_config *config, void **ret_link, struct error *e)
 {
     const struct timeval wait = { .tv_sec = config->timeout_ms / 1000 };
-    enum errc rc = library_load(&library, e);
-    rc = rc == ERRC_OK ? target_address_check(config->forbidden, config->host, e) : rc;
+    enum errc rc = target_address_check(config->forbidden, config->host, e);
     if (rc != ERRC_OK) {
         return rc;
     }
     struct link *link = mem_zalloc(sizeof(*link));
-    *link = (struct link){ config, lib.redisConnectWithTimeout(config->host, config->port != 0 ? (int)config->port : 6379, wait) };
+    *link = (struct link){ config, redisConnectWithTimeout(config->host, config->port != 0 ? (int)config->port : 6379, wait) };
     rc = link_prepare(link, wait, e);
     if (rc != ERRC_OK) {
         link_close(link);

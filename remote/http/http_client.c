@@ -10,6 +10,7 @@
 #include "gateway/s3/s3_request.h"
 #include "remote/http/backoff.h"
 #include "remote/http/http_sign.h"
+#include "remote/http/http_trust.h"
 
 #include <curl/curl.h>
 #include <netdb.h>
@@ -219,12 +220,7 @@ static void route_set(struct http_transfer *transfer)
         (void)curl_easy_setopt(curl, CURLOPT_CONNECT_TO, transfer->tunnel);
         (void)curl_easy_setopt(curl, CURLOPT_HTTPPROXYTUNNEL, 1L);
     }
-    if (route->ca_file != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, route->ca_file);
-    }
-    if (route->ca_file != NULL && route->trusts_ca_file_only) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    }
+    http_trust_set(curl, route->ca_file, route->trusts_ca_file_only);
     if (route->needs_http1) {
         (void)curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     }

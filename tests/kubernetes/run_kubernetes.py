@@ -364,7 +364,8 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the machines are taken down on the way out
     try:
         need_privileges()
-        image = os.environ.get("CAIRN_IMAGE") or os.path.join(ROOT, process.run(["tools/image.sh"], None, ROOT, WAIT_S).strip())
+        image = os.environ.get("CAIRN_IMAGE") or os.path.join(
+            ROOT, process.run(["tools/dist/dist.py", "image"], None, ROOT, WAIT_S).strip())
         if kubeconform_agrees in wanted:
             schemas.kubeconform()  # fetched while there is a network
         isolate()

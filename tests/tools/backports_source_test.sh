@@ -11,9 +11,9 @@ failed=0
 
 begin() { rm -rf "$work/apt"; mkdir -p "$work/apt/sources.list.d"; }
 
-expect() { # name; the expected text on standard input
+expect() { # name [codename suite]; the expected text on standard input
     wanted=$(cat)
-    got=$("$derive" "$work/apt" bookworm bookworm-backports 2>/dev/null) || got=none
+    got=$("$derive" "$work/apt" "${2:-bookworm}" "${3:-bookworm-backports}" 2>/dev/null) || got=none
     if [ "$got" = "$wanted" ]; then
         passed=$((passed + 1))
         echo "ok backports-source: $1"
@@ -118,6 +118,18 @@ X
 echo "deb http://mirror.example/debian trixie main" > "$work/apt/sources.list"
 expect "nothing that fits" <<'X'
 none
+X
+
+begin
+cat > "$work/apt/sources.list" <<'X'
+deb http://mirror.example/debian stable main
+deb http://mirror.example/debian-security stable-security main
+X
+expect "the security archive of another release" trixie-security bookworm-security <<'X'
+Types: deb
+URIs: http://mirror.example/debian-security
+Suites: bookworm-security
+Components: main
 X
 
 echo "suite backports-source: $passed passed, $failed failed, 0 skipped"

@@ -5,7 +5,6 @@
 
 Each container has a network of its own, so no port is taken from anybody, and a root that cannot be written.
 """
-import glob
 import json
 import os
 import re
@@ -20,6 +19,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, "tests", "clients", "lib"))
 
 from counter import Counter, NeedsPrivilege, Skip, choose  # noqa: E402
+from tls_server import TlsServer  # noqa: E402
 from waiting import until  # noqa: E402
 
 START_S = 60
@@ -87,6 +87,17 @@ class Container:
         run("runc", "delete", "--force", self.name)
 
 
+def keep_first_architecture(layout):
+    """umoci cannot choose among those of `make dist`."""
+    with open(os.path.join(layout, "index.json"), encoding="utf-8") as f:
+        index = json.load(f)
+    top = index["manifests"][0]
+    with open(os.path.join(layout, "blobs", *top["digest"].split(":")), encoding="utf-8") as f:
+        top.update(json.load(f).get("manifests", [top])[0])
+    with open(os.path.join(layout, "index.json"), "w", encoding="utf-8") as f:
+        json.dump(index, f)
+
+
 class Image:
     """The built file, unpacked into a bundle as engines do it."""
 
@@ -99,6 +110,7 @@ class Image:
             listed = json.load(f)[0]
         with open(os.path.join(layout, listed["Config"]), encoding="utf-8") as f:
             self.settings = json.load(f)["config"]
+        keep_first_architecture(layout)
         self.bundle = os.path.join(base, "bundle")
         done = run("umoci", "unpack", "--image", f"{layout}:{listed['RepoTags'][0].split(':')[1]}", self.bundle)
         assert done.returncode == 0, done.stderr
@@ -181,23 +193,31 @@ def takes_the_command_of_minio(image):
               env=["MINIO_ROOT_USER=imagetest", "MINIO_ROOT_PASSWORD=imagetestsecret"])
 
 
-def package_goes_and_comes(image):
-    """In the image's Debian, which has had nothing but the package's own dependencies: removed, purged, installed, upgraded."""
+def has_what_scripts_call(image):
+    """The chart's scripts, `cairn support bundle` and `kubectl cp`, and the health check in bash that people use with MinIO."""
+    script = """printf '"zone": "a"\\n' | cat | grep -F zone | head -n 1 | cut -d '"' -f 4; sleep 0
+        timeout 60s bash -c ':>/dev/tcp/127.0.0.1/9000'
+        cd /dev/shm
+        CAIRN_ACCESS_KEY=imagetest CAIRN_SECRET_KEY=imagetestsecret TMPDIR=/dev/shm cairn support bundle
+        tar -tzf ./*.tar.gz
+        cairn version --verbose"""
+    done = one_start(image, image.volume(), lambda container: container.run("sh", "-euc", script))
+    assert done.returncode == 0 and done.stdout.startswith("a\n") and "not installed" not in done.stdout, done
+
+
+def takes_another_authority(image):
+    """As a Dockerfile that starts from the image adds one."""
     root = os.path.join(image.bundle, "rootfs")
-    shutil.copy(sorted(glob.glob(os.path.join(ROOT, "build", "deb", "cairn_*.deb")))[-1], os.path.join(root, "cairn.deb"))
-    kept = os.path.join(root, "var/lib/cairn/kept")
-    with open(kept, "w", encoding="utf-8") as f:
-        f.write("identity")
-    for step, is_there in ((("--remove", "cairn"), False), (("--purge", "cairn"), False), (("--install", "/cairn.deb"), True),
-                           (("--install", "/cairn.deb"), True)):
-        done = run("chroot", root, "dpkg", *step)
-        assert done.returncode == 0 and "warning" not in done.stderr.lower(), f"dpkg {step}: {done.stderr}"
-        assert os.path.exists(os.path.join(root, "usr/bin/cairn")) == is_there and os.path.exists(kept), step
-        assert os.path.exists(os.path.join(root, "etc/cairn/cairn.ini")) == (step[0] != "--purge"), step
-        assert run("chroot", root, "getent", "passwd", "cairn").returncode == 0, step
-        assert run("chroot", root, "dpkg", "--audit").stdout == "", step
-    mode = os.stat(os.path.join(root, "var/lib/cairn")).st_mode & 0o7777
-    assert mode == 0o700, oct(mode)
+    with TlsServer() as server:
+        status = ["chroot", root, "cairn", "status", *server.admin_words()[:2]]
+        env = {"PATH": "/usr/sbin:/usr/bin", "CAIRN_ACCESS_KEY": server.access, "CAIRN_SECRET_KEY": server.secret}
+        assert run(*status, env=env).returncode == 1
+        shutil.copy(server.cert, os.path.join(root, "usr/local/share/ca-certificates/own.crt"))
+        for command in (["chroot", root, "update-ca-certificates"], status):
+            done = run(*command, env=env)
+            assert done.returncode == 0, done
+    with open(os.path.join(root, "etc/ssl/certs/ca-certificates.crt"), encoding="ascii") as f:
+        assert f.read().count("BEGIN CERTIFICATE") > 100, "the public authorities are gone"
 
 
 def says_what_the_dockerfile_says(image):
@@ -214,13 +234,13 @@ def says_what_the_dockerfile_says(image):
 
 
 CASES = (serves_as_root, serves_as_any_user, names_the_owner_of_a_volume, is_unhealthy_where_nothing_serves, takes_the_command_of_minio,
-         says_what_the_dockerfile_says, package_goes_and_comes)
+         says_what_the_dockerfile_says, has_what_scripts_call, takes_another_authority)
 
 
 def containers_run():
     if os.geteuid() != 0:
         raise NeedsPrivilege("only root can give a volume to another user")
-    missing = [name for name in ("mmdebstrap", "umoci", "runc") if shutil.which(name) is None]
+    missing = [name for name in ("umoci", "runc") if shutil.which(name) is None]
     if missing:
         raise Skip(f"no {' and no '.join(missing)} here")
     with tempfile.TemporaryDirectory() as base:  # the smallest container: this machine's own programs
@@ -245,7 +265,7 @@ def built_image():
     containers_run()
     if "CAIRN_IMAGE" in os.environ:
         return os.environ["CAIRN_IMAGE"]
-    built = run("tools/image.sh")
+    built = run("tools/dist/dist.py", "image")
     assert built.returncode == 0, built.stderr[-2000:]
     return os.path.join(ROOT, built.stdout.strip())
 

@@ -6,7 +6,6 @@
 import os
 import re
 import shutil
-import stat
 import subprocess
 import sys
 import tempfile
@@ -28,7 +27,7 @@ def run(*argv, **more):
 
 def control_is_complete(deb, root):
     fields = dict(line.split(": ", 1) for line in run("dpkg-deb", "--field", deb).stdout.splitlines() if re.match(r"\w[\w-]*: ", line))
-    for word in ("libc6", "librocksdb", "libuv1", "libssl", "adduser"):
+    for word in ("libc6", "librocksdb", "libuv1", "libssl", "passwd"):
         assert word in fields["Depends"], f"{word} is not in Depends: {fields['Depends']}"
     assert "libraft" not in fields["Depends"], "Debian 12 has only an older one"
     assert fields["Architecture"] == run("dpkg", "--print-architecture").stdout.strip()
@@ -37,7 +36,7 @@ def control_is_complete(deb, root):
         script = run("dpkg-deb", "--info", deb, name).stdout
         check = subprocess.run(["sh", "-n"], input=script, capture_output=True, text=True)
         assert script.startswith("#!/bin/sh\n") and check.returncode == 0, f"{name}: {check.stderr}"
-    assert run("dpkg-deb", "--info", deb, "conffiles").stdout == "/etc/cairn/cairn.ini\n"
+    assert run("dpkg-deb", "--info", deb, "conffiles").stdout == "", "dpkg would ask about an edited cairn.ini"
 
 
 def files_are_roots_and_closed(deb, root):
@@ -45,8 +44,13 @@ def files_are_roots_and_closed(deb, root):
         mode, owner = line.split()[:2]
         assert owner == "root/root", line
         assert (mode[8] != "w" or mode[0] == "l") and "s" not in mode, line
-    mode = stat.S_IMODE(os.stat(os.path.join(root, "etc/cairn/cairn.ini")).st_mode)
-    assert mode == 0o640, oct(mode)
+    assert os.listdir(os.path.join(root, "etc/cairn")) == [], "postinst creates cairn.ini, closed to others (tests/dist/dist_test.py)"
+
+
+def documents_are_there(deb, root):
+    pages = run("find", "docs", "-name", "*.md", "-not", "-path", "docs/man/*", "-printf", "%P\n").stdout.split()
+    for name in (*pages, "LICENSE", "copyright", "licenses/raft.txt", "examples/as-code/opentofu/main.tf"):
+        assert os.path.isfile(os.path.join(root, "usr/share/doc/cairn", name)), name
 
 
 def program_runs(deb, root):
@@ -55,7 +59,7 @@ def program_runs(deb, root):
     package = run("dpkg-deb", "--field", deb, "Version").stdout.strip()
     assert (version.returncode, version.stdout) == (0, f"cairn {package}\n"), version
     for role in ROLES:  # the shipped configuration is well formed, and says of itself what is missing
-        start = run(program, role, "--config", os.path.join(root, "etc/cairn/cairn.ini"))
+        start = run(program, role, "--config", os.path.join(root, "usr/share/cairn/cairn.ini"))
         assert start.returncode == 2 and ("at least one directory" in start.stderr or "--data DIR" in start.stderr), start
 
 
@@ -158,6 +162,7 @@ def units_are_judged(deb, root):
 # What stands in for programs of the installed system: `systemctl` knows a voter that finds no majority and a storage node that is fine.
 STAND_INS = {
     "getent": "exit 0",
+    "install": "exit 0",
     "chown": "exit 0",
     "chmod": "exit 0",
     "systemctl": """echo "$*" >>"$CALLS"
@@ -197,13 +202,13 @@ def upgrade_does_not_wait_for_a_majority(deb, root):
 
 CASES = (control_is_complete, files_are_roots_and_closed, program_runs, manual_is_there, manual_has_every_verb,
          examples_name_this_version, balancer_example_is_valid, units_are_sound, units_wait_for_mounts, units_are_judged,
-         upgrade_does_not_wait_for_a_majority)
+         upgrade_does_not_wait_for_a_majority, documents_are_there)
 
 
 def main():
     counter, cases = Counter("package"), {case.__name__: case for case in CASES}
     chosen = choose(cases, sys.argv[1:])
-    built = run("tools/package_deb.sh")
+    built = run("tools/dist/dist.py", "deb")
     assert built.returncode == 0, built.stderr
     deb = os.path.join(ROOT, built.stdout.strip())
     with tempfile.TemporaryDirectory() as root:

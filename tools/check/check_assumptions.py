@@ -7,7 +7,7 @@ import subprocess
 import tree
 
 PAGE = "docs/internals/assumptions.md"
-HEADING = re.compile(r"^## .*: (\S+) (\d[\w.]*)$", re.M)
+HEADING = re.compile(r"^## .*: (\S+) (\d[\w., ]*)$", re.M)
 
 
 def installed(package: str) -> str:
@@ -34,7 +34,7 @@ def main() -> None:
     if findings:
         tree.finish(findings)
     others = [f"{package} {installed(package) or 'none'} is installed, {PAGE} was read in {version}"
-              for package, version in HEADING.findall(page) if installed(package) != version]
+              for package, version in HEADING.findall(page) if installed(package) not in version.split(", ")]
     if others:
         print("NOTE", "; ".join(others))
 

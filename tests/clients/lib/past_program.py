@@ -43,4 +43,6 @@ def source_take(folder: str, commit: str) -> None:
 
 
 def program_of(commit: str) -> str:
+    if subprocess.run(["pkg-config", "--exists", "libh2o", "rocksdb < 8"], check=False).returncode != 0:
+        raise Skip(f"the program of {commit} needs the libh2o and RocksDB of Debian 12")
     return build(source_of(commit), "release", "cairn")

@@ -1,0 +1,24 @@
+# Builds the few files of h2o that Cairn uses: sockets, TLS, buffers and the parser of request heads.
+# Debian 13 has no libh2o, and Debian 12 no static one.
+set(CAIRN_H2O_SOURCE "" CACHE PATH "the unpacked source of h2o 2.2; by default Debian 12's source package is fetched")
+set(h2o_source ${CAIRN_H2O_SOURCE})
+if(NOT h2o_source)
+    set(h2o_source ${CMAKE_SOURCE_DIR}/build/sources/h2o)
+    if(NOT EXISTS ${h2o_source}/cairn-version)
+        execute_process(COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tools/dist/dist.py h2o RESULT_VARIABLE failed)
+        if(failed)
+            message(FATAL_ERROR "libh2o is not installed and its source could not be fetched. Name a copy with -DCAIRN_H2O_SOURCE=FOLDER.")
+        endif()
+    endif()
+endif()
+
+set(h2o_files lib/common/cache.c lib/common/memory.c lib/common/socket.c lib/common/string.c lib/common/timeout.c
+              deps/picohttpparser/picohttpparser.c)
+list(TRANSFORM h2o_files PREPEND ${h2o_source}/)
+add_library(h2o_parts STATIC ${h2o_files})
+set_target_properties(h2o_parts PROPERTIES C_EXTENSIONS ON)
+target_include_directories(h2o_parts SYSTEM PUBLIC ${h2o_source}/include
+                           PRIVATE ${h2o_source}/deps/klib ${h2o_source}/deps/picohttpparser)
+target_compile_options(h2o_parts PRIVATE -w -UNDEBUG -fno-sanitize=all) # as Debian builds it
+target_link_libraries(h2o_parts PUBLIC PkgConfig::UV OpenSSL::SSL)
+add_library(PkgConfig::H2O ALIAS h2o_parts)
