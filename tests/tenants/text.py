@@ -11,6 +11,7 @@ import urllib.parse
 from tenant_world import account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until, user, verb
 
 # isort: split
+from objects_world import serve
 from server_world import binary
 
 IN_XML = "\x9b2J\x85\u202e\u2066\u2028\u200f\nFORGED \xe9"  # XML cannot carry ESC
@@ -20,6 +21,7 @@ UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e
 # These run a process or work on the operator's own files and keys. They print nothing that a user has stored.
 WITHOUT_USERS_TEXT = {"server", "cluster", "storage-node", "gateway", "login", "recovery", "credentials", "bench", "version", "help",
                       "completion", "profile"}
+OBJECT_COMMANDS = {"ls", "cp", "cat", "rm", "share", "event"}  # these have a case of their own
 
 
 def keys_of(up):
@@ -28,7 +30,8 @@ def keys_of(up):
 
 def printed(up, *words):
     """(exit status, both streams). It reads bytes because text mode would hide a carriage return."""
-    run = subprocess.run([binary(), *words, "--admin", f"127.0.0.1:{up.admin_port}"], env=up.world.environment(keys_of(up)),
+    env = up.world.environment({**keys_of(up), "CAIRN_ENDPOINT": f"http://127.0.0.1:{up.port}"})
+    run = subprocess.run([binary(), *words, "--admin", f"127.0.0.1:{up.admin_port}"], env=env,
                          stdin=subprocess.DEVNULL, capture_output=True, timeout=300, cwd=up.world.base, check=False)
     return run.returncode, (run.stdout + run.stderr).decode()
 
@@ -107,7 +110,8 @@ def every_command_escapes_users_text(world):
     store = HostileStore(world)
     showing, others = store.commands_that_show_the_text(), other_commands()
     known = set(re.findall(r"^  ([a-z-]+) ", world.cairn("help", "--all").stdout, re.M))
-    equal(known - WITHOUT_USERS_TEXT - {words[0] for words in showing + others}, {"trace"}, "commands that the loop does not run")
+    equal(known - WITHOUT_USERS_TEXT - {words[0] for words in showing + others}, {"trace", *OBJECT_COMMANDS},
+          "commands that the loop does not run")
     faults = []
     for options in ([], ["--json"]):
         for words in showing + others:
@@ -120,6 +124,34 @@ def every_command_escapes_users_text(world):
             faults.append(f"trace {options}")
     true(not faults, "\n".join(faults))
     has(printed(store.up, "explain", "lake", KEY)[1], ["lake/k\\x1b[2J\\x0d\\x7f\\xc2\\x9b2J", "\\x0aFORGED \xe9\n"])
+
+
+def object_commands_escape_users_text(world):
+    store = HostileStore(world)
+    up, s3 = store.up, store.acme.s3
+    s3.create_bucket(Bucket="held", ObjectLockEnabledForBucket=True)
+    for key in (KEY, IN_XML, f"{KEY}/../x"):
+        s3.put_object(Bucket="held", Key=key, Body=b"x", ObjectLockLegalHoldStatus="ON")
+    links = world.dir("links")
+    os.symlink("absent", os.path.join(links, KEY))
+    verb(up, "target", "add", "hook", "webhook", serve(lambda request: (200, {}, b"")))
+    equal(printed(up, "bucket", "create", "hooked")[0], 0, "a bucket that may use the target")
+    rule = IN_XML.replace("\n", "")
+    commands = [
+        (0, "ls", "held"), (0, "ls", "-r", "--versions", "held"), (1, "ls", f"held/absent{KEY}"), (0, "share", f"held/{KEY}"),
+        (1, "cp", "-r", "s3://held", "copies"), (0, "cp", "-r", links, "s3://held"), (1, "cat", f"held/absent{KEY}"),
+        (1, "rm", f"held/absent{KEY}"), (1, "rm", "--all-versions", "--yes", f"held/{KEY}"),
+        (1, "bucket", "delete", "held", "--force", "--yes"), (2, "bucket", "create", KEY), (1, "bucket", "deny", "lake", "--user", KEY),
+        (0, "bucket", "allow", "sealed", "--user", "app", "--read"), (0, "lifecycle", "list", "lake"),
+        (0, "lifecycle", "add", "lake", "--id", rule, "--expire", "9d"), (0, "lifecycle", "remove", "lake", rule),
+        (0, "event", "add", "hooked", "--target", "hook", "--id", rule, "--prefix", rule), (0, "event", "list", "hooked"),
+        (0, "event", "remove", "hooked", rule),
+    ]
+    equal(OBJECT_COMMANDS - {words[1] for words in commands}, set(), "commands that the loop does not run")
+    for wanted, *words in commands + [(*words, "--json") for words in commands if words[1] != "cat"]:
+        status, text = printed(up, *words)
+        equal((status, "FORGED" in text, UNSAFE.findall(text)), (wanted, True, []), f"{words} prints {text!r}")
+    equal([entry["key"] for entry in json.loads(printed(up, "ls", f"lake/{KEY}", "--json")[1])["entries"]], [KEY], "keys with --json")
 
 
 def json_and_policies_keep_their_values(world):
@@ -177,4 +209,4 @@ def usage_names_are_not_formulas(world):
 
 if __name__ == "__main__":
     run_cases("tenant_text", [every_command_escapes_users_text, json_and_policies_keep_their_values, logs_escape_users_text,
-                              csv_cells_are_not_formulas, usage_names_are_not_formulas])
+                              csv_cells_are_not_formulas, usage_names_are_not_formulas, object_commands_escape_users_text])
