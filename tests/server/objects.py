@@ -10,6 +10,7 @@ import os
 import random
 import re
 import signal
+import struct
 import subprocess
 import threading
 import urllib.request
@@ -104,6 +105,40 @@ def single_files_and_pipes(world):
     sh.run("chmod 640 b; ln -s b link; cairn cp s3://box/rest link")
     equal((private.read_bytes(), private.stat().st_mode & 0o777), (b"two\n", 0o640), "a replaced file")
     equal(sh.run("mkfifo pipe; cat pipe & cairn cp s3://box/rest pipe; wait"), "two\n", "a named pipe")
+
+
+def descriptors_are_not_replaced(world):
+    sh = Shell(world)
+    sh.put("k")
+    log = sh.write("log", b"old ")
+    for destination in ("/dev/fd/1 >>log", "/dev/stderr 2>>log", "/dev/fd/7 7>>log", "/proc/self/fd/7 7>>log"):
+        sh.run(f"cairn cp s3://box/k {destination}")
+    equal(log.read_bytes(), b"old xxxx", "the file behind the descriptors")
+
+
+def closed_streams_are_not_reused(world):
+    sh = Shell(world)
+    sh.put("k")
+    sh.run("cairn cat box/k >&-", 1, "Bad file descriptor")
+    sh.run("cairn cp - s3://box/k <&-", 1, "Bad file descriptor")
+    equal(sh.run("cairn cat box/k <&- 2>&-"), "x", "the object")
+
+
+def a_replaced_file_gains_no_readers(world):
+    sh = Shell(world)
+    sh.put("shared", "plain")
+    shared, plain = sh.write("out/shared"), sh.write("out/plain")
+    entries = ((0x01, 6, -1), (0x02, 6, os.getuid()), (0x04, 0, -1), (0x10, 6, -1), (0x20, 0, -1))  # owner, a user, group, mask, others
+    acl, name = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries), "system.posix_acl_access"
+    try:
+        os.setxattr(shared, name, acl)
+    except OSError as error:
+        raise NeedsPrivilege("the file system has no ACLs") from error
+    sh.run("cairn cp s3://box/shared out")
+    equal(os.getxattr(shared, name), acl, "the file's ACL")
+    os.setxattr(plain.parent, "system.posix_acl_default", acl)
+    sh.run("cairn cp s3://box/plain out")
+    true(name not in os.listxattr(plain), "the file has inherited the folder's ACL")
 
 
 def requests_run_in_parallel(world):
@@ -358,6 +393,16 @@ def versions_and_locks(world):
     equal(sh.run("cairn cat safe/k"), "one", "the locked version")
 
 
+def a_protected_bucket_is_not_emptied(world):
+    sh = Shell(world)
+    acme = sh.json("cairn account create acme")
+    sh.run("cairn bucket create kept; cairn cp - s3://kept/k", user=acme)
+    guard = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteBucket", "Resource": "arn:aws:s3:::kept"}
+    configure(sh, "/kept", "policy", json.dumps({"Statement": [guard]}))
+    sh.run("cairn bucket delete kept --force --yes", 1, "AccessDenied", user=acme)
+    equal(sh.keys("kept"), ["k"], "objects")
+
+
 def links_with_temporary_keys(world):
     sh = Shell(world)
     sh.put("a b+c?é", data=b"")
@@ -376,7 +421,11 @@ def mistakes_are_named(world):
              "cp -r d d s3://box": "one source", "cp -r s3://box -": "folder", "cp -r s3://box ''": "empty",
              "cp d/f s3://box --parallel 0": "1 to 64", "cp d/f s3://box --part-size 1MiB": "5MiB", "cp s3://box/d/k - --json": "--json",
              "cp d/f s3://box --version-id v": "download", "cp s3://box/d/k . --content-type t": "uploads", "cat box": "is a bucket",
-             "ls -r": "need a bucket", "rm s3://box": "is a bucket", "rm box/d/k --version-id ''": "one version",
+             "cp d/f s3://box/.": "literally", "cp -r d s3://box/./": "literally", "cp d/f s3://box//d/": "literally",
+             "cp s3://box/d/k S3://box/j": "looks like a URL", "cp s3://box/d/k s3:/box/j": "looks like a URL",
+             "cp s3://box/d/k g --version-id ''": "empty", "cat box/d/k --version-id ''": "empty", "share box/d/k --version-id ''": "empty",
+             "ls -r": "need a bucket", "rm s3://box": "is a bucket", "rm box/d/k --version-id ''": "empty",
+             "rm -r box/d --version-id v": "one version",
              "share box/d/k --expires 8d": "7d", "bucket create Box": "lowercase", "bucket delete s3://box/d --force --yes": "bucket",
              "bucket allow box --user app": "--read", "lifecycle add box": "needs", "lifecycle add box --expire 36h": "days",
              "lifecycle add box --expire 1d --prefix ''": "--prefix", "lifecycle add box --transition 30d": "together",
@@ -441,6 +490,45 @@ def rights_do_not_pass_to_reused_names(world):
     via = relay(sh, lambda request: request.command == "PUT" and refusal)
     sh.run(f'cairn bucket allow box --user late --read {via} --admin "$CAIRN_ADMIN"', 1, "MalformedPolicy")
     true(sh.json("cairn bucket allow box --user late --read")["created"], "the second attempt prints keys")
+
+
+def statement(effect, user, action, **more):
+    return {"Effect": effect, "Principal": {"AWS": user}, "Action": action, "Resource": ["arn:aws:s3:::box", "arn:aws:s3:::box/*"], **more}
+
+
+def a_new_user_inherits_no_statement(world):
+    sh = Shell(world)
+    for shape in (str, lambda arn: [arn]):
+        sh.run("cairn bucket allow box --user app --read")
+        old = statement("Allow", shape(sh.json("cairn user show app")["arn"]), "s3:*")
+        configure(sh, "/box", "policy", json.dumps({"Statement": [old]}))
+        sh.run("cairn user delete app")
+        sh.run("cairn bucket allow box --user app --read", 1, "an earlier user")
+        sh.run("cairn user show app", 1)
+        sh.s3.request("DELETE", "/box", "policy")
+
+
+def similar_statements_are_kept(world):
+    sh = Shell(world)
+    sh.run("cairn bucket allow box --user app --read")
+    app = sh.json("cairn user show app")
+    own = [statement("Deny", app["arn"], "s3:GetObject", Sid=f"CairnAllowRead{app['user_id']}Except"),
+           statement("Allow", app["arn"], "s3:PutObjectAcl", Sid="CairnAllowWriteAcls")]
+    configure(sh, "/box", "policy", json.dumps({"Statement": own}))
+    sh.run("cairn bucket allow box --user other --read; cairn bucket deny box --user other")
+    answer = sh.s3.request("GET", "/box", "policy")
+    equal(answer.status, 200, "GetBucketPolicy")
+    equal(json.loads(answer.body)["Statement"], own, "statements")
+
+
+def deny_reports_listing_and_deleting(world):
+    sh = Shell(world)
+    sh.run("cairn bucket allow box --user app --read")
+    arn = sh.json("cairn user show app")["arn"]
+    for action, right, other in (("s3:ListBucket", "--read", "--write"), ("s3:DeleteObject", "--write", "--read")):
+        configure(sh, "/box", "policy", json.dumps({"Statement": [statement("Allow", arn, action)]}))
+        sh.run(f"cairn bucket deny box --user app {right}", 1, action)
+        sh.run(f"cairn bucket deny box --user app {other}")
 
 
 def allow_stays_within_the_account(world):
@@ -516,7 +604,9 @@ CASES = {case.__name__: case for case in (
     keys_stay_inside_the_folder, a_changing_source_fails, damage_is_detected, failed_requests_are_repeated, tls_and_another_region,
     removal_takes_only_what_it_announced, listings_have_several_pages, versions_and_locks, links_with_temporary_keys, mistakes_are_named,
     allow_and_deny, rights_do_not_pass_to_reused_names, allow_stays_within_the_account, lifecycle_rules_keep_the_others,
-    event_rules_keep_the_others)}
+    event_rules_keep_the_others, descriptors_are_not_replaced, closed_streams_are_not_reused,
+    a_replaced_file_gains_no_readers, a_protected_bucket_is_not_emptied, a_new_user_inherits_no_statement, similar_statements_are_kept,
+    deny_reports_listing_and_deleting)}
 
 if __name__ == "__main__":
     run_cases("objects", CASES)

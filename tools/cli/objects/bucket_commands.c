@@ -90,7 +90,7 @@ static enum errc content_refuse(void *data, const struct listed_entry *entry, st
                      removal->url->bucket);
 }
 
-static enum errc bucket_empty(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
+static enum errc deletion_confirm(const struct command_call *call, struct s3_session *session, struct removal *removal, struct error *e)
 {
     const struct object_listing listing = { removal->url, LISTING_TREE, true, command_has(call, "--force") ? removal_add : content_refuse,
                                             removal };
@@ -102,7 +102,29 @@ static enum errc bucket_empty(const struct command_call *call, struct s3_session
     const enum errc rc = dialog_confirm(call, what, e);
     mem_free(what);
     mem_free(amount);
-    return rc == ERRC_OK ? removal_run(removal, session, e) : rc;
+    return rc;
+}
+
+/* EXISTS if only the bucket's contents are in the way. */
+static enum errc deletion_request(struct s3_session *session, const struct object_url *url, struct error *e)
+{
+    struct s3_call request;
+    s3_call_for(&request, "DELETE", url);
+    if (s3_session_run(session, &request, e) != ERRC_OK && s3_call_has_code(&request, "BucketNotEmpty")) {
+        e->code = ERRC_EXISTS;
+    }
+    s3_call_end(&request);
+    return e->code;
+}
+
+/* It tries the bucket first, so that a bucket which may not be deleted keeps its contents. */
+static enum errc deletion_run(struct s3_session *session, struct removal *removal, struct error *e)
+{
+    if (deletion_request(session, removal->url, e) != ERRC_EXISTS) {
+        return e->code;
+    }
+    error_clear(e);
+    return removal_run(removal, session, e) == ERRC_OK ? deletion_request(session, removal->url, e) : e->code;
 }
 
 static void format_deleted(const json_t *json)
@@ -117,15 +139,11 @@ static enum errc delete_run(const struct command_call *call, struct s3_session *
         return e->code;
     }
     struct removal removal = { .url = &url, .has_versions = true };
-    enum errc rc = bucket_empty(call, session, &removal, e);
-    removal_done(&removal);
-    if (rc != ERRC_OK) {
-        return rc;
+    enum errc rc = deletion_confirm(call, session, &removal, e);
+    if (rc == ERRC_OK) {
+        rc = deletion_run(session, &removal, e);
     }
-    struct s3_call request;
-    s3_call_for(&request, "DELETE", &url);
-    rc = s3_session_run(session, &request, e);
-    s3_call_end(&request);
+    removal_done(&removal);
     if (rc == ERRC_OK) {
         json_t *result = json_pack("{s:s,s:I}", "bucket", url.bucket, "removed", (json_int_t)removal.removed_count);
         (void)admin_answer_print(call, result, format_deleted);

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -51,7 +52,13 @@ static enum errc destination_read(struct copy *copy, struct error *e)
         const enum errc rc = object_url_parse(copy->destination, &copy->url, e);
         copy->kind = TO_STORE;
         copy->is_into_folder = object_key_is_folder(copy->url.key);
+        if (rc == ERRC_OK && !object_key_is_safe_path(copy->url.key)) { /* each copy to "s3://BUCKET/." would replace the last */
+            return error_set(e, ERRC_INVALID, "S3 takes '.', '..' and '//' literally: write '%.150s' without them", copy->destination);
+        }
         return rc;
+    }
+    if (strncasecmp(copy->destination, "s3:", strlen("s3:")) == 0 || strstr(copy->destination, "://") != NULL) {
+        return error_set(e, ERRC_INVALID, "'%.150s' looks like a URL: write s3://BUCKET/KEY, or ./PATH for a file", copy->destination);
     }
     copy->kind = local_path_is_stream(copy->destination) ? TO_STREAM : TO_DISK;
     copy->is_into_folder = object_key_is_folder(copy->destination) || is_local_folder(copy->destination);

@@ -10,17 +10,34 @@
 #include "tools/cli/objects/s3_session.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
-#define RIGHT_COUNT 2
+#define RIGHT_COUNT    2
+#define USER_ID_PREFIX "AIDA"
+#define ANY_OBJECT     "/example"
+
+/* A request that is simulated to learn what a user can do. */
+struct probe {
+    const char *action, *path;
+};
 
 static const struct right {
     const char *name, *option, *sid_prefix;
-    const char *actions; /* with spaces between; the first stands for all when access is simulated */
+    struct probe typical, second; /* `deny` also checks the second */
+    const char *actions;          /* with spaces between */
 } rights[RIGHT_COUNT] = {
-    { "read", "--read", "CairnAllowRead",
+    { "read",
+      "--read",
+      "CairnAllowRead",
+      { "s3:GetObject", ANY_OBJECT },
+      { "s3:ListBucket", "" },
       "s3:GetObject s3:GetObjectVersion s3:GetObjectTagging s3:GetObjectVersionTagging s3:GetObjectAttributes s3:ListBucket "
       "s3:ListBucketVersions s3:GetBucketLocation s3:GetBucketVersioning" },
-    { "write", "--write", "CairnAllowWrite",
+    { "write",
+      "--write",
+      "CairnAllowWrite",
+      { "s3:PutObject", ANY_OBJECT },
+      { "s3:DeleteObject", ANY_OBJECT },
       "s3:PutObject s3:DeleteObject s3:PutObjectTagging s3:DeleteObjectTagging s3:AbortMultipartUpload s3:ListMultipartUploadParts "
       "s3:ListBucketMultipartUploads s3:GetBucketLocation" },
 };
@@ -160,10 +177,53 @@ static enum errc policy_put(const struct grant *grant, struct error *e)
     return rc;
 }
 
+static bool statement_allows(const json_t *statement)
+{
+    return strcmp(format_text(statement, "Effect"), "Allow") == 0;
+}
+
+/* NULL unless `allow` has written the statement for this right. */
+static const char *statement_user_id(const json_t *statement, const struct right *right)
+{
+    const char *sid = format_text(statement, "Sid");
+    if (!statement_allows(statement) || !slice_starts(slice_str(sid), slice_str(right->sid_prefix))) {
+        return NULL;
+    }
+    const char *user_id = sid + strlen(right->sid_prefix);
+    return slice_starts(slice_str(user_id), slice_str(USER_ID_PREFIX)) ? user_id : NULL;
+}
+
 static bool statement_is_for(const json_t *statement, const struct right *right, const json_t *user)
 {
-    const struct slice sid = slice_str(format_text(statement, "Sid")), prefix = slice_str(right->sid_prefix);
-    return slice_starts(sid, prefix) && slice_equal_str(slice_skip(sid, prefix.len), format_text(user, "user_id"));
+    const char *user_id = statement_user_id(statement, right);
+    return user_id != NULL && strcmp(user_id, format_text(user, "user_id")) == 0;
+}
+
+static bool statement_names(const json_t *statement, const char *arn)
+{
+    const json_t *named = json_object_get(json_object_get(statement, "Principal"), "AWS");
+    for (size_t i = 0; i < json_array_size(named); i++) {
+        const char *one = json_string_value(json_array_get(named, i));
+        if (one != NULL && strcasecmp(one, arn) == 0) {
+            return true;
+        }
+    }
+    return json_is_string(named) && strcasecmp(json_string_value(named), arn) == 0;
+}
+
+/* Saving the policy would give a new user what somebody wrote for a deleted user of the same name. */
+static enum errc inheritance_check(const struct grant *grant, const json_t *statements, struct error *e)
+{
+    for (size_t i = 0; i < json_array_size(statements); i++) {
+        const json_t *statement = json_array_get(statements, i);
+        if (statement_allows(statement) && statement_names(statement, format_text(grant->user, "arn"))) {
+            return error_set(e, ERRC_CONFLICT,
+                             "the bucket's policy has rights for an earlier user '%.64s', which a new one would inherit: "
+                             "remove that user from the policy first",
+                             format_text(grant->user, "name"));
+        }
+    }
+    return ERRC_OK;
 }
 
 /* The server refuses a policy that names a deleted user, and would pass the right to a new user of the same name. */
@@ -172,7 +232,7 @@ static enum errc stale_statements_drop(const struct grant *grant, const struct r
     for (size_t i = json_array_size(statements); i-- > 0;) {
         const json_t *statement = json_array_get(statements, i);
         const char *arn = json_string_value(json_object_get(json_object_get(statement, "Principal"), "AWS"));
-        if (arn == NULL || !slice_starts(slice_str(format_text(statement, "Sid")), slice_str(right->sid_prefix))) {
+        if (arn == NULL || statement_user_id(statement, right) == NULL) {
             continue;
         }
         json_t *user = NULL;
@@ -219,6 +279,11 @@ static enum errc policy_change(const struct grant *grant, struct error *e)
     enum errc rc = ERRC_OK;
     for (size_t i = 0; i < RIGHT_COUNT && rc == ERRC_OK; i++) {
         rc = stale_statements_drop(grant, &rights[i], statements, e);
+    }
+    if (rc == ERRC_OK && grant->is_new_user) {
+        rc = inheritance_check(grant, statements, e);
+    }
+    for (size_t i = 0; i < RIGHT_COUNT; i++) {
         if (grant->is_chosen[i]) {
             right_apply(grant, &rights[i], statements);
         }
@@ -233,15 +298,39 @@ static enum errc policy_change(const struct grant *grant, struct error *e)
 /* ---- the result ---- */
 
 /* Asks the server, because other policies count too. */
-static enum errc right_simulate(const struct grant *grant, const struct right *right, json_t *result, struct error *e)
+static enum errc probe_run(const struct grant *grant, const struct probe *probe, bool *ret_allowed, struct error *e)
 {
     json_t *answer = NULL;
-    json_t *question = json_pack("{s:s,s:s%,s:s++}", "user", format_text(grant->user, "name"), "action", right->actions,
-                                 strcspn(right->actions, " "), "resource", "arn:aws:s3:::", grant->url.bucket, "/example");
+    json_t *question = json_pack("{s:s,s:s,s:s++}", "user", format_text(grant->user, "name"), "action", probe->action, "resource",
+                                 "arn:aws:s3:::", grant->url.bucket, probe->path);
     const enum errc rc = admin_post(grant, "/admin/v1/policies/simulate", question, &answer, e);
-    (void)json_object_set(result, right->name, json_object_get(answer, "allowed"));
+    *ret_allowed = format_flag(answer, "allowed");
     json_decref(answer);
     return rc == ERRC_OK ? rc : error_wrap(e, "the policy was saved, but its effect could not be checked");
+}
+
+static enum errc right_simulate(const struct grant *grant, const struct right *right, json_t *result, struct error *e)
+{
+    bool is_allowed;
+    const enum errc rc = probe_run(grant, &right->typical, &is_allowed, e);
+    if (rc == ERRC_OK) {
+        (void)json_object_set_new(result, right->name, json_boolean(is_allowed));
+    }
+    return rc;
+}
+
+static enum errc denial_check(const struct grant *grant, const struct right *right, const json_t *result, struct error *e)
+{
+    if (format_flag(result, right->name)) {
+        return error_set(e, ERRC_CONFLICT, "another policy still lets the user %s: see 'cairn access report --bucket %s'", right->name,
+                         grant->url.bucket);
+    }
+    bool is_allowed;
+    if (probe_run(grant, &right->second, &is_allowed, e) == ERRC_OK && is_allowed) {
+        return error_set(e, ERRC_CONFLICT, "another policy still gives the user %s: see 'cairn access report --bucket %s'",
+                         right->second.action, grant->url.bucket);
+    }
+    return e->code;
 }
 
 static void format_result(const json_t *json)
@@ -265,15 +354,16 @@ static enum errc effect_check(const struct grant *grant, const json_t *result, s
         dialog_say("the user also needs kms:Decrypt and kms:GenerateDataKey on the bucket's key, %s", kms_key);
     }
     for (size_t i = 0; i < RIGHT_COUNT; i++) {
-        if (!grant->is_chosen[i] || format_flag(result, rights[i].name) == grant->allows) {
+        if (!grant->is_chosen[i]) {
             continue;
         }
-        if (!grant->allows) {
-            return error_set(e, ERRC_CONFLICT, "another policy still lets the user %s: see 'cairn access report --bucket %s'",
-                             rights[i].name, grant->url.bucket);
+        if (!grant->allows && denial_check(grant, &rights[i], result, e) != ERRC_OK) {
+            return e->code;
         }
-        /* This is no failure: the other policy may depend on the request, for example on its use of TLS. */
-        dialog_say("the right to %s was granted, but something else denies it: see 'cairn policy simulate'", rights[i].name);
+        if (grant->allows && !format_flag(result, rights[i].name)) {
+            /* This is no failure: the other policy may depend on the request, for example on its use of TLS. */
+            dialog_say("the right to %s was granted, but something else denies it: see 'cairn policy simulate'", rights[i].name);
+        }
     }
     return ERRC_OK;
 }

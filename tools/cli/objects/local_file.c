@@ -7,23 +7,36 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #define FOLDER_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
+#define ACL_NAME     "system.posix_acl_access"
 
 static bool is_standard_output(const char *path)
 {
-    return strcmp(path, "-") == 0 || strcmp(path, "/dev/stdout") == 0;
+    return strcmp(path, "-") == 0 || strcmp(path, "/dev/stdout") == 0 || strcmp(path, "/dev/fd/1") == 0;
+}
+
+/* The shell has opened such a file, perhaps for appending, so it must not be replaced. */
+static bool is_descriptor(const char *path)
+{
+    const struct slice folder = slice_of(path, (size_t)(object_key_last_name(path) - path));
+    return strcmp(path, "/dev/stderr") == 0 || slice_equal_str(folder, "/dev/fd/") || slice_equal_str(folder, "/proc/self/fd/");
 }
 
 bool local_path_is_stream(const char *path)
 {
     struct stat status;
-    return is_standard_output(path) || (stat(path, &status) == 0 && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode));
+    if (is_standard_output(path)) {
+        return true;
+    }
+    return stat(path, &status) == 0 && !S_ISDIR(status.st_mode) && (!S_ISREG(status.st_mode) || is_descriptor(path));
 }
 
 /* Replaces *fd by the descriptor of its subfolder. */
@@ -68,6 +81,36 @@ enum errc local_folder_open(const char *path, int *ret_fd, struct error *e)
     return folders_enter(AT_FDCWD, slice_str(path), 0, ret_fd, e);
 }
 
+static bool acl_is_absent(int number)
+{
+    return number == ENODATA || number == ENOTSUP;
+}
+
+/* Gives the temporary file the ACL of the file that it replaces, or none if that has none. */
+static bool acl_copy(const struct local_file *file)
+{
+    const int old_fd = openat(file->folder_fd, file->name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (old_fd < 0) {
+        return false;
+    }
+    uint8_t acl[XATTR_SIZE_MAX];
+    const ssize_t len = fgetxattr(old_fd, ACL_NAME, acl, sizeof(acl));
+    const bool has_none = len < 0 && acl_is_absent(errno);
+    (void)close(old_fd);
+    if (has_none) {
+        return fremovexattr(file->fd, ACL_NAME) == 0 || acl_is_absent(errno);
+    }
+    return len >= 0 && fsetxattr(file->fd, ACL_NAME, acl, (size_t)len, 0) == 0;
+}
+
+/* The group's bits are also the mask of the ACL. With another group or ACL they would apply to other people. */
+static void permissions_copy(const struct local_file *file, const struct stat *old)
+{
+    const bool keeps_group = fchown(file->fd, old->st_uid, old->st_gid) == 0 || fchown(file->fd, (uid_t)-1, old->st_gid) == 0;
+    const mode_t kept_bits = keeps_group && acl_copy(file) ? 0777 : 0707;
+    (void)fchmod(file->fd, old->st_mode & kept_bits); /* some file systems have no permissions */
+}
+
 static enum errc temporary_create(struct local_file *file, const char *name, struct error *e)
 {
     struct stat old;
@@ -86,9 +129,8 @@ static enum errc temporary_create(struct local_file *file, const char *name, str
     if (file->fd < 0) {
         return error_set_sys(e, errno, "cannot create '%.100s'", name);
     }
-    if (replaces) { /* the group's permissions must not pass to another group */
-        const bool keeps_group = fchown(file->fd, old.st_uid, old.st_gid) == 0 || fchown(file->fd, (uid_t)-1, old.st_gid) == 0;
-        (void)fchmod(file->fd, old.st_mode & (keeps_group ? 0777 : 0707)); /* some file systems have no permissions */
+    if (replaces) {
+        permissions_copy(file, &old);
     }
     return ERRC_OK;
 }
@@ -103,7 +145,8 @@ static enum errc path_create(struct local_file *file, int start_fd, const char *
 enum errc local_file_open(struct local_file *file, const char *path, struct error *e)
 {
     if (local_path_is_stream(path)) {
-        file->fd = is_standard_output(path) ? dup(STDOUT_FILENO) : open(path, O_WRONLY | O_CLOEXEC);
+        const int append = is_descriptor(path) ? O_APPEND : 0;
+        file->fd = is_standard_output(path) ? dup(STDOUT_FILENO) : open(path, O_WRONLY | O_CLOEXEC | append);
         return file->fd >= 0 ? ERRC_OK : error_set_sys(e, errno, "cannot open '%.100s'", path);
     }
     char *resolved = realpath(path, NULL);

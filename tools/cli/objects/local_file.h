@@ -16,7 +16,7 @@ struct local_file {
         .fd = -1, .folder_fd = -1                                                                                                          \
     }
 
-/* Standard output ("-"), a pipe or a device. These are written directly. */
+/* Standard output ("-"), a pipe, a device or /dev/fd/N. These are written directly. */
 bool local_path_is_stream(const char *path);
 /* Opens a folder that the user has named, and creates it and its parents if necessary. */
 MUST_CHECK enum errc local_folder_open(const char *path, int *ret_fd, struct error *e);

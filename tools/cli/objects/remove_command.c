@@ -72,7 +72,7 @@ static enum errc rm_run(const struct command_call *call, struct s3_session *sess
 {
     const bool is_recursive = command_has(call, "--recursive"), takes_all_versions = command_has(call, "--all-versions");
     const char *version_id = command_value(call, "--version-id");
-    if (version_id != NULL && (version_id[0] == '\0' || is_recursive || takes_all_versions)) {
+    if (version_id != NULL && (is_recursive || takes_all_versions)) {
         return error_set(e, ERRC_INVALID, "--version-id names one version, and cannot be combined with -r or --all-versions");
     }
     struct object_url url;

@@ -5,7 +5,10 @@
 #include "tools/cli/connection_probe.h"
 #include "tools/cli/objects/interrupt.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #define CONNECT_MS 15000
 #define STALL_MS   60000
@@ -31,10 +34,33 @@ void s3_session_close(struct s3_session *session)
     s3_link_destroy(session->link);
 }
 
+/* A socket or a download that got the number of a closed stream would receive our output. The wrong direction makes every use fail. */
+static enum errc closed_streams_reserve(struct error *e)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", (fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) | O_CLOEXEC) < 0) {
+            return error_set_sys(e, errno, "cannot open /dev/null");
+        }
+    }
+    return ERRC_OK;
+}
+
+/* An empty ID is usually an unset shell variable, and would select the current version. */
+static enum errc version_id_check(const struct command_call *call, struct error *e)
+{
+    for (unsigned i = 0; i < call->given_count; i++) {
+        if (strcmp(call->given[i].option->name, "--version-id") == 0 && call->given[i].value[0] == '\0') {
+            return error_set(e, ERRC_INVALID, "--version-id is empty");
+        }
+    }
+    return ERRC_OK;
+}
+
 int s3_session_command(const struct command_call *call, s3_command_fn command)
 {
     struct error e = ERROR_INIT;
-    if (connection_require(&call->connection, CONNECTION_S3, &e) != ERRC_OK) {
+    if (closed_streams_reserve(&e) != ERRC_OK || version_id_check(call, &e) != ERRC_OK ||
+        connection_require(&call->connection, CONNECTION_S3, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
     struct s3_session session;
