@@ -16,7 +16,7 @@ import threading
 import urllib.request
 from pathlib import Path
 
-from server_world import ROOT, NeedsPrivilege, equal, has, run_cases, true
+from server_world import ROOT, NeedsPrivilege, binary, equal, has, run_cases, true
 from objects_world import Shell, relay, serve
 from query_api import query
 from waiting import PATIENCE_SECONDS, until
@@ -64,6 +64,21 @@ def the_page_works_as_typed(world):
                  "Event: s3:ObjectCreated:*", "delete-marker", "removes 1 object (", "with 4 object versions"])
     sh.run("cmp copy.jpg photos/2026/a.jpg; diff -r restored photos/2026")
     equal([entry["name"] for entry in sh.json("cairn ls")["entries"]], ["box"], "buckets")
+
+
+def the_readme_works_as_typed(world):
+    up = world.up(world.dirs(6))
+    readme = Path(ROOT, "README.md").read_text()
+    checkout = Path(world.base, "a checkout")
+    (checkout / "build/release").mkdir(parents=True)
+    (checkout / "build/release/cairn").symlink_to(binary())
+    (checkout / "README.md").write_text(readme)
+    script = re.search(r"^  .* profile add .*\n", up.out, re.M)[0] + re.search(r"```sh\n(.*?)```", readme, re.S)[1]
+    done = subprocess.run(["bash", "-ec", script], cwd=checkout, env=world.environment({"PATH": os.defpath}), capture_output=True,
+                          text=True, timeout=PATIENCE_SECONDS, check=False)
+    equal((done.returncode, done.stderr), (0, ""), "the commands")
+    has(done.stdout, "  README.md\n")
+    equal(up.s3().get("demo", "README.md").body.decode(), readme, "the object")
 
 
 # ---- cp and cat ----
@@ -604,7 +619,7 @@ CASES = {case.__name__: case for case in (
     keys_stay_inside_the_folder, a_changing_source_fails, damage_is_detected, failed_requests_are_repeated, tls_and_another_region,
     removal_takes_only_what_it_announced, listings_have_several_pages, versions_and_locks, links_with_temporary_keys, mistakes_are_named,
     allow_and_deny, rights_do_not_pass_to_reused_names, allow_stays_within_the_account, lifecycle_rules_keep_the_others,
-    event_rules_keep_the_others, descriptors_are_not_replaced, closed_streams_are_not_reused,
+    event_rules_keep_the_others, the_readme_works_as_typed, descriptors_are_not_replaced, closed_streams_are_not_reused,
     a_replaced_file_gains_no_readers, a_protected_bucket_is_not_emptied, a_new_user_inherits_no_statement, similar_statements_are_kept,
     deny_reports_listing_and_deleting)}
 
