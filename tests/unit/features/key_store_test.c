@@ -39,7 +39,7 @@ static void store_end(struct kms_store *store)
 
 static void a_writer_sees_its_change_at_once(void **state)
 {
-    (void)state;
+    struct feature_world *world = *state;
     struct kms_store *store = kms_store_create(&world->process);
     for (uint64_t count = 0; count < 3; count++) {
         count_expect(store, KMS_LEASED, KMS_GOT, count);
@@ -71,7 +71,7 @@ static void no_record_outlives_its_lease(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_writer_sees_its_change_at_once),
+        cmocka_unit_test_setup_teardown(a_writer_sees_its_change_at_once, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(no_record_outlives_its_lease, feature_world_open, feature_world_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

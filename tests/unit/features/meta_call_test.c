@@ -48,7 +48,7 @@ static void a_failed_page_is_not_the_end(void **state)
 
 static void the_empty_last_page_is_delivered(void **state)
 {
-    (void)state;
+    struct feature_world *world = *state;
     META_PAGES(pages, .type = META_QRY_EXTENT_ROWS, .limit = 2);
     assert_true(meta_pages_next(&world->process, &pages, NULL));
     assert_int_equal(pages.call.op.repair.count, 0);
@@ -72,7 +72,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(pages_show_every_row_once, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(a_failed_page_is_not_the_end, feature_world_open, feature_world_close),
-        cmocka_unit_test(the_empty_last_page_is_delivered),
+        cmocka_unit_test_setup_teardown(the_empty_last_page_is_delivered, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(a_failure_leaves_no_earlier_value, feature_world_open, feature_world_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ static void a_promoted_site_refuses_the_mirror(void **state)
 
 static void a_former_leader_cannot_set_the_beat_back(void **state)
 {
-    (void)state;
+    struct feature_world *world = *state;
     struct site_beat beat;
     assert_int_equal(site_beat_get(&world->process, &beat, NULL), ERRC_OK);
     assert_int_equal(site_beat_put(&world->process, &beat, 9, NULL), ERRC_OK);
@@ -61,7 +61,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_promoted_site_refuses_the_mirror, feature_world_open, feature_world_close),
-        cmocka_unit_test(a_former_leader_cannot_set_the_beat_back),
+        cmocka_unit_test_setup_teardown(a_former_leader_cannot_set_the_beat_back, feature_world_open, feature_world_close),
         cmocka_unit_test(the_cursor_passes_only_what_has_arrived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -72,8 +72,9 @@ static int setup(void **state)
     world.jobs = (struct executor){ &jobs, &world.env.env };
     world.server.env = &world.env.env;
     world.server.cluster = &world.cluster;
-    world.server.admin_jobs = &world.jobs;
-    world.server.completions = &world.env.executor.executor;
+    world.server.admin_jobs = world.server.topology_jobs = &world.jobs;
+    world.server.completions = world.server.context.completions = &world.env.executor.executor;
+    world.server.context.meta = &world.server.meta;
     world.voter = mem_zalloc(sizeof(*world.voter));
     world.voter->env = world.server.env;
     atomic_store(&world.voter->lead.lease_until_ns, UINT64_MAX);
@@ -422,7 +423,8 @@ static void commands_serve(void)
     static struct rpc_channel channel = { &vt };
     static struct executor completions;
     completions = (struct executor){ &at_once, &world.env.env };
-    world.server.completions = &completions;
+    world.server.completions = world.server.context.completions = &completions;
+    world.server.context.meta = &world.server.meta;
     metadata_client_init(&world.cluster.own, &channel, world.server.env, 0);
     metadata_client_init(&world.server.meta, &channel, world.server.env, 0);
     cluster_map_begin(&world.server);

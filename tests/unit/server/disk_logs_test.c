@@ -99,6 +99,8 @@ static int setup(void **state)
     struct server *server = &world.server;
     *server = (struct server){ .env = env, .completions = &world.at_once, .admin_jobs = &world.at_once, .voter = world.voter,
                                .cluster = &world.cluster, .proof.fsck = &world.fsck };
+    server->context.meta = &server->meta;
+    server->context.completions = server->completions;
     atomic_store(&server->context.ready, true);
     metadata_client_init(&server->meta, &meta, env, 0);
     const struct cluster_map_config config = { .env = env, .executor = &world.env.executor.executor };
