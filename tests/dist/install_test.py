@@ -104,7 +104,7 @@ def an_unportable_link_is_refused(folder):
         run("cc", "-x", "c", "-", *options, "-o", folder / name, stdin=source)
     true("arc4random@GLIBC_2.36" in refusal(program.check_needs_only_glibc, folder / "program"), "a newer glibc")
     true("librocksdb" in refusal(program.check_needs_only_glibc, ROOT / "build/release/cairn"), "a shared library")
-    true("main (a.o, b.o)" in refusal(program.check_symbols_are_unique, [folder / "a.o", folder / "b.o"], "nm"), "a name that is used twice")
+    true("main (a.o, b.o)" in refusal(program.check_symbols_are_unique, [folder / "a.o", folder / "b.o"], "nm"), "a name used twice")
 
 
 CASES = (installs_and_uninstalls, only_a_real_installation_runs_apt, another_system_is_told_the_way, warnings_stop_only_developers,
