@@ -58,7 +58,7 @@ static int connection_prepare(struct command_call *call)
     const bool uses_s3 = (call->command->flags & COMMAND_S3) != 0; /* for other commands, --endpoint may name another service */
     const struct connection_options given = { .endpoint = uses_s3 ? command_value(call, "--endpoint") : NULL,
                                               .region = uses_s3 ? command_value(call, "--region") : NULL,
-                                              .ca_keeps_admin_scheme = strcmp(call->command->name, "apply") == 0,
+                                              .needs_endpoint = uses_s3,
                                               .admin = command_value(call, "--admin"),
                                               .profile = command_value(call, "--profile"),
                                               .ca_file = command_value(call, "--ca") };

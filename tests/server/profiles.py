@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Profiles, and which store a command talks to (docs/start/profiles.md)."""
+import hashlib
 import json
 import os
 import re
@@ -81,7 +82,8 @@ def profiles_are_managed(world):
     refused(world, "no keys", "profile", "add", "x", "--access-key", "key")
     refused(world, "CA file", "profile", "add", "x", "--ca", "absent", *keys)
     refused(world, "--endpoint", "profile", "add", "x", "--endpoint", "s3://bucket", *keys)
-    shell(world, f"cairn profile add default --replace {' '.join(keys)} --endpoint s3.example.org:9000 --region eu-1 --ca 'ca #1.pem'")
+    shell(world, f"cairn profile add default --replace {' '.join(keys)} --endpoint https://s3.example.org:9000 "
+                 "--region eu-1 --ca 'ca #1.pem'")
     equal(json.loads(shell(world, "cairn profile list --json")),
           {"current": "default", "profiles": [{"name": "default", "endpoint": "https://s3.example.org:9000", "admin": None,
                                                "region": "eu-1", "ca": f"{world.base}/ca #1.pem", "access_key": "key"}]}, "list")
@@ -116,6 +118,51 @@ def apply_refuses_a_foreign_profile(world):
     refused(world, "'local' names none of this file's voters", "apply", "cluster.yaml", "--dry-run", env={"PATH": world.base})
 
 
+def login_chooses_its_endpoint(world):
+    """No request is sent: the token's file is absent, so a login succeeds only if keys for the chosen endpoint are in the cache."""
+    up = world.up(world.dirs(1))
+    saved, exported = f"http://127.0.0.1:{up.port}", f"http://localhost:{up.port}"
+    shell(world, f"""{banner_command(up)}
+          echo secret-key | cairn profile add admin-only --admin 127.0.0.1:{up.admin_port} --access-key key
+          umask 077; printf 'access_key = key\\nsecret_key = secret-key\\n' >keys-only; mkdir -p ~/.cache/cairn""")
+    login = ["--credential-process", "--token-file", "absent"]
+    aws = {"AWS_ENDPOINT_URL": exported}
+    for options, env, expected in (
+        ([], {}, saved),
+        ([], aws, exported),
+        ([], {"CAIRN_ENDPOINT": exported}, exported),
+        (["--profile", "local"], aws, saved),
+        (["--profile", "local", "--endpoint", exported], {}, exported),
+        (["--profile", "keys-only"], aws, exported),
+        ([], {**aws, "CAIRN_PROFILE": "local"}, saved),
+    ):
+        for endpoint in (saved, exported):
+            name = hashlib.sha256("\n".join([endpoint, *login, *options, ""]).encode()).hexdigest()[:32]
+            Path(world.base, f"home/.cache/cairn/login-{name}.json").write_text(
+                json.dumps({"AccessKeyId": endpoint, "Expiration": "2999-01-01T00:00:00Z"}))
+        has(world.cairn("login", *login, *options, env=env).stdout, expected, f"{options} {env}")
+    refused(world, "no S3 endpoint", "login", *login, "--profile", "admin-only")
+    refused(world, "no S3 endpoint", "login", *login, "--profile", "admin-only", env=aws)
+
+
+def bench_takes_the_exported_endpoint(world):
+    up = world.up(world.dirs(1), "--region", "eu-1")
+    address = f"127.0.0.1:{up.port}"
+    for exported, options in ((f"http://{address}", []), (address, []), ("not an address", ["--endpoint", f"http://{address}"])):
+        done = world.cairn("bench", "put", "--objects", "1", "--concurrency", "1", *options,
+                           env={**keys_of(up), "CAIRN_ENDPOINT": exported, "CAIRN_REGION": "eu-1"})
+        equal(done.returncode, 0, done.stderr)
+
+
+def unused_variables_do_no_harm(world):
+    """A script for release 0.9.0 may use these names for values of its own."""
+    up = world.up([world.dir("local")])
+    own = {**keys_of(up), "CAIRN_ENDPOINT": f"http://127.0.0.1:{up.port}/bucket", "CAIRN_ADMIN": "ann"}
+    equal(store_reached(world, "--admin", f"127.0.0.1:{up.admin_port}", env=own), "local", "--admin")
+    refused(world, "CAIRN_ADMIN", "status", env=own)
+
+
 if __name__ == "__main__":
     run_cases("profiles", {case.__name__: case for case in (
-        sources_are_never_mixed, profiles_are_managed, profiles_as_people_type_them, apply_refuses_a_foreign_profile)})
+        sources_are_never_mixed, profiles_are_managed, profiles_as_people_type_them, apply_refuses_a_foreign_profile,
+        login_chooses_its_endpoint, bench_takes_the_exported_endpoint, unused_variables_do_no_harm)})

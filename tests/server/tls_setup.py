@@ -61,14 +61,22 @@ def wrong_addresses_are_named(world):
     plain, secure = world.up([world.dir("plain")]), world.up([world.dir("secure")], "--tls-self-signed")
     misnamed = world.up([world.dir("misnamed")], "--tls-cert", other_ca, "--tls-key", other_key, admin="127.0.0.2:0")
     ca, admin = certificate_path(secure), f"127.0.0.1:{secure.admin_port}"
-    equal(store_reached(world, "--admin", admin, "--ca", ca, env=keys_of(secure)), "secure", "--ca implies https")
+    equal(store_reached(world, "--admin", f"https://{admin}", "--ca", ca, env=keys_of(secure)), "secure", "HTTPS")
+    equal(store_reached(world, "--admin", f"127.0.0.1:{plain.admin_port}", "--ca", ca, env=keys_of(plain)), "plain", "--ca with HTTP")
+    profile = Path(world.base, "released-profile")
+    profile.touch(0o600)
+    profile.write_text(f"access_key = {plain.access}\nsecret_key = {plain.secret}\nadmin = 127.0.0.1:{plain.admin_port}\n")
+    equal(store_reached(world, "--profile", profile, "--ca", ca), "plain", "--ca with a profile's HTTP address")
+    refused(world, f"try --endpoint https://127.0.0.1:{secure.port}\n", "ls", "--endpoint", f"127.0.0.1:{secure.port}", "--ca", ca,
+            env=keys_of(secure))
     for up, options, words in (
         (secure, [admin], f"serves HTTPS, not plain HTTP: try --admin https://{admin} --ca FILE"),
+        (secure, [admin, "--ca", ca], f"serves HTTPS, not plain HTTP: try --admin https://{admin}\n"),
         (secure, [f"https://{admin}"], "is from an unknown CA"),
-        (secure, [admin, "--ca", other_ca], "was not issued by the CA"),
-        (secure, [admin, "--ca", other_key], "holds no PEM certificate"),
-        (secure, [f"127.0.0.1:{secure.port}", "--ca", ca], "is the S3 port"),
-        (misnamed, [f"127.0.0.2:{misnamed.admin_port}", "--ca", other_ca], "use a host name that it lists"),
+        (secure, [f"https://{admin}", "--ca", other_ca], "was not issued by the CA"),
+        (secure, [f"https://{admin}", "--ca", other_key], "holds no PEM certificate"),
+        (secure, [f"https://127.0.0.1:{secure.port}", "--ca", ca], "is the S3 port"),
+        (misnamed, [f"https://127.0.0.2:{misnamed.admin_port}", "--ca", other_ca], "use a host name that it lists"),
         (plain, [f"https://127.0.0.1:{plain.admin_port}"], f"try --admin http://127.0.0.1:{plain.admin_port}"),
         (plain, [f"127.0.0.1:{plain.port}"], f"is the S3 port, not the admin port: try --admin http://127.0.0.1:{plain.port + 1}"),
     ):

@@ -1,6 +1,7 @@
 #include "tools/bench/bench_options.h"
 
 #include "common/base/duration.h"
+#include "common/base/mem.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -217,13 +218,23 @@ static enum errc keys_find(struct bench_options *options, struct error *e)
     return ERRC_OK;
 }
 
+/* As in other commands, CAIRN_ENDPOINT may lack its scheme. */
+static enum errc apply_exported_endpoint(struct bench_options *options, const char *value, struct error *e)
+{
+    char *url = mem_format("%s%s", strstr(value, "://") == NULL ? "http://" : "", value);
+    const enum errc rc = apply_endpoint(options, url, e);
+    mem_free(url);
+    return rc == ERRC_OK ? rc : error_wrap(e, "CAIRN_ENDPOINT");
+}
+
 enum errc bench_options_parse(const struct command_call *call, struct bench_options *ret_options, struct error *e)
 {
     struct bench_options options = { .bucket = "cairn-bench", .prefix = "bench/", .region = "us-east-1",
                                      .object_bytes = 4096, .concurrency = 32, .threads = 1, .page_keys = 1000 };
     const struct connection_settings exported = connection_environment();
     const bool uses_exported = exported.endpoint != NULL && !command_has(call, "--endpoint");
-    enum errc rc = apply_endpoint(&options, uses_exported ? exported.endpoint : "http://127.0.0.1:9000", e);
+    enum errc rc =
+        uses_exported ? apply_exported_endpoint(&options, exported.endpoint, e) : apply_endpoint(&options, "http://127.0.0.1:9000", e);
     if (exported.region != NULL) {
         options.region = exported.region;
     }

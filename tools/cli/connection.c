@@ -21,8 +21,7 @@ static const char *first_given(const char *preferred, const char *other)
 
 /* ---- addresses ---- */
 
-static enum errc url_make(struct slice address, const char *scheme, enum connection_port port, char ret_url[CONNECTION_TEXT_BYTES],
-                          struct error *e)
+static enum errc url_make(struct slice address, enum connection_port port, char ret_url[CONNECTION_TEXT_BYTES], struct error *e)
 {
     struct url_parts parts;
     while (address.len > 0 && address.data[address.len - 1] == '/') {
@@ -30,7 +29,7 @@ static enum errc url_make(struct slice address, const char *scheme, enum connect
     }
     const bool has_scheme = memmem(address.data, address.len, "://", 3) != NULL;
     const int len =
-        snprintf(ret_url, CONNECTION_TEXT_BYTES, "%s%.*s", has_scheme ? "" : scheme, (int)address.len, (const char *)address.data);
+        snprintf(ret_url, CONNECTION_TEXT_BYTES, "%s%.*s", has_scheme ? "" : "http://", (int)address.len, (const char *)address.data);
     const bool is_url = url_parts_read(ret_url, &parts) && len < CONNECTION_TEXT_BYTES && !parts.has_query &&
                         (strncmp(ret_url, "http://", 7) == 0 || strncmp(ret_url, "https://", 8) == 0);
     const bool is_valid = is_url && (has_scheme || parts.port != 0) && (port == CONNECTION_ADMIN || strcmp(parts.path, "/") == 0);
@@ -42,15 +41,14 @@ static enum errc url_make(struct slice address, const char *scheme, enum connect
     return ERRC_OK;
 }
 
-static enum errc admins_set(struct connection *connection, const char *list, const char *scheme, struct error *e)
+static enum errc admins_set(struct connection *connection, const char *list, struct error *e)
 {
     while (list != NULL) {
         const size_t len = strcspn(list, ",");
         if (connection->admin_count == CONNECTION_ADMINS_MAX) {
             return error_set(e, ERRC_INVALID, "--admin: at most %d addresses", CONNECTION_ADMINS_MAX);
         }
-        if (url_make(typed_text_trim(slice_of(list, len)), scheme, CONNECTION_ADMIN, connection->admins[connection->admin_count++], e) !=
-            ERRC_OK) {
+        if (url_make(typed_text_trim(slice_of(list, len)), CONNECTION_ADMIN, connection->admins[connection->admin_count++], e) != ERRC_OK) {
             return ERRC_INVALID;
         }
         list = list[len] == ',' ? list + len + 1 : NULL;
@@ -73,16 +71,15 @@ static bool local_default_derive(const char *known, unsigned known_port, unsigne
 
 static enum errc addresses_set(struct connection *connection, const struct connection_settings *settings, struct error *e)
 {
-    const char *scheme = settings->ca_file != NULL ? "https://" : "http://";
     const char *endpoint = settings->endpoint == NULL && settings->admin == NULL ? "127.0.0.1:9000" : settings->endpoint;
-    if (admins_set(connection, settings->admin, scheme, e) != ERRC_OK) {
+    if (admins_set(connection, settings->admin, e) != ERRC_OK) {
         return ERRC_INVALID;
     }
     if (endpoint == NULL) {
         (void)local_default_derive(connection->admins[0], ADMIN_PORT, S3_PORT, connection->endpoint);
         return ERRC_OK;
     }
-    if (url_make(slice_str(endpoint), scheme, CONNECTION_S3, connection->endpoint, e) != ERRC_OK) {
+    if (url_make(slice_str(endpoint), CONNECTION_S3, connection->endpoint, e) != ERRC_OK) {
         return ERRC_INVALID;
     }
     if (settings->admin == NULL && local_default_derive(connection->endpoint, S3_PORT, ADMIN_PORT, connection->admins[0])) {
@@ -105,7 +102,7 @@ static bool word_copy(char *target, size_t capacity, const char *word, const cha
 
 enum errc connection_from_settings(const struct connection_settings *settings, struct connection *ret, struct error *e)
 {
-    *ret = (struct connection){ .source = CONNECTION_FROM_ENVIRONMENT };
+    *ret = (struct connection){ .source = CONNECTION_FROM_ENVIRONMENT, .is_endpoint_given = settings->endpoint != NULL };
     (void)snprintf(ret->ca_file, sizeof(ret->ca_file), "%s", first_given(settings->ca_file, ""));
     const bool are_words = word_copy(ret->access_key, sizeof(ret->access_key), settings->access_key, "an access key", e) &&
                            word_copy(ret->secret_key, sizeof(ret->secret_key), settings->secret_key, "a secret key", e) &&
@@ -120,14 +117,8 @@ static enum errc options_apply(const struct connection_options *options, struct 
     settings.endpoint = first_given(options->endpoint, settings.endpoint);
     settings.admin = first_given(options->admin, settings.admin);
     settings.region = first_given(options->region, settings.region);
-    if (!options->ca_keeps_admin_scheme) {
-        settings.ca_file = first_given(options->ca_file, settings.ca_file);
-    }
-    const enum errc rc = connection_from_settings(&settings, ret, e);
-    if (options->ca_file != NULL) {
-        (void)snprintf(ret->ca_file, sizeof(ret->ca_file), "%s", options->ca_file);
-    }
-    return rc;
+    settings.ca_file = first_given(options->ca_file, settings.ca_file);
+    return connection_from_settings(&settings, ret, e);
 }
 
 /* ---- sources ---- */
@@ -202,6 +193,21 @@ static enum errc profile_apply(const struct connection_options *options, const c
     return rc == ERRC_OK ? rc : error_wrap(e, "with the profile '%s'", name);
 }
 
+static enum errc environment_apply(const struct connection_options *options, struct connection_settings environment, struct connection *ret,
+                                   struct error *e)
+{
+    char url[CONNECTION_TEXT_BYTES];
+    /* Scripts for release 0.9.0 may use the name for something else. */
+    if (options->admin != NULL && !options->needs_endpoint && environment.endpoint != NULL &&
+        url_make(slice_str(environment.endpoint), CONNECTION_S3, url, NULL) != ERRC_OK) {
+        environment.endpoint = NULL;
+    }
+    const enum errc rc = options_apply(options, environment, ret, e);
+    const bool uses_address =
+        (environment.endpoint != NULL && options->endpoint == NULL) || (environment.admin != NULL && options->admin == NULL);
+    return rc != ERRC_OK && uses_address ? error_wrap(e, "with CAIRN_ENDPOINT or CAIRN_ADMIN") : rc;
+}
+
 enum errc connection_resolve(const struct connection_options *options, struct connection *ret, struct error *e)
 {
     if (options->profile != NULL) {
@@ -225,7 +231,7 @@ enum errc connection_resolve(const struct connection_options *options, struct co
         return ERRC_INVALID;
     }
     if (current[0] == '\0') {
-        return options_apply(options, environment, ret, e);
+        return environment_apply(options, environment, ret, e);
     }
     return profile_apply(options, current, CONNECTION_FROM_CURRENT_PROFILE, ret, e);
 }

@@ -25,7 +25,7 @@ struct connection_settings {
 /* What the command line says. NULL: not given. */
 struct connection_options {
     const char *profile, *endpoint, *admin, *region, *ca_file;
-    bool ca_keeps_admin_scheme; /* `cairn apply` takes --ca for the gateways of a cluster whose voters serve plain HTTP */
+    bool needs_endpoint;
 };
 
 enum connection_source { CONNECTION_FROM_NAMED_PROFILE, CONNECTION_FROM_ENVIRONMENT, CONNECTION_FROM_CURRENT_PROFILE };
@@ -38,6 +38,7 @@ struct connection {
     char endpoint[CONNECTION_TEXT_BYTES];                      /* http(s)://HOST[:PORT] */
     char admins[CONNECTION_ADMINS_MAX][CONNECTION_TEXT_BYTES]; /* likewise; they are asked in turn until one answers */
     unsigned admin_count;
+    bool is_endpoint_given; /* false: it is a default, or not known */
     char region[CONNECTION_TEXT_BYTES];
     char ca_file[PATH_MAX];
     char access_key[CONNECTION_TEXT_BYTES], secret_key[CONNECTION_TEXT_BYTES];

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/profile_store.h"
 #include "tools/cli/security/login_keys.h"
 #include "tools/cli/security/login_oidc.h"
 #include "tools/cli/terminal.h"
@@ -181,6 +182,9 @@ static enum errc keys_give(const struct login *login, const char *command, bool 
 static const char *words_wrong(const struct login *login, const struct command_call *call)
 {
     const bool is_web = login->user == NULL && login->tls.cert_file == NULL;
+    if (login->endpoint == NULL) {
+        return "the profile supplies no S3 endpoint: give --endpoint URL";
+    }
     if (login->oidc.by_device + (login->user != NULL) + (login->token_file != NULL) + (login->tls.cert_file != NULL) > 1) {
         return "give only one of --device, --ldap, --token-file and --cert";
     }
@@ -200,15 +204,23 @@ static const char *words_wrong(const struct login *login, const struct command_c
     return NULL;
 }
 
+/* NULL: the profile is for a store whose endpoint is not known, and a password must not go to another store. */
 static const char *endpoint_choose(const struct command_call *call)
 {
+    const struct connection *connection = &call->connection;
     const char *variable = getenv("AWS_ENDPOINT_URL");
-    const bool is_known = call->connection.endpoint[0] != '\0';
     if (command_has(call, "--endpoint")) {
         return command_value(call, "--endpoint");
     }
-    if (is_known && (variable == NULL || command_has(call, "--profile"))) {
-        return call->connection.endpoint;
+    if (variable != NULL && connection->source != CONNECTION_FROM_NAMED_PROFILE) {
+        return variable;
+    }
+    if (connection->is_endpoint_given) {
+        return connection->endpoint;
+    }
+    /* The default profile and profile files may come from release 0.9.0, in which they had no effect on a login. */
+    if (profile_exists(connection->profile) && strcmp(connection->profile, PROFILE_DEFAULT) != 0) {
+        return NULL;
     }
     return variable != NULL ? variable : ENDPOINT_USUAL;
 }
