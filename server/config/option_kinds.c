@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define DOMAIN_BYTES_MAX 253 /* of the DNS */
 #define REGION_BYTES_MAX 32
@@ -110,8 +111,8 @@ static enum errc switch_parse(const struct option_row *row, const char *value, s
     static const char *const words[][2] = { { "yes", "no" }, { "true", "false" }, { "on", "off" } };
     bool *target = at_offset(options, row->member);
     for (size_t i = 0; value != NULL && i < sizeof(words) / sizeof(words[0]); i++) {
-        if (strcmp(value, words[i][0]) == 0 || strcmp(value, words[i][1]) == 0) {
-            *target = strcmp(value, words[i][0]) == 0;
+        if (strcasecmp(value, words[i][0]) == 0 || strcasecmp(value, words[i][1]) == 0) {
+            *target = strcasecmp(value, words[i][0]) == 0;
             return ERRC_OK;
         }
     }

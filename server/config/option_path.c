@@ -1,6 +1,7 @@
 #include "server/config/option_path.h"
 
 #include "common/base/mem.h"
+#include "server/config/dir_pattern.h"
 
 #include <errno.h>
 #include <string.h>
@@ -8,12 +9,30 @@
 #include <sys/stat.h>
 
 #define BLANKS " \t"
+#define PATTERN_PATHS_MAX 1024
 
 /* The mount point of a failed disk exists too, although it answers with an error. */
-static bool path_exists(const char *path)
+static bool name_exists(const char *path)
 {
     struct stat info;
     return lstat(path, &info) == 0 || errno == EIO || errno == ESTALE || errno == ENOTCONN;
+}
+
+/* A pattern such as d{1...4} exists if any of its paths does. */
+static bool path_exists(const char *path)
+{
+    char *paths[PATTERN_PATHS_MAX];
+    unsigned count = 0;
+    struct error ignored = ERROR_INIT;
+    bool exists = name_exists(path);
+    if (exists || !dir_pattern_is(path) || dir_pattern_expand(path, PATTERN_PATHS_MAX, paths, &count, &ignored) != ERRC_OK) {
+        return exists;
+    }
+    for (unsigned i = 0; i < count && !exists; i++) {
+        exists = name_exists(paths[i]);
+    }
+    dir_pattern_free(paths, count);
+    return exists;
 }
 
 /* The part of the path below the deepest folder that exists. It is empty if the whole path exists. */
@@ -38,14 +57,14 @@ const char *option_path_text(const struct option_entry *entry)
     return existing_bytes > strlen(entry->value) ? entry->literal : entry->value;
 }
 
-/* "a, b", "d1 d2" and "/mnt/a /mnt/b" look like lists; "/mnt/first disk" does not. */
+/* "a, b", "d1 d2", "d1;d2" and "/mnt/a /mnt/b" look like lists; "/mnt/first disk" does not. */
 static bool looks_like_list(const char *path, const char *part)
 {
-    const char *blank = strpbrk(part, BLANKS);
-    if (strchr(part, ',') != NULL || strstr(part, "; ") != NULL || strstr(part, ";/") != NULL) {
+    const char *separator = strpbrk(part, BLANKS ";");
+    if (strchr(part, ',') != NULL || strstr(part, "; ") != NULL) {
         return true;
     }
-    return blank != NULL && (strchr(path, '/') == NULL || strchr(blank, '/') != NULL);
+    return separator != NULL && (strchr(path, '/') == NULL || strchr(separator, '/') != NULL);
 }
 
 /* In "disk #2" the second word may be a comment or a part of the name. */

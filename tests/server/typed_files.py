@@ -17,11 +17,11 @@ def written(world, text):
 
 def paths_in_the_configuration(world):
     data = Path(world.dir("unused", make=False)).parent
-    for value in ("d1, d2, d3", "d1 d2 d3", "data/d1,data/d2", f"{data}/d1 {data}/d2", '"d1", "d2"', "data/d1; data/d2"):
+    for value in ("d1, d2, d3", "d1 d2 d3", "data/d1,data/d2", f"{data}/d1 {data}/d2", '"d1", "d2"', "data/d1; data/d2", "d1;d2"):
         world.refused([], ["typed:2: dir", "looks like a list"], "--config", written(world, f"[server]\ndir = {value}\n"), code=2)
     world.refused([], ["'#2' may be a comment", "quotes"], "--config", written(world, "[server]\ndir = data/disk #2\n"), code=2)
     text = "\ufeff[server] # ours\rdir = data/first disk  # checked\r\ndir =\u00a0data/d2\ndir = 'data/a, b #3' ; new\nregion = eu-1 #x\n"
-    has(world.up([], "--config", written(world, text)).out, "eu-1\n")
+    has(world.up([], "--config", written(world, text + "any-region = FALSE\n")).out, "eu-1\n")
     equal(sorted(os.listdir(data)), ["a, b #3", "d2", "first disk"], "directories")
 
 
@@ -33,6 +33,12 @@ def existing_names_keep_their_meaning(world):
     equal(sorted(path.parent.name for path in Path(world.base).glob("data/*/disk")), names, "formatted directories")
     shutil.rmtree(dirs[3])
     has(world.up([], "--config", config).log, ["dir_missing", "disk #2"])
+
+
+def existing_patterns_keep_their_meaning(world):
+    dirs = [world.dir(f"my disk{number}/a,b #c") for number in (1, 2)]
+    world.up([], "--config", written(world, "[server]\ndir = data/my disk{1...2}/a,b #c\n"))
+    equal([Path(path, "disk").exists() for path in dirs], [True, True], "formatted directories")
 
 
 def environment_files(world):
@@ -54,7 +60,7 @@ def lists_of_keys(world):
     up = world.up(world.dirs(1))
     s3 = up.s3()
     s3.make_bucket("lists")
-    keys = {"a", "b c", "x y", "x+y", "pad", "pad ", "100%"}
+    keys = {"a", "b c", "x y", "x+y", "pad", "pad ", "100%", "a,b"}
 
     def delete(text, *options):
         for key in keys - set(s3.list_all("lists")):
@@ -66,6 +72,7 @@ def lists_of_keys(world):
         ("sep=;\r\nBucket name;Object key\r\nlists;a\r\n;\r\n \r\nlists;b%20c;;checked\r\n", [], {"a", "b c"}),
         ("lists\ta\rlists, b+c \r", [], {"a", "b c"}),
         ("URL\ns3://lists/x+y\ns3://lists/100%\n", [], {"x+y", "100%"}),
+        ("s3://lists/a,b\n", [], {"a,b"}),
         ("lists,x+y\n", ["--key-encoding", "raw"], {"x+y"}),
         ('lists,x+y\nlists,"pad "\n', ["--key-encoding", "url"], {"x y", "pad "}),
         ("lists,x+y\nlists,x%2By\n", [], {"x y", "x+y"}),
@@ -79,6 +86,10 @@ def lists_of_keys(world):
         ("lists,100%\n", [], "%25"),
         ("lists,a,checked\n", [], ["third column", "'checked'"]),
         ("Key,Bucket\na,lists\n", [], "wrong order"),
+        ("s3://lists/a;12;checked\n", [], "other columns"),
+        ("s3://lists/a,b,\n", [], "other columns"),
+        ("s3://lists/b%20c\n", [], "--key-encoding url"),
+        ("Bucket-logs,a\nlists,a\n", [], ["line 1", "bucket"]),
         ("lists|a\n", [], "commas, semicolons or tabs"),
         ("a \n", ["--bucket", "lists"], "'a ' does not exist"),
         ("s3://lists/a\n", ["--bucket", "lists"], "but 'a' does"),
@@ -111,6 +122,7 @@ def xml_documents(world):
         has(answer.body.decode(), "MalformedXML")
         has(answer.body.decode(), words)
     equal(s3.request("GET", "/first", "lifecycle=").status, 404, "nothing was stored")
+    equal(put('<Filter class="java.util.LinkedList"><Prefix>a</Prefix></Filter>').status, 200, "the attribute of minio-java")
     qualified = '<Filter xmlns="" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="F"><Prefix xml:space="preserve">'
     equal(put(qualified + " logs/</Prefix></Filter>").status, 200, "attributes of serializers")
     equal(s3.request("GET", "/first", "lifecycle=").values("Prefix"), [" logs/"], "a prefix keeps its spaces")
@@ -137,4 +149,5 @@ def policies(world):
 
 if __name__ == "__main__":
     run_cases("typed_files", {case.__name__: case for case in (
-        paths_in_the_configuration, existing_names_keep_their_meaning, environment_files, lists_of_keys, xml_documents, policies)})
+        paths_in_the_configuration, existing_names_keep_their_meaning, existing_patterns_keep_their_meaning, environment_files,
+        lists_of_keys, xml_documents, policies)})

@@ -109,6 +109,7 @@ static struct slice xml_type(struct xml_run *run, int count, const xmlChar **att
 /*
  * S3 documents have no attributes except xsi:type. One that stands in for an element must not be ignored: <Filter Prefix="logs/"/> would
  * select every object. Serializers add qualified attributes, odd forms of xmlns and type, and their own on the root. Those are harmless.
+ * minio-java marks its lists with class="java.util.LinkedList".
  */
 static void xml_attributes_check(struct xml_run *run, int count, const xmlChar **attributes)
 {
@@ -116,9 +117,11 @@ static void xml_attributes_check(struct xml_run *run, int count, const xmlChar *
         const struct slice name = slice_str((const char *)attributes[5 * i]);
         const bool is_qualified = attributes[5 * i + 1] != NULL;
         const bool is_element_name = name.data[0] >= 'A' && name.data[0] <= 'Z';
-        const bool is_markup = s3_name_starts(name, "xml") || s3_name_equal(name, "xsi") || s3_name_equal(name, "type");
+        const bool is_markup =
+            s3_name_starts(name, "xml") || s3_name_equal(name, "xsi") || s3_name_equal(name, "type") || slice_equal_str(name, "class");
         if (!is_markup && (is_element_name || (!is_qualified && run->depth > 1))) {
             xml_malformed(run, "write an element instead of the attribute", name);
+            return;
         }
     }
 }

@@ -8,14 +8,15 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* One writer made the whole list, so this many keys show how it writes a '+'. */
-#define PLUS_LOOKUPS_MAX 1000
+/* One writer made the whole list, so this many keys show how it writes a '+' or a URL. */
+#define LOOKUPS_MAX 1000
 
 struct reading {
     const struct batch_file *file;
     struct batch_list *list;
     unsigned long line_number;
     bool has_rows;
+    unsigned url_lookups;
     struct enc key, other_key; /* two readings of the current line */
 
     /* What shows whether a '+' is a space. It is judged at the end, because any line may settle it. */
@@ -68,7 +69,7 @@ static void plus_observe(struct reading *r, const struct key_line *line)
 {
     r->has_escaped_plus |= text_has(line->key, "%2B") || text_has(line->key, "%2b");
     r->has_raw_space |= text_has(line->key, " ");
-    if (!text_has(line->key, "+") || r->has_escaped_plus || r->literal_may_exist || r->plus_lookups == PLUS_LOOKUPS_MAX) {
+    if (!text_has(line->key, "+") || r->has_escaped_plus || r->literal_may_exist || r->plus_lookups == LOOKUPS_MAX) {
         return;
     }
     r->plus_lookups++;
@@ -92,6 +93,37 @@ static enum errc key_add(struct reading *r, struct key_line line, struct error *
     return batch_list_add(r->list, &line, e);
 }
 
+static bool only_other_exists(const struct reading *r, const struct key_line *line, struct slice other_key)
+{
+    return object_find(r, line, other_key) == ERRC_OK && object_find(r, line, line->key) == ERRC_NOT_FOUND;
+}
+
+/* The key of a URL is the rest of the line. With more columns, or with escapes, the job would miss the intended object. */
+static enum errc url_check(struct reading *r, const struct key_line *line, struct error *e)
+{
+    size_t column_len = 0;
+    while (column_len < line->key.len && strchr(",;\t", line->key.data[column_len]) == NULL) {
+        column_len++;
+    }
+    const bool has_columns = column_len < line->key.len;
+    if ((!has_columns && !text_has(line->key, "%")) || r->url_lookups == LOOKUPS_MAX) {
+        return ERRC_OK;
+    }
+    r->url_lookups++;
+    if (has_columns && only_other_exists(r, line, typed_text_trim(slice_of(line->key.data, column_len)))) {
+        return error_set(e, ERRC_INVALID,
+                         "a URL takes the whole line: remove the other columns, or add --key-encoding raw if the key is '%.*s'",
+                         S3_SHOWN(line->key));
+    }
+    enc_reset(&r->other_key);
+    if (text_has(line->key, "%") && key_line_decode(line->key, ' ', &r->other_key) &&
+        only_other_exists(r, line, enc_slice(&r->other_key))) {
+        return error_set(e, ERRC_INVALID, "add --key-encoding url or raw, because an object exists only under the decoded form of '%.*s'",
+                         S3_SHOWN(line->key));
+    }
+    return ERRC_OK;
+}
+
 static enum errc row_take(struct reading *r, uint8_t *text, size_t len, struct error *e)
 {
     struct key_line line;
@@ -109,6 +141,9 @@ static enum errc row_take(struct reading *r, uint8_t *text, size_t len, struct e
     }
     if (r->line_number == 1 && !line.is_url && s3_name_equal(line.bucket, "key") && s3_name_equal(line.key, "bucket")) {
         return error_set(e, ERRC_INVALID, "the columns are in the wrong order: put the bucket before the key");
+    }
+    if (line.is_url && r->file->encoding == NULL && url_check(r, &line, e) != ERRC_OK) {
+        return ERRC_INVALID;
     }
     const enum errc rc = key_add(r, line, e);
     if (rc == ERRC_OK && line.padded_key.len != line.key.len && key_read(r, &line, line.padded_key, ' ', &r->other_key) &&
@@ -136,8 +171,7 @@ static enum errc lone_key_take(struct reading *r, struct slice text, struct erro
 {
     const struct key_line line = { .bucket = slice_str(r->file->bucket), .key = text };
     const struct slice plain = key_undecorated(text, r->file->bucket);
-    if (r->file->encoding == NULL && plain.len > 0 && plain.len != text.len && object_find(r, &line, plain) == ERRC_OK &&
-        object_find(r, &line, text) == ERRC_NOT_FOUND) {
+    if (r->file->encoding == NULL && plain.len > 0 && plain.len != text.len && only_other_exists(r, &line, plain)) {
         return error_set(e, ERRC_INVALID,
                          "with --bucket the whole line is the key: remove blanks, s3:// and CR, or add --key-encoding raw. "
                          "'%.*s' does not exist, but '%.*s' does",

@@ -61,8 +61,9 @@ bool key_line_is_header(struct slice line)
         s3_name_equal(line, "url") || s3_name_equal(line, "uri") || s3_name_equal(line, "s3 uri") || s3_name_equal(line, "s3 url");
     if (key_line_split(copy.data, copy.len, &columns) == NULL && !columns.is_url) {
         is_header = (s3_name_equal(columns.bucket, "bucket") && s3_name_equal(columns.key, "key")) ||
-                    slice_starts(columns.bucket, slice_str("Bucket")) || slice_starts(columns.bucket, slice_str("BUCKET")) ||
-                    s3_name_equal(columns.bucket, "bucket name") || s3_name_equal(columns.bucket, "bucket_name");
+                    slice_equal_str(columns.bucket, "Bucket") || slice_equal_str(columns.bucket, "BUCKET") ||
+                    slice_equal_str(columns.bucket, "BucketName") || s3_name_equal(columns.bucket, "bucket name") ||
+                    s3_name_equal(columns.bucket, "bucket_name");
     }
     enc_free(&copy);
     return is_header;
