@@ -75,7 +75,7 @@ func (d *driver) hasMade(u user, bucket string) bool {
 // ownUser tells whether this driver's user for that bucket is there; anybody else of his name is an error.
 func (d *driver) ownUser(ctx context.Context, bucket, name string) (bool, error) {
 	if !userName.MatchString(name) {
-		return false, invalid("%q is no name of a user: take up to 64 letters, digits, dots, dashes and underscores", name)
+		return false, invalid("%q is not a valid user name: use up to 64 letters, digits, dots, dashes and underscores", name)
 	}
 	var u user
 	if err := d.cairn.get(ctx, "users/show?name="+name, &u); isRefusal(err, http.StatusNotFound) {
@@ -119,7 +119,7 @@ func (d *driver) grant(ctx context.Context, bucket, name string, readOnly bool) 
 func (d *driver) DriverGrantBucketAccess(ctx context.Context,
 	r *cosi.DriverGrantBucketAccessRequest) (*cosi.DriverGrantBucketAccessResponse, error) {
 	if r.AuthenticationType != cosi.AuthenticationType_Key {
-		return nil, invalid("Cairn gives keys only: write authenticationType: Key into the BucketAccessClass")
+		return nil, invalid("Cairn supports only access keys: set authenticationType: Key in the BucketAccessClass")
 	}
 	readOnly, err := parseReadOnly(r.Parameters)
 	if err == nil {
@@ -140,7 +140,7 @@ func (d *driver) DriverRevokeBucketAccess(ctx context.Context,
 	// Every sidecar asks its driver to revoke every access, and lets the BucketAccess go at the first success.
 	name, isOwn := strings.CutPrefix(r.AccountId, d.options.name+"/")
 	if !isOwn {
-		return nil, refused("the access %q was not granted by the driver %s, and is left to its own", r.AccountId, d.options.name)
+		return nil, refused("the access %q was not granted by the driver %s, so it was not revoked", r.AccountId, d.options.name)
 	}
 	isThere, err := d.ownUser(ctx, r.BucketId, name)
 	if isThere {

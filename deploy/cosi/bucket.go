@@ -28,7 +28,7 @@ func refused(format string, values ...any) error {
 // ownBucket gives the tags of a bucket of this driver, nil where there is no such bucket, and an error for anybody else's.
 func (d *driver) ownBucket(ctx context.Context, name string) (map[string]string, error) {
 	if !bucketName.MatchString(name) {
-		return nil, invalid("%q is no name of a bucket: take 3 to 63 small letters, digits, dots and dashes", name)
+		return nil, invalid("%q is not a valid bucket name: use 3 to 63 lowercase letters, digits, dots and dashes", name)
 	}
 	var shown struct {
 		Owner string
@@ -47,7 +47,7 @@ func (d *driver) ownBucket(ctx context.Context, name string) (map[string]string,
 	case maker == "" || shown.Owner != "root": // another account can give its buckets any tag
 		return nil, refused("the bucket %s was not made by this driver, and is left alone: docs/operate/cosi.md says how to hand one over", name)
 	case maker != d.options.name:
-		return nil, refused("the bucket %s belongs to the driver %s, and this is %s: name that one as driverName", name, maker, d.options.name)
+		return nil, refused("the bucket %s belongs to the driver %s, and this is %s: set driverName to the owning driver", name, maker, d.options.name)
 	}
 	return tags, nil
 }
@@ -96,7 +96,7 @@ func (d *driver) DriverCreateBucket(ctx context.Context, r *cosi.DriverCreateBuc
 	if err == nil && tags == nil {
 		err = d.makeBucket(ctx, r.Name, s)
 	} else if err == nil && tags[settingsTag] != s.String() {
-		err = refused("the bucket %s is there with other parameters (%s), which cannot be changed: make a new claim", r.Name, tags[settingsTag])
+		err = refused("the bucket %s exists with other parameters (%s), which cannot be changed: make a new claim", r.Name, tags[settingsTag])
 	}
 	if err == nil {
 		err = d.configureBucket(ctx, r.Name, s)

@@ -110,7 +110,7 @@ func (c *cairn) send(ctx context.Context, method, address string, header http.He
 	}
 	r := &refusal{what: method + " " + request.URL.RequestURI(), status: response.StatusCode}
 	if decode(answer, r) != nil || r.Text == "" {
-		return nil, status.Errorf(codes.Unavailable, "%s answers %d, but not as that port of Cairn does: look at --admin "+
+		return nil, status.Errorf(codes.Unavailable, "%s answers %d, but is not the expected Cairn port: check --admin "+
 			"(of cairn server or of voters, not of a gateway) and --s3", request.URL.Host, r.status)
 	}
 	return nil, r

@@ -58,13 +58,13 @@ func parseOptions() (options, error) {
 	flag.Usage = func() { fmt.Print(usage) }
 	flag.Parse()
 	if flag.NArg() > 0 {
-		return o, fmt.Errorf("%q is no option: see --help", flag.Arg(0))
+		return o, fmt.Errorf("%q is not an option: see --help", flag.Arg(0))
 	}
 	if o.endpoint == "" {
 		o.endpoint = o.s3
 	}
 	if !driverName.MatchString(o.name) {
-		return o, fmt.Errorf("--name %q: take up to 63 small letters, digits, dots and dashes", o.name)
+		return o, fmt.Errorf("--name %q: use up to 63 lowercase letters, digits, dots and dashes", o.name)
 	}
 	if o.accessKey == "" || o.secretKey == "" {
 		return o, errors.New("set CAIRN_ACCESS_KEY and CAIRN_SECRET_KEY to the root keys")
@@ -78,7 +78,7 @@ func parseOptions() (options, error) {
 	}
 	for _, address := range addresses {
 		if !isOrigin(address[1]) {
-			return o, fmt.Errorf("%s needs an address like http://HOST:PORT or https://HOST:PORT, with nothing behind it", address[0])
+			return o, fmt.Errorf("%s needs an address like http://HOST:PORT or https://HOST:PORT, without a path", address[0])
 		}
 	}
 	return o, nil
@@ -93,7 +93,7 @@ func isOrigin(text string) bool {
 func listen(socket string) (net.Listener, error) {
 	lock, err := syscall.Open(socket+".lock", syscall.O_CREAT|syscall.O_RDWR|syscall.O_CLOEXEC, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("--socket %s: %w: its folder must be there, and writable", socket, err)
+		return nil, fmt.Errorf("--socket %s: %w: its directory must exist and be writable", socket, err)
 	}
 	if err := syscall.Flock(lock, syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, fmt.Errorf("another driver serves %s: stop that one, or give this one its own --socket and --name", socket)

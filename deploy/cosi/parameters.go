@@ -87,7 +87,7 @@ func takeAll(class string, given map[string]string, known map[string]parameter) 
 			return invalid("a %s has no parameter %q: it takes %s", class, name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
 		if !p.take(given[name]) {
-			return invalid("the parameter %s of the %s is %q: write %s", name, class, given[name], p.wants)
+			return invalid("the parameter %s of the %s is %q: it must be %s", name, class, given[name], p.wants)
 		}
 	}
 	return nil
@@ -107,11 +107,11 @@ func parseSettings(given map[string]string) (settings, error) {
 			s.retentionDays = days
 			return err == nil && days >= 1 && days <= retentionDaysMax
 		}},
-		"quotaSize": {"a whole number, as 500MB or 10Gi", func(text string) (ok bool) {
+		"quotaSize": {"a whole number, such as 500MB or 10Gi", func(text string) (ok bool) {
 			s.quotaBytes, ok = parseAmount(text)
 			return ok
 		}},
-		"quotaObjects": {"a whole number, as 5000 or 100k", func(text string) (ok bool) {
+		"quotaObjects": {"a whole number, such as 5000 or 100k", func(text string) (ok bool) {
 			s.quotaObjects, ok = parseAmount(text)
 			return ok && !strings.HasSuffix(text, "B")
 		}},
@@ -120,7 +120,7 @@ func parseSettings(given map[string]string) (settings, error) {
 	case err != nil:
 		return s, err
 	case s.objectLock && given["versioning"] == "false":
-		return s, invalid(`objectLock needs versions: take versioning: "false" out of the BucketClass`)
+		return s, invalid(`objectLock needs versioning: remove versioning: "false" from the BucketClass`)
 	case (s.retentionMode == "") != (s.retentionDays == 0):
 		return s, invalid("give the BucketClass both retentionMode and retentionDays, or neither")
 	case s.retentionMode != "" && !s.objectLock:

@@ -18,19 +18,19 @@
 {{- $v := .Values }}
 {{- $name := include "cairn.fullname" . }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) }}
-{{- fail (printf "Names would begin with %q, which is no name of a service of at most 40 characters: set fullnameOverride." $name) }}
+{{- fail (printf "Names would begin with %q, which is not a valid service name of at most 40 characters: set fullnameOverride." $name) }}
 {{- end }}
 {{- if and $v.rootKeys.existingSecret (or $v.rootKeys.accessKey $v.rootKeys.secretKey) }}
-{{- fail "rootKeys has both an existingSecret and keys: give one of them." }}
+{{- fail "rootKeys has both an existingSecret and keys: set only one of them." }}
 {{- end }}
 {{- if ne (empty $v.rootKeys.accessKey) (empty $v.rootKeys.secretKey) }}
-{{- fail "rootKeys.accessKey and rootKeys.secretKey go together: give both, or neither to have them made." }}
+{{- fail "rootKeys.accessKey and rootKeys.secretKey must be set together: set both, or neither to have them generated." }}
 {{- end }}
 {{- if and $v.tls.existingSecret $v.tls.certManager.issuerRef }}
-{{- fail "tls has both an existingSecret and certManager.issuerRef: give one of them." }}
+{{- fail "tls has both an existingSecret and certManager.issuerRef: set only one of them." }}
 {{- end }}
 {{- if and $v.tls.certManager.dnsNames (not $v.tls.certManager.issuerRef) }}
-{{- fail "tls.certManager.dnsNames needs tls.certManager.issuerRef: who is to sign them?" }}
+{{- fail "tls.certManager.dnsNames needs tls.certManager.issuerRef: set the issuer that signs the certificate." }}
 {{- end }}
 {{- if and $v.tls.voters (or (ne $v.mode "cluster") (not (include "cairn.tlsSecret" .))) }}
 {{- fail "tls.voters needs mode=cluster and a certificate: set tls.existingSecret or tls.certManager.issuerRef." }}
@@ -42,39 +42,39 @@
 {{- if eq $v.mode "cluster" }}
 {{- $shards = include "cairn.shards" $v.erasure | int }}
 {{- if lt (int $v.storage.replicas) $shards }}
-{{- fail (printf "erasure %s needs %d storage nodes, and storage.replicas is %v: raise it, or install with a smaller code." $v.erasure $shards $v.storage.replicas) }}
+{{- fail (printf "erasure %s needs %d storage nodes, and storage.replicas is %v: raise it, or install with a smaller erasure scheme." $v.erasure $shards $v.storage.replicas) }}
 {{- end }}
 {{- if gt (add $v.storage.replicas ($v.gateways.replicas | default 1)) 64 }}
-{{- fail "storage.replicas and gateways.replicas are more than 64 together, which is all that voters hear: take fewer, with more storage.disks." }}
+{{- fail "storage.replicas and gateways.replicas are more than 64 together, which is the limit of a cluster: use fewer replicas, with more storage.disks." }}
 {{- end }}
 {{- $shards = mul $v.storage.replicas $v.storage.disks }}
 {{- else if or $v.zones.enabled (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
-{{- fail "mode is single, which is one pod with one volume, and erasure, zones, replicas or disks are set: add mode=cluster, or leave them out." }}
+{{- fail "mode is single, which is one pod with one volume, but erasure, zones, replicas or disks are set: add mode=cluster, or leave them out." }}
 {{- end }}
 {{- range $class, $code := $v.classes }}
 {{- if gt (include "cairn.shards" $code | int) (int $shards) }}
-{{- fail (printf "classes.%s is %s, and there are only %d disks: take a smaller code, or more disks." $class $code $shards) }}
+{{- fail (printf "classes.%s is %s, and there are only %d disks: use a smaller erasure scheme, or more disks." $class $code $shards) }}
 {{- end }}
 {{- end }}
 {{- range $role := list "single" "voters" "storage" "gateways" }}
 {{- range $key, $_ := (index $v $role).options }}
 {{- if has $key (list "data" "dir" "listen" "advertise" "join" "token" "token-file" "name" "zone" "config" "s3-listen" "admin-listen" "region" "erasure" "tls-cert" "tls-key") }}
-{{- fail (printf "%s.options has %s, which the chart sets itself: leave it out; values.yaml says what can be chosen." $role $key) }}
+{{- fail (printf "%s.options has %s, which the chart sets itself: remove it, and see values.yaml for the available settings." $role $key) }}
 {{- end }}
 {{- end }}
 {{- if and $v.serviceMonitor.enabled (has (dig "options" "metrics-auth" "" (index $v $role) | toString) (list "true" "yes" "on")) }}
-{{- fail (printf "serviceMonitor is enabled, and %s.options has metrics-auth: Prometheus does not sign. Give up one of them." $role) }}
+{{- fail (printf "serviceMonitor is enabled, and %s.options has metrics-auth: Prometheus does not sign its requests. Disable one of them." $role) }}
 {{- end }}
 {{- end }}
 {{- range $bucket, $said := $v.buckets }}
 {{- if and $said.object_lock (eq (toString $said.versioning) "false") }}
-{{- fail (printf "buckets.%s has object_lock and no versioning, which a lock needs: leave versioning out." $bucket) }}
+{{- fail (printf "buckets.%s has object_lock, which needs versioning: remove its versioning setting." $bucket) }}
 {{- end }}
 {{- end }}
 {{- $before := dig "data" "fixed" "{}" (lookup "v1" "ConfigMap" .Release.Namespace $name) | fromJson }}
 {{- range $key, $now := include "cairn.fixed" . | fromJson }}
 {{- if and (hasKey $before $key) (ne (get $before $key) $now) }}
-{{- fail (printf "%s is %q in this release and cannot become %q: give it again; docs/operate/kubernetes.md, \"What is fixed\", has other ways." $key (get $before $key) $now) }}
+{{- fail (printf "%s is %q in this release and cannot become %q: restore the previous value; docs/operate/kubernetes.md, \"What is fixed\", describes alternatives." $key (get $before $key) $now) }}
 {{- end }}
 {{- end }}
 {{- end }}
