@@ -191,8 +191,8 @@ static void day_take(struct job_planner *planner, uint64_t now_ms, uint64_t wait
     uint8_t value[RULE_CLOCK_BYTES];
     if (waits_ms > 0 && atomic_load(&planner->day_waits_ms) == 0) {
         LOG_WARN(log_event("lifecycle_day_waits"), log_u64("jump_seconds", waits_ms / 1000),
-                 log_text("note", "the clock has jumped by more than a day, or nothing ran for so long: lifecycle rules stay at the day "
-                                  "before it until 'cairn lifecycle confirm-day'"));
+                 log_text("note", "the clock has jumped by more than a day, or the store was down that long: lifecycle rules keep using "
+                                  "the earlier date until you run 'cairn lifecycle confirm-day'"));
     }
     atomic_store(&planner->day_waits_ms, waits_ms);
     planner->round.now_ms = now_ms;

@@ -56,7 +56,7 @@ static enum errc messages_send(struct carrier *carrier, const struct target_mess
         link_close(carrier);
     }
     if (atomic_load(&carrier->stops)) {
-        rc = error_set(&load->error, ERRC_CANCELED, "delivery stops");
+        rc = error_set(&load->error, ERRC_CANCELED, "delivery is stopping");
     } else if (carrier->link == NULL && (rc = carrier->kind->open(&carrier->config, &link, &load->error)) == ERRC_OK) {
         carrier->link = link;
     }
@@ -167,7 +167,7 @@ static void records_send(struct carrier *carrier)
     struct carrier_load *load = carrier->load;
     size_t taken;
     if (carrier->config.format == EVENT_FORMAT_CLOUDEVENTS) {
-        (void)error_set(&load->error, ERRC_UNSUPPORTED, "audit records are no CloudEvents: the target needs another format");
+        (void)error_set(&load->error, ERRC_UNSUPPORTED, "audit records cannot be sent as CloudEvents: give the target another format");
         return;
     }
     for (uint32_t i = 0; i < load->record_count; i++) {
@@ -255,7 +255,7 @@ struct carrier *carrier_create(struct journal_shop *shop, const struct target *t
     carrier->kind = shop->kind_find(target->kind);
     arena_init(&carrier->arena, ARENA_BYTES);
     if (carrier->kind == NULL) {
-        (void)error_set(&carrier->broken, ERRC_UNSUPPORTED, "this program knows no such kind of target");
+        (void)error_set(&carrier->broken, ERRC_UNSUPPORTED, "this version does not support this kind of target");
     } else if (target_config_unseal(carrier->kind, shop->key, target->name, target->box, &carrier->config, &carrier->broken) != ERRC_OK) {
         carrier->broken.code = ERRC_UNSUPPORTED; /* no refusal of a message */
     }

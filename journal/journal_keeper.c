@@ -104,7 +104,7 @@ static void trimmed(struct meta_op *op)
     if (dropped > 0 && (keeper->said_ns == 0 || now_ns - keeper->said_ns > SAID_NS)) {
         keeper->said_ns = now_ns;
         LOG_ERROR(log_event("changes_dropped"), log_slice("bucket", keeper->page.op.journals.rows[keeper->at - 1].journal.bucket),
-                  log_text("note", "a reader stays away beyond the journal's limits: see 'cairn journal'"));
+                  log_text("note", "a reader fell behind by more than the journal's limits: see 'cairn journal'"));
     }
     bool has_more = job_call_ok(op) && op->result.detail != 0;
     if (has_more && keeper->stopped == NULL && keeper->trims < TRIMS_MAX) {

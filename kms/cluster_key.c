@@ -108,7 +108,8 @@ static void on_setting(struct meta_op *op)
     const uint64_t number = op->status == ERRC_OK ? number_of(&op->setting) : 0;
     meta_call_end(&keys->call);
     if (number == 0) {
-        (void)kms_fail(&fault, KMS_UNAVAILABLE, "The metadata service does not answer, which says what key new objects get.");
+        (void)kms_fail(&fault, KMS_UNAVAILABLE,
+                       "The key for new objects cannot be determined, because the metadata service does not answer.");
     } else if (keys->has_level) {
         atomic_store(&keys->generation, number);
         leased_cache_renew(&keys->cache, keys->begun_ns);
@@ -176,7 +177,7 @@ void cluster_key_open(const struct cluster_key *keys, struct key_call *call)
     if (dec_done(&dec) && generation > 0) {
         key_give(keys, generation, call);
     } else {
-        key_refuse(call, &(struct kms_fault){ KMS_DAMAGED, "The object names no generation of the cluster key." });
+        key_refuse(call, &(struct kms_fault){ KMS_DAMAGED, "The object does not refer to a valid generation of the cluster key." });
     }
 }
 

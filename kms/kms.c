@@ -42,7 +42,7 @@ static void job_end(struct s3_job *job)
     struct key_call *call = job->call;
     const struct enc *output = &job->use.output;
     if (job->fault.trouble == KMS_FINE && call->step == KEY_KMS_OPEN && output->len != sizeof(call->key)) {
-        (void)kms_fail(&job->fault, KMS_DAMAGED, "The ciphertext holds no key.");
+        (void)kms_fail(&job->fault, KMS_DAMAGED, "The ciphertext does not contain a key.");
     }
     if (job->fault.trouble != KMS_FINE) {
         mem_wipe(call->key, sizeof(call->key));
@@ -132,9 +132,10 @@ static void job_run(struct task *task)
 {
     struct s3_job *job = container_of(task, struct s3_job, task);
     struct kms *kms = job->use.kms;
-    const bool is_found = env_now_ns(kms->process->env) - job->begun_ns < WAIT_NS
-                              ? kms_find(kms, &job->search, KMS_LEASED, &job->use.found, &job->fault) == KMS_GOT
-                              : kms_fail(&job->fault, KMS_UNAVAILABLE, "The metadata service, which has the keys, does not answer.");
+    const bool is_found =
+        env_now_ns(kms->process->env) - job->begun_ns < WAIT_NS
+            ? kms_find(kms, &job->search, KMS_LEASED, &job->use.found, &job->fault) == KMS_GOT
+            : kms_fail(&job->fault, KMS_UNAVAILABLE, "Keys cannot be read, because the metadata service does not answer.");
     (void)atomic_fetch_sub(&kms->waiting, 1);
     if (!is_found || job_use(job)) {
         on_used(&job->use);
@@ -146,7 +147,7 @@ static bool job_start(struct kms *kms, struct s3_job *job)
 {
     const struct key_call *call = job->call;
     if (call->step == KEY_KMS_OPEN && !kms_blob_parse(call->blob, &job->use.blob)) {
-        return !kms_fail(&job->fault, KMS_DAMAGED, "The object's data key is no ciphertext of the KMS.");
+        return !kms_fail(&job->fault, KMS_DAMAGED, "The object's data key is not a KMS ciphertext.");
     }
     job->search.version = job->use.blob.version;
     const enum kms_got got = kms_search_name(&job->search, call->key_id, &job->fault)
@@ -157,7 +158,7 @@ static bool job_start(struct kms *kms, struct s3_job *job)
     }
     if (atomic_fetch_add(&kms->waiting, 1) >= WAITING_MAX) {
         (void)atomic_fetch_sub(&kms->waiting, 1);
-        return !kms_fail(&job->fault, KMS_UNAVAILABLE, "Too many wait for the metadata service, which has the keys.");
+        return !kms_fail(&job->fault, KMS_UNAVAILABLE, "Too many requests are waiting to read keys from the metadata service.");
     }
     job->begun_ns = env_now_ns(kms->process->env);
     kms_store_post(kms->store, &job->task);

@@ -88,12 +88,13 @@ static bool target_check(struct alias_edit *edit)
     }
     const json_t *key = request->target.key->json;
     if (strcmp(kms_text(key, "account"), request->account) != 0 || kms_key_is_default(key)) {
-        return kms_fail(&request->fault, KMS_INVALID, "An alias names a key of its own account, and not the default key.");
+        return kms_fail(&request->fault, KMS_INVALID, "An alias must refer to a key in its own account, other than the default key.");
     }
     return (!kms_key_is(key, KEY_STATE_PENDING) || kms_key_usable(key, &request->fault)) &&
            kms_index_walk(request->kms->index, request->account, KMS_ALIAS_RECORDS, NULL, alias_count, edit, &request->fault) &&
            ((edit->of_key < ALIASES_OF_KEY_MAX && (edit->of_account < ALIASES_MAX || edit->step == ALIAS_UPDATE)) ||
-            kms_fail(&request->fault, KMS_TOO_MANY, "A key has %d aliases at most, and an account %d.", ALIASES_OF_KEY_MAX, ALIASES_MAX));
+            kms_fail(&request->fault, KMS_TOO_MANY, "A key can have at most %d aliases, and an account at most %d.", ALIASES_OF_KEY_MAX,
+                     ALIASES_MAX));
 }
 
 static bool alias_change(struct kms_request *request, enum alias_step step)

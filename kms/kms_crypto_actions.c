@@ -13,7 +13,7 @@
 static bool bytes_read(struct kms_request *request, const char *name, size_t most, struct enc *out)
 {
     return (base64_of_json(json_object_get(request->in, name), out) && out->len > 0 && out->len <= most) ||
-           kms_fail(&request->fault, KMS_INVALID, "%s is 1 to %zu bytes, in base64", name, most);
+           kms_fail(&request->fault, KMS_INVALID, "%s must be 1 to %zu bytes, in base64", name, most);
 }
 
 /* As S3 writes it, so that a data key of an object opens here too. */
@@ -31,20 +31,20 @@ static bool context_read(struct kms_request *request, const char *name, struct e
         free(text);
     }
     return (is && out->len <= KEY_CONTEXT_BYTES_MAX) ||
-           kms_fail(&request->fault, KMS_INVALID, "%s is names with texts, %d bytes in all", name, KEY_CONTEXT_BYTES_MAX);
+           kms_fail(&request->fault, KMS_INVALID, "%s must be a map of strings, at most %d bytes in total", name, KEY_CONTEXT_BYTES_MAX);
 }
 
 static bool algorithm_check(struct kms_request *request, const char *name)
 {
     return request_word(request, name, ALGORITHM) ||
-           kms_fail(&request->fault, KMS_WRONG_USAGE, "Keys are symmetric here: %s is " ALGORITHM, name);
+           kms_fail(&request->fault, KMS_WRONG_USAGE, "Only symmetric keys are supported: %s must be " ALGORITHM, name);
 }
 
 static bool key_allows(struct kms_request *request, const char *action, const struct kms_record *key, const struct enc *context,
                        struct slice alias)
 {
     if (kms_key_is_default(key->json)) {
-        return kms_fail(&request->fault, KMS_DENIED, "%s is a default key, which is used through S3 only.", kms_text(key->json, "arn"));
+        return kms_fail(&request->fault, KMS_DENIED, "%s is a default key, which can be used only through S3.", kms_text(key->json, "arn"));
     }
     return request_may(request, action, key, &(struct kms_asker){ .context = enc_slice(context), .alias = alias }) &&
            kms_key_usable(key->json, &request->fault);
@@ -166,7 +166,8 @@ static bool source_key_find(struct kms_request *request, const char *key_name, s
     }
     kms_key_record_name(use->blob.key_id, name);
     return request_key_find(request, key_name, KMS_LEASED, use->blob.version, &use->found, ret_alias) &&
-           (strcmp(use->found.key->name, name) == 0 || kms_fail(&request->fault, KMS_WRONG_KEY, "The ciphertext is of another key."));
+           (strcmp(use->found.key->name, name) == 0 ||
+            kms_fail(&request->fault, KMS_WRONG_KEY, "The ciphertext was encrypted with a different key."));
 }
 
 static bool source_find(struct kms_request *request, const char *action, const char *key_name, const char *context_name)
@@ -178,7 +179,7 @@ static bool source_find(struct kms_request *request, const char *action, const c
     }
     request->use.context = enc_slice(&request->context);
     return (kms_blob_parse(enc_slice(&request->blob), &request->use.blob) ||
-            kms_fail(&request->fault, KMS_DAMAGED, "That is no ciphertext of this KMS.")) &&
+            kms_fail(&request->fault, KMS_DAMAGED, "The ciphertext was not created by this KMS.")) &&
            source_key_find(request, key_name, &alias) && key_allows(request, action, request->use.found.key, &request->context, alias);
 }
 

@@ -45,5 +45,5 @@ bool kms_fail(struct kms_fault *fault, enum kms_trouble trouble, const char *for
 bool kms_fail_early(struct kms_fault *fault)
 {
     return kms_fail(fault, KMS_TOO_EARLY,
-                    "Encryption begins when every process of the cluster runs 0.9.0 or later: see 'cairn node list'.");
+                    "Encryption is available once every process of the cluster runs 0.9.0 or later: see 'cairn node list'.");
 }

@@ -119,7 +119,7 @@ static bool owner_number(struct kms *kms, struct slice owner, char ret_number[AC
     rc = rc == ERRC_OK ? users_view_status(set, &e) : rc;
     users_view_close(set);
     return rc != ERRC_OK ? kms_fail(fault, KMS_UNAVAILABLE, "%s", e.text)
-                         : found != NULL || kms_fail(fault, KMS_NOT_FOUND, "The bucket's owner is gone, and has no default key.");
+                         : found != NULL || kms_fail(fault, KMS_NOT_FOUND, "The bucket's owner no longer exists and has no default key.");
 }
 
 static bool default_make(struct kms *kms, const struct kms_search *search, struct kms_fault *fault)

@@ -47,7 +47,7 @@ bool kms_key_rotate(struct kms *kms, struct kms_change *change, bool is_automati
 {
     const json_int_t now_ms = (json_int_t)env_wall_ms(kms->process->env);
     if (kms_key_versions(change->before) >= KMS_VERSIONS_MAX) {
-        return kms_fail(change->fault, KMS_TOO_MANY, "The key has %d versions: make a new one.", KMS_VERSIONS_MAX);
+        return kms_fail(change->fault, KMS_TOO_MANY, "The key has reached its limit of %d versions: create a new key.", KMS_VERSIONS_MAX);
     }
     material_add(kms, &change->secret);
     (void)json_array_append_new(json_object_get(change->json, "rotations"), json_pack("{s:I,s:b}", "at", now_ms, "automatic", is_automatic));

@@ -61,15 +61,17 @@ static bool tags_read(struct kms_request *request)
         const char *name = NULL, *value = NULL;
         is = json_unpack(json_array_get(list, i), "{s:s,s:s}", "TagKey", &name, "TagValue", &value) == 0;
         if (is && (*name == '\0' || strlen(name) > TAG_KEY_BYTES_MAX || strlen(value) > TAG_VALUE_BYTES_MAX)) {
-            return kms_fail(&request->fault, KMS_INVALID, "A TagKey has 1 to %d bytes, and a TagValue up to %d", TAG_KEY_BYTES_MAX,
+            return kms_fail(&request->fault, KMS_INVALID, "A TagKey must have 1 to %d bytes, and a TagValue up to %d", TAG_KEY_BYTES_MAX,
                             TAG_VALUE_BYTES_MAX);
         }
         is = is && !s3_name_starts(slice_str(name), "aws:") && json_object_get(request->tags, name) == NULL &&
              json_object_set_new(request->tags, name, json_string(value)) == 0;
     }
     return (is && json_object_size(request->tags) <= TAGS_MAX) ||
-           kms_fail(&request->fault, KMS_BAD_TAG, "Tags are up to %d, each with a TagKey of its own of 1 to %d bytes that does not begin with "
-                    "aws:, and a TagValue of up to %d", TAGS_MAX, TAG_KEY_BYTES_MAX, TAG_VALUE_BYTES_MAX);
+           kms_fail(&request->fault, KMS_BAD_TAG,
+                    "At most %d tags are allowed, each with a unique TagKey of 1 to %d bytes that does not begin with aws:, and a TagValue "
+                    "of up to %d bytes",
+                    TAGS_MAX, TAG_KEY_BYTES_MAX, TAG_VALUE_BYTES_MAX);
 }
 
 static bool pins_set(struct kms_request *request, json_t *key, const struct policy *policy)
@@ -168,7 +170,8 @@ static bool create_run(struct kms_request *request)
     return request_word(request, "KeyUsage", "ENCRYPT_DECRYPT") && request_word(request, "KeySpec", "SYMMETRIC_DEFAULT") &&
            request_word(request, "CustomerMasterKeySpec", "SYMMETRIC_DEFAULT") && request_word(request, "Origin", "AWS_KMS") &&
            request_flag(request, "MultiRegion", &is_multi) &&
-           (!is_multi || kms_fail(&request->fault, KMS_UNSUPPORTED, "There are no multi-region keys: a stand-by site gets all keys")) &&
+           (!is_multi ||
+            kms_fail(&request->fault, KMS_UNSUPPORTED, "Multi-region keys are not supported: a standby site receives all keys")) &&
            tags_read(request) && request_may(request, NULL, NULL, NULL) &&
            (json_object_size(request->tags) == 0 || request_may(request, "TagResource", NULL, NULL)) && room_check(request) &&
            kms_change_make(request->kms->store, &change);
@@ -238,7 +241,7 @@ static bool part_tell(struct kms_request *request, const char *member, json_t *r
     while (json_array_size(rows) > limit) {
         (void)json_array_remove(rows, json_array_size(rows) - 1);
     }
-    return *end == '\0' || kms_fail(&request->fault, KMS_INVALID, "Marker is none that was given here");
+    return *end == '\0' || kms_fail(&request->fault, KMS_INVALID, "Marker must come from a previous response");
 }
 
 static bool rotations_run(struct kms_request *request)
@@ -261,7 +264,7 @@ static bool rotations_run(struct kms_request *request)
 static bool policy_name_check(struct kms_request *request)
 {
     return request_word(request, "PolicyName", "default") ||
-           kms_fail(&request->fault, KMS_NOT_FOUND, "A key's one policy is called default");
+           kms_fail(&request->fault, KMS_NOT_FOUND, "A key has only one policy, which is named default");
 }
 
 static bool policy_show_run(struct kms_request *request)
@@ -307,7 +310,7 @@ static bool rotate_edit(struct kms_request *request, struct kms_change *change)
     text_set(request->out, "KeyId", kms_text(change->json, "arn"));
     return kms_key_versions(change->before) < ON_DEMAND_MAX
                ? kms_key_rotate(request->kms, change, false)
-               : kms_fail(&request->fault, KMS_TOO_MANY, "The key has %d versions: make a new one.", ON_DEMAND_MAX);
+               : kms_fail(&request->fault, KMS_TOO_MANY, "The key has reached its limit of %d versions: create a new key.", ON_DEMAND_MAX);
 }
 
 static bool edit_decide(struct kms_change *change)
@@ -323,7 +326,7 @@ static bool edit_decide(struct kms_change *change)
         return false;
     }
     if (kms_key_is_default(change->json) && (request->who.principal != NULL || edit->edit != rotate_edit)) {
-        return kms_fail(change->fault, KMS_DENIED, "%s is a default key, which stays as it is: make one of your own.", arn);
+        return kms_fail(change->fault, KMS_DENIED, "%s is a default key and cannot be changed: create your own key.", arn);
     }
     if (edit->needs == NEEDS_PENDING && !is_pending) {
         return kms_fail(change->fault, KMS_WRONG_STATE, "%s is not pending deletion.", arn);
@@ -438,7 +441,7 @@ static bool tags_edit(struct kms_request *request, struct kms_change *change)
     json_object_foreach(request->tags, name, value) {
         (void)(json_is_null(value) ? json_object_del(tags, name) : json_object_set(tags, name, value));
     }
-    return json_object_size(tags) <= TAGS_MAX || kms_fail(&request->fault, KMS_TOO_MANY, "A key has %d tags at most.", TAGS_MAX);
+    return json_object_size(tags) <= TAGS_MAX || kms_fail(&request->fault, KMS_TOO_MANY, "A key can have at most %d tags.", TAGS_MAX);
 }
 
 static bool tag_run(struct kms_request *request)
@@ -455,7 +458,7 @@ static bool untag_run(struct kms_request *request)
         is = json_object_set_new(request->tags, json_string_value(json_array_get(names, i)), json_null()) == 0;
     }
     return is ? key_edit(request, tags_edit, NEEDS_NOT_PENDING)
-              : kms_fail(&request->fault, KMS_INVALID, "TagKeys is up to %d texts", TAGS_MAX);
+              : kms_fail(&request->fault, KMS_INVALID, "TagKeys must be a list of up to %d strings", TAGS_MAX);
 }
 
 const struct kms_action kms_key_actions[] = {

@@ -48,11 +48,12 @@ static bool prefix_take(struct slice *text, const char *prefix)
 bool kms_alias_may_be_made(struct slice name, struct kms_fault *fault)
 {
     if (!prefix_take(&name, "alias/")) {
-        return kms_fail(fault, KMS_INVALID, "The name of an alias begins with alias/.");
+        return kms_fail(fault, KMS_INVALID, "The name of an alias must begin with alias/.");
     }
     return (alias_valid(name) && !slice_starts(name, slice_str("aws/"))) ||
            kms_fail(fault, KMS_BAD_ALIAS,
-                    "An alias is alias/ and 1 to %d of A-Z, a-z, 0-9, '/', '_' and '-', and does not begin with alias/aws/.",
+                    "An alias must be alias/ followed by 1 to %d characters from A-Z, a-z, 0-9, '/', '_' and '-', and must not begin with "
+                    "alias/aws/.",
                     KMS_ALIAS_BYTES_MAX);
 }
 

@@ -38,14 +38,14 @@ bool request_text(struct kms_request *request, const char *name, size_t least, s
     }
     *ret = json_string_value(value);
     return (*ret != NULL && json_string_length(value) >= least && json_string_length(value) <= most) ||
-           kms_fail(&request->fault, KMS_INVALID, "%s is a text of %zu to %zu bytes", name, least, most);
+           kms_fail(&request->fault, KMS_INVALID, "%s must be a string of %zu to %zu bytes", name, least, most);
 }
 
 bool request_number(struct kms_request *request, const char *name, uint32_t least, uint32_t most, uint32_t *ret)
 {
     const json_t *value = given(request, name);
     if (value != NULL && (!json_is_integer(value) || json_integer_value(value) < least || json_integer_value(value) > most)) {
-        return kms_fail(&request->fault, KMS_INVALID, "%s is a number from %u to %u", name, least, most);
+        return kms_fail(&request->fault, KMS_INVALID, "%s must be a number from %u to %u", name, least, most);
     }
     *ret = value != NULL ? (uint32_t)json_integer_value(value) : *ret;
     return true;
@@ -55,13 +55,13 @@ bool request_flag(struct kms_request *request, const char *name, bool *ret)
 {
     const json_t *value = given(request, name);
     *ret = json_is_true(value);
-    return value == NULL || json_is_boolean(value) || kms_fail(&request->fault, KMS_INVALID, "%s is true or false", name);
+    return value == NULL || json_is_boolean(value) || kms_fail(&request->fault, KMS_INVALID, "%s must be true or false", name);
 }
 
 bool request_word(struct kms_request *request, const char *name, const char *only)
 {
     return given(request, name) == NULL || strcmp(kms_text(request->in, name), only) == 0 ||
-           kms_fail(&request->fault, KMS_UNSUPPORTED, "%s is %s here, and nothing else", name, only);
+           kms_fail(&request->fault, KMS_UNSUPPORTED, "The only supported value of %s is %s", name, only);
 }
 
 /* Libraries send an empty list of grants with each call. */
@@ -75,10 +75,10 @@ static bool parameters_check(struct kms_request *request)
         const bool is_nothing =
             json_is_null(value) || (strcmp(name, "GrantTokens") == 0 && json_is_array(value) && json_array_size(value) == 0);
         if (!is_nothing && (!fits || strstr(request->action->parameters, spaced) == NULL)) {
-            return kms_fail(&request->fault, KMS_INVALID, "%s does not take %.64s here", request->action->name, name);
+            return kms_fail(&request->fault, KMS_INVALID, "%s does not support the parameter %.64s", request->action->name, name);
         }
     }
-    return json_is_object(request->in) || kms_fail(&request->fault, KMS_INVALID, "The body is no JSON object");
+    return json_is_object(request->in) || kms_fail(&request->fault, KMS_INVALID, "The body is not a JSON object");
 }
 
 /* ---- keys ---- */

@@ -110,7 +110,7 @@ static bool metadata_fail(struct kms_fault *fault, const struct error *e)
     if (e->code == ERRC_NO_SPACE) {
         return kms_fail(fault, KMS_UNAVAILABLE, "The key cannot be stored: %s", e->text);
     }
-    return kms_fail(fault, KMS_UNAVAILABLE, "The metadata service, which has the keys, does not answer: %s", e->text);
+    return kms_fail(fault, KMS_UNAVAILABLE, "Keys cannot be accessed, because the metadata service does not answer: %s", e->text);
 }
 
 /* term NULL: only the revision. */
@@ -267,7 +267,7 @@ static bool outcome_take(uint8_t outcome, bool *ret_again, struct kms_fault *fau
     *ret_again = outcome == META_STALE;
     return outcome == META_OK || outcome == META_STALE ||
            (outcome == META_STAND_BY ? kms_fail(fault, KMS_UNSUPPORTED, ADMIN_STAND_BY)
-                                     : kms_fail(fault, KMS_UNAVAILABLE, "The metadata refuse the change: outcome %u.", outcome));
+                                     : kms_fail(fault, KMS_UNAVAILABLE, "The metadata service refused the change: outcome %u.", outcome));
 }
 
 static bool record_write(struct kms_store *store, struct kms_change *change, uint64_t revision, bool *ret_again)
@@ -341,7 +341,7 @@ bool kms_change_make(struct kms_store *store, struct kms_change *change)
     }
     /* Also where nothing was written: who has made it so may still be waiting. */
     change->wait_ms = ok && process->is_cluster && !change->only_adds ? leased_cache_wait_ms(KMS_LEASE_MS) : 0;
-    return ok && (!again || kms_fail(change->fault, KMS_UNAVAILABLE, "Others change keys or users all the time: try again."));
+    return ok && (!again || kms_fail(change->fault, KMS_UNAVAILABLE, "Keys or users are being changed concurrently: try again."));
 }
 
 static bool terms_write(struct service_context *process, const char *name, bool *ret_again, struct kms_fault *fault)

@@ -14,7 +14,7 @@ bool kms_key_usable(const json_t *key, struct kms_fault *fault)
 
 static bool damage_tell(struct kms_use *use)
 {
-    return kms_fail(use->fault, KMS_DAMAGED, "The ciphertext is none of this key and this encryption context.");
+    return kms_fail(use->fault, KMS_DAMAGED, "The ciphertext does not match this key and encryption context.");
 }
 
 static void finish(struct kms_use *use)
@@ -55,10 +55,10 @@ static bool prepare(struct kms_use *use)
         return false;
     }
     if (!kms_name_parse(slice_str(kms_text(key->json, "id")), &name) || kms_key_versions(key) == 0) {
-        return kms_fail(use->fault, KMS_UNAVAILABLE, "The record %s makes no sense.", key->name);
+        return kms_fail(use->fault, KMS_UNAVAILABLE, "The record %s is malformed.", key->name);
     }
     if (*service != '\0' && use->found.service == NULL) {
-        return kms_fail(use->fault, KMS_UNAVAILABLE, "The key service '%s' is not there: 'cairn kms service add' it.", service);
+        return kms_fail(use->fault, KMS_UNAVAILABLE, "The key service '%s' does not exist: add it with 'cairn kms service add'.", service);
     }
     if (use->plain.len > 0) {
         use->blob = (struct kms_blob){ .version = kms_key_versions(key) };

@@ -164,7 +164,7 @@ enum errc backup_write(const struct s3_client *client, const struct backup *back
     json_decref(json);
     *ret_name = NULL;
     if (text == NULL) {
-        return error_set(e, ERRC_INTERNAL, "the list of the backup's files cannot be made");
+        return error_set(e, ERRC_INTERNAL, "the list of the backup's files cannot be created");
     }
     sha256_once(text, strlen(text), sha256);
     hex_encode(sha256, sizeof(sha256), hex);
@@ -241,7 +241,7 @@ enum errc backup_read(const struct s3_client *client, const char *cluster, const
     struct enc text = ENC_INIT;
     char *key = backup_list_key(cluster, name);
     FILE *file = tmpfile();
-    enum errc rc = file == NULL ? error_set(e, ERRC_IO, "a temporary file cannot be made") : s3_client_get(client, key, file, e);
+    enum errc rc = file == NULL ? error_set(e, ERRC_IO, "a temporary file cannot be created") : s3_client_get(client, key, file, e);
     rc = rc == ERRC_OK ? text_read(file, &text, e) : rc;
     if (file != NULL) {
         (void)fclose(file); /* it is gone with that */
@@ -251,10 +251,10 @@ enum errc backup_read(const struct s3_client *client, const char *cluster, const
         hex_encode(sha256, sizeof(sha256), hex);
         bool whole = name_is_backup(name) && strncmp(name + STAMP_BYTES + 1, hex, strlen(hex)) == 0;
         if (!whole || !backup_parse((const char *)text.data, text.len, ret)) {
-            rc = error_set(e, ERRC_CORRUPT, "backup '%s' is damaged: name another one", name);
+            rc = error_set(e, ERRC_CORRUPT, "backup '%s' is damaged: choose another one", name);
         } else if (strcmp(ret->cluster, cluster) != 0) {
             backup_free(ret);
-            rc = error_set(e, ERRC_CORRUPT, "backup '%s' is of another cluster", name);
+            rc = error_set(e, ERRC_CORRUPT, "backup '%s' belongs to another cluster", name);
         }
     }
     enc_free(&text);

@@ -45,7 +45,7 @@ enum errc s3_client_init(struct s3_client *client, const char *place, const char
         return rc;
     }
     if (client->access_key == NULL || client->secret_key == NULL) {
-        return error_set(e, ERRC_INVALID, "no keys of the backup's bucket: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        return error_set(e, ERRC_INVALID, "no keys for the backup's bucket: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
     return s3_client_endpoint_set(client, endpoint, e);
 }
@@ -58,7 +58,7 @@ enum errc s3_client_endpoint_set(struct s3_client *client, const char *endpoint,
     }
     const char *host = len > 0 ? strstr(endpoint, "://") : NULL;
     if (host == NULL || len >= sizeof(client->endpoint) || memchr(host + 3, '/', len - (size_t)(host + 3 - endpoint)) != NULL) {
-        return error_set(e, ERRC_INVALID, "--endpoint wants http://HOST:PORT or https://HOST");
+        return error_set(e, ERRC_INVALID, "--endpoint must be http://HOST:PORT or https://HOST");
     }
     memcpy(client->endpoint, endpoint, len);
     client->endpoint[len] = '\0';

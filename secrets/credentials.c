@@ -87,7 +87,7 @@ enum errc credentials_parse(const char *text, const char *name, struct credentia
          !text_file_copy(text, "access_key", 0, credentials.access_key, sizeof(credentials.access_key)) ||
          !text_file_copy(text, "secret_key", 0, credentials.secret_key, sizeof(credentials.secret_key)) ||
          !text_file_hex(text, "cluster_secret", credentials.cluster_secret, CLUSTER_SECRET_BYTES))) {
-        rc = error_set(e, ERRC_CORRUPT, "'%s' lacks a line", name);
+        rc = error_set(e, ERRC_CORRUPT, "'%s' is missing a required line", name);
     }
     if (rc == ERRC_OK) {
         *ret = credentials;

@@ -109,7 +109,7 @@ enum errc secret_file_create(const char *path, struct slice bytes, struct error 
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
-        return error_set_sys(e, errno, "cannot make '%s'", path);
+        return error_set_sys(e, errno, "cannot create '%s'", path);
     }
     errno = ENOSPC; /* what a short write means */
     bool written = write(fd, bytes.data, bytes.len) == (ssize_t)bytes.len && fsync(fd) == 0 && folder_sync(path);

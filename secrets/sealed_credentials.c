@@ -165,7 +165,7 @@ enum errc sealed_credentials_parse(const char *text, const char *name, struct se
         ret->is_clear = true;
         ret->cluster = ret->clear.cluster;
     } else if (rc == ERRC_OK && !seals_parse(text, ret)) {
-        rc = error_set(e, ERRC_CORRUPT, "'%s' lacks a line, or has a seal that makes no sense", name);
+        rc = error_set(e, ERRC_CORRUPT, "'%s' is missing a required line, or has a malformed encrypted entry", name);
     }
     if (rc != ERRC_OK) {
         mem_wipe(ret, sizeof(*ret));

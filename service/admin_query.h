@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define ADMIN_STAND_BY "this site is a stand-by: do it at the first site or, if that is lost, run 'cairn site promote' here"
+#define ADMIN_STAND_BY "this site is a standby: make this change at the primary site or, if that is lost, run 'cairn site promote' here"
 
 struct server;
 struct users_change;

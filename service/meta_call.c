@@ -89,7 +89,7 @@ enum errc meta_call_require(const struct service_context *process, const struct 
 {
     uint8_t outcome;
     const enum errc rc = meta_call_outcome(process, command, &outcome, e);
-    return outcome == META_OK ? rc : error_set(e, ERRC_CONFLICT, "%s was not taken: outcome %u", what, outcome);
+    return outcome == META_OK ? rc : error_set(e, ERRC_CONFLICT, "%s could not be saved: outcome %u", what, outcome);
 }
 
 enum errc meta_setting_write(const struct service_context *process, const char *name, struct slice value, struct error *e)

@@ -42,8 +42,8 @@ enum errc service_level_check(struct service_context *process, const char *what,
         return rc;
     }
     return error_set(e, ERRC_CONFLICT,
-                     "%s need level %u, and the cluster is at level %u: upgrade every process, and it rises "
-                     "by itself. 'cairn node list' shows which are behind",
+                     "%s need level %u, and the cluster is at level %u: upgrade every process, and the format level rises automatically. "
+                     "'cairn node list' shows which are behind",
                      what, needed, level);
 }
 

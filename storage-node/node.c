@@ -127,7 +127,7 @@ static bool op_refuse_stalled(struct node_op *op)
 {
     struct node_disk *disk = op->disk;
     if (atomic_load(&disk->stalls) && disk_has_hung(disk)) {
-        node_op_finish(op, error_set(&op->error, ERRC_UNAVAILABLE, "disk %s hangs", disk->path));
+        node_op_finish(op, error_set(&op->error, ERRC_UNAVAILABLE, "disk %s is not responding", disk->path));
         return true;
     }
     return false;
@@ -352,7 +352,7 @@ static void op_start(struct node_op *op)
     }
     if (!op_enqueue(op)) {
         if (!op_refuse_stalled(op)) { /* callers take LIMIT for a disk that is merely busy */
-            node_op_finish(op, error_set(&op->error, ERRC_LIMIT, "too much is waiting for %s", disk->path));
+            node_op_finish(op, error_set(&op->error, ERRC_LIMIT, "too many requests are waiting for %s", disk->path));
         }
         return;
     }
@@ -464,8 +464,7 @@ static void disk_check_hang(struct node_disk *disk)
 {
     if (watch_hangs(&disk->watch, disk->options.hang_ms * 1000000ull) && node_is_awake(disk->node)) {
         struct error e = ERROR_INIT;
-        (void)error_set(&e, ERRC_TIMEOUT, "a call of the disk takes longer than %llu ms",
-                        (unsigned long long)disk->options.hang_ms);
+        (void)error_set(&e, ERRC_TIMEOUT, "a disk operation has taken longer than %llu ms", (unsigned long long)disk->options.hang_ms);
         disk_fence(disk, &e, "hang");
     }
 }
@@ -478,7 +477,7 @@ static void disk_check_stall(struct node_disk *disk)
                                           (turns_overdue(&disk->turns, since_ns) && node_is_awake(disk->node)));
     atomic_store(&disk->stalls, stalls);
     if (stalls) {
-        turns_refuse(&disk->turns, "the disk hangs");
+        turns_refuse(&disk->turns, "the disk is not responding");
     }
 }
 

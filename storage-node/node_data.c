@@ -211,7 +211,7 @@ static enum errc write_check(const struct open_shard *open, const struct node_op
                       shard_cell_bytes(open->header.code.cell_bytes, cell_count, open->header.shard_bytes,
                                        open->next_cell + count - 1);
     if (payload_bytes(op->call) != wanted) {
-        return error_set(e, ERRC_INVALID, "payload has not the length of %u cells", count);
+        return error_set(e, ERRC_INVALID, "the payload length does not match %u cells", count);
     }
     return write_check_cells(open, op, e);
 }
@@ -274,7 +274,7 @@ static enum errc data_write(struct node_disk *disk, struct node_op *op, struct e
         return error_set(e, ERRC_NOT_FOUND, "this shard is not open");
     }
     if (!write_is_holders(open, op)) {
-        return error_set(e, ERRC_CONFLICT, "this shard is open for somebody else");
+        return error_set(e, ERRC_CONFLICT, "this shard was opened by another writer");
     }
     enum errc rc = write_check(open, op, e);
     if (rc != ERRC_OK) {

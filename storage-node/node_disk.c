@@ -177,7 +177,7 @@ void disk_set_full(struct node_disk *disk, bool full)
     int expected = full ? DISK_ONLINE : DISK_FULL;
     int wanted = full ? DISK_FULL : DISK_ONLINE;
     if (atomic_compare_exchange_strong(&disk->state, &expected, wanted)) {
-        node_tell_state(disk, (enum disk_state)wanted, full ? "the reserve is reached" : "");
+        node_tell_state(disk, (enum disk_state)wanted, full ? "free space is down to the reserve" : "");
     }
 }
 
@@ -252,7 +252,7 @@ static enum errc disk_adopt_identity(struct node_disk *disk, struct error *e)
         return rc;
     }
     if (!disk_id_equal(found.disk, disk->id)) {
-        return error_set(e, ERRC_CONFLICT, "%s is another disk than expected", disk->path);
+        return error_set(e, ERRC_CONFLICT, "%s is not the expected disk", disk->path);
     }
     disk->device = found.device;
     disk->inode = found.inode;
@@ -319,7 +319,7 @@ static void disk_open_run(struct node_disk *disk, void *data)
         int expected = DISK_ABSENT;
         if (atomic_compare_exchange_strong(&disk->state, &expected, full ? DISK_FULL : DISK_ONLINE)) {
             scrub_opened(disk);
-            node_tell_state(disk, full ? DISK_FULL : DISK_ONLINE, full ? "the reserve is reached" : "");
+            node_tell_state(disk, full ? DISK_FULL : DISK_ONLINE, full ? "free space is down to the reserve" : "");
         }
     }
     atomic_store(&disk->opened, true);

@@ -372,7 +372,7 @@ static enum errc prepare_existing(const struct log_op *op, const struct index_en
         entry->cell_bytes == op->meta->header.code.cell_bytes) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_EXISTS, "other bytes are stored under this shard's name");
+    return error_set(e, ERRC_EXISTS, "different data is already stored under this shard's name");
 }
 
 /* PUT and COMMIT. Leaves in_frame false when there is nothing to write. */

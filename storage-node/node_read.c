@@ -47,7 +47,7 @@ static enum errc record_matches(const struct shard_name *name, const struct inde
     if (rc != ERRC_OK || header.salt != segment->salt || !extent_id_equal(header.extent, name->extent) ||
         header.index != name->index || header.body_bytes != entry->body_bytes ||
         header.meta_bytes != entry->meta_bytes) {
-        return error_set(e, ERRC_CORRUPT, "the record header is not that of this shard");
+        return error_set(e, ERRC_CORRUPT, "the record header does not belong to this shard");
     }
     return ERRC_OK;
 }
@@ -302,7 +302,7 @@ static enum errc verify_record(struct shard_place *place, struct shard_check *re
         shard_meta_decode(enc_slice(&ret->memory), &ret->meta) != ERRC_OK ||
         !extent_id_equal(ret->meta.header.extent, place->name.extent) ||
         ret->meta.header.index != place->name.index || !slice_equal(ret->meta.cell_crcs, entry->cell_crcs)) {
-        return error_set(e, ERRC_CORRUPT, "the shard's header does not hold on %s", place->disk->path);
+        return error_set(e, ERRC_CORRUPT, "the shard's header is damaged on %s", place->disk->path);
     }
     return ERRC_OK;
 }

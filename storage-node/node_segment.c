@@ -166,7 +166,7 @@ enum errc segment_open_own(struct node_disk *disk, const struct segment *segment
     if (rc == ERRC_OK) {
         rc = disk->env->vt->stat_file(disk->env, file, &stat, &why);
         if (rc == ERRC_OK && (stat.device != segment->device || stat.inode != segment->inode)) {
-            rc = error_set(&why, ERRC_IO, "%s is another file than it was", path); /* of a disk that was mounted over this one */
+            rc = error_set(&why, ERRC_IO, "%s was replaced by another file", path); /* of a disk that was mounted over this one */
         }
     }
     mem_free(path);
@@ -299,7 +299,7 @@ enum errc segment_make(struct node_disk *disk, enum segment_kind kind, uint64_t 
     }
     bytes = segment_fit(disk, bytes, bytes_min, use_reserve);
     if (bytes == 0) {
-        return error_set(e, ERRC_NO_SPACE, "%s has reached its reserve", disk->path);
+        return error_set(e, ERRC_NO_SPACE, "%s has only its reserved space left", disk->path);
     }
     struct segment *segment = segment_new(atomic_fetch_add(&disk->segments->next, 1), kind);
     segment->size = bytes;

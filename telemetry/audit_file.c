@@ -26,7 +26,7 @@ static enum errc file_open(const struct audit_file *file, int *ret_fd, struct er
     }
     enum errc rc = ERRC_OK;
     if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-        rc = error_set(e, ERRC_INVALID, "'%s' is no regular file", file->path);
+        rc = error_set(e, ERRC_INVALID, "'%s' is not a regular file", file->path);
     } else if (info.st_size > 0 && !file->is_within_line && pread(fd, &last, 1, info.st_size - 1) == 1 && last != '\n' &&
                write(fd, "\n", 1) != 1) {
         rc = error_set_sys(e, errno, "write '%s'", file->path);

@@ -72,7 +72,7 @@ static void targets_take(void *data)
         return;
     }
     (void)(rc != ERRC_OK ? error_set(&e, rc, "the targets cannot be read: %s", errc_text(rc))
-                         : error_set(&e, ERRC_NOT_FOUND, "there is no target '%s': make it with 'cairn target add'", self->name));
+                         : error_set(&e, ERRC_NOT_FOUND, "there is no target '%s': create it with 'cairn target add'", self->name));
     line_queue_passed(&self->outlet.queue, 0, &e);
 }
 

@@ -272,7 +272,7 @@ static void logging_asked(struct meta_op *op)
     if (op->status != ERRC_OK) {
         turn_fail(logs, op->status, &op->error);
     } else if (op->documents.outcome != META_OK || op->documents.count == 0) {
-        turn_end(logs, "the bucket is gone, or its logging was switched off just then");
+        turn_end(logs, "the bucket was deleted, or its logging was just disabled");
     } else if (!logging_read(batch, op->documents.documents[0].value)) {
         turn_end(logs, "this program cannot read the bucket's logging configuration");
     } else {
@@ -314,7 +314,7 @@ static void next_take(struct bucket_logs *logs)
     }
     timer_stop(caller->executor, &logs->timer);
     while ((logs->batch = batch_pick(logs, now_ns, &due_ns)) != NULL && logs->gives_up) {
-        batch_end(logs, logs->batch, "the process stops, and cannot write now");
+        batch_end(logs, logs->batch, "the process is stopping and cannot write");
     }
     if (logs->batch != NULL && logs->batch->has_logging) {
         delivery_begin(logs, logs->batch);

@@ -153,7 +153,8 @@ enum errc span_export_probe(const char *url, struct error *e)
     const bool is_sound = url_parts_read(url, &parts) && (strcmp(parts.scheme, "http") == 0 || strcmp(parts.scheme, "https") == 0) &&
                           !parts.has_user && strpbrk(url, "?#") == NULL;
     url_parts_end(&parts);
-    return is_sound ? ERRC_OK : error_set(e, ERRC_INVALID, "wants the URL of a collector's OTLP/HTTP port, as http://collector:4318");
+    return is_sound ? ERRC_OK
+                    : error_set(e, ERRC_INVALID, "must be the URL of a collector's OTLP/HTTP port, such as http://collector:4318");
 }
 
 struct outlet *span_export_open(struct env *env, const char *url, const struct http_route *route, const struct span_source *source,

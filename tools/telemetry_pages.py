@@ -79,7 +79,7 @@ def logged_events(texts: list[str]) -> dict[str, Event]:
                 continue
             statement = STATEMENT.match(text, found.start())
             assert statement is not None
-            fields = set(re.findall(r'\blog_(?!event)\w+\("(\w+)",', statement[0]))
+            fields = set(re.findall(r'\blog_(?!event)\w+\(\s*"(\w+)",', statement[0]))
             if "log_error_of(" in statement[0]:
                 fields.add("error")
             if found["voter_names"]:  # The voter's owner logs all its events in one form.

@@ -143,7 +143,7 @@ static void work_begin(struct copy_duty *duty)
 static void opening_fail(struct copy_duty *duty, enum errc status)
 {
     const struct shard_copy_result result = { .status = status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE,
-                                              .why = "a disk did not take its shard" };
+                                              .why = "a disk did not store its shard" };
     duty_end(duty, &result);
 }
 

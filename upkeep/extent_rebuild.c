@@ -152,7 +152,7 @@ static void plan_begin(struct extent_rebuild *r)
     memcpy(r->before, extent->position, sizeof(r->before));
     r->map_revision = cluster_map_revision(r->store->map);
     if (geometry_init(&before, extent->stored_bytes, &extent->code) != ERRC_OK) {
-        rebuild_end(r, ERRC_CORRUPT, "its record makes no sense");
+        rebuild_end(r, ERRC_CORRUPT, "its record is malformed");
         return;
     }
     if (cluster_map_locate(r->store->map, extent, r->sources) != ERRC_OK) {
@@ -167,7 +167,7 @@ static void plan_begin(struct extent_rebuild *r)
     }
     r->state = r->plan.adopt_only ? REBUILD_ADOPTING : r->state;
     if (geometry_init(&r->geometry, r->plan.after.stored_bytes, &r->plan.after.code) != ERRC_OK) {
-        rebuild_end(r, ERRC_CORRUPT, "its class makes no sense");
+        rebuild_end(r, ERRC_CORRUPT, "its erasure scheme is invalid");
     }
 }
 
@@ -248,7 +248,7 @@ static void stat_ask(struct extent_rebuild *r)
     const struct extent *extent = &r->params.extent;
     unsigned shard = 0;
     if (!stat_pick(r, &shard)) {
-        rebuild_end(r, ERRC_UNAVAILABLE, r->stat_found == 0 ? "no shard of it answers" : "too few of its shards answer");
+        rebuild_end(r, ERRC_UNAVAILABLE, r->stat_found == 0 ? "none of its shards can be reached" : "too few of its shards can be reached");
         return;
     }
     struct shard_call *call = shard_call_new(r->store, r->params.executor, RPC_NODE_SHARD_STAT, &r->sources[shard],
@@ -266,9 +266,10 @@ static void adopted_publish(struct extent_rebuild *r)
     r->plan.targets = 0;
     r->plan.after.missing = r->params.extent.missing & ~r->adopted;
     if (r->adopted == 0 && !rebuild_lost(&r->params.extent)) {
-        rebuild_end(r, ERRC_UNAVAILABLE, "too few of its shards are on disks that serve");
+        rebuild_end(r, ERRC_UNAVAILABLE, "too few of its shards are on online disks");
     } else if (r->adopted == 0) {
-        rebuild_end(r, r->call_status != ERRC_OK ? ERRC_UNAVAILABLE : ERRC_CORRUPT, "more shards are lost than its code bears");
+        rebuild_end(r, r->call_status != ERRC_OK ? ERRC_UNAVAILABLE : ERRC_CORRUPT,
+                    "more shards are lost than its erasure scheme tolerates");
     } else {
         r->call_status = ERRC_OK; /* one that can't be asked stays marked */
         r->state = REBUILD_PUBLISHING;
@@ -481,7 +482,7 @@ static void record_seen(struct meta_op *op)
             targets_keep_named(r, &op->extent.extent);
         }
         targets_drop(r);
-        rebuild_end(r, ERRC_CONFLICT, "it changed meanwhile");
+        rebuild_end(r, ERRC_CONFLICT, "it was changed concurrently");
     }
     step_post(r);
 }
@@ -553,9 +554,9 @@ static void rebuild_finish(struct extent_rebuild *r)
 static void call_refused(struct extent_rebuild *r)
 {
     if (r->checking && (r->call_status == ERRC_CORRUPT || r->call_status == ERRC_NOT_FOUND)) {
-        rebuild_end(r, ERRC_CORRUPT, "what was written does not read back");
+        rebuild_end(r, ERRC_CORRUPT, "the written shards cannot be read back");
     } else {
-        rebuild_end(r, r->call_status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not take its shard");
+        rebuild_end(r, r->call_status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not store its shard");
     }
 }
 

@@ -232,12 +232,12 @@ static enum errc ask_take(struct repair_crew *crew, struct rpc_call *call)
 {
     struct repair_ask ask;
     if (repair_ask_decode(call->head, &ask) != ERRC_OK) {
-        return error_set(&call->error, ERRC_CORRUPT, "the request for work makes no sense");
+        return error_set(&call->error, ERRC_CORRUPT, "the request for work is malformed");
     }
     struct crew_member *member = member_find(crew, call->peer->node);
     member = member != NULL ? member : member_add(crew, call->peer);
     if (member == NULL) {
-        return error_set(&call->error, ERRC_LIMIT, "%d processes work already", REPAIR_CREW_MAX);
+        return error_set(&call->error, ERRC_LIMIT, "%d repair workers are already active", REPAIR_CREW_MAX);
     }
     bool grown = ask.slots > member_slots(crew, member, now_of(crew));
     member_answer(crew, member, SLICE_EMPTY); /* one that it gave up, or of its life before */
@@ -258,7 +258,7 @@ static enum errc report_take(struct repair_crew *crew, struct rpc_call *call)
 {
     struct repair_report report;
     if (repair_report_decode(call->head, &report) != ERRC_OK) {
-        return error_set(&call->error, ERRC_CORRUPT, "the report makes no sense");
+        return error_set(&call->error, ERRC_CORRUPT, "the report is malformed");
     }
     for (unsigned i = 0; i < REPAIR_LEASES_MAX; i++) {
         struct repair_seat *seat = crew->granted[i];
@@ -272,7 +272,7 @@ static enum errc report_take(struct repair_crew *crew, struct rpc_call *call)
         }
         return ERRC_OK;
     }
-    return error_set(&call->error, ERRC_NOT_FOUND, "the lease is over");
+    return error_set(&call->error, ERRC_NOT_FOUND, "the lease has expired");
 }
 
 static void call_run(struct task *task)
@@ -280,7 +280,7 @@ static void call_run(struct task *task)
     struct rpc_call *call = container_of(task, struct rpc_call, task);
     struct repair_crew *crew = call->service_data;
     if (crew->dismissed || call->peer == NULL) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "no work is given out here"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this process does not assign repair work"));
     } else if (call->method == RPC_REPAIR_REPORT) {
         rpc_call_finish(call, report_take(crew, call));
     } else if (ask_take(crew, call) != ERRC_OK) {

@@ -71,7 +71,7 @@ static void write_done(struct shard_call *call)
 {
     struct shard_copy *copy = call->owner;
     if (call->status != ERRC_OK) {
-        copy_fail(copy, call->status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not take its shard");
+        copy_fail(copy, call->status == ERRC_NO_SPACE ? ERRC_NO_SPACE : ERRC_UNAVAILABLE, "a disk did not store its shard");
     }
     round_took(copy, call->started_ns);
     shard_call_free(call);
@@ -240,7 +240,7 @@ static void read_begin(struct shard_copy *copy)
     enum errc rc =
         read_unit_new_at(copy->store, copy->executor, &copy->work.before, copy->work.sources, on_unit_changed, copy, &copy->unit);
     if (rc != ERRC_OK) {
-        copy_fail(copy, rc, "its record can't be read from");
+        copy_fail(copy, rc, "its record does not describe readable data");
         return;
     }
     copy->unit->verify = true; /* what is made is stored */
@@ -265,7 +265,8 @@ static void sources_judge(struct shard_copy *copy)
 static void read_end(struct shard_copy *copy)
 {
     if (copy->unit->state == UNIT_FAILED) {
-        copy_fail(copy, copy->unit->status, copy->unit->status == ERRC_INTERNAL ? "what was decoded is wrong" : "too few good shards");
+        copy_fail(copy, copy->unit->status,
+                  copy->unit->status == ERRC_INTERNAL ? "the decoded data failed verification" : "too few good shards");
     } else {
         sources_judge(copy);
         round_took(copy, copy->read_ns);
@@ -322,7 +323,7 @@ static void on_tick(struct task *task)
     }
     list_for_each(node, &copy->writes) {
         if (now_ns > container_of(node, struct shard_call, node)->call.deadline_ns) { /* a node of this process keeps none */
-            copy_fail(copy, ERRC_UNAVAILABLE, "a disk did not take its shard");
+            copy_fail(copy, ERRC_UNAVAILABLE, "a disk did not store its shard");
         }
     }
     timer_start(copy->executor, &copy->timer, TICK_MS);
@@ -340,7 +341,7 @@ struct shard_copy *shard_copy_start(struct data_store *store, struct executor *e
     if (geometry_init(&copy->geometry, work->after.stored_bytes, &work->after.code) == ERRC_OK) {
         read_begin(copy);
     } else {
-        copy_fail(copy, ERRC_CORRUPT, "its class makes no sense");
+        copy_fail(copy, ERRC_CORRUPT, "its erasure scheme is invalid");
     }
     return copy;
 }

@@ -22,7 +22,7 @@ enum errc storage_class_code_parse(const char *text, uint8_t *ret_k, uint8_t *re
         return error_set(e, ERRC_INVALID, "'%s' is not K+M with K from 1 to %d and M from 0 to %d", text, CODE_K_MAX, CODE_M_MAX);
     }
     if (m == 0 && k > 1) {
-        return error_set(e, ERRC_INVALID, "'%s' has no redundancy: only 1+0, on one directory, may go without", text);
+        return error_set(e, ERRC_INVALID, "'%s' has no redundancy: only 1+0, on one directory, may have no parity", text);
     }
     *ret_k = (uint8_t)k;
     *ret_m = (uint8_t)m;

@@ -400,7 +400,7 @@ static enum errc class_groups(struct plan *plan, struct layout_class class, stru
         groups[*count] = (struct layout_group){ .class_k = class.k, .class_m = class.m, .taken = true, .changed = true };
         *group = (struct plan_group){ .group = &groups[*count], .is_new = true };
         if (!fill(plan, group)) {
-            return error_set(e, ERRC_INTERNAL, "no disk fits a new group");
+            return error_set(e, ERRC_INTERNAL, "no disk is suitable for a new placement group");
         }
         (*count)++;
         plan->group_count++;

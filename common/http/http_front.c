@@ -37,7 +37,7 @@ static enum errc parse_address(const char *text, uint16_t port, struct sockaddr_
         in6->sin6_port = htons(port);
         *ret_len = sizeof(*in6);
     } else {
-        return error_set(e, ERRC_INVALID, "'%s' is no numeric address", text);
+        return error_set(e, ERRC_INVALID, "'%s' is not a numeric IP address", text);
     }
     return ERRC_OK;
 }
@@ -48,7 +48,7 @@ static enum errc bind_socket(const struct sockaddr_storage *address, socklen_t l
     int on = 1;
     int fd = socket(address->ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return error_set_sys(e, errno, "cannot make a socket");
+        return error_set_sys(e, errno, "cannot create a socket");
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)); /* its connections inherit it */

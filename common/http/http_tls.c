@@ -107,7 +107,7 @@ static enum errc tls_load(const struct http_tls *tls, SSL_CTX **ret_ctx, struct 
     bool is_encrypted = false;
     SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
     if (ctx == NULL) {
-        return tls_error(e, "cannot make a TLS context for", tls->cert_path);
+        return tls_error(e, "cannot create a TLS context for", tls->cert_path);
     }
     (void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);

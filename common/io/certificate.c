@@ -101,7 +101,7 @@ enum errc certificate_key_create(char **ret_key_pem, struct error *e)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     if (key == NULL) {
-        return certificate_error(e, ERRC_INTERNAL, "cannot make a key");
+        return certificate_error(e, ERRC_INTERNAL, "cannot create a key");
     }
     BIO *bio = BIO_new(BIO_s_mem());
     bool written = bio != NULL && PEM_write_bio_PKCS8PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) == 1;
@@ -209,7 +209,7 @@ static X509 *certificate_begin(EVP_PKEY *public_key, const char *common_name, in
         X509_set_pubkey(certificate, public_key) != 1 ||
         !name_set(X509_get_subject_name(certificate), common_name)) {
         X509_free(certificate);
-        (void)certificate_error(e, ERRC_INTERNAL, "cannot make a certificate");
+        (void)certificate_error(e, ERRC_INTERNAL, "cannot create a certificate");
         return NULL;
     }
     return certificate;
@@ -246,7 +246,7 @@ enum errc certificate_ca_create_nth(const char *key_pem, struct cluster_id clust
                     extension_add(ca, &context, NID_key_usage, "critical,keyCertSign") &&
                     extension_add(ca, &context, NID_subject_key_identifier, "hash") &&
                     X509_sign(ca, key, EVP_sha256()) > 0;
-        rc = made ? certificate_text(ca, ret_ca_pem, e) : certificate_error(e, ERRC_INTERNAL, "cannot make a CA");
+        rc = made ? certificate_text(ca, ret_ca_pem, e) : certificate_error(e, ERRC_INTERNAL, "cannot create a CA");
     }
     X509_free(ca);
     EVP_PKEY_free(key);
@@ -305,7 +305,7 @@ enum errc certificate_issue(const char *ca_pem, const char *ca_key_pem, const ch
     EVP_PKEY *ca_key = ca != NULL ? certificate_key_read(ca_key_pem, e) : NULL;
     X509_REQ *request = ca_key != NULL ? request_read(request_pem, e) : NULL;
     if (request != NULL && X509_check_private_key(ca, ca_key) != 1) {
-        rc = certificate_error(e, ERRC_INVALID, "the key is not the CA's");
+        rc = certificate_error(e, ERRC_INVALID, "the key does not belong to the CA");
     } else if (request != NULL) {
         rc = issue(ca, ca_key, request, identity, ret_certificate_pem, e);
     }

@@ -75,7 +75,7 @@ enum errc certificate_identity_read(X509 *certificate, struct certificate_identi
     ERR_clear_error();
     if (uris != 1 || !time_read(X509_get0_notBefore(certificate), &found.not_before_s) ||
         !time_read(X509_get0_notAfter(certificate), &found.not_after_s)) {
-        return error_set(e, ERRC_DENIED, "the certificate names no process of a cluster");
+        return error_set(e, ERRC_DENIED, "the certificate does not identify a cluster process");
     }
     *ret = found;
     return ERRC_OK;
@@ -215,9 +215,8 @@ enum errc certificate_key_fits(const char *certificate_pem, const char *key_pem,
     EVP_PKEY *key = certificate != NULL ? certificate_key_read(key_pem, e) : NULL;
     enum errc rc = ERRC_INVALID;
     if (key != NULL) {
-        rc = X509_check_private_key(certificate, key) == 1
-                 ? ERRC_OK
-                 : certificate_error(e, ERRC_INVALID, "the key does not fit the certificate");
+        rc = X509_check_private_key(certificate, key) == 1 ? ERRC_OK
+                                                           : certificate_error(e, ERRC_INVALID, "the key does not match the certificate");
     }
     EVP_PKEY_free(key);
     X509_free(certificate);

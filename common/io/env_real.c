@@ -247,7 +247,7 @@ static enum errc real_punch_hole(struct env *env, struct env_file *file, uint64_
                                  struct error *e)
 {
     (void)env;
-    return fallocate_mode(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset, len, "give space back", e);
+    return fallocate_mode(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset, len, "release space", e);
 }
 
 static enum errc real_truncate(struct env *env, struct env_file *file, uint64_t size, struct error *e)
@@ -327,7 +327,7 @@ static enum errc real_unlink(struct env *env, const char *path, struct error *e)
 static enum errc real_mkdir(struct env *env, const char *path, struct error *e)
 {
     (void)env;
-    return mkdir(path, 0700) == 0 ? ERRC_OK : error_set_sys(e, errno, "cannot make folder '%s'", path);
+    return mkdir(path, 0700) == 0 ? ERRC_OK : error_set_sys(e, errno, "cannot create folder '%s'", path);
 }
 
 static enum errc real_rmdir(struct env *env, const char *path, struct error *e)

@@ -41,7 +41,7 @@ static enum errc side_load(SSL_CTX *ctx, const char *trusted_pem, X509 *ca, X509
         return certificate_error(e, ERRC_INVALID, "cannot use the certificate");
     }
     if (SSL_CTX_use_PrivateKey(ctx, key) != 1 || SSL_CTX_check_private_key(ctx) != 1) {
-        return certificate_error(e, ERRC_INVALID, "the key does not fit the certificate");
+        return certificate_error(e, ERRC_INVALID, "the key does not match the certificate");
     }
     if (!certificate_store_fill(SSL_CTX_get_cert_store(ctx), trusted_pem)) {
         return certificate_error(e, ERRC_INVALID, "cannot use the CA");
@@ -64,7 +64,7 @@ static enum errc sides_create(const struct tls_material *material, SSL_CTX **ret
     enum errc rc = ERRC_INVALID;
     if (key != NULL) {
         rc = server != NULL && client != NULL ? side_load(server, material->ca_pem, ca, certificate, key, e)
-                                              : certificate_error(e, ERRC_INTERNAL, "cannot make a TLS context");
+                                              : certificate_error(e, ERRC_INTERNAL, "cannot create a TLS context");
     }
     if (rc == ERRC_OK) {
         rc = side_load(client, material->ca_pem, ca, certificate, key, e);
@@ -141,7 +141,7 @@ enum errc tls_context_create_pinned(const uint8_t ca_hash[SHA256_BYTES], struct 
 {
     SSL_CTX *client = side_create(false);
     if (client == NULL) {
-        return certificate_error(e, ERRC_INTERNAL, "cannot make a TLS context");
+        return certificate_error(e, ERRC_INTERNAL, "cannot create a TLS context");
     }
     struct tls_context *context = mem_zalloc(sizeof(*context));
     (void)pthread_mutex_init(&context->lock, NULL);

@@ -114,11 +114,11 @@ static void on_deadline(struct task *task)
     bool silent = link != NULL && link->received_ns < self->sent_ns;
     client_call_detach(self);
     if (link != NULL && (self->writing || self->write.started)) {
-        call_fail(self, ERRC_TIMEOUT, "no answer within its time", NULL);
+        call_fail(self, ERRC_TIMEOUT, "no response before the timeout", NULL);
     } else if (self->repeated) {
-        call_fail(self, ERRC_TIMEOUT, "the connection was lost, and no other came within its time", NULL);
+        call_fail(self, ERRC_TIMEOUT, "the connection was lost and was not restored before the timeout", NULL);
     } else {
-        call_fail(self, ERRC_UNAVAILABLE, "not sent within its time", &client->last_error);
+        call_fail(self, ERRC_UNAVAILABLE, "not sent before the timeout", &client->last_error);
     }
     if (silent) {
         link->silent = true;
@@ -329,8 +329,7 @@ static enum errc call_admit(struct rpc_client *client, const struct rpc_call *ca
         return error_set(e, ERRC_LIMIT, "too many calls to %s are waiting", client->address);
     }
     if (call->deadline_ns != 0 && call->deadline_ns <= env_now_ns(config->env)) {
-        return error_set(e, ERRC_UNAVAILABLE, "%s of %s: its time had passed", rpc_method_name(call->method),
-                         client->address);
+        return error_set(e, ERRC_UNAVAILABLE, "%s to %s: the deadline had already passed", rpc_method_name(call->method), client->address);
     }
     return ERRC_OK;
 }

@@ -212,7 +212,7 @@ static void on_received(void *data, size_t len)
     enum rpc_read_event event = rpc_reader_received(&self->reader, len, &e);
     if (event == RPC_READ_HEADER) {
         if (!kind_ok(self, &self->reader.frame.header)) {
-            (void)error_set(&e, ERRC_INVALID, "a frame out of place");
+            (void)error_set(&e, ERRC_INVALID, "unexpected frame");
             event = RPC_READ_FAILED;
         } else {
             if (self->greeted) {
@@ -241,7 +241,7 @@ static void on_opened(void *data)
         return;
     }
     if (rc == ERRC_OK && !cluster_id_equal(identity.cluster, self->server->config.cluster)) {
-        rc = error_set(&e, ERRC_DENIED, "the peer's certificate is of another cluster");
+        rc = error_set(&e, ERRC_DENIED, "the peer's certificate belongs to another cluster");
     }
     struct rpc_server *server = self->server;
     rc = rc == ERRC_OK ? server_bar_check(server, identity.node, &e) : rc;
@@ -268,7 +268,7 @@ static void end_judge(struct rpc_connection *self, const struct error *reason)
     if (!self->greeted || reason->code == ERRC_CORRUPT) {
         server_refused(self->server, self->peer.address, reason);
     } else if (!rpc_reader_is_between(&self->reader)) {
-        (void)error_set(&e, reason->code, "the connection ended in the midst of a frame: %s", reason->text);
+        (void)error_set(&e, reason->code, "the connection ended in the middle of a frame: %s", reason->text);
         server_refused(self->server, self->peer.address, &e);
     }
 }

@@ -89,7 +89,7 @@ enum errc rpc_frame_header_decode(const uint8_t bytes[RPC_HEADER_BYTES], uint16_
                          version);
     }
     if (load_le32(bytes + AT_HEADER_CRC) != crc32c(bytes, AT_HEADER_CRC)) {
-        return error_set(e, ERRC_CORRUPT, "the checksum of a frame's header does not hold");
+        return error_set(e, ERRC_CORRUPT, "the checksum of a frame's header does not match");
     }
     if (bytes[AT_KIND + 1] != 0 || load_le32(bytes + AT_ZERO) != 0) {
         return error_set(e, ERRC_INVALID, "a frame's reserved bytes are set");
@@ -171,7 +171,7 @@ enum errc rpc_hello_decode(struct slice bytes, struct rpc_hello *ret, struct err
     struct slice program = dec_bytes(&dec);
     hello.level = dec_u16(&dec);
     if (dec.failed || program.len > RPC_PROGRAM_BYTES_MAX || hello.version_min > hello.version_max) {
-        return error_set(e, ERRC_INVALID, "a HELLO that makes no sense");
+        return error_set(e, ERRC_INVALID, "malformed HELLO");
     }
     for (size_t i = 0; i < program.len; i++) { /* it goes to logs */
         hello.program[i] = program.data[i] > ' ' && program.data[i] < 0x7f ? (char)program.data[i] : '?';

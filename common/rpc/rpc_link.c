@@ -127,7 +127,7 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
         (void)error_set(&e, (enum errc)frame->header.status, "refused by the peer: %s", frame->text);
         refusal_log(self->client, &e);
     } else if (self->state != LINK_GREETING) {
-        (void)error_set(&e, ERRC_INVALID, "a HELLO out of place");
+        (void)error_set(&e, ERRC_INVALID, "unexpected HELLO");
     } else if (rpc_hello_decode(slice_of(frame->head, frame->header.head_bytes), &theirs, &e) == ERRC_OK &&
                rpc_hello_agree(&self->client->hello, &theirs, &version, &e) == ERRC_OK) {
         self->reader.version = version;
@@ -177,7 +177,7 @@ static void on_received(void *data, size_t len)
     if (event == RPC_READ_HEADER) {
         const struct rpc_frame_header *header = &self->reader.frame.header;
         if (header->kind == RPC_FRAME_REQUEST || (header->kind == RPC_FRAME_REPLY && self->state != LINK_READY)) {
-            (void)error_set(&e, ERRC_INVALID, "a frame out of place");
+            (void)error_set(&e, ERRC_INVALID, "unexpected frame");
             event = RPC_READ_FAILED;
         } else {
             if (header->kind == RPC_FRAME_REPLY && client_call_find(self->client, header->call_id) == NULL) {

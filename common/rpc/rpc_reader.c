@@ -165,7 +165,7 @@ static enum rpc_read_event frame_end(struct rpc_reader *reader, struct error *e)
         return RPC_READ_MORE;
     }
     if (!reader->discard && reader->crc != reader->frame.header.body_crc) {
-        (void)error_set(e, ERRC_CORRUPT, "the checksum of a frame's body does not hold");
+        (void)error_set(e, ERRC_CORRUPT, "the checksum of a frame's body does not match");
         return RPC_READ_FAILED;
     }
     return RPC_READ_FRAME;

@@ -52,7 +52,7 @@ static enum errc request_admit(const struct rpc_request *request, const struct r
         return error_set(e, ERRC_UNSUPPORTED, "method 0x%04x is not known here", header->method);
     }
     if ((info->roles & ROLE_BIT(role)) == 0) {
-        return error_set(e, ERRC_DENIED, "%s is not for role %s", info->name, cluster_role_name(role));
+        return error_set(e, ERRC_DENIED, "%s is not allowed for role %s", info->name, cluster_role_name(role));
     }
     if (role != ROLE_NONE && env_wall_ms(server->config.env) / 1000 > (uint64_t)connection->not_after_s) {
         return error_set(e, ERRC_DENIED, "%s: the certificate of the connection has expired", info->name);

@@ -126,9 +126,12 @@ void rpc_server_bar(struct rpc_server *self, const struct node_id *nodes, unsign
 enum errc server_level_check(const struct rpc_server *self, unsigned level, struct error *e)
 {
     unsigned needed = self->config.level != NULL ? self->config.level(self->config.data) : 0;
-    return level >= needed ? ERRC_OK
-                           : error_set(e, ERRC_FORMAT, "the cluster is at level %u and this program speaks %u: install the version "
-                                       "that the other processes run", needed, level);
+    return level >= needed
+               ? ERRC_OK
+               : error_set(
+                     e, ERRC_FORMAT,
+                     "the cluster is at level %u and this program supports only level %u: install the version that the other processes run",
+                     needed, level);
 }
 
 /* ---- stopping ---- */

@@ -93,12 +93,12 @@ const char *delivery_refusal(const struct delivery *delivery)
 {
     enum policy_effect effect = target_says(delivery);
     if (effect != POLICY_ALLOW && !slice_equal(delivery->source_owner, delivery->target_owner)) {
-        return "the destination bucket is of another account, and its policy does not allow s3:PutObject to the service "
-               DELIVERY_INVENTORY;
+        return "the destination bucket belongs to another account, and its policy does not allow s3:PutObject to the "
+               "service " DELIVERY_INVENTORY;
     }
     if (effect == POLICY_DENY) {
         return "the policy of the destination bucket denies s3:PutObject";
     }
     bool is_expected = delivery->target_account.len == 0 || is_account(delivery->target_account, delivery->target_owner);
-    return is_expected ? NULL : "the destination bucket is not of the account that AccountId names";
+    return is_expected ? NULL : "the destination bucket does not belong to the account given in AccountId";
 }

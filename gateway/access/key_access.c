@@ -69,14 +69,14 @@ static const char *refusal_find(const struct policy_request *request, const stru
         return is_own ? NULL : "it is the default key of another account, which cannot be shared";
     }
     if (own.is_beyond) {
-        return "his boundary, or the policy of his access key or session, does not allow it";
+        return "the user's permissions boundary, or the policy of the access key or session, does not allow it";
     }
     if ((of_key == POLICY_ALLOW && own.allows) || ((is_own || is_roots) && key_says(guard, *request, POLICY_NAMES_HIM) == POLICY_ALLOW) ||
         (is_roots && own.operator_allows && allows_as_of_root(guard, *request))) {
         return NULL;
     }
-    return own.allows ? "the key's policy does not allow it to him or to his account"
-                      : "attach a policy that names this action to him, or name him in the key's policy";
+    return own.allows ? "the key's policy does not allow it for this user or account"
+                      : "attach a policy that allows this action to the user, or name the user in the key's policy";
 }
 
 const char *key_access_refusal(const struct policy_request *request, const struct key_guard *guard)
@@ -121,7 +121,7 @@ enum errc key_policy_parse(struct slice text, struct slice pins, bool is_new, st
         for (size_t k = 0; rc == ERRC_OK && k < policy->statements[i].condition_count; k++) {
             const struct slice key = policy->statements[i].conditions[k].key;
             if (!condition_key_acts(key)) {
-                rc = error_set(e, ERRC_INVALID, "No request here has the condition key %.*s", (int)key.len, (const char *)key.data);
+                rc = error_set(e, ERRC_INVALID, "Unsupported condition key %.*s", (int)key.len, (const char *)key.data);
             }
         }
     }

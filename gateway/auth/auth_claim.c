@@ -362,7 +362,7 @@ enum s3_error auth_claim_query_v2(const struct s3_request *request, struct auth_
     claim.signature = claim_param(request, "Signature");
     claim.date_line = claim_param(request, "Expires");
     if (!claim_ends(claim.date_line, &claim.ends_ms)) {
-        return s3_fail(err, S3_ERROR_ACCESS_DENIED, "Invalid date: Expires is in seconds since 1970");
+        return s3_fail(err, S3_ERROR_ACCESS_DENIED, "Invalid date: Expires must be in seconds since 1970");
     }
     claim.payload = claim_any_payload(request);
     *ret = claim;

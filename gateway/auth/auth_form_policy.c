@@ -157,14 +157,14 @@ static enum s3_error condition_list(struct policy_run *run, const json_t *condit
     const json_t *name = json_array_get(condition, 1);
     const json_t *value = json_array_get(condition, 2);
     if (json_array_size(condition) != 3 || !json_is_string(first)) {
-        return run_invalid(run, "Invalid Policy: a condition is a list of three.");
+        return run_invalid(run, "Invalid Policy: a condition must be a list of three elements.");
     }
     if (s3_name_equal(json_text(first), "content-length-range")) {
         return condition_range(run, name, value) ? S3_ERROR_NONE : run_unmet(run, condition);
     }
     bool is_exact = s3_name_equal(json_text(first), "eq");
     if ((!is_exact && !s3_name_equal(json_text(first), "starts-with")) || !json_is_string(name) || !json_is_string(value)) {
-        return run_invalid(run, "Invalid Policy: a condition is [\"eq\" or \"starts-with\", \"$field\", \"text\"].");
+        return run_invalid(run, "Invalid Policy: a condition must be [\"eq\" or \"starts-with\", \"$field\", \"text\"].");
     }
     bool holds = slice_starts(json_text(name), slice_str("$")) &&
                  condition_holds(run, slice_skip(json_text(name), 1), is_exact ? MATCH_EXACT : MATCH_PREFIX, json_text(value));
@@ -178,7 +178,7 @@ static enum s3_error condition_object(struct policy_run *run, json_t *condition)
     enum s3_error code = json_object_size(condition) > 0 ? S3_ERROR_NONE : run_invalid(run, "Invalid Policy: an empty condition.");
     json_object_foreach(condition, name, value) {
         if (code == S3_ERROR_NONE && !json_is_string(value)) {
-            code = run_invalid(run, "Invalid Policy: the value of a simple condition is a text.");
+            code = run_invalid(run, "Invalid Policy: the value of a simple condition must be a string.");
         } else if (code == S3_ERROR_NONE && !condition_holds(run, slice_str(name), MATCH_EXACT, json_text(value))) {
             code = run_unmet(run, condition);
         }
@@ -226,7 +226,7 @@ static enum s3_error document_check(struct policy_run *run, const json_t *docume
         json_t *condition = json_array_get(conditions, i);
         enum s3_error code = json_is_array(condition)    ? condition_list(run, condition)
                              : json_is_object(condition) ? condition_object(run, condition)
-                                                         : run_invalid(run, "Invalid Policy: a condition is a list or an object.");
+                                                         : run_invalid(run, "Invalid Policy: a condition must be a list or an object.");
         if (code != S3_ERROR_NONE) {
             return code;
         }

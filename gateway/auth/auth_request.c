@@ -57,7 +57,7 @@ static enum s3_error run_scheme_header(struct auth_run *run, struct slice author
         return s3_fail(run->err, S3_ERROR_ACCESS_DENIED, NULL);
     }
     if (slice_starts(authorization, slice_str("AWS4-ECDSA-P256-SHA256"))) {
-        return s3_fail(run->err, S3_ERROR_NOT_IMPLEMENTED, "AWS4-ECDSA-P256-SHA256 is not offered");
+        return s3_fail(run->err, S3_ERROR_NOT_IMPLEMENTED, "AWS4-ECDSA-P256-SHA256 is not supported");
     }
     if (slice_starts(authorization, slice_str("AWS "))) {
         return run_scheme_v2(run, true, authorization);

@@ -74,7 +74,7 @@ static enum errc file_take(struct edge_file *file, const char *folder, struct er
     if (rc == ERRC_CONFLICT) {
         return error_set(e, rc, "the cache '%s' is in use by another gateway: give each a directory of its own", folder);
     }
-    return rc == ERRC_OK ? rc : error_set(e, rc, "no cache can be kept in '%s': %s", folder, why.text);
+    return rc == ERRC_OK ? rc : error_set(e, rc, "cannot use '%s' for the cache: %s", folder, why.text);
 }
 
 enum errc edge_file_open(struct env *env, const char *folder, struct cluster_id cluster, uint64_t bytes, struct edge_file *ret,

@@ -660,7 +660,7 @@ static bool writer_viable(struct extent_writer *writer)
         return true;
     }
     if (!enough && !writer_can_restart(writer)) {
-        writer_fail(writer, failure_code(writer), "too few disks took their shards");
+        writer_fail(writer, failure_code(writer), "too few disks stored their shards");
         return false;
     }
     if (list_empty(&writer->calls) && budget_wait_ends(writer)) { /* the last call comes back here when it ends */

@@ -144,7 +144,7 @@ static enum errc answer_decode(struct meta_op *op)
 static enum errc refusal_judge(struct meta_op *op)
 {
     bool open = op->kind == KIND_COMMAND && op->unknown && op->result.outcome != META_OK;
-    return open ? error_set(&op->error, ERRC_TIMEOUT, "refused, but an earlier attempt may still be done") : ERRC_OK;
+    return open ? error_set(&op->error, ERRC_TIMEOUT, "refused, but an earlier attempt may still take effect") : ERRC_OK;
 }
 
 static bool op_is_traced(const struct meta_op *op)

@@ -273,7 +273,7 @@ static void end(struct metadata_failover *failover, struct meta_op *op)
     if (op->unknown && op->call.status != ERRC_OK && op->call.status != ERRC_TIMEOUT) {
         op->call.status = ERRC_TIMEOUT;
         error_clear(&op->call.error);
-        (void)error_set(&op->call.error, ERRC_TIMEOUT, "the voters do not take it, and one may have done it");
+        (void)error_set(&op->call.error, ERRC_TIMEOUT, "no voter accepts the request, but an earlier attempt may have taken effect");
     }
     name_give(failover, op);
     if (op->is_read) {

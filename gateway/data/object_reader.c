@@ -401,7 +401,7 @@ static bool plan_unit(struct object_reader *reader)
         return false;
     }
     if (!seal_fits(reader, &here->extent)) {
-        reader_fail(reader, ERRC_CORRUPT, "an extent is not sealed as its object is");
+        reader_fail(reader, ERRC_CORRUPT, "the encryption of an extent does not match its object");
         return false;
     }
     struct read_unit *unit = NULL;
@@ -487,7 +487,7 @@ static void pin_run(struct task *task)
 static void reader_plan(struct object_reader *reader)
 {
     if (reader->status == ERRC_OK && reader->planned < reader->end && !session_read_alive(reader->store->session, &reader->pin)) {
-        reader_fail(reader, ERRC_UNAVAILABLE, "the session is gone");
+        reader_fail(reader, ERRC_UNAVAILABLE, "the gateway's session has ended");
     }
     pin_move(reader);
     while (reader->status == ERRC_OK && reader->planned < reader->end && !reader->pin_due && !reader->waits_for_budget &&
@@ -573,7 +573,7 @@ static bool head_take(struct object_reader *reader, const struct read_unit *head
 
 static enum errc seal_fail(struct object_reader *reader)
 {
-    reader_fail(reader, ERRC_CORRUPT, "sealed bytes do not open");
+    reader_fail(reader, ERRC_CORRUPT, "the data cannot be decrypted");
     return reader->status;
 }
 

@@ -222,7 +222,7 @@ static void extent_changed(void *data)
 static void writer_evict(struct object_writer *writer)
 {
     struct error cause = ERROR_INIT;
-    (void)error_set(&cause, ERRC_LIMIT, "a slow upload gave way to others"); /* kept in the result */
+    (void)error_set(&cause, ERRC_LIMIT, "a slow upload was aborted to free memory for others"); /* kept in the result */
     writer_fail(writer, ERRC_LIMIT, &cause);
     for (uint32_t i = 0; i < writer->begun; i++) {
         extent_writer_end(writer->writers[i], true);

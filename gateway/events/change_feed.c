@@ -98,8 +98,10 @@ static struct change_refusal gone(const char *what, uint64_t sequence, uint64_t 
     struct change_refusal refusal = { .code = S3_ERROR_CHANGES_GONE };
     char time[S3_TIME_ISO_BYTES];
     s3_time_iso(time_ms, time);
-    (void)snprintf(refusal.text, sizeof(refusal.text), "%s: the oldest that can be had is sequence %" PRIu64 ", from %s on. Go on with "
-                   "'since' set to that or to 'oldest', and list the bucket for what came before.", what, sequence, time);
+    (void)snprintf(refusal.text, sizeof(refusal.text),
+                   "%s: the oldest available is sequence %" PRIu64
+                   ", from %s on. Set 'since' to that or to 'oldest', and list the bucket for earlier objects.",
+                   what, sequence, time);
     return refusal;
 }
 
@@ -107,24 +109,27 @@ struct change_refusal change_feed_refusal(const struct meta_result *result)
 {
     switch (result->outcome) {
     case META_OK: return refusal_of(S3_ERROR_NONE, "");
-    case META_NO_BUCKET: return refusal_of(S3_ERROR_NO_SUCH_BUCKET, "The bucket is gone.");
+    case META_NO_BUCKET:
+        return refusal_of(S3_ERROR_NO_SUCH_BUCKET, "The bucket no longer exists.");
     case META_NO_KEY: return refusal_of(S3_ERROR_NO_SUCH_READER, "The bucket has no reader of this name.");
     case META_TOO_LARGE:
         return refusal_of(S3_ERROR_TOO_MANY_CONFIGURATIONS, CHANGE_FEED_NO_ROOM ": remove some ('cairn journal' lists them).");
     case META_FOREIGN:
         return refusal_of(S3_ERROR_ACCESS_DENIED, "A reader of this name belongs to another account.");
-    case META_PRECONDITION: return refusal_of(S3_ERROR_INVALID_ARGUMENT, "The journal has not come to this sequence yet.");
+    case META_PRECONDITION:
+        return refusal_of(S3_ERROR_INVALID_ARGUMENT, "The journal has not reached this sequence number yet.");
     case META_STALE:
         return result->seq != 0 ? gone("Changes of that age are not kept", result->seq, result->mtime_ms)
-                                : refusal_of(S3_ERROR_CHANGES_GONE, "The bucket has no reader, so no change of it is kept. Begin without "
-                                                                    "'since', and then list the bucket for what is there.");
-    default: return refusal_of(S3_ERROR_INTERNAL_ERROR, "The metadata gave an outcome that is none of this command.");
+                                : refusal_of(S3_ERROR_CHANGES_GONE, "The bucket has no reader, so its changes are not recorded. Start "
+                                                                    "without 'since', then list the bucket to find existing objects.");
+    default:
+        return refusal_of(S3_ERROR_INTERNAL_ERROR, "The metadata service returned an unexpected result.");
     }
 }
 
 struct change_refusal change_feed_page_refusal(const struct meta_changes_reply *reply)
 {
     return reply->has_gap
-           ? gone("The reader stayed away beyond the journal's limits", reply->journal.floor + 1, reply->journal.floor_ms + 1)
-                          : change_feed_refusal(&(struct meta_result){ .outcome = reply->outcome });
+               ? gone("The reader fell behind by more than the journal's limits", reply->journal.floor + 1, reply->journal.floor_ms + 1)
+               : change_feed_refusal(&(struct meta_result){ .outcome = reply->outcome });
 }

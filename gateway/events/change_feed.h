@@ -21,7 +21,7 @@ bool change_feed_asker_forget(struct meta_reader_put *put);
 /* {"cursor", "more", "changes"}. Gives. */
 json_t *change_feed_page(const struct meta_changes_reply *reply, const struct block_cipher *cipher);
 
-#define CHANGE_FEED_NO_ROOM "A bucket has at most 256 readers, of which other accounts may have 128, and 32 each"
+#define CHANGE_FEED_NO_ROOM "A bucket can have at most 256 readers, of which other accounts may have 128, and 32 each"
 
 struct change_refusal {
     enum s3_error code; /* NONE: it is none */

@@ -70,7 +70,7 @@ static enum s3_error filter_read(const struct s3_xml_node *node, struct event_ru
             return s3_fail_argument(err, "filter rule name must be either prefix or suffix", "FilterRule.Name", name->text);
         }
         if (has[is_suffix]) {
-            return s3_fail_argument(err, "A filter has one prefix and one suffix at most", "FilterRule.Name", name->text);
+            return s3_fail_argument(err, "A filter can have at most one prefix and one suffix", "FilterRule.Name", name->text);
         }
         has[is_suffix] = true;
         name->text = slice_str(is_suffix ? "Suffix" : "Prefix");
@@ -129,11 +129,11 @@ static enum s3_error document_check(struct arena *arena, struct s3_xml_node *roo
     enum s3_error code = S3_ERROR_NONE;
     size_t count = 0;
     if (s3_xml_child(root, "EventBridgeConfiguration") != NULL) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "There is no EventBridge here: name a target of 'cairn target list'.");
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "EventBridge is not supported: use a target from 'cairn target list'.");
     }
     for (struct s3_xml_node *node = root->child; node != NULL && code == S3_ERROR_NONE; node = node->next, count++) {
         if (count == EVENT_RULES_MAX) {
-            return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A bucket has 100 notification configurations at most");
+            return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A bucket can have at most 100 notification configurations");
         }
         code = rule_read(node, &rules[count], err);
         code = code == S3_ERROR_NONE && rules[count].id.len == 0 ? id_generate(arena, node, &rules[count], err) : code;

@@ -123,7 +123,7 @@ static enum s3_error kms_check(const struct s3_xml_node *rule, struct s3_error_i
 {
     const struct slice key = replica_key_of(rule);
     if (!word_valid(key, SSE_KEY_ID_BYTES_MAX)) {
-        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "ReplicaKmsKeyID is the id, alias or ARN of a key at the destination.");
+        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "ReplicaKmsKeyID must be the id, alias or ARN of a key at the destination.");
     }
     if (takes_kms(rule) && key.len == 0) {
         return s3_fail(err, S3_ERROR_INVALID_REQUEST, "ReplicaKmsKeyID must be specified if SseKmsEncryptedObjects is enabled.");
@@ -138,18 +138,19 @@ static enum s3_error rule_check(const struct s3_xml_node *rule, struct s3_error_
 {
     const struct s3_xml_node *filter = s3_xml_child(rule, "Filter"), *destination = s3_xml_child(rule, "Destination");
     if (filter != NULL && (s3_xml_child(rule, "Prefix") != NULL || (filter->child != NULL && filter->child->next != NULL))) {
-        return s3_fail(err, S3_ERROR_MALFORMED_XML, "A rule has one Prefix, one Tag, or an And of both.");
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, "A rule's filter must be one Prefix, one Tag, or an And that combines them.");
     }
     if (s3_xml_child_text(filter_of(rule), "Prefix").len > KEY_BYTES_MAX ||
         !word_valid(s3_xml_child_text(destination, "StorageClass"), 64)) {
-        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A prefix is longer than a key, or a storage class has no such name.");
+        return s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "A prefix exceeds the maximum key length, or a storage class name is invalid.");
     }
     if (filter != NULL && s3_xml_child(rule, "DeleteMarkerReplication") == NULL) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule with a Filter must say DeleteMarkerReplication.");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule with a Filter must specify DeleteMarkerReplication.");
     }
     if (s3_xml_child(filter_of(rule), "Tag") != NULL &&
         (is_enabled(rule, "DeleteMarkerReplication") || is_enabled(rule, "DeleteReplication"))) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A rule that filters by tags cannot replicate deletes: they have none.");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST,
+                       "A rule that filters by tags cannot replicate deletes, because delete markers have no tags.");
     }
     const struct slice account = s3_xml_child_text(destination, "Account");
     if (account.len > 0 && (account.len != REPLICATION_ACCOUNT_DIGITS || !is_digits(account))) {
@@ -170,7 +171,7 @@ static enum s3_error pair_check(const struct s3_xml_node *one, const struct s3_x
         return s3_fail_argument(err, "Two rules have the same ID.", "ID", id);
     }
     if (has_filter != (s3_xml_child(other, "Filter") != NULL)) {
-        return s3_fail(err, S3_ERROR_MALFORMED_XML, "All rules have a Filter, or none has.");
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, "Either all rules or none must have a Filter.");
     }
     if (has_filter ? priority_of(one) == priority_of(other) : slice_starts(first, second) || slice_starts(second, first)) {
         return s3_fail(err, S3_ERROR_INVALID_REQUEST,
@@ -236,7 +237,7 @@ static enum s3_error place_read(const struct s3_xml_node *root, const struct s3_
     bool is_aws = slice_equal_str(rest, "arn:aws:s3::");
     if ((!is_aws && !slice_starts(rest, slice_str("arn:cairn:replication:")) && !slice_starts(rest, slice_str("arn:minio:replication:"))) ||
         !s3_bucket_name_valid(ret->bucket)) {
-        return s3_fail_argument(err, "A destination is arn:cairn:replication::REMOTE:BUCKET, or arn:aws:s3:::BUCKET.", "Bucket", arn);
+        return s3_fail_argument(err, "A destination must be arn:cairn:replication::REMOTE:BUCKET, or arn:aws:s3:::BUCKET.", "Bucket", arn);
     }
     ret->remote = last_word(is_aws ? &role : &rest);
     const struct target *remote = target_list_find(remotes, ret->remote);
@@ -249,7 +250,7 @@ static enum s3_error place_read(const struct s3_xml_node *root, const struct s3_
         (void)s3_fail(err, S3_ERROR_INVALID_REQUEST,
                       is_aws ? "Role does not end in the name of a remote that this account may use: see 'cairn remote list'. "
                                "The operator can set a remote for all other roles with 'cairn remote add ... --default'."
-                             : "The destination names no remote: see 'cairn remote list'.");
+                             : "The destination does not name a known remote: see 'cairn remote list'.");
         s3_error_add(err, "Remote", ret->remote);
     }
     return err->code;
@@ -294,7 +295,7 @@ static enum s3_error draft_add(struct drafts *drafts, const struct meta_destinat
         at++;
     }
     if (at == META_SLOT_MIRROR) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A bucket has seven destinations at most.");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A bucket can have at most seven replication destinations.");
     }
     drafts->count += at == drafts->count;
     drafts->places[at] = *place;

@@ -21,7 +21,8 @@ static struct slice account_read(struct request *r)
     struct slice number = SLICE_EMPTY;
     (void)s3_value_get(&r->s3, "x-amz-account-id", &number); /* the router has found it */
     if (number.len != ACCOUNT_NUMBER_BYTES) {
-        (void)s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "x-amz-account-id is no account id"); /* returns the code that was given */
+        (void)s3_fail(&r->err, S3_ERROR_INVALID_REQUEST,
+                      "x-amz-account-id is not a valid account id"); /* returns the code that was given */
         return SLICE_EMPTY;
     }
     if (slice_equal(number, principal->account.number)) {

@@ -119,7 +119,7 @@ static enum s3_error number_read(struct request *r, const char *name, uint64_t l
     if (param == NULL || (change_feed_number(param->value, number) && *number >= least && *number <= most)) {
         return S3_ERROR_NONE;
     }
-    return s3_fail_argument(&r->err, "ack is a cursor, max 1 to 1000 changes, wait 0 to 50 seconds", name, param->value);
+    return s3_fail_argument(&r->err, "ack must be a cursor, max must be 1 to 1000, and wait must be 0 to 50 seconds", name, param->value);
 }
 
 static enum s3_error post_read(struct request *r, struct state *state)
@@ -135,9 +135,9 @@ static enum s3_error post_read(struct request *r, struct state *state)
     }
     state->until_ns = env_now_ns(request_config(r)->env) + wait_s * UINT64_C(1000000000);
     if (since != NULL && (put->action == META_READER_ACK || !change_feed_since(since->value, put))) {
-        return s3_fail_argument(&r->err, "since is a sequence, a time as 2026-11-23T03:20:00Z, or oldest; and does not go with ack",
-                                "since",
-                                since->value);
+        return s3_fail_argument(
+            &r->err, "since must be a sequence number, a time such as 2026-11-23T03:20:00Z, or oldest, and cannot be combined with ack",
+            "since", since->value);
     }
     return S3_ERROR_NONE;
 }
@@ -152,7 +152,7 @@ void bucket_changes(struct request *r)
     state->command.reader_put.is_operator = r->auth.principal->kind == PRINCIPAL_ROOT;
     access_renewal_init(&state->renewal, r, renewed);
     if (!target_name_valid(name)) {
-        (void)s3_fail_argument(&r->err, "A reader's name is 1 to 64 letters, digits, '-', '_' and '.'", "reader", name); /* sent now */
+        (void)s3_fail_argument(&r->err, "A reader's name must be 1 to 64 letters, digits, '-', '_' and '.'", "reader", name); /* sent now */
         request_fail(r);
     } else if (r->s3.operation == S3_OPERATION_READ_BUCKET_CHANGES && post_read(r, state) != S3_ERROR_NONE) {
         request_fail(r);

@@ -275,9 +275,10 @@ static enum s3_error namespace_check(struct request *r)
     if (ends == regional) {
         return S3_ERROR_NONE;
     }
-    (void)s3_fail(&r->err, S3_ERROR_INVALID_BUCKET_NAME, regional /* returned below, with an element */
-                      ? "A bucket of the account's regional namespace is named PREFIX-ACCOUNT-REGION-an."
-                      : "Only buckets of an account's regional namespace have names that end in -an.");
+    (void)s3_fail(&r->err, S3_ERROR_INVALID_BUCKET_NAME,
+                  regional /* returned below, with an element */
+                      ? "A bucket in the account's regional namespace must be named PREFIX-ACCOUNT-REGION-an."
+                      : "Only buckets in an account's regional namespace can have names that end in -an.");
     s3_error_add(&r->err, "BucketName", name);
     return S3_ERROR_INVALID_BUCKET_NAME;
 }
@@ -336,14 +337,14 @@ static enum s3_error owner_choose(struct request *r, struct create_state *state)
         return S3_ERROR_NONE;
     }
     if (r->auth.principal->kind != PRINCIPAL_ROOT) {
-        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only the root keys make a bucket for another account.");
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only the root keys can create a bucket for another account.");
     }
     bool is_id = state->owner.len == CANONICAL_ID_BYTES;
     for (size_t i = 0; is_id && i < state->owner.len; i++) {
         uint8_t c = state->owner.data[i];
         is_id = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
     }
-    return is_id ? S3_ERROR_NONE : s3_fail_argument(&r->err, "The value is no canonical id.", OWNER_HEADER, state->owner);
+    return is_id ? S3_ERROR_NONE : s3_fail_argument(&r->err, "The value is not a canonical user id.", OWNER_HEADER, state->owner);
 }
 
 /* Settings of a new bucket that are not offered are refused: a lock or a namespace must not be dropped. */
@@ -354,7 +355,7 @@ static enum s3_error create_headers(struct request *r)
         return r->err.code;
     }
     if (slice_equal_str(r->s3.bucket, ROOTS_BUCKET) && r->auth.principal->kind != PRINCIPAL_ROOT) {
-        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only the root keys make a bucket of this name.");
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only the root keys can create a bucket with this name.");
     }
     if (s3_value_get(&r->s3, LOCK_HEADER, &value) && !s3_name_equal(value, "true") && !s3_name_equal(value, "false")) {
         return s3_fail_argument(&r->err, "The value is neither true nor false.", LOCK_HEADER, value);

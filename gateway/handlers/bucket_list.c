@@ -153,7 +153,7 @@ static void walk_resume(struct task *task)
         request_call_release(r, r->calls);
     }
     if (r->scratch.used_bytes > REQUEST_SCRATCH_BYTES / 2) {
-        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "Too many buckets to check for one answer: ask with a prefix.");
+        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "Too many buckets to check in one request: specify a prefix.");
         return;
     }
     page_walk(r);
@@ -212,7 +212,7 @@ static void buckets_answered(struct request *r)
     }
     const struct meta_buckets_reply *reply = &call->op.buckets;
     if (!entries_reserve(r, state, reply)) {
-        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "Too many buckets for one answer.");
+        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "Too many buckets for one response: use max-buckets or a prefix.");
         return;
     }
     state->page = reply;

@@ -13,7 +13,8 @@
 static void put_decided(struct request *r)
 {
     if (r->calls->op.status == ERRC_OK && r->calls->op.result.outcome == META_TOO_LARGE) {
-        request_fail_with(r, S3_ERROR_TOO_MANY_CONFIGURATIONS, "Events of too many earlier configurations still wait for their targets.");
+        request_fail_with(r, S3_ERROR_TOO_MANY_CONFIGURATIONS,
+                          "Too many earlier configurations still have undelivered events. Try again when their targets have caught up.");
     } else if (request_change_taken(r)) {
         request_reply_empty(r, 200);
     }

@@ -231,8 +231,8 @@ static enum s3_error rule_read(struct request *r, struct event_rule *ret)
     }
     ret->events &= ~event_mask_of_reads(); /* only those that a notification rule asks for are in the journal */
     return ret->events != 0 ? S3_ERROR_NONE
-           : s3_fail_argument(&r->err, "No such event happens here: changes are told, reads are not", "events",
-                                                               s3_param_get(&r->s3, "events")->value);
+                            : s3_fail_argument(&r->err, "This event type cannot be watched: only changes are reported, not reads", "events",
+                                               s3_param_get(&r->s3, "events")->value);
 }
 
 void bucket_watch(struct request *r)

@@ -91,7 +91,7 @@ static void target_asked(struct request *r)
     if (state->target->outcome == META_OK) {
         file_next(r);
     } else {
-        request_fail_with(r, S3_ERROR_INVALID_S3_DESTINATION_BUCKET, "The destination bucket does not exist: make it first.");
+        request_fail_with(r, S3_ERROR_INVALID_S3_DESTINATION_BUCKET, "The destination bucket does not exist: create it first.");
     }
 }
 

@@ -28,7 +28,7 @@ const char *logging_target_refusal(const struct meta_documents_reply *target, co
         return "the target bucket does not exist";
     }
     if (!slice_equal(target->bucket.owner, source_owner)) {
-        return "the target bucket is of another account";
+        return "the target bucket belongs to another account";
     }
     if (target->bucket.lock.mode != META_LOCK_NONE) {
         return "the target bucket has a default retention";

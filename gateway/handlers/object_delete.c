@@ -96,7 +96,7 @@ static enum s3_error delete_read(struct request *r, struct delete_state *state)
         return r->err.code;
     }
     if (state->has_version && object_conditions_any(&state->conditions)) {
-        return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED, "A condition together with versionId is not offered.");
+        return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED, "A condition together with versionId is not supported.");
     }
     state->version_text = state->has_version ? s3_param_get(&r->s3, "versionId")->value : SLICE_EMPTY;
     return S3_ERROR_NONE;

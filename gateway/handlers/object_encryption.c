@@ -91,8 +91,10 @@ static void update_asked(struct request *r)
         request_seal_fail_damaged(r);
     } else if (wrap.mode != SSE_S3 && wrap.mode != SSE_KMS) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST,
-                          arena_format(&r->scratch, "UpdateObjectEncryption is for SSE-S3 and SSE-KMS, and this object is %s: copy it "
-                                                    "onto itself with the encryption that it is to have.", sse_name(wrap.mode)));
+                          arena_format(&r->scratch,
+                                       "UpdateObjectEncryption is for SSE-S3 and SSE-KMS, and this object is %s: copy it onto itself with "
+                                       "the encryption that you want.",
+                                       sse_name(wrap.mode)));
     } else {
         state->command = (struct meta_command){ .type = META_CMD_VERSION_REWRAP };
         state->command.version_rewrap = (struct meta_version_rewrap){ .bucket_id = r->bucket.id, .key = r->s3.key, .seq = reply->row.seq,

@@ -170,7 +170,7 @@ void object_post(struct request *r)
         return;
     }
     if (r->auth.form != AUTH_FORM_NONE) {
-        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "A form upload is signed in its fields, not in its head.");
+        request_fail_with(r, S3_ERROR_INVALID_REQUEST, "A form upload must be signed in its form fields, not in its headers.");
         return;
     }
     if (r->http->content_length < 0) {

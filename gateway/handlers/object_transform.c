@@ -114,7 +114,8 @@ static bool answer_take(struct request *r, struct transform_run *run)
         return false;
     }
     if (news.head != NULL && !r->replied && news.head->length == TRANSFORM_LENGTH_UNKNOWN && r->http->minor_version == 0) {
-        (void)s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "The function tells no length: that needs HTTP/1.1."); /* sent now */
+        (void)s3_fail(&r->err, S3_ERROR_INVALID_REQUEST,
+                      "The function's response has no Content-Length, so the request must use HTTP/1.1."); /* sent now */
         run_fail(r, TRANSFORM_REFUSED);
         return false;
     }
@@ -199,7 +200,7 @@ static void on_timer(struct task *task)
     if (client_has_left(r, run)) {
         request_cut(r);
     } else if (stream->reader != NULL && object_stream_hinders(stream, !run->reading, run->given)) {
-        (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "The function takes the object too slowly while the gateway is short of memory.");
+        (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "The function is reading the object too slowly while the gateway is short of memory.");
         run_fail(r, TRANSFORM_BUSY);
     } else {
         timer_start(r->executor, &run->timer, OBJECT_STREAM_CHECK_MS);
@@ -292,7 +293,7 @@ static void run_begin(struct request *r, const struct transform_source *source, 
     timer_start(r->executor, &run->timer, OBJECT_STREAM_CHECK_MS);
     run->call = call_begin(r, run);
     if (run->call == NULL) {
-        (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "The function has as many requests as it may have at a time.");
+        (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "The function has reached its limit of concurrent requests.");
         run_fail(r, TRANSFORM_BUSY);
         return;
     }
@@ -331,7 +332,7 @@ static enum s3_error request_judge(struct request *r, const struct transform_sou
         return s3_fail(&r->err, S3_ERROR_LAMBDA_NOT_FOUND, "There is no transform of this name.");
     }
     if (name.len > 0 && !slice_equal(name, transform->name)) {
-        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "The object lies below a path that is bound to another transform.");
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "The object is under a path that is bound to another transform.");
     }
     for (size_t i = 0; r->s3.is_presigned_v2 && i < r->s3.param_count; i++) {
         if (slice_starts(r->s3.params[i].name, slice_str(OWN_PARAMS))) { /* the function would take it for the signer's word */
@@ -339,15 +340,17 @@ static enum s3_error request_judge(struct request *r, const struct transform_sou
         }
     }
     if (r->http->is_head || source->is_partial) {
-        return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED, "A transformed object is read whole, by a GET without Range and partNumber.");
+        return s3_fail(&r->err, S3_ERROR_NOT_IMPLEMENTED,
+                       "A transformed object must be read in full, with a GET that has no Range or partNumber.");
     }
     if (reply->row.size > transform->object_bytes_max) {
-        (void)s3_fail(&r->err, S3_ERROR_ENTITY_TOO_LARGE, "The object is larger than the transform takes."); /* returned below */
+        (void)s3_fail(&r->err, S3_ERROR_ENTITY_TOO_LARGE, "The object exceeds the transform's size limit."); /* returned below */
         s3_error_add_number(&r->err, &r->scratch, "MaxSizeAllowed", transform->object_bytes_max);
         return r->err.code;
     }
     return reply->inline_bytes.len == 0 || reply->inline_bytes.len == reply->row.size
-               ? S3_ERROR_NONE : s3_fail(&r->err, S3_ERROR_INTERNAL_ERROR, "The record does not hold the bytes that it promises.");
+               ? S3_ERROR_NONE
+               : s3_fail(&r->err, S3_ERROR_INTERNAL_ERROR, "The object's metadata record is missing its inline data.");
 }
 
 bool object_transform(struct request *r, const struct transform_source *source)

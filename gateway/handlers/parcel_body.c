@@ -13,14 +13,15 @@ enum s3_error parcel_body_prepare(struct request *r, struct parcel_body *body)
     (void)s3_value_get(&r->s3, S3_SEALED_HEADER, &body->header); /* it is there */
     body->label_len = parcel_header_read(body->header);
     if (body->label_len == 0) {
-        return s3_fail_argument(&r->err, "It is the length of a parcel's label and its SHA-256.", S3_SEALED_HEADER, body->header);
+        return s3_fail_argument(&r->err, "The value must be the length and SHA-256 of the encrypted replica's label.", S3_SEALED_HEADER,
+                                body->header);
     }
     if (upload_body_prepare(r, BODY_BYTES_MAX, CHECKSUM_NONE) != S3_ERROR_NONE) {
         return r->err.code;
     }
     upload_body_hide_md5(&r->body);
     if (r->body.has_md5) {
-        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "A parcel has its own sums, and no Content-MD5.");
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "An encrypted replica has its own checksums and must not have a Content-MD5.");
     }
     return r->body.length_known ? S3_ERROR_NONE : s3_fail(&r->err, S3_ERROR_MISSING_CONTENT_LENGTH, NULL);
 }
@@ -34,11 +35,11 @@ static enum s3_error label_open(struct request *r, struct parcel_body *body)
     const struct parcel_label *label = &body->label;
     parcel_header_write(bytes, header);
     if (!slice_equal_str(body->header, header)) {
-        return s3_fail(&r->err, S3_ERROR_BAD_DIGEST, "The parcel's label is not the one that its header names.");
+        return s3_fail(&r->err, S3_ERROR_BAD_DIGEST, "The encrypted replica's label does not match its header.");
     }
     if (!parcel_label_decode(bytes, request_zalloc(r, EXTENT_REFS_MAX * sizeof(*label->pieces)), &body->label) ||
         bytes.len + parcel_stored_bytes(label) + PARCEL_SUM_BYTES != r->body.length) {
-        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The parcel's label cannot be read, or tells of another length.");
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The encrypted replica's label is malformed or gives a different length.");
     }
     body->extents = request_zalloc(r, (label->count + 1) * sizeof(*body->extents));
     body->refs = request_zalloc(r, (label->count + 1) * sizeof(*body->refs));
@@ -194,7 +195,7 @@ static void body_read(struct request *r)
     if (r->err.code != S3_ERROR_NONE) {
         request_fail(r);
     } else if (body->data.status == ERRC_OK && (body->sum_at < sizeof(body->sum) || load_le32(body->sum) != body->crc)) {
-        request_fail_with(r, S3_ERROR_BAD_DIGEST, "The parcel's bytes are not those that its sum tells of.");
+        request_fail_with(r, S3_ERROR_BAD_DIGEST, "The encrypted replica's data does not match its checksum.");
     } else if (body->data.status == ERRC_OK && body->label.count > 0) {
         last_finish(r, body);
     } else {

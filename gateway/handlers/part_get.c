@@ -94,7 +94,7 @@ static void part_allowed(struct request *r)
         return;
     }
     if (object_transform_is_named(r)) {
-        request_fail_with(r, S3_ERROR_NOT_IMPLEMENTED, "A part is not transformed.");
+        request_fail_with(r, S3_ERROR_NOT_IMPLEMENTED, "A part cannot be transformed.");
         return;
     }
     if (state->reply.outcome == META_NO_PART) {

@@ -30,7 +30,7 @@ struct sealed_state {
 
 static enum s3_error label_refuse(struct request *r)
 {
-    return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The parcel's label does not fit this operation.");
+    return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The encrypted replica's label does not match this operation.");
 }
 
 /* ---- the envelope ---- */
@@ -38,7 +38,8 @@ static enum s3_error label_refuse(struct request *r)
 static enum s3_error mode_check(struct request *r, const struct sealed_state *state, enum sse_mode mode)
 {
     if (mode == SSE_NONE || (!state->is_mirror && mode != SSE_CUSTOMER)) {
-        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED, "Only what is encrypted with a customer's key (SSE-C) is taken sealed.");
+        return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
+                       "Only objects with a customer-provided key (SSE-C) are accepted in encrypted form.");
     }
     return S3_ERROR_NONE;
 }
@@ -94,7 +95,7 @@ static enum s3_error envelope_take(struct request *r, struct sealed_state *state
         return r->err.code;
     }
     if (sse_has_cluster_key(wrap.mode) && !wrap_translate(r, state, wrap, &own)) {
-        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The parcel's keys do not open.");
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The encrypted replica's keys cannot be decrypted.");
     }
     envelope.wrap = own.len > 0 ? enc_slice(&own) : envelope.wrap;
     meta_envelope_append(&state->envelope, &envelope);
@@ -297,7 +298,7 @@ static void put_start(struct request *r)
     if (state != NULL && replica_request_read(r) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (state != NULL && (r->replica == NULL || r->replica->replica.alias == 0)) {
-        request_fail_with(r, S3_ERROR_INVALID_ARGUMENT, "A parcel comes with a manifest.");
+        request_fail_with(r, S3_ERROR_INVALID_ARGUMENT, "An encrypted replica must have a manifest.");
     } else if (state != NULL) {
         write_class_ask(r, state->record.storage_class, true, key_ask);
     }
@@ -346,7 +347,7 @@ static void rewrap_start(struct request *r)
 {
     const struct sealed_state *state = state_begin(r, rewrap_opened);
     if (state != NULL && !state->is_mirror) {
-        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "Only a mirror changes the keys of a version.");
+        request_fail_with(r, S3_ERROR_ACCESS_DENIED, "Only site mirroring can change the keys of a version.");
     } else if (state != NULL) {
         key_ask(r);
     }

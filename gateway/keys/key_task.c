@@ -105,13 +105,13 @@ static bool task_finish(struct key_task *task)
         enc_reset(&task->made);
         key_wrap_close(&task->wrap, secret, task->salt, &task->seal.key, &task->made);
         const bool is_read = key_wrap_parse(enc_slice(&task->made), &task->wrap);
-        return is_read || task_fail(task, KEY_UNAVAILABLE, "The key service has answered with more than can be stored.");
+        return is_read || task_fail(task, KEY_UNAVAILABLE, "The key service returned a wrapped key that is too large to store.");
     }
     if (key_wrap_open(&task->wrap, secret, &task->seal.key)) {
         return true;
     }
     return task->wrap.mode == SSE_CUSTOMER ? task_fail(task, KEY_DENIED, "The provided key is not the one that the object was stored with.")
-                                           : task_fail(task, KEY_DAMAGED, "The key of the object does not open.");
+                                           : task_fail(task, KEY_DAMAGED, "The object's data key cannot be decrypted.");
 }
 
 static bool call_taken(struct key_task *task);
@@ -129,7 +129,7 @@ static bool task_ask(struct key_task *task, enum key_step step)
     const struct key_choice *choice = &task->choice;
     const struct key_wrap *wrap = &task->wrap;
     if (task->service == NULL) {
-        return task_fail(task, KEY_UNAVAILABLE, "This process has no keys.");
+        return task_fail(task, KEY_UNAVAILABLE, "This process has no encryption keys.");
     }
     call_clear(&task->call);
     task->call = (struct key_call){

@@ -454,7 +454,9 @@ static enum s3_error bad_kind_error(enum http_bad_kind kind, const char **ret_me
     switch (kind) {
     case HTTP_BAD_SYNTAX: *ret_message = "The request is malformed or its framing is ambiguous."; return S3_ERROR_BAD_REQUEST;
     case HTTP_BAD_HEAD_TOO_LARGE: return S3_ERROR_REQUEST_HEADER_SECTION_TOO_LARGE;
-    case HTTP_BAD_VERSION: *ret_message = "Only HTTP/1.0 and HTTP/1.1 are spoken here."; return S3_ERROR_BAD_REQUEST;
+    case HTTP_BAD_VERSION:
+        *ret_message = "Only HTTP/1.0 and HTTP/1.1 are supported.";
+        return S3_ERROR_BAD_REQUEST;
     case HTTP_BAD_HEAD_TIMEOUT: return S3_ERROR_REQUEST_TIMEOUT;
     case HTTP_BAD_OVERLOADED: return S3_ERROR_SLOW_DOWN;
     }

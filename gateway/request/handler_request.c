@@ -86,7 +86,7 @@ static void call_tags_open(struct request *r, struct meta_op *op)
     container_of(op, struct request_call, op)->stored_tags = tags != NULL ? *tags : SLICE_EMPTY;
     enum errc rc = tags != NULL ? tags_open(request_store(r)->keys, &r->scratch, tags) : ERRC_OK;
     if (rc != ERRC_OK) {
-        op->status = error_set(&op->error, rc, "the sealed tags of an object do not open");
+        op->status = error_set(&op->error, rc, "the tags of an object cannot be decrypted");
     }
 }
 

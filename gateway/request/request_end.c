@@ -55,8 +55,10 @@ const char *outcome_message(enum meta_outcome outcome)
 {
     switch (outcome) {
     case META_LOCKED: return "Access Denied because object protected by object lock.";
-    case META_STAND_BY: return "This site is a stand-by: write to the first site or, if that is lost, run 'cairn site promote' here.";
-    case META_NO_STAND_BY: return "This site is no stand-by, or has been promoted: it takes nothing from a mirror.";
+    case META_STAND_BY:
+        return "This site is a standby: write to the primary site or, if that is lost, run 'cairn site promote' here.";
+    case META_NO_STAND_BY:
+        return "This site is not a standby, or has been promoted, so it does not accept mirrored writes.";
     default: return NULL;
     }
 }
@@ -66,9 +68,11 @@ static const char *outcome_story(enum meta_outcome outcome)
 {
     switch (outcome) {
     case META_STALE: return "metadata: a session, extent, epoch or record that the command names has changed";
-    case META_NO_STAND_BY: return "metadata: another site mirrors to this one, which is no stand-by";
+    case META_NO_STAND_BY:
+        return "metadata: another site mirrors to this one, which is not a standby";
     case META_INVALID: return "metadata: the command contradicts itself";
-    default: return "metadata: an outcome that is none of this command";
+    default:
+        return "metadata: unexpected result for this command";
     }
 }
 

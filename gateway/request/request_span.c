@@ -24,7 +24,7 @@ static struct slice failure_of(const struct gateway_access *access)
     if (access->status < 500 && !access->cut) {
         return SLICE_EMPTY;
     }
-    return access->cause.len > 0 ? access->cause : access->cut ? slice_str("the answer was cut") : access->error_code;
+    return access->cause.len > 0 ? access->cause : access->cut ? slice_str("the response was cut short") : access->error_code;
 }
 
 /* Names of OpenTelemetry's semantic conventions. Never the query: it may hold a signature. */

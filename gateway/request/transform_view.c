@@ -131,6 +131,6 @@ bool request_transform_forbids(struct request *r, struct slice bucket, struct sl
     if (!atomic_load(&r->gateway->transforms.has_paths) || request_transform_find(r, bucket, owner, key, SLICE_EMPTY) == NULL) {
         return false;
     }
-    request_fail_with(r, S3_ERROR_ACCESS_DENIED, "The object lies below a path that is bound to a transform: only GetObject reads it.");
+    request_fail_with(r, S3_ERROR_ACCESS_DENIED, "The object is under a path that is bound to a transform, so only GetObject can read it.");
     return true;
 }

@@ -94,7 +94,7 @@ static void answer_redirect(struct request *r, unsigned status, struct slice loc
 {
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     if (!request_header(r, "Location", location)) {
-        (void)s3_fail(&r->site->refusal, S3_ERROR_INTERNAL_ERROR, "The place to redirect to fits in no header."); /* sent now */
+        (void)s3_fail(&r->site->refusal, S3_ERROR_INTERNAL_ERROR, "The redirect location cannot be sent in a header."); /* sent now */
         answer_page(r);
         return;
     }

@@ -113,7 +113,8 @@ static enum s3_error checksum_read_trailer(const struct s3_request *request, str
 {
     enum s3_error code = s3_trailer_read(request, &wanted->trailer_kind, err);
     if (code == S3_ERROR_NONE && wanted->trailer_kind != CHECKSUM_NONE && wanted->value.kind != CHECKSUM_NONE) {
-        code = s3_fail(err, S3_ERROR_INVALID_REQUEST, "A checksum is sent in a x-amz-checksum- header or in the trailer, not in both.");
+        code =
+            s3_fail(err, S3_ERROR_INVALID_REQUEST, "A checksum must be sent in a x-amz-checksum- header or in the trailer, not in both.");
     }
     return code;
 }

@@ -174,7 +174,7 @@ static enum s3_error write_etag(const struct s3_request *request, const char *he
         return S3_ERROR_NONE;
     }
     if (value.len > 0 && memchr(value.data, ',', value.len) != NULL) {
-        return s3_condition_not_offered(err, header, "A condition on a write takes one ETag");
+        return s3_condition_not_offered(err, header, "A condition on a write accepts only one ETag");
     }
     *ret_etag = s3_etag_bare(value);
     return ret_etag->len == 0 ? s3_fail_argument(err, "The condition is empty", header, value) : S3_ERROR_NONE;
@@ -192,10 +192,10 @@ enum s3_error s3_write_condition_read(const struct s3_request *request, struct s
         return code;
     }
     if (condition.if_match.len > 0 && condition.if_none_match.len > 0) { /* S3-SURFACE B18 */
-        return s3_condition_not_offered(err, "If-Match,If-None-Match", "If-Match and If-None-Match are not offered together on a write");
+        return s3_condition_not_offered(err, "If-Match,If-None-Match", "If-Match and If-None-Match are not supported together on a write");
     }
     if (s3_value_get(request, "if-unmodified-since", &value) || s3_value_get(request, "if-modified-since", &value)) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Date conditions are not offered on writes");
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Date conditions are not supported on writes");
     }
     *ret = condition;
     return S3_ERROR_NONE;

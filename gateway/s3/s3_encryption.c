@@ -148,10 +148,10 @@ enum s3_error s3_encryption_read(const struct s3_request *request, bool is_sourc
     ret->has_bucket_key = in.has[BUCKET_KEY];
     ret->bucket_key = s3_name_equal(in.value[BUCKET_KEY], "true");
     if (ret->has_bucket_key && !ret->bucket_key && !s3_name_equal(in.value[BUCKET_KEY], "false")) {
-        return s3_fail_argument(err, "The value is true or false.", SSE_HEADER "-bucket-key-enabled", in.value[BUCKET_KEY]);
+        return s3_fail_argument(err, "The value must be true or false.", SSE_HEADER "-bucket-key-enabled", in.value[BUCKET_KEY]);
     }
     if (ret->bucket_key && ret->mode == SSE_DSSE) {
-        return argument_fail(err, "Bucket keys do not go with aws:kms:dsse.");
+        return argument_fail(err, "Bucket keys cannot be used with aws:kms:dsse.");
     }
     return in.has[CUSTOMER_ALGORITHM] || in.has[CUSTOMER_KEY] || in.has[CUSTOMER_KEY_MD5] ? customer_read(&in, is_secure, ret, err)
                                                                                           : kms_read(request, &in, ret, err);
@@ -202,7 +202,7 @@ static enum s3_error document_check(struct arena *arena, struct s3_xml_node *roo
     (void)arena;
     const struct s3_bucket_encryption said = bucket_encryption_of(root);
     if (said.key_id.len > 0 && !sse_has_kms(said.mode)) {
-        return s3_fail_argument(err, "A KMSMasterKeyID goes with the algorithms aws:kms and aws:kms:dsse only", "KMSMasterKeyID",
+        return s3_fail_argument(err, "KMSMasterKeyID can be used only with the algorithms aws:kms and aws:kms:dsse", "KMSMasterKeyID",
                                 said.key_id);
     }
     return said.key_id.len > SSE_KEY_ID_BYTES_MAX ? s3_fail(err, S3_ERROR_INVALID_ARGUMENT, "The KMSMasterKeyID is too long.")
@@ -272,5 +272,5 @@ enum s3_error s3_encryption_update_read(struct arena *arena, struct slice body, 
                                    .bucket_key = is_true(kms, "BucketKeyEnabled") };
     return is_key_arn(ret->key_id) ? S3_ERROR_NONE
                                    : s3_fail(err, S3_ERROR_INVALID_REQUEST,
-                                             "KMSKeyArn is the whole ARN of a key, arn:aws:kms:REGION:ACCOUNT:key/ID; no alias or id.");
+                                             "KMSKeyArn must be a full key ARN, arn:aws:kms:REGION:ACCOUNT:key/ID, not an alias or id.");
 }

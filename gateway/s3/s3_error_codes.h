@@ -101,14 +101,14 @@
     X(KMS_INVALID_KEY_USAGE, "KMS.InvalidKeyUsageException", 400, "The KMS key is incompatible with the operation.") \
     X(KMS_INVALID_STATE, "KMS.KMSInvalidStateException", 400, "The state of the KMS key is not valid for this request.") \
     X(KMS_NOT_FOUND, "KMS.NotFoundException", 400, "The KMS key could not be found.") \
-    X(LAMBDA_INVALID_RESPONSE, "LambdaInvalidResponse", 400, "The function's answer is not valid.") \
+    X(LAMBDA_INVALID_RESPONSE, "LambdaInvalidResponse", 400, "The function's response is not valid.") \
     X(LAMBDA_INVOCATION_FAILED, "LambdaInvocationFailed", 400, "The function cannot be reached.") \
     X(LAMBDA_NOT_FOUND, "LambdaNotFound", 404, "The function was not found.") \
     X(LAMBDA_PERMISSION_ERROR, "LambdaPermissionError", 403, "The function may not be called.") \
-    X(LAMBDA_RESPONSE_NOT_RECEIVED, "LambdaResponseNotReceived", 500, "The function closed the connection without an answer.") \
+    X(LAMBDA_RESPONSE_NOT_RECEIVED, "LambdaResponseNotReceived", 500, "The function closed the connection without a response.") \
     X(LAMBDA_RUNTIME_ERROR, "LambdaRuntimeError", 500, "The function failed.") \
     X(LAMBDA_TIMEOUT, "LambdaTimeout", 500, "The function did not finish in time.") \
-    X(RESPONSE_INTERRUPTED, "ResponseInterrupted", 500, "The function's answer broke off.") \
+    X(RESPONSE_INTERRUPTED, "ResponseInterrupted", 500, "The function's response ended prematurely.") \
     X(MALFORMED_ACL, "MalformedACLError", 400, "The ACL that you provided was not well formed or did not validate against our published schema.") \
     X(MALFORMED_XML, "MalformedXML", 400, "The XML you provided was not well-formed or did not validate against our published schema") \
     X(MALFORMED_POLICY, "MalformedPolicy", 400, "Your policy contains a principal that is not valid or is not well formed.") \
@@ -143,7 +143,7 @@
     X(OPERATION_ABORTED, "OperationAborted", 409, "A conflicting conditional operation is currently in progress against this resource. Please try again.") \
     X(RESTORE_ALREADY_IN_PROGRESS, "RestoreAlreadyInProgress", 409, "Object restore is already in progress.") \
     X(PERMANENT_REDIRECT, "PermanentRedirect", 301, "The bucket you are attempting to access must be addressed using the specified endpoint. Please send all future requests to this endpoint.") \
-    X(CHANGES_GONE, "ChangesGone", 410, "The changes that were asked for are not kept.") \
+    X(CHANGES_GONE, "ChangesGone", 410, "The requested changes are no longer available.") \
     X(NO_SUCH_READER, "NoSuchReader", 404, "The bucket has no reader of this name.") \
     X(QUOTA_EXCEEDED, "QuotaExceeded", 403, "The quota of the bucket or account is used up.") \
     X(REDIRECT, "Redirect", 307, "Temporary redirect.") \

@@ -82,7 +82,7 @@ enum s3_error s3_form_key(const struct s3_form *form, struct slice *ret_key, str
     if (ret_key->len > S3_KEY_BYTES_MAX) {
         return s3_fail(err, S3_ERROR_KEY_TOO_LONG, NULL);
     }
-    return s3_key_valid(*ret_key) ? S3_ERROR_NONE : s3_fail_argument(err, "The key is no UTF-8 text.", "key", SLICE_EMPTY);
+    return s3_key_valid(*ret_key) ? S3_ERROR_NONE : s3_fail_argument(err, "The key is not valid UTF-8.", "key", SLICE_EMPTY);
 }
 
 /* A form's fields are UTF-8, and HTTP's headers are Latin-1. Like AWS, this writes a blank for a character that Latin-1 lacks. */

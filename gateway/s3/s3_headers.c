@@ -237,7 +237,7 @@ enum s3_error s3_copy_source_read(const struct s3_request *request, struct s3_co
     }
     path = s3_copy_source_bare(path);
     if (s3_name_starts(path, "arn:")) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Access points are not offered as a copy source");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Access points are not supported as a copy source");
     }
     const uint8_t *slash = path.len > 0 ? memchr(path.data, '/', path.len) : NULL;
     if (slash == NULL) {
@@ -249,7 +249,7 @@ enum s3_error s3_copy_source_read(const struct s3_request *request, struct s3_co
         return s3_fail(err, S3_ERROR_KEY_TOO_LONG, NULL);
     }
     if (!s3_bucket_name_valid(source.bucket)) {
-        return s3_fail_argument(err, "The copy source names no possible bucket", "x-amz-copy-source", value);
+        return s3_fail_argument(err, "The copy source has an invalid bucket name", "x-amz-copy-source", value);
     }
     if (!s3_key_valid(source.key)) {
         return copy_source_bad(err, value);
@@ -338,7 +338,7 @@ enum s3_error s3_headers_unsupported(const struct s3_request *request, struct s3
             if (s3_name_starts(name, SSE_HEADER "-customer-")) {
                 continue;
             }
-            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Encryption cannot be asked for where an object is read.");
+            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "Server-side encryption headers are not allowed when reading an object.");
         }
         for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]) && !is_unsupported; i++) {
             is_unsupported = request->operation != rows[i].taker && s3_name_starts(name, rows[i].prefix);

@@ -48,7 +48,7 @@ enum s3_error s3_http_headers_check(const struct s3_request *request, int64_t bo
         return s3_condition_not_offered(err, "Content-Range", NULL);
     }
     if (s3_value_get(request, "Range", &value)) {
-        return s3_fail_argument(err, "Only reads take a Range", "Range", value);
+        return s3_fail_argument(err, "Range is allowed only on reads", "Range", value);
     }
     for (size_t i = 0; i < sizeof(conditions) / sizeof(conditions[0]) && !takes_conditions(request->operation); i++) {
         if (s3_value_get(request, conditions[i], &value)) {

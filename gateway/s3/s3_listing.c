@@ -123,7 +123,7 @@ static enum s3_error listing_lengths(const struct s3_list_params *params, struct
                   { "start-after", params->start_after } };
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         if (texts[i].value.len > S3_KEY_BYTES_MAX) {
-            return s3_fail_argument(err, "Longer than a key may be", texts[i].name, texts[i].value);
+            return s3_fail_argument(err, "The value exceeds the maximum key length", texts[i].name, texts[i].value);
         }
     }
     return S3_ERROR_NONE;

@@ -55,7 +55,7 @@ static enum s3_error event_check(const struct s3_lock *lock, struct s3_error_inf
     }
     if (lock->event_hold != S3_HOLD_ON && period_is_set(&lock->event)) {
         return s3_fail(err, S3_ERROR_INVALID_REQUEST,
-                       "An event hold's duration goes with a hold that is ON. The release takes the one that was set.");
+                       "A duration is allowed only when the event hold is ON. Releasing a hold uses the duration that was set before.");
     }
     return S3_ERROR_NONE;
 }
@@ -90,12 +90,12 @@ static enum s3_error count_header(const struct s3_request *request, const char *
     }
     return fits && *ret > 0 && *ret <= most
                ? S3_ERROR_NONE
-               : s3_fail_argument(err, "An event hold's duration is a whole number of 1 to 36500 days or 1 to 100 years", name, text);
+               : s3_fail_argument(err, "An event hold's duration must be a whole number of 1 to 36500 days or 1 to 100 years", name, text);
 }
 
 static enum s3_error event_headers(const struct s3_request *request, struct s3_lock *lock, struct s3_error_info *err)
 {
-    static const char wrong[] = "An event hold is either 'ON' or 'OFF'";
+    static const char wrong[] = "An event hold must be either 'ON' or 'OFF'";
     enum s3_error code = hold_header(request, "x-amz-object-lock-event-hold", wrong, &lock->event_hold, err);
     if (code == S3_ERROR_NONE) {
         code = count_header(request, "x-amz-object-lock-event-hold-duration-days", DAYS_MAX, &lock->event.days, err);

@@ -100,7 +100,7 @@ static enum s3_error complete_check_checksum(struct complete_run *run, const str
     }
     if (is_composite && listed->number != index + 1) {
         return s3_fail(run->err, S3_ERROR_INVALID_PART_ORDER,
-                       "The parts of an upload with a composite checksum are numbered from 1 without gaps.");
+                       "The parts of an upload with a composite checksum must be numbered from 1 without gaps.");
     }
     if (listed->checksum.kind == CHECKSUM_NONE) {
         return S3_ERROR_NONE;

@@ -16,7 +16,7 @@ static enum s3_error source_read(const struct s3_request *request, struct slice 
     if (reads && value.data[0] == '/') {
         size_t len = request->bucket.len;
         if (key.len < len + 2 || !slice_starts(slice_skip(key, 1), request->bucket) || key.data[len + 1] != '/') {
-            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "An object is renamed within its bucket");
+            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "An object can be renamed only within its bucket");
         }
         key = slice_skip(key, len + 2);
     }
@@ -24,10 +24,10 @@ static enum s3_error source_read(const struct s3_request *request, struct slice 
         return s3_fail(err, S3_ERROR_KEY_TOO_LONG, NULL);
     }
     if (!reads || !s3_key_valid(key)) {
-        return s3_fail_argument(err, "The source of a rename is key or /bucket/key, URL-encoded", SOURCE, value);
+        return s3_fail_argument(err, "The source of a rename must be key or /bucket/key, URL-encoded", SOURCE, value);
     }
     *ret_key = key;
-    return slice_equal(key, request->key) ? s3_fail(err, S3_ERROR_INVALID_REQUEST, "The source of a rename is its destination")
+    return slice_equal(key, request->key) ? s3_fail(err, S3_ERROR_INVALID_REQUEST, "The source and destination of a rename must differ")
                                           : S3_ERROR_NONE;
 }
 
@@ -40,7 +40,7 @@ enum s3_error s3_rename_read(const struct s3_request *request, struct s3_rename 
             fits = ret->token.data[i] >= ' ' && ret->token.data[i] <= '~';
         }
         if (!fits) {
-            return s3_fail_argument(err, "A client token has 1 to 64 printable ASCII characters", TOKEN, ret->token);
+            return s3_fail_argument(err, "A client token must have 1 to 64 printable ASCII characters", TOKEN, ret->token);
         }
     }
     return source_read(request, &ret->source, err);

@@ -15,7 +15,7 @@ static const struct s3_operation_row router_rows[S3_OPERATION_COUNT] = {
 
 /* What a refusal says: AWS's own sentence blames a header, which few of these have. */
 static const char *const router_refusals[S3_OPERATION_COUNT] = {
-#define X(name, text, method, resource, query, query_two, header, wave, offered, action) [S3_OPERATION_##name] = text " is not offered.",
+#define X(name, text, method, resource, query, query_two, header, wave, offered, action) [S3_OPERATION_##name] = text " is not supported.",
     S3_OPERATION_MAP(X)
 #undef X
 };
@@ -141,7 +141,7 @@ static enum s3_error router_tagged(struct s3_request *request, struct s3_error_i
     const uint8_t *middle = rest.len > 0 ? memmem(rest.data, rest.len, ":s3:::", 6) : NULL;
     struct slice name = middle != NULL ? slice_skip(rest, (size_t)(middle - rest.data) + 6) : SLICE_EMPTY;
     if (!slice_starts(rest, slice_str("arn:aws")) || !s3_bucket_name_valid(name)) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Only buckets have tags here.");
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Only buckets can be tagged with this operation.");
     }
     request->bucket = name;
     request->key = SLICE_EMPTY;
@@ -290,7 +290,7 @@ static enum s3_error router_check_values(const struct s3_request *request, struc
                     request->operation == S3_OPERATION_APPEND_OBJECT || request->operation == S3_OPERATION_DELETE_OBJECT ||
                     request->operation == S3_OPERATION_ABORT_MULTIPART_UPLOAD || request->operation == S3_OPERATION_RENAME_OBJECT;
     if (is_whole && s3_param_get(request, "partNumber") != NULL) {
-        return s3_fail_argument(err, "This operation is of a whole object or upload, not of a part", "partNumber",
+        return s3_fail_argument(err, "This operation applies to a whole object or upload, not to a part", "partNumber",
                                 slice_str("partNumber"));
     }
     return S3_ERROR_NONE;

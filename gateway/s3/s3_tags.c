@@ -135,7 +135,8 @@ enum s3_error s3_tags_check_stale(const struct s3_tag *tags, size_t count, struc
 {
     unsigned seconds;
     return stale_read(tags, count, &seconds)
-               ? S3_ERROR_NONE : invalid_tag(err, "The value of " S3_STALE_TAG " is a whole number from 0 to 300", slice_str(S3_STALE_TAG));
+               ? S3_ERROR_NONE
+               : invalid_tag(err, "The value of " S3_STALE_TAG " must be a whole number from 0 to 300", slice_str(S3_STALE_TAG));
 }
 
 unsigned s3_tags_stale_seconds(const struct s3_tag *tags, size_t count)

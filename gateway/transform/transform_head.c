@@ -111,7 +111,7 @@ static enum s3_error forwarded_judge(const struct head_fields *fields, struct ar
         return invalid(err, "The function's x-amz-fwd-error-code is not a word of up to 64 letters and digits.");
     }
     (void)s3_fail(err, S3_ERROR_LAMBDA_RUNTIME_ERROR,
-                  message.len > 0 ? arena_strndup(arena, message.data, message.len) : "The function refuses the request.");
+                  message.len > 0 ? arena_strndup(arena, message.data, message.len) : "The function refused the request.");
     err->given_status = (unsigned)status;
     err->given_code = has_code ? arena_strndup(arena, code.data, code.len) : NULL;
     return err->code;
@@ -126,8 +126,9 @@ static enum s3_error status_judge(unsigned status, struct arena *arena, struct s
         : status == 401 || status == 403 ? S3_ERROR_LAMBDA_PERMISSION_ERROR
         : status == 404 ? S3_ERROR_LAMBDA_NOT_FOUND
         : status == 429 || status == 503 ? S3_ERROR_SLOW_DOWN : S3_ERROR_LAMBDA_RUNTIME_ERROR;
-    return s3_fail(err, code, arena_format(arena, "The function answers HTTP %u%s.", status,
-                                           status / 100 == 3 ? ", and redirects are not followed" : ""));
+    return s3_fail(
+        err, code,
+        arena_format(arena, "The function returned HTTP %u%s.", status, status / 100 == 3 ? ", and redirects are not followed" : ""));
 }
 
 /* ---- what it says of its body ---- */
@@ -139,7 +140,8 @@ static enum s3_error length_read(const struct head_fields *fields, uint64_t *ret
     unsigned ways = field_find(fields, "Content-Length", &length) + field_find(fields, "Transfer-Encoding", &coding);
     *ret_length = TRANSFORM_LENGTH_UNKNOWN;
     return ways == 1 && (s3_name_equal(coding, "chunked") || number_read(length, ret_length))
-               ? S3_ERROR_NONE : invalid(err, "The function's answer needs either a Content-Length or Transfer-Encoding: chunked.");
+               ? S3_ERROR_NONE
+               : invalid(err, "The function's response needs either a Content-Length or Transfer-Encoding: chunked.");
 }
 
 /* As the client gets it; empty: he does not. */
@@ -185,7 +187,7 @@ enum s3_error transform_head_read(unsigned status, struct slice lines, struct ar
     struct head_fields fields;
     ASSERT(lines.len <= TRANSFORM_HEAD_BYTES_MAX);
     if (!head_split(lines, &fields)) {
-        return invalid(err, "The function's answer has a malformed header, or more than 100.");
+        return invalid(err, "The function's response has a malformed header, or more than 100 headers.");
     }
     if (forwarded_judge(&fields, arena, err) != S3_ERROR_NONE || status_judge(status, arena, err) != S3_ERROR_NONE ||
         length_read(&fields, &ret->length, err) != S3_ERROR_NONE) {

@@ -25,7 +25,9 @@ enum errc client_certificate_authorities(const char *authorities, unsigned *ret_
     unsigned count;
     X509_STORE_free(store_of(authorities, &count));
     if (count == 0 || strstr(authorities, "PRIVATE KEY") != NULL) {
-        return error_set(e, ERRC_INVALID, "ca has the certificates of those who sign for clients, as PEM and without a key: ca=@FILE");
+        return error_set(
+            e, ERRC_INVALID,
+            "ca must contain the CA certificates that sign client certificates, in PEM format and without a private key: ca=@FILE");
     }
     if (ret_count != NULL) {
         *ret_count = count;

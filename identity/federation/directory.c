@@ -59,7 +59,7 @@ enum errc directory_name_normalize(const char *dn, struct enc *out, struct error
         enc_u8(out, (uint8_t)tolower((unsigned char)*at));
     }
     lib.ldap_memfree(normal);
-    return ok ? ERRC_OK : error_set(e, ERRC_INVALID, "'%.100s' is no distinguished name like cn=staff,dc=example,dc=org", dn);
+    return ok ? ERRC_OK : error_set(e, ERRC_INVALID, "'%.100s' is not a distinguished name like cn=staff,dc=example,dc=org", dn);
 }
 
 void directory_filter_fill(const char *pattern, const char *user, const char *dn, struct enc *out)
@@ -99,19 +99,21 @@ enum errc directory_settings_check(const struct provider *provider, struct error
                    url.len > strlen("ldaps://") && memchr(url.data, ' ', url.len) == NULL;
     }
     if (!are_urls || count == 0 || count > PROVIDER_SERVERS_MAX) {
-        return error_set(e, ERRC_INVALID, "the URL is ldap[s]://HOST[:PORT], or up to %d of them with commas between",
+        return error_set(e, ERRC_INVALID, "the URL must be ldap[s]://HOST[:PORT], or up to %d of them separated by commas",
                          PROVIDER_SERVERS_MAX);
     }
     if (provider_text(provider, "user-base") == NULL) {
-        return error_set(e, ERRC_INVALID, "user-base says where people are searched for: user-base=ou=people,dc=example,dc=org");
+        return error_set(e, ERRC_INVALID,
+                         "user-base must give the DN under which users are searched, such as user-base=ou=people,dc=example,dc=org");
     }
     if ((provider_text(provider, "bind-dn") == NULL) != (provider_text(provider, "bind-password") == NULL)) {
-        return error_set(e, ERRC_INVALID, "give both bind-dn and bind-password, or neither to search without a name");
+        return error_set(e, ERRC_INVALID, "give both bind-dn and bind-password, or neither to search anonymously");
     }
     if (*of_users != '(' || strstr(of_users, "=%s") == NULL || *of_groups != '(' ||
         (strstr(of_groups, "%d") == NULL && strstr(of_groups, "%s") == NULL)) {
-        return error_set(e, ERRC_INVALID,
-                         "user-filter is like (uid=%%s), group-filter like (member=%%d): %%s is the user's name, %%d his DN");
+        return error_set(
+            e, ERRC_INVALID,
+            "user-filter must look like (uid=%%s) and group-filter like (member=%%d), where %%s is the user's name and %%d the user's DN");
     }
     const enum errc rc = bases_check(provider_text(provider, "user-base"), e);
     return rc == ERRC_OK ? bases_check(provider_text(provider, "group-base"), e) : rc;
@@ -124,7 +126,7 @@ static enum errc link_fail(const struct link *link, const char *what, int code, 
     const bool may_be_tls = code == LDAP_CONNECT_ERROR || (code == LDAP_SERVER_DOWN && strncmp(link->url, "ldaps:", 6) == 0);
     return error_set(e, ERRC_UNAVAILABLE, "%.80s: %s: %s%s", link->url, what,
                      link->is_forbidden ? TARGET_FORBIDDEN_TEXT : lib.ldap_err2string(code),
-                     may_be_tls ? " (is its certificate for this name, and by an authority of ca-file?)" : "");
+                     may_be_tls ? " (does its certificate match this name, and is its CA in ca-file?)" : "");
 }
 
 /*
@@ -195,7 +197,7 @@ static enum errc link_open(struct link *link, const struct provider *provider, s
     if ((is_ldaps || starts_tls) &&
         (!link_set(link, LDAP_OPT_X_TLS_CACERTFILE, ca_file) || !link_set(link, LDAP_OPT_X_TLS_REQUIRE_CERT, &demand) ||
          !link_set(link, LDAP_OPT_X_TLS_PROTOCOL_MIN, &least) || !link_set(link, LDAP_OPT_X_TLS_NEWCTX, &as_client))) {
-        return error_set(e, ERRC_UNAVAILABLE, "the authorities in '%s' cannot be read: see ca-file", ca_file);
+        return error_set(e, ERRC_UNAVAILABLE, "the CA certificates in '%s' cannot be read: check ca-file", ca_file);
     }
     const int code = starts_tls ? lib.ldap_start_tls_s(link->ldap, NULL, NULL) : LDAP_SUCCESS;
     return code == LDAP_SUCCESS ? service_bind(link, e) : link_fail(link, code == LDAP_SERVER_DOWN ? "connecting" : "StartTLS", code, e);
@@ -262,8 +264,9 @@ static enum errc groups_search(struct link *link, const char *user, const char *
                                 no_attribute, DIRECTORY_GROUPS_MAX, groups, e);
     enc_free(&filter);
     return rc == ERRC_CONFLICT || (rc == ERRC_OK && json_object_size(groups) > DIRECTORY_GROUPS_MAX)
-               ? error_set(e, ERRC_CONFLICT, "The user is in more than %d groups, or than the directory tells: narrow group-base or "
-                                             "group-filter", DIRECTORY_GROUPS_MAX)
+               ? error_set(e, ERRC_CONFLICT,
+                           "The user is in more than %d groups, or more than the directory returns: narrow group-base or group-filter",
+                           DIRECTORY_GROUPS_MAX)
                : rc;
 }
 
@@ -322,7 +325,7 @@ static enum errc person_find(struct link *link, const char *user, const char *pa
     void *only = rc == ERRC_OK && json_object_size(found) == 1 ? json_object_iter(found) : NULL;
     if (rc != ERRC_UNAVAILABLE && (only == NULL || json_unpack(json_object_iter_value(only), "[s,o]", &dn, &name) != 0)) {
         rc = error_set(e, ERRC_DENIED, "%s",
-                       password != NULL ? NOT_HIM : "user-filter finds nobody of this name under user-base, or several");
+                       password != NULL ? NOT_HIM : "user-filter matches no user with this name under user-base, or more than one");
     }
     user = json_is_string(name) ? json_string_value(name) : user;
     rc = rc == ERRC_OK && password != NULL ? password_check(link, dn, password, e) : rc;

@@ -21,7 +21,7 @@ struct fetch {
 static enum errc get_following(struct fetch *fetch, const char *url, const char *scheme, unsigned redirects_left, struct error *e)
 {
     if (strncasecmp(url, scheme, strlen(scheme)) != 0) {
-        return error_set(e, ERRC_UNAVAILABLE, "it is not https, or leads to another scheme");
+        return error_set(e, ERRC_UNAVAILABLE, "the URL is not https, or redirects to another scheme");
     }
     struct http_call call = { .method = "GET",
                               .url = url,
@@ -87,9 +87,9 @@ static enum errc discovered_get(struct fetch *fetch, struct error *e)
     json_t *document = rc == ERRC_OK ? json_loadb((const char *)fetch->answer.data, fetch->answer.len, 0, NULL) : NULL;
     const char *said, *keys_url;
     if (rc == ERRC_OK && json_unpack(document, "{s:s,s:s}", "issuer", &said, "jwks_uri", &keys_url) != 0) {
-        rc = error_set(e, ERRC_UNAVAILABLE, "%.120s: it is no JSON with issuer and jwks_uri", url);
+        rc = error_set(e, ERRC_UNAVAILABLE, "%.120s: the response is not JSON with issuer and jwks_uri", url);
     } else if (rc == ERRC_OK && !slice_equal(provider_subject_of(said), subject)) {
-        rc = error_set(e, ERRC_UNAVAILABLE, "the issuer calls itself '%.120s': that has to be the provider's URL", said);
+        rc = error_set(e, ERRC_UNAVAILABLE, "the issuer identifies itself as '%.120s': use that as the provider's URL", said);
     } else if (rc == ERRC_OK) {
         rc = get(fetch, keys_url, strncmp(url, "http:", 5) != 0, e);
     }

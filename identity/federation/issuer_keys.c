@@ -125,7 +125,7 @@ enum errc issuer_keys_verify(const struct provider *provider, const struct jwt *
 {
     struct key_set *set = set_hold(provider);
     if (set == NULL) {
-        return error_set(e, ERRC_LIMIT, "Too many calls wait for identity providers: try again");
+        return error_set(e, ERRC_LIMIT, "Too many calls are waiting for identity providers: try again");
     }
     (void)set_renew(set, provider, false, e); /* without a turn, the keys that there are may do */
     error_clear(e);

@@ -74,16 +74,16 @@ enum errc jwt_parse(struct slice text, struct jwt *ret, struct error *e)
         ret->claims = object_decode(slice_of(first + 1, (size_t)(last - first) - 1));
     }
     if (!json_is_object(ret->header) || !json_is_object(ret->claims)) {
-        return error_set(e, ERRC_INVALID, "The token is no JSON Web Token of at most %d bytes", JWT_BYTES_MAX);
+        return error_set(e, ERRC_INVALID, "The token is not a JSON Web Token of at most %d bytes", JWT_BYTES_MAX);
     }
     for (size_t i = 0; i < ALGORITHM_COUNT; i++) {
         ret->algorithm = strcmp(text_of(ret->header, "alg"), algorithms[i].name) == 0 ? &algorithms[i] : ret->algorithm;
     }
     if (ret->algorithm == NULL || !bytes_append(slice_skip(text, ret->signed_part.len + 1), &ret->signature)) {
-        return error_set(e, ERRC_INVALID, "The token is not signed with RS256, PS256, ES256, their kin of 384 and 512 bits, or EdDSA");
+        return error_set(e, ERRC_INVALID, "The token is not signed with RS256, PS256, ES256, their 384-bit and 512-bit variants, or EdDSA");
     }
     if (json_object_get(ret->header, "crit") != NULL) {
-        return error_set(e, ERRC_INVALID, "The token's header has critical extensions, of which none is known here");
+        return error_set(e, ERRC_INVALID, "The token's header has unsupported critical extensions");
     }
     ret->issuer = text_of(ret->claims, "iss");
     ret->subject = text_of(ret->claims, "sub");
@@ -268,7 +268,7 @@ enum errc jwt_verify(const struct jwt *jwt, const json_t *keys, struct error *e)
     }
     ERR_clear_error();
     return is_signed ? ERRC_OK
-           : has_key ? error_set(e, ERRC_INVALID, "The token's signature is not its issuer's")
+           : has_key ? error_set(e, ERRC_INVALID, "The token's signature does not match its issuer's key")
                      : error_set(e, ERRC_INVALID, "The issuer has no key with the token's kid for %s", jwt->algorithm->name);
 }
 
@@ -297,7 +297,7 @@ static enum errc audience_check(const struct jwt *jwt, const json_t *client_ids,
         found = client_find(client_ids, json_object_get(claims, "azp"));
     }
     if (found == NULL) {
-        return error_set(e, ERRC_INVALID, "Incorrect token audience: its aud is none of the provider's client ids");
+        return error_set(e, ERRC_INVALID, "Incorrect token audience: its aud is not one of the provider's client ids");
     }
     if (json_array_size(audiences) > 1 && client_find(client_ids, json_object_get(claims, "azp")) == NULL &&
         !json_is_object(json_object_get(claims, "kubernetes.io"))) {

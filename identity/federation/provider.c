@@ -166,7 +166,7 @@ struct slice provider_subject_of(const char *url)
 static enum errc url_check(const char *name, const char *url, bool is_roots, struct error *e)
 {
     if (provider_subject_of(url).len == 0 || strlen(url) > URL_BYTES_MAX || strpbrk(url, " \t\r\n#") != NULL) {
-        return error_set(e, ERRC_INVALID, "%s is https://HOST[/PATH], of at most %d bytes", name, URL_BYTES_MAX);
+        return error_set(e, ERRC_INVALID, "%s must be https://HOST[/PATH], of at most %d bytes", name, URL_BYTES_MAX);
     }
     return is_roots || strncmp(url, "https:", 6) == 0
                ? ERRC_OK
@@ -177,13 +177,13 @@ static enum errc value_check(const struct setting *setting, const char *value, b
 {
     const unsigned long number = value[strspn(value, "0123456789")] == '\0' ? strtoul(value, NULL, 10) : UINT32_MAX;
     if (setting->form == NUMBER && (number < setting->least || number > setting->most)) {
-        return error_set(e, ERRC_INVALID, "%s is a number from %u to %u", setting->name, setting->least, setting->most);
+        return error_set(e, ERRC_INVALID, "%s must be a number from %u to %u", setting->name, setting->least, setting->most);
     }
     if (setting->form == CHOICE && strcmp(value, setting->initial) != 0 && strcmp(value, setting->other) != 0) {
         return error_set(e, ERRC_INVALID, "%s is %s or %s", setting->name, setting->initial, setting->other);
     }
     if (setting->form == FILE_NAME && (*value != '/' || !is_roots)) {
-        return error_set(e, ERRC_INVALID, "%s is a whole path where the gateways run, and only for providers of root's account",
+        return error_set(e, ERRC_INVALID, "%s must be an absolute path on the gateways, and is only for providers of root's account",
                          setting->name);
     }
     if (setting->form == PROXY && (!url_is_proxy(value) || !is_roots)) {
@@ -206,7 +206,7 @@ static enum errc setting_apply(const struct provider *provider, const char *name
     const struct setting *setting = setting_find(provider->type, name);
     json_t *settings = json_object_get(provider->json, "settings");
     if (value == NULL || strlen(value) > SETTING_BYTES_MAX) {
-        return error_set(e, ERRC_INVALID, "%.64s is a text of at most %u KiB", name, SETTING_BYTES_MAX >> 10);
+        return error_set(e, ERRC_INVALID, "%.64s must be a string of at most %u KiB", name, SETTING_BYTES_MAX >> 10);
     }
     if (strcmp(name, "url") == 0 && provider->type != PROVIDER_CERTIFICATE) {
         (void)json_object_set_new(provider->json, "url", json_string(value));
@@ -236,17 +236,17 @@ static enum errc issuer_check(const struct provider *provider, struct error *e)
         knows_login = json_is_string(json_array_get(ids, i)) && strcmp(json_string_value(json_array_get(ids, i)), login) == 0;
     }
     if (json_array_size(ids) == 0 || json_array_size(ids) > CLIENT_IDS_MAX) {
-        return error_set(e, ERRC_INVALID, "client-id says whom tokens have to be made for (their aud): 1 to %d, with commas between",
+        return error_set(e, ERRC_INVALID, "client-id must list the accepted token audiences (aud): 1 to %d, separated by commas",
                          CLIENT_IDS_MAX);
     }
     if (keys != NULL && !has_keys) {
-        return error_set(e, ERRC_INVALID, "keys is a JSON Web Key Set with 1 to %d keys for signatures: keys=@FILE", JWT_KEYS_MAX);
+        return error_set(e, ERRC_INVALID, "keys must be a JSON Web Key Set with 1 to %d keys for signatures: keys=@FILE", JWT_KEYS_MAX);
     }
     if ((keys != NULL) + (provider_text(provider, "keys-url") != NULL) + (provider_text(provider, "discovery-url") != NULL) > 1) {
         return error_set(e, ERRC_INVALID, "give only one of keys, keys-url and discovery-url");
     }
     return knows_login ? url_check("the issuer's URL", provider->url, provider->is_roots, e)
-                       : error_set(e, ERRC_INVALID, "login-client is one of those in client-id");
+                       : error_set(e, ERRC_INVALID, "login-client must be one of those in client-id");
 }
 
 enum errc provider_settings_apply(json_t *json, json_t *settings, bool is_roots, struct error *e)
@@ -255,7 +255,7 @@ enum errc provider_settings_apply(json_t *json, json_t *settings, bool is_roots,
     const char *name;
     json_t *value;
     if (provider.type == PROVIDER_UNKNOWN || (!is_roots && provider.type != PROVIDER_OIDC)) {
-        return error_set(e, ERRC_INVALID, "a provider's type is oidc or, in root's account, ldap or certificate");
+        return error_set(e, ERRC_INVALID, "a provider's type must be oidc or, in root's account, ldap or certificate");
     }
     if (!json_is_object(json_object_get(json, "settings"))) {
         (void)json_object_set_new(json, "settings", json_object());

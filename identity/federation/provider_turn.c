@@ -54,7 +54,7 @@ enum errc provider_turn_take(const struct provider *provider, unsigned *ret_turn
         }
         (void)nanosleep(&(struct timespec){ .tv_nsec = STEP_NS }, NULL); /* woken early: it looks sooner */
     }
-    return error_set(e, ERRC_LIMIT, "Too many calls wait for the identity provider: try again");
+    return error_set(e, ERRC_LIMIT, "Too many calls are waiting for the identity provider: try again");
 }
 
 void provider_turn_end(unsigned turn)

@@ -36,11 +36,11 @@ unsigned access_trial_subject(struct access_trial *trial, const char *resource, 
     trial->bucket = slash == NULL ? name : slice_of(name.data, (size_t)(slash - name.data));
     trial->key = slash == NULL ? SLICE_EMPTY : slice_skip(name, trial->bucket.len + 1);
     if (trial->bucket.len > BUCKET_NAME_BYTES_MAX || trial->key.len > KEY_BYTES_MAX) {
-        return identity_fail(trial->e, 400, "there is no such BUCKET/KEY: a name of a bucket has at most %d bytes, a key %d",
+        return identity_fail(trial->e, 400, "invalid BUCKET/KEY: a bucket name can have at most %d bytes, and a key at most %d",
                              BUCKET_NAME_BYTES_MAX, KEY_BYTES_MAX);
     }
     if (strchr(action, '*') != NULL || strchr(action, '?') != NULL || !policy_action_kinds(slice_str(action), &kinds)) {
-        return identity_fail(trial->e, 400, "'%.64s' is no action of S3: s3:GetObject, for example", action);
+        return identity_fail(trial->e, 400, "'%.64s' is not an S3 action such as s3:GetObject", action);
     }
     enum access_on without_key = slice_equal_str(trial->bucket, "*") ? ACCESS_ON_SERVICE : ACCESS_ON_BUCKET;
     trial->need = access_action_need(action, trial->key.len > 0 ? ACCESS_ON_OBJECT : without_key);

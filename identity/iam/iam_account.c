@@ -56,11 +56,11 @@ bool iam_none_list(struct iam_call *call)
 
 bool iam_none_get(struct iam_call *call)
 {
-    return query_fail(call->query, 404, "NoSuchEntity", "There are no login profiles and no instance profiles here.");
+    return query_fail(call->query, 404, "NoSuchEntity", "Login profiles and instance profiles are not supported.");
 }
 
 bool iam_none_create(struct iam_call *call)
 {
     return query_fail(call->query, 400, "InvalidAction",
-                      "There is no console to log in to and no instance to give a role: use access keys, or AssumeRole");
+                      "Console logins and instance profiles are not supported: use access keys, or AssumeRole");
 }

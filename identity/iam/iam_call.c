@@ -152,7 +152,7 @@ static bool context_read(struct iam_call *call)
     for (size_t i = 1; i <= count; i++) {
         const char *key = query_member(query, "TagKeys", i, NULL);
         if (key == NULL) {
-            return query_fail(query, 400, "ValidationError", "TagKeys is a list of texts");
+            return query_fail(query, 400, "ValidationError", "TagKeys must be a list of strings");
         }
         query_context_add(query, "aws:TagKeys", SLICE_EMPTY, slice_str(key));
     }
@@ -256,7 +256,7 @@ static bool stays_bound(struct iam_call *call)
     const struct identity *target = call->target;
     return bound.len == 0 || (target->kind != IDENTITY_USER && target->kind != IDENTITY_ROLE) || slice_equal(target->boundary, bound) ||
            query_fail(call->query, 403, "AccessDenied",
-                      "The operator has given you a permissions boundary: you change only users and roles that have the same");
+                      "The operator has given you a permissions boundary: you can change only users and roles that have the same boundary");
 }
 
 struct attempts {
@@ -281,7 +281,7 @@ static enum errc change_decide(struct users_change *change)
         return ERRC_DENIED;
     }
     if (call.entity != NULL && call.entity->canned) {
-        (void)query_fail(query, 400, "UnmodifiableEntity", "This policy is built in and stays as it is: make one of your own");
+        (void)query_fail(query, 400, "UnmodifiableEntity", "This policy is built in and cannot be changed: create your own policy");
         return ERRC_DENIED;
     }
     if (call.entity != NULL) {

@@ -115,7 +115,7 @@ static bool is_not_owner(struct iam_call *call)
 {
     return !call->entity->owns_account ||
            query_fail(call->query, 400, "UnmodifiableEntity",
-                      "This user owns the account: he keeps his name, and the operator deletes him");
+                      "This user owns the account, so it cannot be renamed, and only the operator can delete it");
 }
 
 bool iam_entity_delete(struct iam_call *call)
@@ -161,7 +161,7 @@ static bool name_is_free_to_go(struct iam_call *call)
     }
     return (!has_quota && !counted.has_bucket) ||
            query_fail(call->query, 409, "EntityTemporarilyUnmodifiable",
-                      "A user who has a quota, or buckets that count for him, keeps his name: make another user");
+                      "A user who has a quota, or whose buckets count toward one, cannot be renamed: create another user");
 }
 
 struct member_search {

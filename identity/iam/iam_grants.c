@@ -6,14 +6,14 @@
 static bool is_not_operators(struct iam_call *call, struct slice policy)
 {
     return !iam_is_operators(call, policy) ||
-           query_fail(call->query, 403, "AccessDenied", "The operator has given this policy, and only the operator takes it away");
+           query_fail(call->query, 403, "AccessDenied", "The operator assigned this policy, and only the operator can remove it");
 }
 
 static const struct identity *attachable_find(struct iam_call *call, const char *parameter)
 {
     const struct identity *policy = iam_find(call, IDENTITY_POLICY, parameter);
     if (policy != NULL && policy->damage != ERRC_OK) {
-        (void)query_fail(call->query, 400, "PolicyNotAttachable", "This program cannot read the policy: make another version of it");
+        (void)query_fail(call->query, 400, "PolicyNotAttachable", "This program cannot read the policy: create a new version of it");
         return NULL;
     }
     return policy;
@@ -184,5 +184,5 @@ bool iam_boundary_delete(struct iam_call *call)
 {
     call->target->boundary = SLICE_EMPTY;
     return call->entity->boundary.len > 0 ? is_not_operators(call, call->entity->boundary)
-                                          : query_fail(call->query, 404, "NoSuchEntity", "It has no permissions boundary.");
+                                          : query_fail(call->query, 404, "NoSuchEntity", "The user or role has no permissions boundary.");
 }

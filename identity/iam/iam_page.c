@@ -19,7 +19,7 @@ bool iam_page_begin(struct iam_call *call, struct iam_page *ret_page)
     ret_page->marker = slice_str(marker != NULL ? marker : "");
     ret_page->path_prefix = slice_str(prefix != NULL ? prefix : "/");
     return slice_starts(ret_page->path_prefix, slice_str("/")) ||
-           query_fail(call->query, 400, "ValidationError", "PathPrefix begins with a slash");
+           query_fail(call->query, 400, "ValidationError", "PathPrefix must begin with a slash");
 }
 
 bool iam_page_has_path(const struct iam_page *page, const struct identity *identity)

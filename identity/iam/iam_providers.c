@@ -61,7 +61,7 @@ static bool client_add(struct iam_call *call, json_t *settings, const char *id)
 {
     json_t *ids = list_of(settings, "client_ids");
     if (id == NULL || *id == '\0' || strlen(id) > CLIENT_ID_BYTES_MAX) {
-        return query_fail(call->query, 400, "ValidationError", "A client id has 1 to %d bytes", CLIENT_ID_BYTES_MAX);
+        return query_fail(call->query, 400, "ValidationError", "A client id must have 1 to %d bytes", CLIENT_ID_BYTES_MAX);
     }
     if (list_index(ids, id) == json_array_size(ids)) {
         (void)json_array_append_new(ids, json_string(id));
@@ -80,7 +80,7 @@ static bool thumbprints_read(struct iam_call *call, json_t *settings)
     for (size_t i = 1; i <= count; i++) {
         const char *text = query_member(call->query, "ThumbprintList", i, NULL);
         if (text == NULL || strlen(text) != THUMBPRINT_DIGITS) {
-            return query_fail(call->query, 400, "InvalidInput", "A thumbprint has %d characters", THUMBPRINT_DIGITS);
+            return query_fail(call->query, 400, "InvalidInput", "A thumbprint must have %d characters", THUMBPRINT_DIGITS);
         }
         (void)json_array_append_new(prints, json_string(text));
     }
@@ -102,7 +102,7 @@ static bool url_read(struct iam_call *call, const char **ret_url, struct slice *
         ret_subject->len--;
     }
     return (ret_subject->len > 0 && ret_subject->data[0] != '/') ||
-           query_fail(call->query, 400, "InvalidInput", "Url is the issuer's: https://HOST or https://HOST/PATH");
+           query_fail(call->query, 400, "InvalidInput", "Url must be the issuer's URL: https://HOST or https://HOST/PATH");
 }
 
 bool iam_provider_create(struct iam_call *call)

@@ -104,7 +104,7 @@ bool iam_path_read(struct iam_call *call, const char *parameter, struct slice *p
         return false; /* no * ? $: a policy could not name it */
     }
     if (text != NULL && (text[0] != '/' || text[strlen(text) - 1] != '/')) {
-        return query_fail(call->query, 400, "ValidationError", "%s begins and ends with a slash", parameter);
+        return query_fail(call->query, 400, "ValidationError", "%s must begin and end with a slash", parameter);
     }
     *path = text == NULL ? *path : text[1] == '\0' ? SLICE_EMPTY : slice_str(text);
     return true;
@@ -166,8 +166,9 @@ bool iam_document_read(struct iam_call *call, const char *parameter, enum policy
         return iam_full(call, "PolicySize", POLICY_TEXT_BYTES_MAX);
     }
     if (policy_parse(*ret_text, &scope, &policy, &e) != ERRC_OK) {
-        return policy_flaw(*ret_text, where) ? query_fail(call->query, 400, "MalformedPolicyDocument", "The policy is no JSON: %s", where)
-                                             : query_fail(call->query, 400, "MalformedPolicyDocument", "%s", e.text);
+        return policy_flaw(*ret_text, where)
+                   ? query_fail(call->query, 400, "MalformedPolicyDocument", "The policy is not valid JSON: %s", where)
+                   : query_fail(call->query, 400, "MalformedPolicyDocument", "%s", e.text);
     }
     const bool is_newer = policy_needs_level_11(policy);
     policy_destroy(policy);
@@ -190,7 +191,7 @@ bool iam_choice_read(struct iam_call *call, const char *parameter, const char *c
         enc_format(&all, " %s", words[*ret_index]);
     }
     const struct slice said = query_keep(call->query, &all);
-    return query_fail(call->query, 400, "ValidationError", "%s is one of:%.*s", parameter, IAM_TEXT(said));
+    return query_fail(call->query, 400, "ValidationError", "%s must be one of:%.*s", parameter, IAM_TEXT(said));
 }
 
 bool iam_flag_read(struct iam_call *call, const char *parameter, bool *ret_flag)

@@ -88,7 +88,7 @@ static bool context_read(struct simulation *s)
         const char *name = query_member(query, "ContextEntries", i, "ContextKeyName");
         const char *list = arena_format(&query->arena, "ContextEntries.member.%zu.ContextKeyValues", i);
         if (name == NULL || !query_member_count(query, list, CONTEXT_VALUES_MAX, &values)) {
-            return query_fail(query, 400, "InvalidInput", "A context entry has a ContextKeyName");
+            return query_fail(query, 400, "InvalidInput", "A context entry must have a ContextKeyName");
         }
         for (size_t j = 1; j <= values; j++) {
             const char *value = query_member(query, list, j, NULL);
@@ -222,7 +222,8 @@ static bool results_write(struct simulation *s)
         const char *action = query_member(query, "ActionNames", i / each + 1, NULL);
         const char *resource = resources > 0 ? query_member(query, "ResourceArns", i % each + 1, NULL) : "*";
         if (!is_action(action) || resource == NULL || strlen(resource) > IAM_ARN_CHARACTERS_MAX) {
-            return query_fail(query, 400, "InvalidInput", "An action is named in full, as s3:GetObject, and a resource by its ARN");
+            return query_fail(query, 400, "InvalidInput",
+                              "Specify each action in full, such as s3:GetObject, and each resource by its ARN");
         }
         if (!query_has_client(query) || !one_run(s, action, resource)) {
             return false;
@@ -275,7 +276,8 @@ bool iam_simulate_principal(struct iam_call *call)
         return false;
     }
     if (source->disabled || identity_is_refused(call->set, source)) {
-        return query_fail(call->query, 400, "InvalidInput", "It is let in nowhere: it is disabled, or one of its policies cannot be read");
+        return query_fail(call->query, 400, "InvalidInput",
+                          "All requests of this identity are denied: it is disabled, or one of its policies cannot be read");
     }
     return simulate(call, identity_principal(call->set, source), source);
 }

@@ -83,7 +83,8 @@ bool query_member_count(struct query_call *call, const char *name, size_t most, 
         }
         left -= its;
     }
-    return left == 0 || query_fail(call, 400, "ValidationError", "%s is a list of at most %zu, as %s.member.1 and so on", name, most, name);
+    return left == 0 || query_fail(call, 400, "ValidationError", "%s must be a list of at most %zu items, given as %s.member.1 and so on",
+                                   name, most, name);
 }
 
 static size_t characters_of(const char *text)
@@ -114,7 +115,7 @@ bool query_text_check(struct query_call *call, const char *name, size_t least, s
     }
     const size_t count = characters_of(text);
     return (count >= least && count <= most && is_made_of(text, others, false)) ||
-           query_fail(call, 400, "ValidationError", "%s has %zu to %zu characters%s%s", name, least, most,
+           query_fail(call, 400, "ValidationError", "%s must have %zu to %zu characters%s%s", name, least, most,
                       others != NULL ? ": letters, digits and " : "", others != NULL ? others : "");
 }
 
@@ -130,7 +131,7 @@ bool query_number(struct query_call *call, const char *name, uint32_t least, uin
         value = value * 10 + (uint64_t)(text[i] - '0');
     }
     if (digits == 0 || text[digits] != '\0' || value < least || value > most) {
-        return query_fail(call, 400, "ValidationError", "%s is a number from %" PRIu32 " to %" PRIu32, name, least, most);
+        return query_fail(call, 400, "ValidationError", "%s must be a number from %" PRIu32 " to %" PRIu32, name, least, most);
     }
     *number = (uint32_t)value;
     return true;
@@ -171,8 +172,9 @@ static bool tag_check(struct query_call *call, enum query_tags_of holder, struct
     static const char others[] = " _.:/=+-@";
     if (key == NULL || value == NULL || *key == '\0' || characters_of(key) > TAG_KEY_CHARACTERS_MAX ||
         characters_of(value) > TAG_VALUE_CHARACTERS_MAX || !is_made_of(key, others, true) || !is_made_of(value, others, true)) {
-        return query_fail(call, 400, "ValidationError", "A tag has a Key of 1 to %d and a Value of 0 to %d letters, digits, spaces and %s",
-                          TAG_KEY_CHARACTERS_MAX, TAG_VALUE_CHARACTERS_MAX, others + 1);
+        return query_fail(call, 400, "ValidationError",
+                          "A tag must have a Key of 1 to %d and a Value of 0 to %d letters, digits, spaces and %s", TAG_KEY_CHARACTERS_MAX,
+                          TAG_VALUE_CHARACTERS_MAX, others + 1);
     }
     if (s3_name_starts(slice_str(key), "aws:")) {
         return query_fail(call, 400, "InvalidInput", "Tag keys beginning with aws: are reserved");

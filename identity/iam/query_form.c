@@ -27,7 +27,8 @@ static bool params_add(struct query_call *call, struct slice form)
         }
         if (call->param_count == PARAMS_MAX || !text_decode(call, slice_of(pair.data, name_len), &param.name) ||
             !text_decode(call, slice_skip(pair, name_len + 1), &param.value)) {
-            return query_fail(call, 400, "MalformedQueryString", "Parameters are URL-encoded UTF-8, and %d at most", PARAMS_MAX);
+            return query_fail(call, 400, "MalformedQueryString", "Parameters must be URL-encoded UTF-8, and at most %d are allowed",
+                              PARAMS_MAX);
         }
         if (query_text(call, (const char *)param.name.data) != NULL) {
             return query_fail(call, 400, "MalformedQueryString", "%.64s is given twice", (const char *)param.name.data);
@@ -65,7 +66,7 @@ static bool action_find(struct query_call *call)
 {
     const char *action = query_text(call, "Action"), *version = query_text(call, "Version");
     if (action == NULL || version == NULL) {
-        return query_fail(call, 400, action == NULL ? "MissingAction" : "MissingParameter", "A call has an Action and a Version");
+        return query_fail(call, 400, action == NULL ? "MissingAction" : "MissingParameter", "A call must have an Action and a Version");
     }
     call->service = service_of(version);
     call->action = call->service != NULL ? call->service->find(slice_str(action)) : NULL;
@@ -74,7 +75,8 @@ static bool action_find(struct query_call *call)
     }
     for (size_t i = 0; i < call->param_count; i++) {
         if (!is_heeded(call->action, call->params[i].name)) {
-            return query_fail(call, 400, "ValidationError", "%s does not take %.64s here", action, (const char *)call->params[i].name.data);
+            return query_fail(call, 400, "ValidationError", "%s does not support the parameter %.64s", action,
+                              (const char *)call->params[i].name.data);
         }
     }
     return true;

@@ -84,7 +84,7 @@ static bool tags_read(struct query_call *call, const struct session_token *befor
             enc_bytes(&transitive, name);
             query_context_add(call, "sts:TransitiveTagKeys", SLICE_EMPTY, name);
         } else {
-            ok = query_fail(call, 400, "InvalidParameterValue", "A transitive tag key is the key of one of the tags that are sent");
+            ok = query_fail(call, 400, "InvalidParameterValue", "A transitive tag key must be the key of one of the tags that are sent");
         }
     }
     for (struct slice rest = before != NULL ? before->transitive : SLICE_EMPTY; ok && text_list_next(&rest, &key);) {

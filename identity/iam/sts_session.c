@@ -59,7 +59,7 @@ bool sts_limits_read(struct query_call *call, struct identity_set *set, struct s
         if (found != NULL && found->kind == IDENTITY_POLICY && (found->canned || slice_equal(found->account, session->account))) {
             enc_bytes(&names, found->name);
         } else {
-            ok = query_fail(call, 400, "MalformedPolicyDocument", "PolicyArns.member.%zu.arn is no policy of the session's account", i);
+            ok = query_fail(call, 400, "MalformedPolicyDocument", "PolicyArns.member.%zu.arn is not a policy of the session's account", i);
         }
     }
     session->policy_names = query_keep(call, &names);
@@ -185,7 +185,8 @@ static bool token_give(struct query_call *call, struct identity_set *set, const 
         (void)query_fail(call, 400, "PackedPolicyTooLarge", "Packed size of the session's policy, tags and claims is %zu%% of what a token holds",
                          token.len * 100 / SESSION_TOKEN_BYTES_MAX + 1);
     } else if (identity_login_session(set, session->access_key, enc_slice(&token), call->now_ms, &login) != LOGIN_OK) {
-        (void)query_fail(call, 403, "AccessDenied", "The session would be refused: its user or role is out of use, or one of its policies");
+        (void)query_fail(call, 403, "AccessDenied",
+                         "The session would be refused: its user or role, or one of its policies, is disabled or unusable");
     } else {
         answer_write(&call->out, call->action->name, session, enc_slice(&token), login.principal);
         call->given =

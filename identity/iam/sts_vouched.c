@@ -75,7 +75,7 @@ bool vouched_fail_away(struct vouched *vouched, enum errc code, const struct err
         return vouched_fail(vouched, 400, "Throttling", story->text);
     }
     return vouched_fail(vouched, 400, "IDPCommunicationError",
-                        "The identity provider cannot be asked: try again; 'cairn idp test' tells the operator why");
+                        "The identity provider is unavailable: try again. The operator can find the cause with 'cairn idp test'");
 }
 
 /* ---- what he is given ---- */
@@ -142,7 +142,7 @@ bool vouched_as_himself(struct vouched *vouched, struct slice name, uint64_t lat
     const size_t count = text_list_count(enc_slice(&vouched->granted));
     if (count == 0 || count > GRANTED_MAX) {
         return count == 0
-                   ? query_fail(call, 403, "AccessDenied", "No policy is given to this identity or its groups: see 'cairn idp attach'")
+                   ? query_fail(call, 403, "AccessDenied", "No policy is attached to this identity or its groups: see 'cairn idp attach'")
                    : query_fail(call, 403, "AccessDenied", "More than %d policies and groups with policies apply", GRANTED_MAX);
     }
     session->kind = SESSION_EXTERNAL;
@@ -211,7 +211,7 @@ static bool ldap_run(struct vouched *vouched)
     if (!text_list_next(&names, &name) || names.len > 0 ||
         !vouched_provider_take(vouched, identity_set_find(vouched->set, IDENTITY_PROVIDER, name), PROVIDER_LDAP)) {
         return query_fail(call, 400, "InvalidParameterValue", "%s",
-                          names.len > 0 ? "There are several directories: ProviderId names one"
+                          names.len > 0 ? "There are several LDAP directories: choose one with ProviderId"
                                         : "There is no such directory: see 'cairn idp'");
     }
     enum errc rc = provider_turn_take(&vouched->provider, &turn, &e);
@@ -255,7 +255,7 @@ static bool certificate_run(struct vouched *vouched)
     struct error e = ERROR_INIT;
     if (chain.len == 0) {
         return query_fail(vouched->call, 400, "InvalidParameterValue",
-                          "No certificate was shown: that takes https, and a server with --tls-client-certificates");
+                          "No client certificate was presented: this requires https and a server with --tls-client-certificates");
     }
     for (struct slice names = vouched_providers(vouched, PROVIDER_CERTIFICATE), name; text_list_next(&names, &name);) {
         error_clear(&e);

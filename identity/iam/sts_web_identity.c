@@ -248,8 +248,10 @@ static bool tags_read(const struct web *web)
     }
     web->vouched->session.tags = query_keep(call, &tags);
     web->vouched->session.transitive = query_keep(call, &transitive);
-    return ok || query_fail(call, 403, "IDPRejectedClaim", "The claim " TAGS_CLAIM " has principal_tags: up to %d keys with one text each; "
-                                                           "transitive_tag_keys are among them", IDENTITY_TAGS_MAX);
+    return ok || query_fail(call, 403, "IDPRejectedClaim",
+                            "The claim " TAGS_CLAIM
+                            " must have principal_tags with up to %d keys of one string each, which must include all transitive_tag_keys",
+                            IDENTITY_TAGS_MAX);
 }
 
 static bool source_identity_read(const struct web *web)
@@ -257,7 +259,8 @@ static bool source_identity_read(const struct web *web)
     const json_t *claim = json_object_get(web->jwt.claims, SOURCE_CLAIM);
     web->vouched->session.source_identity = slice_of_json(claim);
     return claim == NULL || identity_name_valid(IDENTITY_USER, slice_of_json(claim)) ||
-           query_fail(web->vouched->call, 403, "IDPRejectedClaim", "The claim " SOURCE_CLAIM " is a name of letters, digits and " STS_NAME_OTHERS);
+           query_fail(web->vouched->call, 403, "IDPRejectedClaim",
+                      "The claim " SOURCE_CLAIM " must be a name of letters, digits and " STS_NAME_OTHERS);
 }
 
 static bool role_take(const struct web *web)
@@ -285,7 +288,7 @@ static bool himself_take(const struct web *web)
     if (!is_name || value_count(policies) + value_count(groups) > CLAIM_VALUES_MAX) {
         return is_name ? query_fail(vouched->call, 403, "IDPRejectedClaim", "The token names more than %d policies and groups",
                                     CLAIM_VALUES_MAX)
-                       : query_fail(vouched->call, 403, "IDPRejectedClaim", "The token has no name in the claim that name-claim says");
+                       : query_fail(vouched->call, 403, "IDPRejectedClaim", "The token has no name in the claim set by name-claim");
     }
     for (size_t i = 0; i < value_count(policies); i++) {
         const struct slice names = slice_of_json(value_at(policies, i));
@@ -294,7 +297,8 @@ static bool himself_take(const struct web *web)
             continue;
         }
         if (names.len > 0 && memchr(names.data, '/', names.len) != NULL) { /* built-in rights over IAM and the cluster are ours to give */
-            return query_fail(vouched->call, 403, "IDPRejectedClaim", "A claim names no policy with a slash: see 'cairn idp attach'");
+            return query_fail(vouched->call, 403, "IDPRejectedClaim",
+                              "A claim cannot name a policy that contains a slash: use 'cairn idp attach'");
         }
         if (!vouched_grant_policies(vouched, names, "The token's claim")) {
             return false;

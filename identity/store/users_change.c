@@ -39,15 +39,15 @@ static enum errc target_check(struct users_change *change)
     target->account = target->account.len > 0 ? target->account : slice_str(ACCOUNT_ROOT);
     if (!users_view_is_indexed(change->set) && (identity_is_newer(target) || change->former_name.len > 0)) {
         return error_set(change->e, ERRC_UNSUPPORTED,
-                         "this needs level %d: upgrade every process, and the cluster rises by itself. "
-                         "'cairn node list' shows which are behind",
+                         "this needs level %d: upgrade every process, and the format level rises automatically. 'cairn node list' shows "
+                         "which are behind",
                          META_IDENTITY_LEVEL);
     }
     identity_terms_of(target, &terms);
     for (uint32_t i = 0; i < terms.unique_count; i++) {
         const struct identity *other = identity_set_get(change->set, terms.all[i]);
         if (other != NULL && !slice_equal(other->name, target->name) && !slice_equal(other->name, change->former_name)) {
-            return error_set(change->e, ERRC_CONFLICT, "there is a %s of this name in the account already, or one with this key or address",
+            return error_set(change->e, ERRC_CONFLICT, "a %s with this name already exists in the account, or one with this key or address",
                              identity_kind_text(other->kind));
         }
     }
@@ -61,10 +61,10 @@ static enum errc target_seal(struct users_change *change, struct enc *ret_record
     env_random(change->process->env, nonce, sizeof(nonce));
     const enum errc rc = identity_record_seal(&change->target, key, nonce, ret_record);
     mem_wipe(key, sizeof(key));
-    return rc == ERRC_OK
-               ? ERRC_OK
-               : error_set(change->e, ERRC_CONFLICT, "all that belongs to '%.*s' is more than %u KiB: use policies that are shared",
-                           (int)change->target.name.len, (const char *)change->target.name.data, IDENTITY_RECORD_BYTES_MAX >> 10);
+    return rc == ERRC_OK ? ERRC_OK
+                         : error_set(change->e, ERRC_CONFLICT,
+                                     "the record of '%.*s' would exceed %u KiB: use managed policies instead of inline ones",
+                                     (int)change->target.name.len, (const char *)change->target.name.data, IDENTITY_RECORD_BYTES_MAX >> 10);
 }
 
 static enum errc record_write(struct users_change *change, struct slice record, bool *ret_stale)
@@ -93,7 +93,7 @@ static enum errc record_write(struct users_change *change, struct slice record, 
     if (outcome == META_STAND_BY) {
         return error_set(change->e, ERRC_UNSUPPORTED, ADMIN_STAND_BY);
     }
-    return outcome == META_OK || *ret_stale ? ERRC_OK : error_set(change->e, ERRC_INTERNAL, "the change was not taken");
+    return outcome == META_OK || *ret_stale ? ERRC_OK : error_set(change->e, ERRC_INTERNAL, "the change could not be saved");
 }
 
 /* 200 and *ret_stale: once more. */
@@ -217,7 +217,7 @@ enum errc users_change_make(const struct users_changer *changer, struct error *e
         env_random(changer->process->env, &random, sizeof(random));
         rest(i > 0 ? random % BACKOFF_MS : 0);
     }
-    return error_set(e, ERRC_UNAVAILABLE, "others change users, groups or policies all the time: try again");
+    return error_set(e, ERRC_UNAVAILABLE, "users, groups or policies are being changed concurrently: try again");
 }
 
 /* ---- admin verbs ---- */
@@ -298,7 +298,7 @@ unsigned identity_target(struct users_change *change, enum identity_kind kind, c
         return identity_fail(change->e, 404, "there is no %s '%.128s': see 'cairn %s list'", what, name, what);
     }
     if (found->damage != ERRC_OK && !found->canned) {
-        return identity_fail(change->e, 409, "the record of %s '%.128s' cannot be read (%s): delete it and make it anew", what, name,
+        return identity_fail(change->e, 409, "the record of %s '%.128s' cannot be read (%s): delete it and create it again", what, name,
                              errc_text(found->damage));
     }
     change->target = *found;
@@ -320,13 +320,13 @@ enum errc identity_target_new_in(struct users_change *change, struct slice accou
     const char *what = identity_kind_text(kind);
     const bool is_roots = slice_equal_str(account, ACCOUNT_ROOT);
     if (!identity_name_valid(kind, slice_str(name))) {
-        return error_set(change->e, ERRC_INVALID, "a %s is called by 1 to %d of A-Z, a-z, 0-9 and _+=,.@-", what,
+        return error_set(change->e, ERRC_INVALID, "a %s name must have 1 to %d characters from A-Z, a-z, 0-9 and _+=,.@-", what,
                          kind == IDENTITY_USER || kind == IDENTITY_ROLE ? USER_NAME_BYTES_MAX : IDENTITY_NAME_BYTES_MAX);
     }
     (void)snprintf(change->name, sizeof(change->name), "%.*s%s%s", is_roots ? 0 : (int)account.len, (const char *)account.data,
                    is_roots ? "" : "/", name);
     if (identity_set_find(change->set, kind, slice_str(change->name)) != NULL) {
-        return error_set(change->e, ERRC_CONFLICT, "there is a %s '%s' already (names differ in more than case)", what, name);
+        return error_set(change->e, ERRC_CONFLICT, "there is a %s '%s' already (names must differ in more than case)", what, name);
     }
     if (!users_view_is_indexed(change->set) && identity_set_count(change->set) >= IDENTITIES_UNINDEXED_MAX) {
         return error_set(change->e, ERRC_CONFLICT, "there are %d users, groups and policies already: delete some, or upgrade every process",
@@ -334,7 +334,8 @@ enum errc identity_target_new_in(struct users_change *change, struct slice accou
     }
     if (!is_roots &&
         identity_set_walk(change->set, identity_term_all_in(account, kind), SLICE_EMPTY, NULL, NULL) >= IDENTITIES_OF_ACCOUNT_MAX) {
-        return error_set(change->e, ERRC_CONFLICT, "an account has at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX, what);
+        return error_set(change->e, ERRC_CONFLICT, "an account can have at most %d of each kind: delete a %s", IDENTITIES_OF_ACCOUNT_MAX,
+                         what);
     }
     const bool has_long_id = kind <= IDENTITY_ROLE && users_view_level(change->set) >= IDENTITY_FORMS_LEVEL;
     credentials_id_make_sized(change->process->env, id_prefix, has_long_id ? IDENTITY_LONG_ID_BYTES : IDENTITY_ID_BYTES, change->id);
@@ -355,7 +356,7 @@ unsigned identity_target_holder(struct users_change *change)
     const char *group = identity_body_text(change->query, "group");
     const char *role = identity_body_text(change->query, "role");
     if ((*user != '\0') + (*group != '\0') + (*role != '\0') != 1) {
-        return server_fail(change->e, 400, "name a user or a group or a role: --user NAME, --group NAME or --role NAME");
+        return server_fail(change->e, 400, "specify a user, group or role: --user NAME, --group NAME or --role NAME");
     }
     return *user != '\0'    ? identity_target(change, IDENTITY_USER, user)
            : *group != '\0' ? identity_target(change, IDENTITY_GROUP, group)

@@ -254,7 +254,8 @@ static bool login(struct users_directory *directory, struct slice access_key, co
         ret_identity->refusal = S3_ERROR_SLOW_DOWN;
     } else {
         ret_identity->refusal = refusals[outcome];
-        ret_identity->why = outcome == LOGIN_VOID ? "This session has been revoked, or what it was issued for is gone." : NULL;
+        ret_identity->why =
+            outcome == LOGIN_VOID ? "This session has been revoked, or the identity that it was issued for no longer exists." : NULL;
     }
     (void)pthread_mutex_unlock(&directory->lock);
     return outcome == LOGIN_OK;

@@ -115,7 +115,8 @@ static bool answer_failed(struct users_read *read)
 {
     const enum errc status = read->op.status;
     if (status != ERRC_OK) {
-        (void)error_set(&read->error, status, "the identities: %s", read->op.error.code != ERRC_OK ? read->op.error.text : errc_text(status));
+        (void)error_set(&read->error, status, "reading identities: %s",
+                        read->op.error.code != ERRC_OK ? read->op.error.text : errc_text(status));
         answer_end(read);
         read_end(read, status);
     }
@@ -161,7 +162,8 @@ static void all_read(struct users_read *read, uint64_t revision)
     const bool is_known = identity_set_is_whole(read->set) && identity_set_revision(read->set) == revision;
     set_unlock(read);
     if (is_known || read->attempts++ == ATTEMPTS_MAX) {
-        read_end(read, is_known ? ERRC_OK : error_set(&read->error, ERRC_UNAVAILABLE, "the identities change all the time"));
+        read_end(read,
+                 is_known ? ERRC_OK : error_set(&read->error, ERRC_UNAVAILABLE, "identities are being changed concurrently: try again"));
         return;
     }
     entries_give(read, NULL, NULL);

@@ -68,7 +68,7 @@ static void exchange_fail(struct exchange *x, enum s3_error code, const char *me
 static void too_large(struct exchange *x)
 {
     uint64_t most = x->order->transform.answer_bytes_max;
-    const char *message = arena_format(&x->order->arena, "The function's answer has more than %" PRIu64 " bytes.", most);
+    const char *message = arena_format(&x->order->arena, "The function's response has more than %" PRIu64 " bytes.", most);
     exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, message, NULL);
 }
 
@@ -134,7 +134,7 @@ static bool on_head_line(void *data, struct slice line)
     }
     x->head_bytes += line.len;
     if (x->head_bytes > TRANSFORM_HEAD_BYTES_MAX) {
-        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, "The head of the function's answer has more than 16 KiB.", NULL);
+        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, "The function's response headers exceed 16 KiB.", NULL);
     } else if (line.len == 0 || line.data[0] == '\r' || line.data[0] == '\n') {
         head_end(x);
     } else {
@@ -147,7 +147,7 @@ static void answer_take(struct exchange *x, struct slice bytes)
 {
     x->answer_bytes += bytes.len;
     if (!x->has_head || x->answer_bytes > x->order->head.length) {
-        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, NULL, "bytes that its head has not announced");
+        exchange_fail(x, S3_ERROR_LAMBDA_INVALID_RESPONSE, NULL, "more bytes than its headers announced");
     } else if (x->answer_bytes > x->order->transform.answer_bytes_max) {
         too_large(x);
     } else if (bytes.len > 0) {

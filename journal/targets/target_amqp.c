@@ -56,11 +56,13 @@ static enum errc status_judge(int status, struct error *e)
 
 static enum errc method_refusal(const amqp_method_t *method, struct error *e)
 {
-    amqp_bytes_t text = bytes_of(slice_str("the broker has not taken a message"));
+    amqp_bytes_t text = bytes_of(slice_str("the broker did not accept a message"));
     switch (method->id) {
     case AMQP_CONNECTION_CLOSE_METHOD: text = ((amqp_connection_close_t *)method->decoded)->reply_text; break;
     case AMQP_CHANNEL_CLOSE_METHOD: text = ((amqp_channel_close_t *)method->decoded)->reply_text; break;
-    case AMQP_BASIC_RETURN_METHOD: text = bytes_of(slice_str("no queue takes what is sent with this exchange and routing key")); break;
+    case AMQP_BASIC_RETURN_METHOD:
+        text = bytes_of(slice_str("no queue is bound to this exchange and routing key"));
+        break;
     case AMQP_CONNECTION_BLOCKED_METHOD: text = bytes_of(slice_str("the broker is short of memory or disk")); break;
     default: break;
     }

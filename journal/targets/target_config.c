@@ -39,17 +39,18 @@ static enum errc value_check(const struct target_setting *setting, const json_t 
     const char *text = json_string_value(value);
     size_t len = json_string_length(value);
     if (text == NULL || len == 0 || len > TEXT_BYTES_MAX || strcspn(text, "\r\n") != len) {
-        return error_set(e, ERRC_INVALID, "'%s' is one line of 1 to %d bytes", setting->name, TEXT_BYTES_MAX);
+        return error_set(e, ERRC_INVALID, "'%s' must be one line of 1 to %d bytes", setting->name, TEXT_BYTES_MAX);
     }
     if (strcmp(setting->name, "proxy") == 0 && !url_is_proxy(text)) {
         return error_set(e, ERRC_INVALID, "'proxy' must look like " PROXY_URL_FORM);
     }
     if (setting->values != NULL && strcmp(setting->values, "#") == 0) {
         bool is_number = strspn(text, "0123456789") == len && len <= NUMBER_DIGITS_MAX && text[0] != '0';
-        return is_number ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is a whole number from 1 on", setting->name);
+        return is_number ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' must be a positive integer", setting->name);
     }
     return setting->values == NULL || is_among(text, setting->values)
-               ? ERRC_OK : error_set(e, ERRC_INVALID, "'%s' is one of %s", setting->name, setting->values);
+               ? ERRC_OK
+               : error_set(e, ERRC_INVALID, "'%s' must be one of %s", setting->name, setting->values);
 }
 
 static enum errc settings_check(const struct target_kind *kind, json_t *settings, struct error *e)
@@ -81,9 +82,11 @@ static enum errc url_take(const struct target_kind *kind, struct target_config *
     enum errc rc = ERRC_OK;
     if (!url_parts_read(text, &url) || !is_among(url.scheme, kind->schemes) || (kind->needs_path && url.path[1] == '\0') ||
         (url.has_query && !is_among("http", kind->schemes))) {
-        rc = error_set(e, ERRC_INVALID, "the URL of a %s target looks like %s", kind->name, kind->example);
+        rc = error_set(e, ERRC_INVALID, "the URL of a %s target must look like %s", kind->name, kind->example);
     } else if (url.has_user) {
-        rc = error_set(e, ERRC_INVALID, "a URL is shown in lists: give user and password as settings (see 'cairn target --help')");
+        rc = error_set(
+            e, ERRC_INVALID,
+            "the URL must not contain credentials, because lists show it: give user and password as settings (see 'cairn target --help')");
     } else {
         config->scheme = mem_strdup(url.scheme);
         config->host = mem_strdup(url.host);
@@ -107,7 +110,7 @@ enum errc target_config_read(const struct target_kind *kind, json_t *settings, s
         : EVENT_FORMAT_CLOUDEVENTS;
     unsigned most_s = is_among("http", kind->schemes) ? TIMEOUT_S_MAX_HTTP : TIMEOUT_S_MAX;
     if (target_config_number(ret, "timeout", TIMEOUT_S) > most_s) {
-        return error_set(e, ERRC_INVALID, "'timeout' is %u seconds at most", most_s);
+        return error_set(e, ERRC_INVALID, "'timeout' must be at most %u seconds", most_s);
     }
     ret->timeout_ms = target_config_number(ret, "timeout", TIMEOUT_S) * 1000;
     rc = url_take(kind, ret, e);
@@ -120,8 +123,8 @@ enum errc target_config_unseal(const struct target_kind *kind, const uint8_t key
     struct enc text = ENC_INIT;
     json_t *settings = sealed_box_open(key, name, box, &text) == ERRC_OK ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
     *ret = (struct target_config){ .settings = NULL };
-    enum errc rc = settings != NULL ? target_config_read(kind, settings, ret, e)
-        : error_set(e, ERRC_CORRUPT, "its settings cannot be opened");
+    enum errc rc =
+        settings != NULL ? target_config_read(kind, settings, ret, e) : error_set(e, ERRC_CORRUPT, "its settings cannot be decrypted");
     json_decref(settings);
     mem_wipe(text.data, text.len);
     enc_free(&text);
@@ -177,7 +180,7 @@ uint64_t target_deadline_ns(const struct target_config *config)
 enum errc target_may_wait(const struct target_config *config, uint64_t deadline_ns, const char *who, struct error *e)
 {
     if (atomic_load(config->stops)) {
-        return error_set(e, ERRC_CANCELED, "delivery stops");
+        return error_set(e, ERRC_CANCELED, "delivery is stopping");
     }
     return env_now_ns(env_real()) < deadline_ns ? ERRC_OK
            : error_set(e, ERRC_TIMEOUT, "%s did not answer in %u s", who, config->timeout_ms / 1000);

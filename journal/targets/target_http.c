@@ -192,7 +192,7 @@ static enum errc link_send(void *data, const struct target_message *messages, si
         busy -= ended;
         if (ended == 0 && atomic_load(link->config->stops)) {
             error_clear(e);
-            return error_set(e, ERRC_CANCELED, "delivery stops");
+            return error_set(e, ERRC_CANCELED, "delivery is stopping");
         }
         if (ended == 0) {
             http_client_wait(link->client, TARGET_STEP_MS);
@@ -216,7 +216,7 @@ static enum errc purge_send(void *data, const struct target_message *messages, s
     struct link *link = data;
     enum errc rc = ERRC_OK;
     if (strcmp(messages[0].event, "Audit") == 0) {
-        return error_set(e, ERRC_UNSUPPORTED, "a purge target keeps no audit records: name a target of another kind");
+        return error_set(e, ERRC_UNSUPPORTED, "a purge target cannot receive audit records: use a target of another kind");
     }
     *ret_taken = count;
     for (const char *list = link->url; *list != '\0';) {
@@ -314,7 +314,8 @@ static enum errc purge_check(const struct target_config *config, struct error *e
     }
     mem_free(caches);
     return fits ? ERRC_OK
-                : error_set(e, ERRC_INVALID, "caches are named like http://HOST[:PORT], without a query; in 'also' with commas between");
+                : error_set(e, ERRC_INVALID,
+                            "a cache URL must look like http://HOST[:PORT], without a query; separate those in 'also' with commas");
 }
 
 static enum errc purge_open(const struct target_config *config, void **ret_link, struct error *e)

@@ -156,7 +156,7 @@ static enum errc link_send(void *data, const struct target_message *messages, si
     }
     while (link->awaited > 0) {
         if (lib.rd_kafka_poll(link->producer, TARGET_STEP_MS) == 0 && atomic_load(link->config->stops)) {
-            return error_set(e, ERRC_CANCELED, "delivery stops");
+            return error_set(e, ERRC_CANCELED, "delivery is stopping");
         }
     }
     *ret_taken = link->failed;

@@ -117,7 +117,7 @@ static enum errc publish(struct link *link, const struct target_message *message
         return ERRC_OK;
     }
     if (status == NATS_OK || status == NATS_NO_RESPONDERS) {
-        return error_set(e, ERRC_UNAVAILABLE, "no stream of JetStream takes the subject %s", link->config->path);
+        return error_set(e, ERRC_UNAVAILABLE, "no JetStream stream matches the subject %s", link->config->path);
     }
     const bool is_too_large = status == NATS_MAX_PAYLOAD || refusal == JSStreamMessageExceedsMaximumErr;
     return failed(is_too_large ? ERRC_INVALID : ERRC_UNAVAILABLE, status, e);
@@ -129,7 +129,7 @@ static enum errc link_send(void *data, const struct target_message *messages, si
     for (; *ret_taken < count; ++*ret_taken) {
         const struct target_message *message = &messages[*ret_taken];
         if (atomic_load(link->config->stops)) {
-            return error_set(e, ERRC_CANCELED, "delivery stops");
+            return error_set(e, ERRC_CANCELED, "delivery is stopping");
         }
         const enum errc rc = publish(link, message, e);
         if (rc != ERRC_OK) {

@@ -49,7 +49,7 @@ enum errc target_post_secret(const struct target_config *config, struct enc *out
     secret = slice_skip(secret, strlen(SECRET_PREFIX));
     uint8_t *bytes = enc_reserve(out, base64_decoded_max(secret.len));
     if (secret.len == 0 || !base64_decode((const char *)secret.data, secret.len, bytes, &out->len)) {
-        return error_set(e, ERRC_CORRUPT, "a secret that begins with " SECRET_PREFIX " goes on in base64");
+        return error_set(e, ERRC_CORRUPT, "a secret that begins with " SECRET_PREFIX " must continue in base64");
     }
     return ERRC_OK;
 }

@@ -52,7 +52,7 @@ static enum errc link_prepare(struct link *link, struct timeval wait, struct err
     const char *password = target_config_text(config, "password", NULL);
     enum errc rc = ERRC_OK;
     if (link->context == NULL || link->context->err != 0 || redisSetTimeout(link->context, wait) != REDIS_OK) {
-        return error_set(e, ERRC_UNAVAILABLE, "%s", link->context != NULL ? link->context->errstr : "no memory");
+        return error_set(e, ERRC_UNAVAILABLE, "%s", link->context != NULL ? link->context->errstr : "out of memory");
     }
     if (password != NULL) {
         command_append(link, (struct slice[]){ slice_str("AUTH"), word_of(target_config_text(config, "user", NULL)), slice_str(password) }, 3);

@@ -270,7 +270,7 @@ enum errc checkpoint_newest(struct env *env, const char *metadata_dir, uint64_t 
         mem_free(folder);
     }
     if (rc == ERRC_OK && !found) {
-        rc = error_set(e, ERRC_NOT_FOUND, "'%s' has no whole checkpoint", metadata_dir);
+        rc = error_set(e, ERRC_NOT_FOUND, "'%s' has no complete checkpoint", metadata_dir);
     }
     return rc;
 }

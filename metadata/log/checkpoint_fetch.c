@@ -162,7 +162,7 @@ static void file_check(struct fetch *fetch)
         error_clear(&e);
         rc = env->vt->unlink(env, path, &e);
     } else if (rc == ERRC_OK && !match) {
-        rc = error_set(&e, ERRC_CORRUPT, "'%s' came damaged", path);
+        rc = error_set(&e, ERRC_CORRUPT, "'%s' arrived damaged", path);
     }
     mem_free(path);
     if (rc != ERRC_OK) {
@@ -183,7 +183,7 @@ static void on_piece(struct fetch *fetch)
     size_t len = fetch->call.reply.len;
     enum errc rc = ERRC_OK;
     if (len == 0 || len > file->size - fetch->offset) {
-        rc = error_set(&e, ERRC_CORRUPT, "'%s' came with another size than its manifest says", file->name);
+        rc = error_set(&e, ERRC_CORRUPT, "the received size of '%s' does not match its manifest", file->name);
     } else {
         rc = env->vt->pwritev(env, fetch->out, &part, 1, fetch->offset, &e);
     }
@@ -271,8 +271,7 @@ static void on_manifest(struct fetch *fetch)
     enum errc rc = ERRC_OK;
     if (!manifest_parse(enc_slice(&fetch->manifest_bytes), &fetch->manifest) ||
         fetch->manifest.info.index != fetch->description.index) {
-        rc = error_set(&e, ERRC_CORRUPT, "the manifest of checkpoint %llu came damaged",
-                       (unsigned long long)fetch->description.index);
+        rc = error_set(&e, ERRC_CORRUPT, "the manifest of checkpoint %llu arrived damaged", (unsigned long long)fetch->description.index);
     }
     if (rc == ERRC_OK) {
         rc = env->vt->mkdir(env, fetch->folder, &e);
@@ -301,7 +300,7 @@ static void on_description(struct fetch *fetch)
     rpc_call_release(&fetch->call);
     if (snapshot_description_decode(enc_slice(&fetch->described), &fetch->description) != ERRC_OK ||
         !cluster_id_equal(fetch->description.cluster, fetch->config.cluster)) {
-        fetch_end(fetch, error_set(&e, ERRC_CORRUPT, "the description of a checkpoint makes no sense"), &e);
+        fetch_end(fetch, error_set(&e, ERRC_CORRUPT, "the description of a checkpoint is malformed"), &e);
         return;
     }
     enc_reset(&fetch->manifest_bytes);

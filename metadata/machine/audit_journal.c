@@ -48,7 +48,7 @@ static enum errc on_row(struct audit *a, struct slice key, struct slice value, v
     struct meta_change change;
     enum errc rc = ERRC_OK;
     if (journal == NULL) {
-        audit_found(a, "row_orphan", "a row of the journal of bucket %llu, which is not there", (unsigned long long)id);
+        audit_found(a, "row_orphan", "a row of the journal of bucket %llu, which does not exist", (unsigned long long)id);
     } else if (key.data[0] == TABLE_READER_FILTER) {
         journal->filters++;
     } else if (key.data[0] == TABLE_READER) {

@@ -77,7 +77,7 @@ static enum errc on_user(struct audit *a, struct slice key, struct slice value, 
     }
     uint64_t id = load_be64(key.data + 1);
     if (audit_bucket_find(a, id) == NULL) {
-        audit_found(a, "row_orphan", "the user of bucket %llu, which is not there", (unsigned long long)id);
+        audit_found(a, "row_orphan", "the user of bucket %llu, which does not exist", (unsigned long long)id);
     }
     bucket_count(data, META_QUOTA_USER, user, audit_bucket_find(a, id));
     return ERRC_OK;

@@ -244,17 +244,17 @@ static void extent_check(struct audit *a, const struct named *named)
                     named->counted);
     }
     if (named->in_group != 1) {
-        audit_found(a, "index_wrong", "extent %s: not once, and there alone, in the index of its group %u", id, named->group);
+        audit_found(a, "index_wrong", "extent %s: it must appear exactly once, and only in the index of its group %u", id, named->group);
     }
     if (named->rank != named->wanted_rank) {
         audit_found(a, "index_wrong", "extent %s: %s", id,
-                    named->rank == 0          ? "to be repaired, and not in the queue"
-                    : named->wanted_rank == 0 ? "in the repair queue, and whole"
-                                              : "in the repair queue with another rank");
+                    named->rank == 0          ? "needs repair, but is not in the repair queue"
+                    : named->wanted_rank == 0 ? "in the repair queue, but needs no repair"
+                                              : "in the repair queue with the wrong priority");
     }
     if (named->sparse != named->wanted_sparse) {
         audit_found(a, "index_wrong", "extent %s: %s", id,
-                    named->sparse ? "in the table of sparse ones, and not sparse" : "sparse, and not in the table of these");
+                    named->sparse ? "listed as sparse, but is not sparse" : "sparse, but not listed as sparse");
     }
     if (named->in_gc) {
         audit_found(a, "index_wrong", "extent %s: in use, and in the gc queue", id);

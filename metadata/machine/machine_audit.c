@@ -43,7 +43,7 @@ enum errc audit_walk_from(struct audit *a, const struct key *first, audit_row ro
                 return error_set(a->e, ERRC_CANCELED, "the audit was stopped");
             }
             if (a->config->retired != NULL && atomic_load(a->config->retired)) {
-                return error_set(a->e, ERRC_CANCELED, "the voter gave up the state that was being looked at");
+                return error_set(a->e, ERRC_CANCELED, "the voter closed the database that was being checked");
             }
             if (a->config->done_rows != NULL) {
                 atomic_store(a->config->done_rows, a->counts.rows);
@@ -128,7 +128,7 @@ static enum errc on_bucket_counts(struct audit *a, struct slice key, struct slic
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)data;
     if (bucket == NULL) {
-        audit_found(a, "row_orphan", "counters of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "counters of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
         return ERRC_OK;
     }
     bucket->has_counts = true;
@@ -142,7 +142,7 @@ static enum errc on_document(struct audit *a, struct slice key, struct slice val
     (void)value;
     (void)data;
     if (bucket == NULL) {
-        audit_found(a, "row_orphan", "a document of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "a document of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
     } else if (key.len <= KEY_OBJECT_AT || key.data[KEY_OBJECT_AT] >= META_DOC_COUNT) {
         return record_error(a->e, ERRC_CORRUPT, "a bucket's document: its key");
     } else {
@@ -162,7 +162,7 @@ static enum errc on_job(struct audit *a, struct slice key, struct slice value, v
         audit_found(a, "row_orphan", "a lifecycle job of bucket %llu, which has no rules", (unsigned long long)id);
     }
     if (key.data[1] == META_JOB_SCHEDULE && audit_bucket_find(a, id / META_SCHEDULE_PLACES) == NULL) {
-        audit_found(a, "row_orphan", "a schedule of bucket %llu, which is not there", (unsigned long long)(id / META_SCHEDULE_PLACES));
+        audit_found(a, "row_orphan", "a schedule of bucket %llu, which does not exist", (unsigned long long)(id / META_SCHEDULE_PLACES));
     }
     enum errc rc = record_job_decode(value, &generation, &progress);
     return rc == ERRC_OK ? rc : record_error(a->e, rc, "a job");
@@ -178,7 +178,7 @@ static void row_count(struct audit *a, struct slice key, const struct meta_row *
     a->counted.bytes += row->size;
     a->counted.objects += object ? 1 : 0;
     if (bucket == NULL) {
-        audit_found(a, "row_orphan", "a version of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "a version of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
         return;
     }
     bucket->counted.versions++;
@@ -233,7 +233,7 @@ static enum errc on_attributes(struct audit *a, struct slice key, struct slice v
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)data;
     if (bucket == NULL) {
-        audit_found(a, "row_orphan", "attributes of a version of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "attributes of a version of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
         return ERRC_OK;
     }
     bucket->attributes++;
@@ -247,7 +247,7 @@ static enum errc on_replication(struct audit *a, struct slice key, struct slice 
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     (void)data;
     if (bucket == NULL) {
-        audit_found(a, "row_orphan", "an alias or the lag of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "an alias or the lag of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
     } else if (key.data[0] == TABLE_ALIAS) {
         bucket->aliases++;
     } else if (record_lag_decode(value, lag) != ERRC_OK) {
@@ -276,7 +276,7 @@ static enum errc on_upload(struct audit *a, struct slice key, struct slice value
         bucket->counted.part_bytes += upload.row.size;
         a->counted.uploads++;
     } else if (!bucket_is_gone(a, key_bucket(key))) {
-        audit_found(a, "row_orphan", "an upload of bucket %llu, which is not there", (unsigned long long)key_bucket(key));
+        audit_found(a, "row_orphan", "an upload of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
     }
     return ERRC_OK;
 }
@@ -371,8 +371,7 @@ static void bucket_check(struct audit *a, const struct audit_bucket *bucket)
     char whose[40];
     (void)snprintf(whose, sizeof(whose), "bucket %llu", (unsigned long long)bucket->id);
     if (!bucket->named || !bucket->has_counts) {
-        audit_found(a, "index_wrong", "%s stands in the index by id and has no %s", whose,
-                    bucket->named ? "counters" : "record");
+        audit_found(a, "index_wrong", "%s is in the index by id and has no %s", whose, bucket->named ? "counters" : "record");
         return;
     }
 #define X(field) number_check(a, whose, #field, bucket->recorded.field, bucket->counted.field);
@@ -388,13 +387,12 @@ static void bucket_check(struct audit *a, const struct audit_bucket *bucket)
     number_check(a, whose, "the number of replicas", bucket->aliases, bucket->replicas);
     for (unsigned slot = 0; slot < META_SLOTS; slot++) {
         if ((bucket->lag[slot].pending | bucket->lag[slot].pending_bytes | bucket->lag[slot].failed) != 0) {
-            audit_found(a, "counter_wrong", "%s: what waits for its destination %u is not what its rows say", whose, slot);
+            audit_found(a, "counter_wrong", "%s: the backlog recorded for its destination %u does not match its rows", whose, slot);
         }
     }
     if (bucket->bodies != bucket->live + bucket->leaving) {
-        audit_found(a, "version_wrong", "%s: %llu versions that are no delete markers and %llu gc items have %llu bodies",
-                    whose, (unsigned long long)bucket->live, (unsigned long long)bucket->leaving,
-                    (unsigned long long)bucket->bodies);
+        audit_found(a, "version_wrong", "%s: %llu versions that are not delete markers and %llu gc items have %llu bodies", whose,
+                    (unsigned long long)bucket->live, (unsigned long long)bucket->leaving, (unsigned long long)bucket->bodies);
     }
 }
 
@@ -414,7 +412,7 @@ static void state_check(struct audit *a)
         bucket_check(a, &a->buckets[i]);
     }
     if (a->gone_bodies != a->gone_leaving) {
-        audit_found(a, "row_orphan", "%llu bodies of versions in buckets that are not there, gc items know of %llu",
+        audit_found(a, "row_orphan", "%llu bodies of versions in buckets that do not exist, gc items know of %llu",
                     (unsigned long long)a->gone_bodies, (unsigned long long)a->gone_leaving);
     }
 }

@@ -264,7 +264,7 @@ enum errc raft_core_submit(struct raft_core *core, uint64_t now_ms, uint8_t type
     struct raft_entry entry;
     struct raft_event event;
     if (type == RAFT_CORE_CHANGE && !change_may_come(core)) {
-        return error_set(e, ERRC_UNAVAILABLE, "this leader has committed nothing yet: ask again");
+        return error_set(e, ERRC_UNAVAILABLE, "this leader has committed nothing yet: try again");
     }
     memset(&entry, 0, sizeof(entry));
     memset(&event, 0, sizeof(event));
@@ -380,7 +380,8 @@ enum errc raft_core_receive(struct raft_core *core, uint64_t now_ms, const struc
     struct raft_message in;
     struct raft_event event;
     if (message->kind == CORE_SNAPSHOT) {
-        return error_set(e, ERRC_UNSUPPORTED, "the leader's log begins behind this voter's end: it needs a checkpoint");
+        return error_set(e, ERRC_UNSUPPORTED,
+                         "the leader's log begins after the end of this voter's log, so this voter needs a checkpoint");
     }
     if (message->to != core->id) {
         return error_set(e, ERRC_INVALID, "a message for another voter");

@@ -31,14 +31,14 @@ static bool lease_holds(struct voter *voter)
 static enum errc query_run(struct voter *voter, struct rpc_call *call, bool cached_only, struct error *e)
 {
     if (!lease_holds(voter)) {
-        return error_set(e, ERRC_CANCELED, "this voter does not lead");
+        return error_set(e, ERRC_CANCELED, "this voter is not the leader");
     }
     struct voter_store *store = voter_store_acquire(voter);
     enum errc rc = store != NULL ? machine_query(store->machine, call->head, cached_only, &call->reply, e)
                                  : error_set(e, ERRC_UNAVAILABLE, VOTER_AWAY_TEXT);
     voter_store_release(store);
     if (rc == ERRC_OK && !lease_holds(voter)) {
-        rc = error_set(e, ERRC_CANCELED, "this voter does not lead any more");
+        rc = error_set(e, ERRC_CANCELED, "this voter is no longer the leader");
     }
     if (rc != ERRC_OK) {
         enc_reset(&call->reply);
@@ -324,7 +324,7 @@ enum errc voter_query_own(struct voter *voter, struct slice query, struct enc *r
 {
     struct voter_store *store = voter_store_acquire(voter);
     enum errc rc = store != NULL ? machine_query(store->machine, query, false, ret_reply, e)
-                                 : error_set(e, ERRC_UNAVAILABLE, "no state of the metadata is open");
+                                 : error_set(e, ERRC_UNAVAILABLE, "the metadata database is not open");
     voter_store_release(store);
     return rc;
 }

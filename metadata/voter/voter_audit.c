@@ -9,7 +9,7 @@ enum errc voter_audit(struct voter *voter, const struct machine_audit *audit, st
 {
     struct voter_store *store = voter_store_acquire(voter);
     if (store == NULL) {
-        return error_set(e, ERRC_UNAVAILABLE, "this voter has no state to look at now");
+        return error_set(e, ERRC_UNAVAILABLE, "this voter has no open database to check");
     }
     struct machine_audit own = *audit;
     own.retired = &store->retired;
@@ -22,7 +22,7 @@ enum errc voter_users(struct voter *voter, const struct machine_audit *audit, co
 {
     struct voter_store *store = voter_store_acquire(voter);
     if (store == NULL) {
-        return error_set(e, ERRC_UNAVAILABLE, "this voter has no state to look at now");
+        return error_set(e, ERRC_UNAVAILABLE, "this voter has no open database to check");
     }
     struct machine_audit own = *audit;
     own.retired = &store->retired;

@@ -83,7 +83,7 @@ enum errc start_states_read(struct start *start, struct error *e)
             (own->generation == best->generation && !generation_held(start, best) && generation_held(start, own))) {
             start->best = (int)i;
         } else if (own->generation == best->generation && own->nonce != best->nonce && generation_held(start, own)) {
-            return error_set(e, ERRC_UNAVAILABLE, "'%s' and '%s' disagree about generation %llu: start with one of them gone",
+            return error_set(e, ERRC_UNAVAILABLE, "'%s' and '%s' disagree about generation %llu: start without one of them",
                              voter->dirs.mirrors[i].path, voter->dirs.mirrors[start->best].path, (unsigned long long)own->generation);
         }
     }
@@ -153,8 +153,8 @@ enum errc start_majority_check(struct start *start, struct error *e)
         return ERRC_OK;
     }
     return error_set(e, ERRC_UNAVAILABLE,
-                     "only %u of %u known directories are there; missing: %s. Bring them back, or give each up with "
-                     "--start-without", census.present, census.known, census.missing);
+                     "only %u of %u known directories are present; missing: %s. Bring them back, or give each up with --start-without",
+                     census.present, census.known, census.missing);
 }
 
 /* A mirror of the newest generation has all that was acknowledged, even if it did not get that generation's state

@@ -24,7 +24,7 @@ void voter_reads_end(struct voter *voter)
 
 void voter_free(struct voter *voter)
 {
-    voter_entries_abandon(voter, "this voter ends; the command may have been done");
+    voter_entries_abandon(voter, "this voter is stopping; the command may have been applied");
     voter_log_done(voter);
     voter_raft_close(voter);
     voter_stores_done(voter);
@@ -83,7 +83,7 @@ static void on_close(struct task *task)
     voter->closing.begun = true;
     if (voter->peers != NULL) {
         voter_yield_for_good(voter);
-        voter_queue_fail(voter, "this voter ends");
+        voter_queue_fail(voter, "this voter is stopping");
     }
     voter_advance(voter);
 }

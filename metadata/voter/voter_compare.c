@@ -19,8 +19,9 @@
 #define SAMPLE_ENTRIES 64u
 #define NS_PER_MS 1000000u
 #define MARK "diverged"
-#define LEFT_TEXT "this voter's state is not the one that the other voters have: 'cairn metadata remove' it, and let it join anew " \
-                  "with an empty --data"
+#define LEFT_TEXT                                                                                                                          \
+    "this voter's metadata differs from that of the other voters: remove it with 'cairn metadata remove', then join it again with an "     \
+    "empty --data"
 
 /* One question on its way. */
 struct compare_ask {
@@ -53,9 +54,9 @@ void voter_on_chain(struct rpc_call *call)
     uint64_t index = dec_u64(&dec);
     const struct voter_sample *sample = sample_place(&voter->compare, index);
     if (!dec_done(&dec) || index == 0) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "a question of %zu bytes", call->head.len));
+        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "malformed query of %zu bytes", call->head.len));
     } else if (sample->index != index) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_NOT_FOUND, "entry %llu is not remembered", (unsigned long long)index));
+        rpc_call_finish(call, error_set(&call->error, ERRC_NOT_FOUND, "entry %llu is no longer available", (unsigned long long)index));
     } else {
         enc_raw(&call->reply, sample->chain, sizeof(sample->chain));
         rpc_call_finish(call, ERRC_OK);
@@ -102,7 +103,7 @@ static void judge(struct voter *voter)
         differ = differ || other;
     }
     if (differ && 2 * agreeing(compare, own->chain) <= compare->voters) {
-        voter_event(voter, "metadata_states_differ", "", "the voters' states are not the same, and no majority of them agrees");
+        voter_event(voter, "metadata_states_differ", "", "the voters' metadata differs, and no majority of them agrees");
     }
 }
 

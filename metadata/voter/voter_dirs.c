@@ -342,7 +342,7 @@ static void on_notice(struct task *task)
     struct voter *voter = notice->voter;
     struct voter_dirs *dirs = &voter->dirs;
     if (notice->replace && dirs->replacement_count == VOTER_DIRS_MAX) {
-        voter_event(voter, "metadata_mirror_not_added", notice->added.path, "too many replacements wait");
+        voter_event(voter, "metadata_mirror_not_added", notice->added.path, "too many replacements are pending");
     } else if (notice->replace) {
         dirs->replacements[dirs->replacement_count++] = (struct voter_replacement){ notice->disk, notice->added };
     } else {

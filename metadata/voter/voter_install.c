@@ -29,7 +29,7 @@ static enum errc install_in(struct voter_mirror *mirror, uint64_t index, struct 
     enum errc rc = checkpoint_entry_read(env, mirror->mirror.dir, index, &description, &bytes, e);
     rc = rc == ERRC_OK ? checkpoint_newest(env, mirror->mirror.dir, index, &info, e) : rc;
     if (rc == ERRC_OK && info.index != index) {
-        rc = error_set(e, ERRC_CORRUPT, "checkpoint %llu is not whole", (unsigned long long)index);
+        rc = error_set(e, ERRC_CORRUPT, "checkpoint %llu is incomplete", (unsigned long long)index);
     }
     rc = rc == ERRC_OK ? checkpoint_folder_remove(env, store, e) : rc;
     rc = rc == ERRC_OK ? mirror_log_wipe(&mirror->mirror, e) : rc;

@@ -19,7 +19,8 @@
 #define HANGS_ELECTIONS 4 /* a disk that takes as long as so many election time-outs hangs */
 #define CURRENT_NS      UINT64_C(3000000000)
 #define CURRENT_ENTRIES 1024u /* an entry carries many commands; a follower under load is some behind */
-#define ABANDONED_TEXT  "this voter leads no more; the command may have been done" /* it does not learn here what came of it */
+#define ABANDONED_TEXT  "this voter is no longer the leader; the command may have been applied" /* it does not learn here what came of it  \
+                                                                                                 */
 
 /* ---- lease ---- */
 
@@ -166,7 +167,7 @@ void voter_refuse(struct voter *voter, struct rpc_call *call)
 {
     enc_reset(&call->reply);
     voter_leader_fill(voter, &call->reply);
-    rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
+    rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
 }
 
 /* ---- handing over ---- */
@@ -238,7 +239,7 @@ bool voter_yields_to_disks(struct voter *voter)
         !voter_yield(voter)) {
         return false;
     }
-    voter_event(voter, "metadata_disk_hangs", voter->dirs.mirrors[0].path, "the lead is given to another voter");
+    voter_event(voter, "metadata_disk_hangs", voter->dirs.mirrors[0].path, "leadership is being transferred to another voter");
     return true;
 }
 

@@ -59,7 +59,7 @@ static enum errc node_check(struct voter *voter, const char *text, struct error 
     meta_query_encode(&question, &query);
     enum errc rc = voter_query_own(voter, enc_slice(&question), &answer, e);
     if (rc == ERRC_OK && meta_cluster_reply_decode(enc_slice(&answer), &arena, &map) != ERRC_OK) {
-        rc = error_set(e, ERRC_CORRUPT, "the map of the cluster makes no sense");
+        rc = error_set(e, ERRC_CORRUPT, "the cluster map is malformed");
     }
     const struct meta_node *node = rc == ERRC_OK && id_from_hex(text, strlen(text), id.bytes) ? meta_cluster_node(&map, id) : NULL;
     if (node != NULL && node->state == META_NODE_REMOVED_FOR_EVER) {
@@ -76,8 +76,8 @@ static enum errc add(struct voter *voter, struct raft_core_members *members, uns
                      struct error *e)
 {
     if (at < members->count) {
-        return strcmp(members->list[at].node, request->node) == 0
-                   ? ERRC_EXISTS : error_set(e, ERRC_CONFLICT, "another node is that member");
+        return strcmp(members->list[at].node, request->node) == 0 ? ERRC_EXISTS
+                                                                  : error_set(e, ERRC_CONFLICT, "that member id belongs to another node");
     }
     if (members->count == RAFT_MEMBERS_MAX) {
         return error_set(e, ERRC_LIMIT, "there are %u members already", RAFT_MEMBERS_MAX);
@@ -106,7 +106,7 @@ static bool has_answered_since_request(struct voter *voter, uint64_t id)
 static enum errc promote(struct voter *voter, struct raft_core_members *members, unsigned at, struct error *e)
 {
     if (at == members->count) {
-        return error_set(e, ERRC_NOT_FOUND, "it is no stand-by");
+        return error_set(e, ERRC_NOT_FOUND, "the node is not a standby");
     }
     if (members->list[at].votes) {
         return ERRC_EXISTS;
@@ -117,10 +117,10 @@ static enum errc promote(struct voter *voter, struct raft_core_members *members,
     uint64_t match = raft_core_match(voter->raft.core, members->list[at].id);
     /* However much of the log it has: what it once confirmed does not age, and a voter that nobody reaches stops the others. */
     if (match == 0 || !has_answered_since_request(voter, members->list[at].id)) {
-        return error_set(e, ERRC_UNAVAILABLE, "it does not answer this leader: see that it runs, then ask again");
+        return error_set(e, ERRC_UNAVAILABLE, "the node does not answer the leader: check that it is running, then try again");
     }
     if (match + BEHIND_MAX < voter->window.next) {
-        return error_set(e, ERRC_UNAVAILABLE, "it is %llu entries behind: ask again when it has caught up",
+        return error_set(e, ERRC_UNAVAILABLE, "the node is %llu entries behind: try again when it has caught up",
                          (unsigned long long)(voter->window.next - 1 - match));
     }
     members->list[at].votes = true;
@@ -138,10 +138,11 @@ static enum errc rest_check(struct voter *voter, const struct raft_core_members 
         current += member->votes && (member->id == voter->dirs.state.raft_id ||
                                      voter_peer_is_current(voter, member->id, raft_core_match(voter->raft.core, member->id)));
     }
-    return 2 * current > voters
-               ? ERRC_OK
-               : error_set(e, ERRC_UNAVAILABLE, "only %u of the %u voters that would be left are there and current: start the others "
-                           "first, or remove those that are lost", current, voters);
+    return 2 * current > voters ? ERRC_OK
+                                : error_set(e, ERRC_UNAVAILABLE,
+                                            "only %u of the %u voters that would be left are online and up to date: start the others "
+                                            "first, or remove those that are lost",
+                                            current, voters);
 }
 
 static enum errc remove_member(struct voter *voter, struct raft_core_members *members, unsigned at, struct error *e)
@@ -150,8 +151,8 @@ static enum errc remove_member(struct voter *voter, struct raft_core_members *me
         return ERRC_EXISTS;
     }
     if (members->list[at].id == voter->dirs.state.raft_id) {
-        return voter_yield(voter) ? error_set(e, ERRC_UNAVAILABLE, "it leads, and hands over first: ask again")
-                                  : error_set(e, ERRC_CONFLICT, "no other voter can take the lead from it");
+        return voter_yield(voter) ? error_set(e, ERRC_UNAVAILABLE, "the node is the leader and must transfer leadership first: try again")
+                                  : error_set(e, ERRC_CONFLICT, "no other voter can take over as leader");
     }
     memmove(&members->list[at], &members->list[at + 1], (members->count - at - 1) * sizeof(members->list[0]));
     members->count--;
@@ -165,7 +166,7 @@ static enum errc change(struct voter *voter, const struct member_request *reques
     unsigned at = 0;
     raft_core_members(voter->raft.core, &members);
     if (members.index == 0) {
-        return error_set(&call->error, ERRC_UNAVAILABLE, "another change of the members is under way");
+        return error_set(&call->error, ERRC_UNAVAILABLE, "another membership change is in progress");
     }
     for (unsigned i = 0; i < members.count; i++) { /* the first voter's log began before anybody needed its name */
         if (members.list[i].id == voter->dirs.state.raft_id && voter->node[0] != '\0') {
@@ -199,7 +200,7 @@ void voter_on_member(struct rpc_call *call)
         return;
     }
     enum errc rc = member_request_decode(call->head, &request);
-    rc = rc == ERRC_OK ? change(voter, &request, call) : error_set(&call->error, rc, "the request makes no sense");
+    rc = rc == ERRC_OK ? change(voter, &request, call) : error_set(&call->error, rc, "the request is malformed");
     if (rc != ERRC_OK) {
         rpc_call_finish(call, rc == ERRC_EXISTS ? ERRC_OK : rc);
     }

@@ -10,11 +10,12 @@ static enum errc level_check(const struct voter *voter, struct slice command, st
 {
     unsigned needed = meta_command_level(command);
     unsigned level = voter->stores.now != NULL ? machine_level(voter->stores.now->machine) : LEVEL_FIRST;
-    return needed <= level ? ERRC_OK
-                           : error_set(e, ERRC_UNSUPPORTED,
-                                       "this needs level %u, and the cluster is at level %u until every process "
-                                       "speaks a higher one: see 'cairn node list'",
-                                       needed, level);
+    return needed <= level
+               ? ERRC_OK
+               : error_set(
+                     e, ERRC_UNSUPPORTED,
+                     "this needs level %u, and the cluster is at level %u until every process supports a higher one: see 'cairn node list'",
+                     needed, level);
 }
 
 void voter_on_propose(struct rpc_call *call)
@@ -38,7 +39,7 @@ void voter_on_propose(struct rpc_call *call)
         return;
     }
     if (queue->bytes + call->head.len > VOTER_PENDING_BYTES_MAX) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_LIMIT, "too many commands wait"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_LIMIT, "too many commands are waiting"));
         return;
     }
     if (call->head.len > LOG_ENTRY_BYTES_MAX - 8) { /* count and length take 8 */

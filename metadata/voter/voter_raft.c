@@ -396,7 +396,8 @@ static void refusal_look(struct voter *voter, const struct core_message *message
     if (message->rejected == 0 || peer->refuses_ns == 0) {
         peer->refuses_ns = message->rejected == 0 ? 0 : now_ns;
     } else if (now_ns - peer->refuses_ns >= REFUSES_NS && !voter->lead.yields && voter_yield(voter)) {
-        voter_event(voter, "metadata_follower_lost_entries", "", "the lead is given to another voter, who sends them again");
+        voter_event(voter, "metadata_follower_lost_entries", "",
+                    "leadership is being transferred to another voter, which will resend the entries");
     }
 }
 
@@ -491,7 +492,7 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
 {
     /* No store: a checkpoint takes its place as soon as the last query has let go, and what came now would go with the log. */
     if (voter->life.dead || voter->raft.core == NULL || voter->peers == NULL || voter->stores.now == NULL) {
-        return error_set(&call->error, ERRC_UNAVAILABLE, "this voter takes no part now");
+        return error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not currently participating");
     }
     if (message->to != voter->dirs.state.raft_id || !sender_is(voter, call, message->from)) {
         return error_set(&call->error, ERRC_DENIED, "a message of voter %llu to voter %llu",
@@ -501,7 +502,7 @@ static enum errc message_check(struct voter *voter, struct rpc_call *call, const
         return error_set(&call->error, ERRC_UNAVAILABLE, "this voter started a moment ago");
     }
     if (message->entry_count > 0 && unwritten_bytes(voter) > UNWRITTEN_BYTES_MAX) {
-        return error_set(&call->error, ERRC_LIMIT, "too many entries wait for this voter's disk");
+        return error_set(&call->error, ERRC_LIMIT, "too many entries are waiting for this voter's disk");
     }
     return ERRC_OK;
 }

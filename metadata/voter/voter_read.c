@@ -61,7 +61,7 @@ void voter_on_read_index(struct rpc_call *call)
     uint64_t term = reads->term;
     spin_lock_give(&reads->lock);
     if (!led || !voter_leads(voter)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
         return;
     }
     if (is_applying) {

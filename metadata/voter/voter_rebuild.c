@@ -95,7 +95,7 @@ static enum errc others_remove(struct rebuild *rebuild, struct error *e)
     meta_query_encode(&question, &query);
     enum errc rc = machine_query(rebuild->machine, enc_slice(&question), false, &answer, e);
     if (rc == ERRC_OK && meta_cluster_reply_decode(enc_slice(&answer), &arena, &map) != ERRC_OK) {
-        rc = error_set(e, ERRC_CORRUPT, "the backup's map of the cluster makes no sense");
+        rc = error_set(e, ERRC_CORRUPT, "the backup's cluster map is malformed");
     }
     for (uint32_t i = 0; rc == ERRC_OK && i < map.node_count; i++) {
         const struct meta_node *node = &map.nodes[i];
@@ -116,7 +116,7 @@ static enum errc state_renew(struct rebuild *rebuild, struct error *e)
     uint32_t sub = 0;
     machine_position(rebuild->machine, &position, &sub);
     if (position == 0) {
-        return error_set(e, ERRC_CORRUPT, "the backup holds no state");
+        return error_set(e, ERRC_CORRUPT, "the backup contains no metadata");
     }
     enum errc rc = ERRC_OK;
     if (rebuild->config->complete) {

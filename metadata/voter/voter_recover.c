@@ -44,7 +44,7 @@ enum errc voter_recover(const struct voter_config *config, bool commit, struct v
     enum errc rc = start_states_read(start, e);
     rc = rc == ERRC_OK ? start_majority_check(start, e) : rc;
     if (rc == ERRC_OK && start->states[start->best].install_index != 0) {
-        rc = error_set(e, ERRC_CONFLICT, "a checkpoint was being installed here: this voter's state is not whole");
+        rc = error_set(e, ERRC_CONFLICT, "a checkpoint was being installed here: this voter's metadata is incomplete");
     }
     rc = rc == ERRC_OK ? start_logs_load(start, e) : rc;
     for (unsigned i = 0; i < voter->dirs.count && rc == ERRC_OK; i++) {

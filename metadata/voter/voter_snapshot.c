@@ -75,7 +75,7 @@ static enum errc piece_read(struct voter *voter, const struct snapshot_request *
     struct env *env = voter->env;
     struct voter_store *store = voter_store_acquire(voter);
     if (store == NULL) {
-        return error_set(e, ERRC_UNAVAILABLE, "the state is not there now");
+        return error_set(e, ERRC_UNAVAILABLE, "the metadata database is currently unavailable");
     }
     char *folder = checkpoint_path(voter->dirs.mirrors[store->mirror].mirror.dir, request->index, "");
     char *path = mem_format("%s/%.*s", folder, (int)request->name.len, (const char *)request->name.data);
@@ -103,7 +103,7 @@ static void on_piece(struct task *task)
         rc = ERRC_CORRUPT;
     }
     rc = rc == ERRC_OK ? piece_read(voter, &request, &call->reply, &call->error)
-                       : error_set(&call->error, rc, "the request for a checkpoint makes no sense");
+                       : error_set(&call->error, rc, "the request for a checkpoint is malformed");
     rpc_call_finish(call, rc);
     voter_reads_end(voter);
 }
@@ -112,7 +112,7 @@ void voter_on_snapshot_read(struct voter *voter, struct rpc_call *call)
 {
     struct snapshot_request request;
     if (snapshot_request_decode(call->head, &request) != ERRC_OK) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the request for a checkpoint makes no sense"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the request for a checkpoint is malformed"));
     } else if (request.kind == SNAPSHOT_DESCRIBE) {
         call->task.run = on_snapshot_call;
         executor_post(voter->executor, &call->task);
@@ -222,8 +222,10 @@ static enum errc seed_is_new(const struct seed *seed, const struct snapshot_desc
 {
     for (unsigned i = 0; i < description->members.count; i++) {
         if (description->members.list[i].id == seed->config.raft_id) {
-            return error_set(e, ERRC_CONFLICT, "this voter is a member already, and its metadata is gone from '%s': let another one "
-                             "join with an empty --data, then 'cairn metadata remove' this one", seed->config.dir.path);
+            return error_set(e, ERRC_CONFLICT,
+                             "this voter is a member already, but its metadata is missing from '%s': join a new one with an empty --data, "
+                             "then remove this one with 'cairn metadata remove'",
+                             seed->config.dir.path);
         }
     }
     return ERRC_OK;

@@ -55,7 +55,7 @@ enum errc start_logs_load(struct start *start, struct error *e)
     if (start->base < 0) {
         return error_set(e, start->last.code != ERRC_OK ? start->last.code : ERRC_NOT_FOUND,
                          "no current mirror of the metadata can be read: %s",
-                         start->last.code != ERRC_OK ? start->last.text : "none is there");
+                         start->last.code != ERRC_OK ? start->last.text : "none was found");
     }
     return ERRC_OK;
 }
@@ -68,7 +68,7 @@ static enum errc tail_append(struct mirror *mirror, const struct log_contents *o
     uint32_t chain = own->chain;
     if (start_log_last(own) + 1 < base->first_index ||
         (start_log_last(own) >= base->first_index && base->entries[start_log_last(own) - base->first_index].chain != chain)) {
-        return error_set(e, ERRC_CONFLICT, "the log of '%s' is not the beginning of the newest one", mirror->dir);
+        return error_set(e, ERRC_CONFLICT, "the log of '%s' diverges from the newest log", mirror->dir);
     }
     enum errc rc = ERRC_OK;
     for (uint64_t index = start_log_last(own) + 1; index <= start_log_last(base) && rc == ERRC_OK; index++) {
@@ -104,7 +104,7 @@ void start_mirror_settle(struct start *start, unsigned i)
     if (own->first_index > 1 &&
         (checkpoint_newest(voter->env, mirror->mirror.dir, start_log_last(own), &info, NULL) != ERRC_OK ||
          info.index + 1 < own->first_index)) {
-        voter_event(voter, "metadata_checkpoint_unusable", mirror->path, "a new one is made");
+        voter_event(voter, "metadata_checkpoint_unusable", mirror->path, "creating a new checkpoint");
         voter_checkpoint_now(voter); /* on all mirrors */
     }
 }
@@ -302,8 +302,9 @@ static enum errc core_open(struct start *start, struct error *e)
     /* Without peers, now and later, it leads at once in its old term, and all that its log holds is committed. */
     if (update->append_index != 0 ||
         (voter->peers == NULL && (!update->leader || update->hard_state || update->commit_index != start_log_last(log)))) {
-        return error_set(e, ERRC_INTERNAL, voter->peers == NULL ? "raft did not take the lead of a single voter: was this "
-                         "data part of a cluster?" : "raft began with an entry of its own");
+        return error_set(e, ERRC_INTERNAL,
+                         voter->peers == NULL ? "the single voter did not become leader: was this data part of a cluster?"
+                                              : "raft began with an entry of its own");
     }
     voter_log_open(voter, log);
     return ERRC_OK;

@@ -184,8 +184,8 @@ void voter_fetch_settled(struct voter *voter); /* what it brought is installed, 
 void voter_on_member(struct rpc_call *call); /* RAFT_MEMBER, on the voter's executor */
 
 /* voter_install.c */
-#define VOTER_AHEAD_TEXT "the state here goes beyond the log, which had not yet come from the leader: this voter can't go on alone"
-#define VOTER_AWAY_TEXT "too few of the directories that keep the metadata answer"
+#define VOTER_AHEAD_TEXT "this voter cannot continue alone: its database is ahead of the log that it had received from the leader"
+#define VOTER_AWAY_TEXT  "too few of the metadata directories are responding"
 void voter_die(struct voter *voter, const char *text);
 void voter_install(struct voter *voter); /* idle: the checkpoint install_wanted becomes the state */
 void voter_event(struct voter *voter, const char *event, const char *path, const char *text);

@@ -179,7 +179,7 @@ static enum errc store_existing(struct voter *voter, unsigned index, const struc
         return rc;
     }
     rc = store_fits(voter, *ret_store, log) ? store_replay(*ret_store, log, until, e)
-                                            : error_set(e, ERRC_CONFLICT, "the state store does not fit the log");
+                                            : error_set(e, ERRC_CONFLICT, "the state store does not match the log");
     if (rc != ERRC_OK) {
         voter_store_release(*ret_store);
     }
@@ -209,7 +209,7 @@ static enum errc store_restored(struct voter *voter, unsigned index, const struc
         return rc;
     }
     rc = store_fits(voter, *ret_store, log) ? store_replay(*ret_store, log, until, e)
-                                            : error_set(e, ERRC_CORRUPT, "the checkpoint does not reach the log");
+                                            : error_set(e, ERRC_CORRUPT, "there is a gap between the checkpoint and the log");
     if (rc != ERRC_OK) {
         voter_store_release(*ret_store);
     }
@@ -245,7 +245,7 @@ enum errc voter_store_open(struct voter *voter, const struct log_contents *log, 
             last = why;
         }
     }
-    return error_set(e, last.code != ERRC_OK ? last.code : ERRC_CORRUPT, "no state of the metadata can be opened: %s",
+    return error_set(e, last.code != ERRC_OK ? last.code : ERRC_CORRUPT, "no copy of the metadata database can be opened: %s",
                      last.code != ERRC_OK ? last.text : "no mirror");
 }
 

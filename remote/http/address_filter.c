@@ -27,7 +27,7 @@ const char *address_filter_refusal(struct address_filter filter, const struct so
         memcpy(bytes, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, 16);
     }
     if (filter.public_only && !address_is_public(bytes)) {
-        return "its address is not public, and the provider is not of root's account";
+        return "its address is not public, and the provider does not belong to root's account";
     }
     if (filter.forbidden != NULL && policy_ranges_hold(slice_str(filter.forbidden), bytes)) {
         return ADDRESS_FORBIDDEN_TEXT;

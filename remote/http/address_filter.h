@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#define ADDRESS_FORBIDDEN_TEXT "its address is one of --forbid-targets"
+#define ADDRESS_FORBIDDEN_TEXT "its address is blocked by --forbid-targets"
 
 struct address_filter {
     const char *forbidden; /* the ranges of --forbid-targets; NULL: none */

@@ -84,7 +84,7 @@ static curl_socket_t on_socket_wanted(void *data, curlsocktype purpose, struct c
     }
     const char *refusal = address_filter_refusal(filter, &address->addr);
     if (refusal != NULL) {
-        transfer->refusal = is_proxy ? "the address of its proxy is one of --forbid-targets" : refusal;
+        transfer->refusal = is_proxy ? "the address of its proxy is blocked by --forbid-targets" : refusal;
         return CURL_SOCKET_BAD;
     }
     if (transfer->phase == TRANSFER_RESOLVING) {
@@ -459,7 +459,7 @@ static void attempt_run(struct http_client *client, struct http_call *call)
     http_call_start(client, call);
     while (call->outcome == HTTP_CALL_RUNNING) {
         if (call_should_stop(call)) {
-            transfer_end(call->transfer, HTTP_CALL_CANCELED, "this process stops");
+            transfer_end(call->transfer, HTTP_CALL_CANCELED, "this process is stopping");
             return;
         }
         http_client_work(client);

@@ -94,7 +94,7 @@ static enum reason offer(struct lane *lane, struct sending *sending)
     s3_call_header(&call, S3_REPLICA_HEADER, slice_str("1"));
     enum reason reason = offer_run(lane, &call, enc_slice(&bytes));
     if (reason == REASON_REFUSED && manifest.seals_tags) { /* a flag that older ones do not know */
-        reason = lane_fail(lane, reason, "it is encrypted, which needs level 10 at the stand-by. That has answered %s", lane->problem);
+        reason = lane_fail(lane, reason, "it is encrypted, which needs level 10 at the standby. The standby answered %s", lane->problem);
     }
     sending->is_there = reason == REASON_NONE;
     reason = slice_equal_str(s3_call_answer_text(&call, "Code"), "NoSuchVersion") ? REASON_NONE : reason;

@@ -44,7 +44,7 @@ enum reason lane_look(struct lane *lane, const struct meta_version_ref *version)
     const enum reason reason = lane_ask(lane, &lane->version, &query);
     lane->had_sealed_tags = reason == REASON_NONE && meta_is_envelope(*tags);
     if (lane->had_sealed_tags && tags_open(lane->partner->shop->store->keys, &lane->version.arena, tags) != ERRC_OK) {
-        return lane_fail(lane, REASON_SOURCE, "the sealed tags of a version do not open");
+        return lane_fail(lane, REASON_SOURCE, "the tags of a version cannot be decrypted");
     }
     return reason;
 }
@@ -158,14 +158,15 @@ enum reason lane_probe(struct lane *lane, bool *ret_is_cairn)
     *ret_is_cairn = s3_call_answer_header(&call, S3_REPLICA_HEADER).len > 0;
     bool is_mirror = lane->errand->slot == META_SLOT_MIRROR;
     if (reason == REASON_NONE && (is_mirror ? !*ret_is_cairn : !slice_equal_str(s3_call_answer_text(&call, "Status"), "Enabled"))) {
-        reason = lane_fail(lane, REASON_BUCKET, is_mirror ? "the bucket %.*s is not one of a Cairn that takes replicas"
-                                                          : "versioning is not enabled in its bucket %.*s", (int)bucket.len,
-                                                          (const char *)bucket.data);
+        reason = lane_fail(lane, REASON_BUCKET,
+                           is_mirror ? "the bucket %.*s is not on a Cairn store that accepts replicas"
+                                     : "versioning is not enabled in its bucket %.*s",
+                           (int)bucket.len, (const char *)bucket.data);
     } else if (slice_equal_str(s3_call_answer_header(&call, S3_REPLICA_HEADER), origin)) {
-        reason = lane_fail(lane, REASON_BUCKET, "the destination is this very bucket");
+        reason = lane_fail(lane, REASON_BUCKET, "the destination is the source bucket itself");
     } else if (reason == REASON_DENIED) {
-        reason = lane_fail(lane, REASON_KEYS, "these keys may not s3:GetBucketVersioning of its bucket %.*s", (int)bucket.len,
-                           (const char *)bucket.data);
+        reason = lane_fail(lane, REASON_KEYS, "the remote's keys are not allowed s3:GetBucketVersioning on its bucket %.*s",
+                           (int)bucket.len, (const char *)bucket.data);
     }
     s3_call_end(&call);
     return reason == REASON_NONE || reason_waits(reason) ? reason : REASON_BUCKET;

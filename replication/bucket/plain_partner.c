@@ -306,7 +306,7 @@ static enum reason leading_slash_check(struct lane *lane)
     if (leading_slashes(s3_call_answer_text(&begin, "Key")) == leading_slashes(lane->key)) {
         atomic_store(&lane->partner->keeps_leading_slashes, true);
     } else {
-        reason = lane_fail(lane, REASON_REFUSED, "the other side drops the leading slash of a key, and would overwrite another object");
+        reason = lane_fail(lane, REASON_REFUSED, "the remote drops the leading slash of a key, and would overwrite another object");
     }
     s3_call_end(&end);
     s3_call_end(&begin);

@@ -64,14 +64,17 @@ static enum errc rest_read(struct remote_config *config, struct error *e)
     const char *url = target_config_text(target, "url", ""), *rates = target_config_text(target, "bandwidth", NULL);
     config->parallel = target_config_number(target, "parallel", PARALLEL);
     if (target->path[0] != '\0' || strpbrk(url, "?#") != NULL || target_config_text(target, "format", NULL) != NULL) {
-        return error_set(e, ERRC_INVALID, "a remote is a service, as %s: rules name its buckets; and it has no format",
+        return error_set(e, ERRC_INVALID,
+                         "a remote's URL must look like %s, without a bucket (rules name the buckets), and 'format' is not allowed",
                          remote_kind.example);
     }
     if (config->parallel > REMOTE_PARALLEL_MAX) {
-        return error_set(e, ERRC_INVALID, "'parallel' is %d at most", REMOTE_PARALLEL_MAX);
+        return error_set(e, ERRC_INVALID, "'parallel' must be at most %d", REMOTE_PARALLEL_MAX);
     }
     if (rates != NULL && !remote_rates_read(rates, config->rates)) {
-        return error_set(e, ERRC_INVALID, "'bandwidth' is bytes a second, 10kB at least: 50MiB, or by hours of UTC 8-18=10MiB,100MiB");
+        return error_set(
+            e, ERRC_INVALID,
+            "'bandwidth' must be at least 10kB per second, such as 50MiB, or a schedule in UTC hours, such as 8-18=10MiB,100MiB");
     }
     const bool uses_virtual_hosts = strcmp(target_config_text(target, "addressing", "path"), "virtual") == 0;
     if (uses_virtual_hosts && (strchr(target->host, ':') != NULL || target->host[strspn(target->host, "0123456789.")] == '\0')) {

@@ -185,7 +185,9 @@ static void test_run(struct replicator *replicator)
         ? memmem(call.answer.data != NULL ? call.answer.data : (const uint8_t *)"", call.answer.len, "<ListAllMyBucketsResult", 23) != NULL
                                        : slice_equal_str(s3_call_answer_text(&call, "Code"), "AccessDenied");
     (void)snprintf(replicator->turn.problem, sizeof(replicator->turn.problem), "%s",
-                   is_s3 ? "" : reason == REASON_NONE ? "it answers, but not as S3 does" : replicator->lanes[0].problem);
+                   is_s3                   ? ""
+                   : reason == REASON_NONE ? "its response is not a valid S3 response"
+                                           : replicator->lanes[0].problem);
     s3_call_end(&call);
 }
 

@@ -22,7 +22,7 @@ static enum errc setting_put(struct service_context *process, const char *name, 
     uint8_t outcome = META_OK;
     enum errc rc = site_propose(process, command, is_mirrors, &outcome, e);
     enc_free(value);
-    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "the setting was not taken");
+    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "the setting could not be saved");
 }
 
 static void text_decode(struct dec *dec, char *text, size_t bytes)
@@ -98,7 +98,9 @@ enum errc site_beat_put(struct service_context *process, const struct site_beat 
     enum errc rc = site_propose(process, (struct meta_command){ .type = META_CMD_JOB_STEP, .job_step = { .count = 1, .changes = &change } },
                                 false, &outcome, e);
     enc_free(&value);
-    return rc != ERRC_OK || outcome == META_OK ? rc : error_set(e, ERRC_UNAVAILABLE, "another process has counted meanwhile");
+    return rc != ERRC_OK || outcome == META_OK
+               ? rc
+               : error_set(e, ERRC_UNAVAILABLE, "another process updated the site's heartbeat concurrently");
 }
 
 /* ---- the report ---- */

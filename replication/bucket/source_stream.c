@@ -93,7 +93,7 @@ static void inline_hold(struct source_stream *stream, struct slice bytes)
     if (stream->seal == NULL || small_seal_open(stream->seal, bytes, text)) {
         stream->held = stream->seal != NULL ? slice_of(text, bytes.len) : bytes;
     } else {
-        stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "it cannot be read: sealed bytes do not open");
+        stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "it cannot be read: the data cannot be decrypted");
     }
 }
 
@@ -140,7 +140,7 @@ uint32_t source_stream_begin_stored(struct source_stream *stream, struct parcel_
     session_read_begin(session, &stream->pin);
     for (; stream->at < stream->end && range_ask(stream); stream->at = reply->extents_until) {
         if (reply->extents_until <= stream->at || reply->extent_count > EXTENT_REFS_MAX - source->extent_count) {
-            stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "its references do not fit its size");
+            stream->reason = lane_fail(stream->lane, REASON_DAMAGED, "its references do not match its size");
             break;
         }
         source->index = source->extent_count == 0 ? reply->index : source->index;

@@ -129,8 +129,8 @@ static enum reason call_run(struct run *run, struct s3_call *call, uint64_t leng
     run->transfer->is_there = lane->errand->is_cairn && slice_equal_str(code, "ConditionalRequestConflict");
     if (reason == REASON_REFUSED && call->status == 501 && run->key->wrap.mode != SSE_NONE) {
         reason = lane_fail(
-            lane, reason, "it is %s, and is not to lie there in clear: %s. It has answered %s", sse_name(run->key->wrap.mode),
-            lane->errand->is_cairn ? "upgrade the other side to level 10" : "have the other side offer that encryption", lane->problem);
+            lane, reason, "it is %s and must not be stored unencrypted: %s. The remote answered %s", sse_name(run->key->wrap.mode),
+            lane->errand->is_cairn ? "upgrade the remote to level 10" : "enable that encryption on the remote", lane->problem);
     }
     return stream.reason != REASON_NONE ? stream.reason : reason;
 }
@@ -141,7 +141,7 @@ static enum reason sealing_check(const struct run *run, const struct s3_call *ca
     if (reason != REASON_NONE || run->key->seal == NULL || s3_call_answer_header(call, SSE_HEADER).len > 0) {
         return reason;
     }
-    return lane_fail(run->lane, REASON_REFUSED, "it is %s, and the other side has taken it without encrypting it: have it offer that",
+    return lane_fail(run->lane, REASON_REFUSED, "it is %s, but the remote stored it without encrypting it: enable that encryption there",
                      sse_name(run->key->wrap.mode));
 }
 

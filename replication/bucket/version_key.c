@@ -36,8 +36,11 @@ static enum reason unwrap(struct lane *lane, struct version_key *key, const stru
     if (status == KEY_OK) {
         return REASON_NONE;
     }
-    return lane_fail(lane, lane->awaits_keys ? REASON_SOURCE : status == KEY_DAMAGED ? REASON_DAMAGED : REASON_DENIED, "its key%s: %s",
-                     status == KEY_DENIED ? ", for who has put the rules" : "", key->task.message);
+    return lane_fail(lane,
+                     lane->awaits_keys       ? REASON_SOURCE
+                     : status == KEY_DAMAGED ? REASON_DAMAGED
+                                             : REASON_DENIED,
+                     "its key%s: %s", status == KEY_DENIED ? ", used as the author of the rules" : "", key->task.message);
 }
 
 static enum reason author_unwrap(struct lane *lane, struct version_key *key, struct slice author)
@@ -47,9 +50,10 @@ static enum reason author_unwrap(struct lane *lane, struct version_key *key, str
     const enum errc rc = shop->author_find(shop->process, author, &principal);
     lane->awaits_keys = rc != ERRC_OK && rc != ERRC_NOT_FOUND;
     if (rc != ERRC_OK) {
-        return lane->awaits_keys ? lane_fail(lane, REASON_SOURCE, "who has put the rules cannot be looked up: %s", errc_text(rc))
-                                 : lane_fail(lane, REASON_DENIED, "the access key %.*s, which has put the rules, is gone or disabled: "
-                                                                  "put them again", (int)author.len, (const char *)author.data);
+        return lane->awaits_keys
+                   ? lane_fail(lane, REASON_SOURCE, "the author of the rules cannot be looked up: %s", errc_text(rc))
+                   : lane_fail(lane, REASON_DENIED, "the access key %.*s, which put the rules, is deleted or disabled: put them again",
+                               (int)author.len, (const char *)author.data);
     }
     const enum reason reason = unwrap(lane, key, principal);
     principal_unref(principal);
@@ -75,14 +79,14 @@ static enum reason version_open(struct lane *lane, const struct meta_replication
     const enum sse_mode mode = key->wrap.mode;
     if (mode == SSE_CUSTOMER) {
         return lane_fail(lane, REASON_REFUSED,
-                         "it is SSE-C, which only another Cairn takes without its key: copy it with a client that has that");
+                         "it is SSE-C, which can be replicated only to another Cairn: copy it with a client that has the key");
     }
     if (sse_has_kms(mode) && !rule->kms) {
         return lane_fail(lane, REASON_REFUSED, "it is %s: give its rule SseKmsEncryptedObjects and a ReplicaKmsKeyID", sse_name(mode));
     }
     const enum reason reason = sse_has_kms(mode) ? author_unwrap(lane, key, rule->author) : unwrap(lane, key, NULL);
     if (reason == REASON_NONE && envelope_open(&key->task.seal, &lane->version.arena, &lane->version.op.object) != ERRC_OK) {
-        return lane_fail(lane, REASON_DAMAGED, "its envelope does not open");
+        return lane_fail(lane, REASON_DAMAGED, "its envelope cannot be decrypted");
     }
     key->seal = &key->task.seal;
     return reason;

@@ -15,7 +15,10 @@ static void hold_note(struct site_mirrors *mirrors, const struct destination_sta
     bool has_problem = waits || state->lag.failed > 0;
     if (mirrors->held_by[0] == '\0' && (has_problem || state->is_catching_up)) {
         (void)snprintf(mirrors->held_by, sizeof(mirrors->held_by), "the bucket %.*s %s%.140s", (int)state->bucket.len,
-                       (const char *)state->bucket.data, waits ? "waits: " : has_problem ? "has failed versions: " : "catches up",
+                       (const char *)state->bucket.data,
+                       waits         ? "waits: "
+                       : has_problem ? "has failed versions: "
+                                     : "is catching up",
                        has_problem ? state->progress.problem : "");
     }
 }

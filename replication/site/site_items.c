@@ -80,7 +80,9 @@ static unsigned mirror_propose(struct service_context *process, const struct met
 {
     uint8_t outcome = META_OK;
     unsigned status = site_status_of(site_propose(process, *command, true, &outcome, e));
-    return status != 200 || outcome == META_OK ? status : identity_fail(e, SITE_ITEM_REFUSED, "its metadata refuse: outcome %u", outcome);
+    return status != 200 || outcome == META_OK
+               ? status
+               : identity_fail(e, SITE_ITEM_REFUSED, "its metadata service refused the change: outcome %u", outcome);
 }
 
 /* ---- identities ---- */
@@ -140,7 +142,7 @@ static unsigned kms_level_check(struct service_context *process, struct slice na
     if (meta_level_read(process, &level, e) != ERRC_OK) {
         return 503;
     }
-    return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the stand-by: upgrade all of it");
+    return level >= META_SEAL_LEVEL ? 200 : refuse(e, "the record", name, "needs level 10 at the standby: upgrade all of its processes");
 }
 
 static unsigned identity_take(struct service_context *process, struct slice name, const struct slice *value, struct error *e)
@@ -150,7 +152,7 @@ static unsigned identity_take(struct service_context *process, struct slice name
     struct identity_terms terms;
     bool is_indexed = false;
     if (name.len >= IDENTITY_RECORD_NAME_BYTES || (value != NULL && value->len == 0)) {
-        return refuse(e, "the record", name, "cannot be read at the first site: delete it and make it anew");
+        return refuse(e, "the record", name, "cannot be read at the primary site: delete it and create it again");
     }
     unsigned status = kms_level_check(process, name, e);
     status = status == 200 ? index_ensure(process, &is_indexed, e) : status;
@@ -247,7 +249,7 @@ static unsigned bucket_take(struct service_context *process, struct slice name, 
     };
     META_CALL(call);
     if (name.len > BUCKET_NAME_BYTES_MAX || (value != NULL && !bucket_decode(*value, &wanted))) {
-        return refuse(e, "the bucket", name, "makes no sense");
+        return refuse(e, "the bucket", name, "is malformed");
     }
     unsigned status = http_status_of(meta_call_bucket(process, &call, name, e));
     const struct meta_bucket *there = status == 200 && call.op.buckets.count > 0 ? &call.op.buckets.buckets[0] : NULL;
@@ -379,11 +381,11 @@ static unsigned document_take(struct service_context *process, struct slice buck
 {
     META_CALL(call);
     if (name.data[0] >= META_DOC_COUNT || (KINDS_MIRRORED & META_DOC_BIT(name.data[0])) == 0 || name.len > 1 + META_DOCUMENT_NAME_MAX) {
-        return refuse(e, "a document of the bucket", bucket, "is of a kind that it does not take: upgrade it");
+        return refuse(e, "a configuration of the bucket", bucket, "is of a kind that the standby does not support: upgrade the standby");
     }
     unsigned status = http_status_of(meta_call_bucket(process, &call, bucket, e));
     if (status == 200 && call.op.buckets.count == 0) {
-        status = refuse(e, "the bucket", bucket, "is not there");
+        status = refuse(e, "the bucket", bucket, "does not exist");
     } else if (status == 200) {
         const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
             call.op.buckets.buckets[0].id, { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY }, value == NULL } };
@@ -415,7 +417,7 @@ unsigned site_item_take(struct service_context *process, const struct site_place
                         struct error *e)
 {
     if (name.len == 0) {
-        return server_fail(e, 400, "an item has a name");
+        return server_fail(e, 400, "an item must have a name");
     }
     switch (place->scope) {
     case SITE_IDENTITIES:

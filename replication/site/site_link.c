@@ -48,7 +48,8 @@ unsigned site_link_open(struct site_link *link, struct service_context *process,
     }
     const struct target *remote = status == 200 ? target_list_find(&list, slice_str(state->remote)) : NULL;
     if (status == 200 && remote == NULL) {
-        status = identity_fail(e, 404, "there is no remote '%s': 'cairn remote add' it, with the root keys of that site", state->remote);
+        status = identity_fail(e, 404, "there is no remote '%s': add it with 'cairn remote add', using the root keys of that site",
+                               state->remote);
     } else if (status == 200 && (link->link == NULL || !slice_equal(enc_slice(&link->box), remote->box))) {
         status = link_make(link, process, remote, stops, e);
     }
@@ -67,8 +68,9 @@ static unsigned refusal_read(const struct s3_call *call, struct error *e)
     duty_record_text(text, sizeof(text), slice_str(why != NULL ? why : ""));
     bool is_ours = why != NULL && call->status >= 400 && call->status < 600;
     json_decref(json);
-    return is_ours ? identity_fail(e, (unsigned)call->status, "the other site: %s", text)
-                   : identity_fail(e, 502, "the other site answers %ld, and not as a Cairn that knows of sites", call->status);
+    return is_ours
+               ? identity_fail(e, (unsigned)call->status, "the other site: %s", text)
+               : identity_fail(e, 502, "the other site answers %ld, and does not appear to be a Cairn that supports sites", call->status);
 }
 
 unsigned site_link_ask(struct site_link *link, struct site_message message, struct error *e)

@@ -171,7 +171,7 @@ static unsigned place_copy(struct round *round, struct site_place place, const s
     bool is_buckets = place.scope == SITE_BUCKETS;
     const struct site_copy copy = { place, items != NULL ? items : &read, is_buckets ? &round->mirrors.closed : NULL,
                                     is_buckets ? on_bucket_refused : on_refused, round };
-    unsigned status = watch->process->hooks->leads(watch->process) ? 200 : server_fail(&round->e, 503, "another voter leads");
+    unsigned status = watch->process->hooks->leads(watch->process) ? 200 : server_fail(&round->e, 503, "another voter is the leader");
     status = status == 200 && items == NULL ? site_items_read(watch->process, &place, &read, &round->e) : status;
     status = status == 200 ? site_link_copy(&watch->link, &copy, &round->e) : status;
     site_items_end(&read);
@@ -233,7 +233,8 @@ static unsigned bucket_copy(struct round *round, struct site_item *bucket)
     bucket->revision = round->refusals == refusals ? bucket->revision : 0;
     if (status == 200 && round->refusals == refusals && site_mirrors_find(&round->mirrors, bucket->id) == NULL) {
         status = http_status_of(mirror_set(round->watch->process, bucket->id, round->state->remote, &outcome, &round->e));
-        hold(round, outcome == META_TOO_LARGE ? "a bucket has too many readers for a mirror: see 'cairn journal'" : "a new bucket begins");
+        hold(round, outcome == META_TOO_LARGE ? "a bucket has too many readers for a mirror: see 'cairn journal'"
+                                              : "mirroring of a new bucket is starting");
     }
     return status;
 }

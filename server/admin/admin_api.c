@@ -174,7 +174,7 @@ struct admin_answer admin_verb_run(struct admin_turn *run, const struct admin_ro
     struct arena arena;
     arena_init(&arena, ADMIN_ARENA_BYTES);
     if (s3_query_parse(&arena, raw_query, &params, &count) != ERRC_OK) {
-        answer = admin_answer_error(400, "the query makes no sense");
+        answer = admin_answer_error(400, "the query is malformed");
     } else if (body.len > 0 && (query.body = json_loadb((const char *)body.data, body.len, 0, NULL)) == NULL) {
         answer = admin_answer_error(400, "the body is not JSON");
     } else if (!admin_audit_has_room(query.body)) {

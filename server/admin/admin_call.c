@@ -107,7 +107,7 @@ static void on_piece(void *data, struct http_request *http, const struct http_pi
 {
     struct admin_call *call = data;
     if (piece->code != ERRC_OK) {
-        admin_call_fail(call, piece->code == ERRC_TIMEOUT ? 408 : 400, "the body did not come whole");
+        admin_call_fail(call, piece->code == ERRC_TIMEOUT ? 408 : 400, "the request body is incomplete");
     } else if (piece->data.len > ADMIN_BODY_BYTES_MAX - call->body.len) {
         admin_call_fail(call, 413, TOO_LARGE);
     } else {

@@ -24,11 +24,11 @@ static struct admin_answer answer_take(const struct rpc_call *call)
 {
     struct admin_reply reply;
     if (admin_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK) {
-        return admin_answer_error(503, "the leading voter's answer makes no sense");
+        return admin_answer_error(503, "the leader's response is malformed");
     }
     char *text = malloc(reply.text.len + 1); /* as json_dumps() gives it */
     if (text == NULL) {
-        return admin_answer_error(503, "no memory");
+        return admin_answer_error(503, "out of memory");
     }
     memcpy(text, reply.text.data, reply.text.len);
     text[reply.text.len] = '\0';
@@ -49,7 +49,7 @@ static struct admin_answer reply_take(struct admin_turn *run, struct admin_forwa
     } else if (call->status == ERRC_UNAVAILABLE) {
         admin_repeat(&run->wait, 0); /* with the next voter */
     } else {
-        char *text = mem_format("the leading voter did not answer, and may have done it: %s",
+        char *text = mem_format("the leader did not answer, but may have carried out the request: %s",
                                 call->error.code != ERRC_OK ? call->error.text : errc_text(call->status));
         answer = admin_answer_error(503, text);
         mem_free(text);
@@ -110,7 +110,7 @@ static void forwarded_step(struct admin_turn *run)
     bool known = route != NULL && admin_route_is_nodes(route) == (run->server->voter == NULL);
     free(forwarded->answer.text);
     forwarded->answer = known ? admin_verb_run(run, route, request->query, request->body)
-                              : admin_answer_error(404, "the process that was asked does not know this request");
+                              : admin_answer_error(404, "the receiving process does not support this request");
 }
 
 static void forwarded_finish(struct admin_turn *run)
@@ -124,7 +124,7 @@ static void forwarded_finish(struct admin_turn *run)
     }
     if (strlen(answer.text) > ADMIN_FORWARD_TEXT_BYTES_MAX) {
         free(answer.text);
-        answer = admin_answer_error(503, "the answer is too long: ask the voter that leads, see 'cairn metadata list'");
+        answer = admin_answer_error(503, "the response is too long to forward: send the request to the leader (see 'cairn metadata list')");
     }
     const struct admin_reply reply = { answer.status, slice_str(answer.text) };
     admin_reply_encode(&call->reply, &reply);
@@ -136,14 +136,14 @@ static void forwarded_finish(struct admin_turn *run)
 void admin_forwarded(struct server *server, struct rpc_call *call)
 {
     if (server->voter != NULL && !voter_leads(server->voter)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
         return;
     }
     struct forwarded *forwarded = mem_zalloc(sizeof(*forwarded));
     *forwarded = (struct forwarded){ .run = { .server = server, .step = forwarded_step, .finish = forwarded_finish }, .call = call };
     if (admin_request_decode(call->head, &forwarded->request) != ERRC_OK) {
         mem_free(forwarded);
-        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the admin request makes no sense"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_CORRUPT, "the admin request is malformed"));
         return;
     }
     admin_turn_start(&forwarded->run);

@@ -159,7 +159,7 @@ static bool authorize(struct call_gate *entry)
     struct admin_gate *admin = container_of(entry, struct admin_gate, entry);
     struct admin_caller *caller = &admin->caller;
     const struct principal *principal = entry->gate.principal;
-    struct access_ground ground = { .why = "it is not of root's account ('cairn user create NAME --account root')" };
+    struct access_ground ground = { .why = "the user is not in root's account ('cairn user create NAME --account root')" };
     const char *action = operator_action_text(admin->need.action);
     caller_fill(entry, caller);
     if (admin_storage_key_opens(principal, admin_target_path(entry->gate.http->target))) {
@@ -175,7 +175,7 @@ static bool authorize(struct call_gate *entry)
     caller->only_own = own_keys_may(admin, principal);
     if (!caller->only_own) {
         refuse(caller, 403,
-               action == NULL ? "access denied: this takes the root keys"
+               action == NULL ? "access denied: this requires the root keys"
                               : arena_format(&entry->gate.http->arena, "access denied: %s may not %s: %s", caller->arn, action,
                                              ground.why != NULL ? ground.why : "a policy forbids it"));
     }
@@ -199,7 +199,7 @@ static void on_end(struct call_gate *entry)
         refuse(caller, 503, entry->gate.message);
         break;
     case GATE_UNAVAILABLE:
-        refuse(caller, 503, "the metadata do not say whose keys these are: try again, or with the root keys");
+        refuse(caller, 503, "the access key cannot be looked up in the metadata: try again, or use the root keys");
         break;
     case GATE_TOO_LARGE:
         refuse(caller, 413, "the body is too large");

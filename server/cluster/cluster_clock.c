@@ -49,7 +49,7 @@ static void round_end(struct cluster_clock *clock)
         clock->said_ns = now_ns;
         LOG_ERROR(log_event("clock_is_off"), log_u64("seconds", (uint64_t)llabs(clock->nearest_ms) / 1000),
                   log_text("direction", clock->nearest_ms > 0 ? "ahead of every voter" : "behind every voter"),
-                  log_text("note", "from 900 s on every client is refused"));
+                  log_text("note", "at a difference of 900 s or more, every client is refused: correct the clock"));
     }
     cluster_duty_sleep(&clock->duty, clock->older ? ASK_OLDER_MS : ASK_MS);
 }
@@ -142,7 +142,7 @@ enum errc cluster_clock_answer(struct server *server, struct rpc_call *call)
     struct dec dec = dec_of(call->head);
     uint64_t theirs_ms = dec_u64(&dec);
     if (call->peer == NULL || !dec_done(&dec)) {
-        return error_set(&call->error, ERRC_CORRUPT, "the question for the time makes no sense");
+        return error_set(&call->error, ERRC_CORRUPT, "the time request is malformed");
     }
     cluster_hearing_clock(server->cluster, call->peer->node, (int64_t)(theirs_ms - now_ms));
     enc_u64(&call->reply, now_ms);

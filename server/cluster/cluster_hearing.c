@@ -219,9 +219,9 @@ static enum errc id_refuse(struct server *server, const struct rpc_peer *peer, s
     bool both = heard->other_ns != 0 && heard->at_ns > heard->other_ns && now_ns - heard->other_ns < CLUSTER_SILENT_NS;
     heard->other_ns = now_ns;
     if (!both) {
-        return error_set(e, ERRC_UNAVAILABLE, "a process with this node id spoke a moment ago");
+        return error_set(e, ERRC_UNAVAILABLE, "a process with this node id was active a moment ago");
     }
-    (void)error_set(e, ERRC_CONFLICT, "another process runs with this node id%s%s: a copy of its --data can't join it",
+    (void)error_set(e, ERRC_CONFLICT, "another process runs with this node id%s%s: a copy of its --data cannot join the cluster",
                     heard->address[0] != '\0' ? ", at " : "", heard->address);
     if (heard->other_logged_ns == 0 || now_ns - heard->other_logged_ns >= REFUSAL_LOG_NS) {
         heard->other_logged_ns = now_ns;
@@ -234,7 +234,7 @@ static enum errc id_refuse(struct server *server, const struct rpc_peer *peer, s
 static enum errc full_refuse(struct cluster *cluster, const struct rpc_peer *peer, struct error *e)
 {
     uint64_t now_ns = env_now_ns(cluster->server->env);
-    (void)error_set(e, ERRC_LIMIT, "a voter hears %d storage nodes and gateways at most", CLUSTER_NODES_MAX);
+    (void)error_set(e, ERRC_LIMIT, "a voter supports at most %d storage nodes and gateways", CLUSTER_NODES_MAX);
     if (cluster->hearing.logged_ns == 0 || now_ns - cluster->hearing.logged_ns >= REFUSAL_LOG_NS) {
         cluster->hearing.logged_ns = now_ns;
         LOG_ERROR(log_event("heartbeat_refused"), log_text("peer", peer->address), log_error_of(e));

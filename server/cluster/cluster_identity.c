@@ -62,7 +62,7 @@ static enum errc token_parse(const char *text, struct token *ret, struct error *
             return ERRC_OK;
         }
     }
-    return error_set(e, ERRC_INVALID, "--token is not a token of 'cairn token create'");
+    return error_set(e, ERRC_INVALID, "--token is not a token from 'cairn token create'");
 }
 
 static enum errc node_id_of(const char *key_pem, struct node_id *ret_node, struct error *e)
@@ -181,7 +181,7 @@ static enum errc join_ask(struct server *server, struct tls_context *tls, const 
     if (rc != ERRC_OK) {
         (void)error_set(e, rc, "joining at %s: %s", address, call.error.code != ERRC_OK ? call.error.text : errc_text(rc));
     } else if (cluster_join_reply_decode(enc_slice(&call.reply), &reply) != ERRC_OK) {
-        rc = error_set(e, ERRC_CORRUPT, "joining at %s: the answer makes no sense", address);
+        rc = error_set(e, ERRC_CORRUPT, "joining at %s: the answer is malformed", address);
     } else {
         rc = join_write(server, &reply, e);
     }
@@ -278,7 +278,7 @@ static enum errc identity_check(struct server *server, struct error *e)
     bool has_moved = (options->zone[0] != '\0' && strcmp(options->zone, identity->zone) != 0) ||
                      (options->rack[0] != '\0' && strcmp(options->rack, identity->rack) != 0);
     if (has_moved && role == ROLE_STORAGE_NODE) { /* the others are where each start says */
-        return error_set(e, ERRC_INVALID, "'%s' joined in zone '%s', rack '%s': this version can't move it", options->data,
+        return error_set(e, ERRC_INVALID, "'%s' joined in zone '%s', rack '%s': its zone and rack cannot be changed", options->data,
                          identity->zone, identity->rack);
     }
     return ERRC_OK;
@@ -302,8 +302,8 @@ static enum errc certificate_settle(struct server *server, struct error *e)
     }
     if (server->options.token == NULL) {
         return error_set(e, ERRC_DENIED,
-                         "the certificate in '%s' ended %lld hours ago: start once with --join and a new --token of "
-                         "'cairn token create'; the node keeps its id, key and disks",
+                         "the certificate in '%s' expired %lld hours ago: start once with --join and a new --token from 'cairn token "
+                         "create'; the node keeps its id, key and disks",
                          server->options.data, (long long)((now_s - held.not_after_s) / 3600));
     }
     enum errc rc = join(server, e);
@@ -362,8 +362,9 @@ enum errc cluster_identity_start(struct server *server, struct error *e)
     if (rc == ERRC_NOT_FOUND && server->options.token == NULL) {
         return error_set(e, ERRC_INVALID,
                          server->options.command == SERVER_METADATA
-                             ? "'%s' has not joined a cluster: 'cairn cluster init' makes one, --join and --token join one"
-                             : "'%s' has not joined a cluster: give --join and --token or a --token-file that exists", data);
+                             ? "'%s' has not joined a cluster: create one with 'cairn cluster init', or join one with --join and --token"
+                             : "'%s' has not joined a cluster: give --join and --token or a --token-file that exists",
+                         data);
     }
     if (rc == ERRC_NOT_FOUND) {
         rc = join(server, e);

@@ -230,7 +230,7 @@ enum errc cluster_layout_settle(struct server *server, const struct meta_cluster
     planned_log(&report, *ret_changed);
     if (rc == ERRC_OK && !class_has_groups(&layout, layout.classes[0])) {
         LOG_WARN(log_event("too_few_disks"), log_u64("k", server->context.class_k), log_u64("m", server->context.class_m),
-                 log_text("note", "no placement group for the code of new buckets: writes wait for more disks"));
+                 log_text("note", "there are too few disks for the erasure scheme of new buckets: add disks to allow writes"));
     }
     cluster_layout_done(&layout);
     return rc;
@@ -244,12 +244,12 @@ enum errc cluster_layout_class(struct server *server, const struct meta_cluster_
     enum errc rc = cluster_layout_init(&layout, server, map, e);
     if (rc == ERRC_OK && !class_has_groups(&layout, class)) {
         if (!class_add(&layout, class)) {
-            rc = error_set(e, ERRC_LIMIT, "a cluster can have %zu codes at once, those of earlier classes among them",
+            rc = error_set(e, ERRC_LIMIT, "a cluster can have at most %zu erasure schemes at once, including those of earlier classes",
                            sizeof(layout.classes) / sizeof(layout.classes[0]));
         }
         rc = rc == ERRC_OK ? cluster_layout_plan(&layout, &report, e) : rc;
         if (rc == ERRC_OK && !class_has_groups(&layout, class)) {
-            rc = error_set(e, ERRC_UNAVAILABLE, "%u+%u needs %u disks that take data", class.k, class.m, class.k + class.m);
+            rc = error_set(e, ERRC_UNAVAILABLE, "%u+%u needs %u disks that accept writes", class.k, class.m, class.k + class.m);
         }
         rc = rc == ERRC_OK ? groups_put(server, &layout, &changed, e) : rc;
         planned_log(&report, changed);

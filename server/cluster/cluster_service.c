@@ -139,10 +139,10 @@ static enum errc join_check(const struct join *join, uint8_t ret_key_hash[SHA256
         return rc;
     }
     if (memcmp(message->node.bytes, ret_key_hash, ID_BYTES) != 0) {
-        return error_set(e, ERRC_DENIED, "the node id is not that of the key");
+        return error_set(e, ERRC_DENIED, "the node id does not match the key");
     }
     if (message->role != ROLE_STORAGE_NODE && message->role != ROLE_GATEWAY && message->role != ROLE_METADATA) {
-        return error_set(e, ERRC_DENIED, "no process joins in this role");
+        return error_set(e, ERRC_DENIED, "a process cannot join in this role");
     }
     return ERRC_OK;
 }
@@ -155,7 +155,7 @@ static void on_join(struct server *server, struct rpc_call *call)
     join->server = server;
     join->call = call;
     if (cluster_join_decode(call->head, &join->message) != ERRC_OK) {
-        join_end(join, error_set(&call->error, ERRC_CORRUPT, "the request to join makes no sense"));
+        join_end(join, error_set(&call->error, ERRC_CORRUPT, "the request to join is malformed"));
         return;
     }
     enum errc rc = join_check(join, use->node.key_hash, &call->error);
@@ -236,7 +236,7 @@ static void on_renew(struct server *server, struct rpc_call *call)
     renewal->call = call;
     arena_init(&renewal->arena, MAP_ARENA_BYTES);
     if (call->peer == NULL || cluster_renew_decode(call->head, &message) != ERRC_OK) {
-        renewal_end(renewal, error_set(&call->error, ERRC_CORRUPT, "the request to renew makes no sense"));
+        renewal_end(renewal, error_set(&call->error, ERRC_CORRUPT, "the request to renew is malformed"));
         return;
     }
     renewal->request = mem_strndup((const char *)message.csr.data, message.csr.len);
@@ -256,7 +256,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     struct node_heartbeat message;
     bool kick = false;
     if (call->peer == NULL || node_heartbeat_decode(call->head, &message) != ERRC_OK) {
-        return error_set(&call->error, ERRC_CORRUPT, "the heartbeat makes no sense");
+        return error_set(&call->error, ERRC_CORRUPT, "the heartbeat is malformed");
     }
     enum errc rc = cluster_heartbeat_take(server, call->peer, &message, &kick, &call->error);
     if (rc != ERRC_OK) {
@@ -287,14 +287,14 @@ static enum errc damage_take(struct server *server, struct rpc_call *call)
     struct server_background *background = atomic_load(&server->background);
     enum errc rc = node_damage_decode(call->head, message);
     if (rc != ERRC_OK) {
-        (void)error_set(&call->error, rc, "the report of damage makes no sense");
+        (void)error_set(&call->error, rc, "the report of damage is malformed");
     } else if (background == NULL || !voter_leads(server->voter)) {
-        rc = error_set(&call->error, ERRC_UNAVAILABLE, "this voter does not lead");
+        rc = error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader");
     }
     for (uint32_t i = 0; rc == ERRC_OK && i < message->count; i++) {
         const struct node_damaged *shard = &message->shards[i];
         if (!background_shard_corrupt(background, shard->disk, shard->extent, shard->index)) {
-            rc = error_set(&call->error, ERRC_UNAVAILABLE, "too many shards wait"); /* the node says it again */
+            rc = error_set(&call->error, ERRC_UNAVAILABLE, "too many shards are waiting"); /* the node says it again */
         }
     }
     mem_free(message);
@@ -314,7 +314,7 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
         return;
     }
     if (!atomic_load(&cluster->serves)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter starts"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is starting"));
         return;
     }
     switch (call->method) {

@@ -175,7 +175,7 @@ bool stand_in_may(struct server *server, const struct meta_cluster_reply *map, c
         return true; /* only disks of the map get shards, so it took these places before the metadata was restored from a backup */
     }
     if (known == NULL && gone->state != META_DISK_OUT) {
-        waits_log(server, map, gone, "an empty directory is where a disk was: is it mounted? See 'cairn status'");
+        waits_log(server, map, gone, "a disk's directory is empty: is the disk mounted? See 'cairn status'");
         return false;
     }
     if (!cluster->stand_ins.judging) {
@@ -184,7 +184,7 @@ bool stand_in_may(struct server *server, const struct meta_cluster_reply *map, c
     uint64_t begun_ns = env_now_ns(server->env);
     bool may = known == NULL || worth_more(server, map, entry, gone);
     if (!may) {
-        waits_log(server, map, gone, "a disk that was replaced is where another one was: mount that one. See 'cairn status'");
+        waits_log(server, map, gone, "a replaced disk is mounted in place of another disk: mount the right one. See 'cairn status'");
     } else if (cluster_watch_replaceable(server, map, gone->id, false, &e) != ERRC_OK) {
         waits_log(server, map, gone, e.text);
         may = false;
@@ -222,10 +222,10 @@ void stand_in_text(struct server *server, const struct meta_cluster_reply *map, 
     uint64_t bytes;
     ret_text[0] = '\0';
     if (node != NULL && stand_in_find(server, map, disk->node, disk->path, &unused, &bytes)) {
-        (void)snprintf(ret_text, STAND_IN_TEXT_BYTES,
-                       "an empty directory is in its place: mount the disk; if the directory is a new disk, "
-                       "'cairn disk replace --for %.*s:%.*s'",
-                       (int)node->name.len, (const char *)node->name.data, (int)disk->path.len, (const char *)disk->path.data);
+        (void)snprintf(
+            ret_text, STAND_IN_TEXT_BYTES,
+            "an empty directory is in its place: mount the disk; if the directory is a new disk, run 'cairn disk replace --for %.*s:%.*s'",
+            (int)node->name.len, (const char *)node->name.data, (int)disk->path.len, (const char *)disk->path.data);
     } else if (retired_find(server, map, disk)) {
         (void)snprintf(ret_text, STAND_IN_TEXT_BYTES, "a disk that was replaced is in its place: mount the right one");
     } else if (stand_in_unnamed(server, map, disk)) {

@@ -41,7 +41,7 @@ enum errc cluster_map_propose(struct server *server, const struct meta_command *
         return meta_call_require(&server->context, command, what, e);
     }
     if (cluster->topology.map_lead_ns != voter_lead_taken_ns(server->voter)) {
-        return error_set(e, ERRC_UNAVAILABLE, "another voter led since the map was read: try again");
+        return error_set(e, ERRC_UNAVAILABLE, "the leader has changed since the cluster map was read: try again");
     }
     return meta_call_require(META_VIA(&cluster->own, server->completions), command, what, e);
 }
@@ -64,7 +64,7 @@ static void refusal_log(struct server *server, const struct meta_node *node, con
     if (cluster->topology.refused_logged_ns == 0 || now_ns - cluster->topology.refused_logged_ns >= REFUSAL_LOG_NS) {
         cluster->topology.refused_logged_ns = now_ns;
         LOG_ERROR(log_event("disk_refused"), log_slice("node", node->name), log_slice("path", entry->path),
-                  log_text("reason", "the disk is another node's, which is not silent"));
+                  log_text("reason", "the disk belongs to another node, which is still online"));
     }
 }
 
@@ -195,7 +195,7 @@ static void unnamed_log(struct server *server, const struct meta_cluster_reply *
         if (disk->state != META_DISK_REMOVED && node != NULL && stand_in_unnamed(server, map, disk)) {
             cluster->topology.unnamed_logged_ns = now_ns;
             LOG_WARN(log_event("node_without_disk"), log_slice("node", node->name), log_slice("path", disk->path),
-                     log_text("note", "it was started without this directory"));
+                     log_text("note", "the node was started without this directory"));
         }
     }
 }

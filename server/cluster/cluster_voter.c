@@ -111,7 +111,7 @@ static enum errc seed_from(struct server *server, struct rpc_channel *channel, s
     waiter_init(&wait.waiter);
     voter_seed_start(&config);
     enum errc rc = waiter_wait(&wait.waiter);
-    return rc == ERRC_OK ? rc : error_set(e, rc, "the metadata cannot be brought here: %s", wait.error.text);
+    return rc == ERRC_OK ? rc : error_set(e, rc, "the metadata cannot be copied to this node: %s", wait.error.text);
 }
 
 static bool state_is_there(struct server *server)
@@ -132,8 +132,7 @@ static enum errc seed_settle(struct server *server, struct error *e)
         struct metadata_voter voters[CLUSTER_VOTERS_MAX];
         unsigned count = voter_links_list(server, voters);
         if (count == 0) {
-            return error_set(e, ERRC_NOT_FOUND, "'%s' has no metadata, and no voter is known that could give it",
-                             server->options.data);
+            return error_set(e, ERRC_NOT_FOUND, "'%s' has no metadata, and no voter is known that could supply it", server->options.data);
         }
         for (unsigned i = 0; i < count && rc != ERRC_OK && rc != ERRC_CONFLICT; i++) {
             error_clear(&story);
@@ -229,5 +228,5 @@ enum errc cluster_step_member(struct server *server, struct error *e)
             wait_second();
         }
     }
-    return rc == ERRC_OK ? rc : error_set(e, rc, "the voters do not take this one: %s", story.text);
+    return rc == ERRC_OK ? rc : error_set(e, rc, "the voters did not accept this node: %s", story.text);
 }

@@ -20,7 +20,7 @@ static enum errc disk_change(struct server *server, const struct meta_disk *chan
 {
     struct meta_command command = { .type = META_CMD_DISK_PUT, .disk_put.disk = *changed };
     command.disk_put.disk.replaces = (struct disk_id){ { 0 } }; /* done when it was put first */
-    return cluster_map_propose(server, &command, "the change of a disk", e);
+    return cluster_map_propose(server, &command, "the disk's state", e);
 }
 
 enum errc cluster_disk_state_put(struct server *server, const struct meta_disk *disk, uint8_t state, struct error *e)
@@ -122,8 +122,8 @@ static void held_log(struct server *server)
     uint64_t now_ns = env_now_ns(server->env);
     if (cluster->watch.logged_ns == 0 || now_ns - cluster->watch.logged_ns >= HELD_LOG_NS) {
         cluster->watch.logged_ns = now_ns;
-        LOG_WARN(log_event("repair_held"), log_text("reason", "half of the storage nodes or more are silent"),
-                 log_text("note", "'cairn repair run' gives their disks up all the same"));
+        LOG_WARN(log_event("repair_held"), log_text("reason", "at least half of the storage nodes are offline"),
+                 log_text("note", "'cairn repair run' marks their disks as failed anyway"));
     }
 }
 

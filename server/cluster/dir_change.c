@@ -114,7 +114,7 @@ static enum errc lost_disk_leave(struct server *server, struct disk_id lost, boo
     if (same_path) {
         return error_set(e, ERRC_TIMEOUT, "the lost disk is still in use: try again");
     }
-    LOG_WARN(log_event("lost_disk_hangs"), log_text("note", "it is replaced, and left alone"));
+    LOG_WARN(log_event("lost_disk_hangs"), log_text("note", "the disk has been replaced and is no longer used"));
     return ERRC_OK;
 }
 
@@ -127,7 +127,7 @@ static enum errc disk_into_service(struct server *server, const struct data_dir 
         return rc;
     }
     if (!disk_await(server, dir->disk, true, DISK_WAIT_NS) || node_disk_state(server->node, dir->disk) == DISK_FENCED) {
-        return error_set(e, ERRC_IO, "'%s' could not be taken into service: see the log", dir->path);
+        return error_set(e, ERRC_IO, "'%s' could not be put into service: see the log", dir->path);
     }
     return node_scrub_start(server->node, dir->disk, SERVER_SCRUB_BYTES_PER_SECOND);
 }
@@ -193,8 +193,10 @@ static enum errc adoptable(const struct server *server, const struct meta_cluste
             return ERRC_OK;
         }
         if (slice_equal(found->path, slice_str(looked->path))) {
-            return error_set(e, ERRC_INVALID, "'%s' is not empty: it holds a disk of this server, which takes part again by itself "
-                             "in seconds, or after a restart if it had failed", looked->path);
+            return error_set(e, ERRC_INVALID,
+                             "'%s' is not empty: it holds a disk of this server, which returns to service within seconds, or after a "
+                             "restart if it had failed",
+                             looked->path);
         }
         break;
     case DATA_DIR_UNREADABLE:
@@ -273,8 +275,10 @@ static enum errc lost_disk_judge(struct server *server, const struct meta_cluste
     enum errc rc = cluster_watch_replaceable(server, map, lost->id, true, e);
     if (rc == ERRC_CONFLICT) {
         error_clear(e);
-        (void)error_set(e, rc, "data would be lost with it: bring back what else is away; a restart takes a disk that failed into service "
-                        "again. If it is gone for good, restart with --start-without %s, and the same for each other one that is", id);
+        (void)error_set(e, rc,
+                        "data would be lost: bring back the other offline disks (a restart retries failed ones). If this disk is gone for "
+                        "good, restart with --start-without %s, and likewise for each other lost disk",
+                        id);
     }
     return rc;
 }
@@ -290,7 +294,7 @@ static struct data_dir *dir_claim(struct server *server, const struct meta_clust
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc == ERRC_OK && dir == NULL) {
-        (void)error_set(e, ERRC_LIMIT, "at most %d directories", SERVER_DIRS_MAX);
+        (void)error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
     }
     return rc == ERRC_OK ? dir : NULL;
 }
@@ -360,7 +364,7 @@ static enum errc dir_return(struct server *server, const struct meta_cluster_rep
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc != ERRC_OK || dir == NULL) {
-        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "at most %d directories", SERVER_DIRS_MAX);
+        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
     }
     rc = disk_into_service(server, dir, e);
     if (rc == ERRC_OK) {
@@ -509,8 +513,10 @@ static enum errc addable(const struct server *server, const struct data_dir *loo
         }
         for (unsigned i = 0; i < known_count; i++) {
             if (disk_id_equal(known[i], looked->disk)) {
-                return error_set(e, ERRC_CONFLICT, "'%s' holds a disk that the cluster has, or had: its node takes it at a start; if "
-                                 "it was replaced or removed, empty it to use it again", looked->path);
+                return error_set(e, ERRC_CONFLICT,
+                                 "'%s' holds a current or former disk of the cluster, which its node opens at startup; if it was replaced "
+                                 "or removed, empty it to use it again",
+                                 looked->path);
             }
         }
         return ERRC_OK;
@@ -520,7 +526,7 @@ static enum errc addable(const struct server *server, const struct data_dir *loo
     case DATA_DIR_UNKNOWN:
         break;
     }
-    return error_set(e, ERRC_NOT_FOUND, "'%s' does not exist: make it, or mount the disk, first", looked->path);
+    return error_set(e, ERRC_NOT_FOUND, "'%s' does not exist: create it, or mount the disk, first", looked->path);
 }
 
 enum errc server_dir_add(struct server *server, const char *path, const struct disk_id *known, unsigned known_count,
@@ -536,7 +542,7 @@ enum errc server_dir_add(struct server *server, const char *path, const struct d
     struct data_dir *dir = dir_take(server, &looked.dirs[0], rc == ERRC_OK);
     data_dirs_close(&looked);
     if (rc != ERRC_OK || dir == NULL) {
-        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "at most %d directories", SERVER_DIRS_MAX);
+        return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
     }
     if (dir->kind != DATA_DIR_KNOWN) {
         rc = data_dir_prepare(server->env, dir, e);

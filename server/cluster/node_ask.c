@@ -14,7 +14,7 @@ static unsigned answer_take(const struct rpc_call *call, json_t **ret_json, stru
     json_t *json = NULL;
     if (admin_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK ||
         (json = json_loadb((const char *)reply.text.data, reply.text.len, 0, NULL)) == NULL) {
-        return server_fail(e, 503, "the node's answer makes no sense");
+        return server_fail(e, 503, "the node's answer is malformed");
     }
     if (reply.status != 200) {
         const char *text = json_string_value(json_object_get(json, "error"));
@@ -33,7 +33,7 @@ unsigned node_verb_ask(struct server *server, struct node_id node, const char *p
     char *text = json_dumps(body, JSON_COMPACT);
     if (channel == NULL || text == NULL) {
         free(text);
-        return server_fail(e, 503, "the node cannot be asked");
+        return server_fail(e, 503, "the node cannot be contacted");
     }
     const struct admin_request request = { slice_str("POST"), slice_str(path), SLICE_EMPTY, slice_str(text) };
     struct enc head = ENC_INIT;
@@ -44,8 +44,8 @@ unsigned node_verb_ask(struct server *server, struct node_id node, const char *p
     if (rc == ERRC_OK) {
         status = answer_take(&call, ret_json, e);
     } else {
-        (void)error_set(e, rc, "the node did not answer, and may have done it: %s", call.error.code != ERRC_OK ? call.error.text
-                                                                                                               : errc_text(rc));
+        (void)error_set(e, rc, "the node did not answer, but may have carried out the request: %s",
+                        call.error.code != ERRC_OK ? call.error.text : errc_text(rc));
     }
     rpc_call_release(&call);
     enc_free(&head);

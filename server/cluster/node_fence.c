@@ -23,8 +23,8 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     struct node_fence *fence = container_of(channel, struct node_fence, channel);
     if (call->peer != NULL && call->peer->role == ROLE_METADATA && changes_shards(call->method) &&
         !is_leader(fence, call->peer->node)) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "shards are changed for the voter that leads, and this one "
-                                        "did not when this node asked last"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE,
+                                        "only the leader may change shards, and this voter was not the leader when the node last checked"));
         return;
     }
     rpc_call_start(fence->node, call);

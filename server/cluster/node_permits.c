@@ -8,7 +8,7 @@ static enum errc permit_take(struct node_permits *permits, struct rpc_call *call
 {
     struct node_shard_permit message;
     if (node_shard_permit_decode(call->head, &message) != ERRC_OK) {
-        return error_set(&call->error, ERRC_CORRUPT, "the permit makes no sense");
+        return error_set(&call->error, ERRC_CORRUPT, "the permit is malformed");
     }
     permits->of[message.place] =
         (struct node_permit){ message.holder, message.extent, env_now_ns(permits->env) + REPAIR_LEASE_MS_MAX * UINT64_C(1000000) };

@@ -122,8 +122,8 @@ static enum errc dir_inspect(struct env *env, struct data_dir *dir, struct error
     }
     if (rc != ERRC_OK && dir_is_minios(env, dir)) {
         return error_set(e, ERRC_INVALID,
-                         "'%s' holds data of MinIO (it has .minio.sys) and stays as it is: start with empty directories, and copy; "
-                         "docs/start/from-minio.md says how",
+                         "'%s' holds MinIO data (it has .minio.sys) and was not changed: start with empty directories and copy the data; "
+                         "see docs/start/from-minio.md",
                          dir->path);
     }
     if (rc == ERRC_NOT_FOUND) {
@@ -221,7 +221,7 @@ enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned cou
         dirs->count = i + 1;
         if (dir->path == NULL) {
             dir->path = mem_strdup(paths[i]);
-            rc = error_set(e, ERRC_NOT_FOUND, "'%s': the folder above it does not exist", paths[i]);
+            rc = error_set(e, ERRC_NOT_FOUND, "'%s': its parent directory does not exist", paths[i]);
             break;
         }
         rc = dir_inspect(env, dir, e);
@@ -248,7 +248,7 @@ enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file
     dirs->dirs[0].lock = held;
     if (dirs->dirs[0].path == NULL) {
         dirs->dirs[0].path = mem_strdup(path);
-        return error_set(e, ERRC_NOT_FOUND, "'%s': the folder above it does not exist", path);
+        return error_set(e, ERRC_NOT_FOUND, "'%s': its parent directory does not exist", path);
     }
     enum errc rc = dir_inspect(env, &dirs->dirs[0], e);
     return rc == ERRC_OK ? dirs_lock(dirs, e) : rc;

@@ -52,7 +52,7 @@ enum errc lock_file_take(struct env *env, const char *folder, const char *user, 
         rc = attempt(env, folder, path, user, ret_lock, e);
     }
     if (rc == ERRC_OK && *ret_lock == NULL) {
-        rc = error_set(e, ERRC_CONFLICT, "'%s' is taken and left by %s again and again", folder, user);
+        rc = error_set(e, ERRC_CONFLICT, "'%s' is repeatedly locked and unlocked by %s", folder, user);
     }
     mem_free(path);
     return rc;

@@ -54,7 +54,7 @@ enum errc process_identity_read(struct env *env, const char *data, struct proces
     char text[TEXT_FILE_BYTES_MAX + 1];
     enum errc rc = text_file_read(env, path, FILE_FORMAT, text, e);
     if (rc == ERRC_OK && !identity_parse(text, ret)) {
-        rc = error_set(e, ERRC_CORRUPT, "'%s' lacks a line", path);
+        rc = error_set(e, ERRC_CORRUPT, "'%s' is missing a required line", path);
     }
     mem_free(path);
     return rc;

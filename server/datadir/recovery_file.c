@@ -132,7 +132,7 @@ enum errc recovery_file_read(struct env *env, const char *path, struct credentia
     }
     mem_wipe(text, sizeof(text));
     if (rc == ERRC_FORMAT || rc == ERRC_CORRUPT) {
-        return error_set(e, ERRC_INVALID, "'%s' is no file of 'cairn credentials --export', or it is damaged", path);
+        return error_set(e, ERRC_INVALID, "'%s' is not a file from 'cairn credentials --export', or it is damaged", path);
     }
     return rc == ERRC_OK ? rc : error_set(e, ERRC_INVALID, "%s", why.text);
 }

@@ -162,7 +162,7 @@ static void doubt(struct disk_logs *logs, struct disk_log *known, const struct n
     char text[ID_HEX_BYTES];
     id_hex(known->disk.bytes, text);
     LOG_ERROR(log_event("disk_in_doubt"), log_text("disk", text), log_text("reason", reason), log_u64("had", known->written),
-              log_u64("has", view->found), log_text("note", "a fsck looks at once for what it lacks"));
+              log_u64("has", view->found), log_text("note", "fsck is starting now to find missing shards"));
     known->doubted = true;
     background_sweep_again(atomic_load(&logs->server->background)); /* what was freed since may be there again */
 }
@@ -174,7 +174,7 @@ static void word_compare(struct disk_logs *logs, struct disk_log *known, const s
         return;
     }
     if (anew && view->found < known->written) {
-        doubt(logs, known, view, "it came back older than the records");
+        doubt(logs, known, view, "its contents are older than the metadata expects");
     } else if (damage > (anew ? 0 : known->damage)) {
         doubt(logs, known, view, "its log is damaged");
     }

@@ -15,21 +15,23 @@ static const struct {
     const char *kind;
     const char *todo;
 } todos[] = {
-    { "counter_wrong", "numbers shown are wrong, data is not: send 'cairn support bundle' with a report" },
-    { "reference_wrong", "with too few recorded, a delete may free data in use: stop deleting, and restore the metadata" },
-    { "reference_dangling", "the object named cannot be read whole: restore it, or the metadata, from a backup" },
-    { "index_wrong", "repair or collection does not see this extent: send 'cairn support bundle' with a report" },
-    { "manifest_wrong", "a part cannot be read, or its space is not freed: send 'cairn support bundle' with a report" },
+    { "counter_wrong", "reported counts are wrong, but data is intact: report this with the output of 'cairn support bundle'" },
+    { "reference_wrong", "if too few references are recorded, a delete may free data in use: stop deleting, and restore the metadata" },
+    { "reference_dangling", "this object cannot be read completely: restore it, or the metadata, from a backup" },
+    { "index_wrong", "repair or garbage collection does not see this extent: report this with the output of 'cairn support bundle'" },
+    { "manifest_wrong", "a part cannot be read, or its space is not freed: report this with the output of 'cairn support bundle'" },
     { "version_wrong", "a version cannot be read: restore it, or the metadata, from a backup" },
-    { "row_orphan", "a row that nothing leads to: no harm, send 'cairn support bundle' with a report" },
-    { "disk_unreachable", "its shards were not looked at: bring the disk or its node back, then run fsck again" },
+    { "row_orphan", "an unreferenced row, which is harmless: report this with the output of 'cairn support bundle'" },
+    { "disk_unreachable", "its shards were not checked: bring the disk or its node back, then run fsck again" },
     { "extent_nowhere", "its placement group is unknown: restore the metadata from a backup" },
-    { "shard_absent", "repair was told and rebuilds it: run fsck again in some minutes, it names the objects that cannot be rebuilt" },
-    { "shard_stray", "a copy under way, or what one left behind: run fsck again in some minutes; reads do not use it" },
-    { "shard_orphan", "a session that ended left it: the sweep frees it within minutes, or after the disk is back" },
+    { "shard_absent", "repair will rebuild it: run fsck again in a few minutes to list any objects that cannot be rebuilt" },
+    { "shard_stray", "a copy is in progress or left this behind, and reads do not use it: run fsck again in a few minutes" },
+    { "shard_orphan", "left by an interrupted write: it is freed within minutes, or after the disk is back" },
     { "shard_forgotten", "written after the backup that the metadata was rebuilt from: 'cairn metadata salvage' brings objects back" },
-    { FSCK_OBJECT_UNREADABLE, "bring back the disks that are away; if none is, restore it from a copy, or delete it: 'cairn explain' shows its shards" },
-    { "placement_crowded", "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },
+    { FSCK_OBJECT_UNREADABLE,
+      "bring back any offline disks; if there are none, restore the object from a copy or delete it: 'cairn explain' shows its shards" },
+    { "placement_crowded",
+      "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },
 };
 
 static const char *todo_of(const char *kind)
@@ -39,7 +41,7 @@ static const char *todo_of(const char *kind)
             return todos[i].todo;
         }
     }
-    return "send 'cairn support bundle' with a report";
+    return "report this with the output of 'cairn support bundle'";
 }
 
 void fsck_found(struct fsck *fsck, const char *kind, const char *text)

@@ -116,9 +116,9 @@ void fsck_disk_silent(struct fsck_walk *walk, unsigned disk)
 static void report(struct fsck_walk *walk, const struct fsck_doubt *doubt)
 {
     static const char *const kinds[] = { "shard_absent", "shard_stray", "shard_orphan", "shard_forgotten" };
-    static const char *const says[] = { "is recorded on this disk, which does not have it",
-                                        "lies on this disk and is recorded elsewhere", "lies on this disk and has no record",
-                                        "lies on this disk and has no record, and nobody knows its session" };
+    static const char *const says[] = { "is recorded on this disk, which does not have it", "is on this disk but is recorded elsewhere",
+                                        "is on this disk but has no record",
+                                        "is on this disk but has no record, and its session is unknown" };
     char id[ID_HEX_BYTES];
     char text[192];
     id_hex(doubt->extent.bytes, id);
@@ -139,7 +139,7 @@ static enum errc pass(struct fsck_walk *walk, const struct fsck_map *map, enum v
     enum errc rc = ERRC_OK;
     for (unsigned i = 0; rc == ERRC_OK && i < walk->doubt_count; i++) {
         if (fsck_stopped(walk->fsck)) {
-            return error_set(walk->e, ERRC_CANCELED, "the server ends");
+            return error_set(walk->e, ERRC_CANCELED, "the server is stopping");
         }
         rc = walk->doubts[i].kind >= DOUBT_ORPHAN ? orphan_judge(walk, &walk->doubts[i], &verdicts[i])
                                                   : place_judge(walk, map, &walk->doubts[i], &verdicts[i]);

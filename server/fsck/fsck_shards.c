@@ -347,7 +347,7 @@ static enum errc pages_walk(struct fsck_walk *walk)
         page->count = pages.call.op.repair.count;
         page->after = page->last;
         page->last = pages.query.extent;
-        pages.status = fsck_stopped(walk->fsck) ? error_set(walk->e, ERRC_CANCELED, "the server ends") : page_compare(walk, page);
+        pages.status = fsck_stopped(walk->fsck) ? error_set(walk->e, ERRC_CANCELED, "the server is stopping") : page_compare(walk, page);
         atomic_fetch_add(&walk->fsck->done, pages.call.op.repair.count);
     }
     mem_free(page);

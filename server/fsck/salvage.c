@@ -60,8 +60,8 @@ static enum errc disks_check(const struct salvage_walk *walk, struct error *e)
         return error_set(e, ERRC_UNAVAILABLE, "%u disks are newer than the backup and have not joined again yet: see 'cairn status'",
                          walk->unknown_disks);
     }
-    return error_set(e, ERRC_UNAVAILABLE, "%llu disks are away, and may have the rest of an object: bring them back%s",
-                     (unsigned long long)away, salvage->discard ? "" : ", or say --partial if they are lost");
+    return error_set(e, ERRC_UNAVAILABLE, "%llu disks are offline, and may have the rest of an object: bring them back%s",
+                     (unsigned long long)away, salvage->discard ? "" : ", or use --partial if they are lost");
 }
 
 /* Nothing is freed that may come back. */
@@ -71,8 +71,10 @@ static enum errc held_check(const struct salvage *salvage, struct error *e)
     if (held == 0 || !salvage->discard) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_CONFLICT, "nothing is discarded while %llu objects can still come back: an object lock stands against them "
-                     "(enable their bucket's versioning again), or a process of an older version (upgrade it)", (unsigned long long)held);
+    return error_set(e, ERRC_CONFLICT,
+                     "nothing is discarded while %llu objects can still be recovered: they are blocked by an object lock (enable their "
+                     "bucket's versioning again) or by a process of an older version (upgrade it)",
+                     (unsigned long long)held);
 }
 
 /* In this order, a disk that is just joining is seen either as unknown or in the map. */

@@ -209,7 +209,7 @@ enum errc salvage_objects(struct salvage_walk *walk)
     for (size_t i = 0; i < walk->object_count && rc == ERRC_OK; i++) {
         const struct salvage_object *object = &walk->objects[i];
         if (salvage_stopped(walk)) {
-            return error_set(walk->e, ERRC_CANCELED, "the server ends");
+            return error_set(walk->e, ERRC_CANCELED, "the server is stopping");
         }
         rc = object->seq > 0 ? salvage_pack_adopt(walk, object) : object_adopt(walk, object);
     }

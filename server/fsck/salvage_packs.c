@@ -159,7 +159,7 @@ enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent)
         const struct meta_row *row = &records[i].row;
         const struct salvage_object object = { .first = extent, .count = 1, .record = i, .mtime_ms = row->mtime_ms,
                                                .seq = pack.objects[i].seq };
-        rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server ends")
+        rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server is stopping")
                                    : object_look(walk, &object, pack.bucket_id, &pack.objects[i], row->nonce);
     }
     arena_done(&arena);

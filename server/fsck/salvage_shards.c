@@ -121,7 +121,7 @@ static enum errc names_take(struct salvage_walk *walk, unsigned disk, const uint
             continue;
         }
         if (walk->shard_count == SALVAGE_SHARDS_MAX) {
-            return error_set(walk->e, ERRC_LIMIT, "there are more than %u shards of forgotten sessions", SALVAGE_SHARDS_MAX);
+            return error_set(walk->e, ERRC_LIMIT, "there are more than %u shards of unknown sessions", SALVAGE_SHARDS_MAX);
         }
         if (walk->shard_count == walk->shard_capacity) {
             walk->shard_capacity = walk->shard_capacity > 0 ? 2 * walk->shard_capacity : 1024;
@@ -175,7 +175,7 @@ static enum errc lists_take(struct salvage_walk *walk)
         struct salvage_list list = { .disk = disk };
         while (!list.has_ended && rc == ERRC_OK) {
             salvage_list_next(walk, &list);
-            rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server ends")
+            rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server is stopping")
                                        : names_take(walk, disk, list.names.data, (uint32_t)(list.names.len / NAME_BYTES));
         }
         enc_free(&list.names);
@@ -333,7 +333,7 @@ static enum errc extents_ask(struct salvage_walk *walk)
             away = away || (rc != ERRC_CORRUPT && rc != ERRC_NOT_FOUND);
         }
         if (rc == ERRC_LIMIT || salvage_stopped(walk)) {
-            return rc == ERRC_LIMIT ? rc : error_set(walk->e, ERRC_CANCELED, "the server ends");
+            return rc == ERRC_LIMIT ? rc : error_set(walk->e, ERRC_CANCELED, "the server is stopping");
         }
         if (rc != ERRC_OK && away) { /* shards that are damaged or gone will not answer later either */
             atomic_fetch_add(&walk->salvage->counts.disks_away, 1); /* as if: nothing is to be discarded */

@@ -337,8 +337,8 @@ static const char *metadata_refusal(struct server *server)
     if (voter.room == VOTER_ROOM_ENOUGH) {
         return NULL;
     }
-    return server->cluster != NULL ? "the disks of the metadata voters are full: delete, or add space there"
-                                   : "the disks are full: delete, or add disks";
+    return server->cluster != NULL ? "the disks of the metadata voters are full: delete objects, or add space there"
+                                   : "the disks are full: delete objects, or add disks";
 }
 
 const char *server_writes_refused(struct server *server)
@@ -350,8 +350,8 @@ const char *server_writes_refused(struct server *server)
     case ERRC_OK:
         return metadata_refusal(server);
     case ERRC_NO_SPACE:
-        return "the disks are full: delete, or add disks";
+        return "the disks are full: delete objects, or add disks";
     default:
-        return "too few disks take writes";
+        return "too few disks accept writes";
     }
 }

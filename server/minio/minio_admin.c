@@ -64,7 +64,7 @@ static unsigned answer_write(const struct minio_job *job, const struct minio_ver
     }
     free(text);
     if (rc != ERRC_OK) {
-        error_write(out, "SlowDown", "no memory to seal the answer with");
+        error_write(out, "SlowDown", "not enough memory to encrypt the response");
     }
     return rc == ERRC_OK ? 200 : 503;
 }
@@ -104,12 +104,12 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
     asked.name = call_name(request->path);
     arena_init(&asked.arena, ARENA_BYTES);
     if (!query_read(&asked, request->query)) {
-        job->status = server_fail(&asked.e, 400, "the query makes no sense");
+        job->status = server_fail(&asked.e, 400, "the query is malformed");
     } else if (body_open(job, verb, request->body, &text)) {
         asked.body = enc_slice(&text);
         job->status = verb->run(&asked, &json);
     } else {
-        job->status = server_fail(&asked.e, 400, "the body does not open with the secret key that signed the request");
+        job->status = server_fail(&asked.e, 400, "the body cannot be decrypted with the secret key that signed the request");
     }
     if (job->status == 200 && verb->says_nothing) {
         job->status = 204;
@@ -187,7 +187,7 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
     if (caller->status != 200) {
         refuse(call, caller, caller->status, caller->refusal);
     } else if (caller->only_own && atomic_load(&server->admin.verbs) > OWN_BACKLOG_MAX) {
-        refuse(call, caller, 503, "too many admin calls wait: try again");
+        refuse(call, caller, 503, "too many admin calls are waiting: try again");
     } else if (is_trace(call->request.method, call->request.path)) {
         minio_trace_begin(server, admin_call_take(call, 200), caller->access_key);
     } else {

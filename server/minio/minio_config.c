@@ -21,9 +21,10 @@ static const char *name_take(struct minio_request *request, struct slice *text)
         return arena_strndup(&request->arena, name.data, name.len);
     }
     request->code = "NotImplemented";
-    (void)server_fail(&request->e, 501,
-                      "only " SUBSYSTEM "[:NAME] is offered here: 'cairn target add' adds other targets, and options "
-                      "stand in cairn.ini ('cairn server --help')");
+    (void)server_fail(
+        &request->e, 501,
+        "only " SUBSYSTEM
+        "[:NAME] is supported: add other targets with 'cairn target add', and set options in cairn.ini ('cairn server --help')");
     return NULL;
 }
 

@@ -155,7 +155,7 @@ static void metrics_made(struct task *task)
     if (call->is_whole) {
         reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", enc_slice(&call->text));
     } else {
-        reply(call, 503, "text/plain", slice_str("the metadata do not answer\n"));
+        reply(call, 503, "text/plain", slice_str("the metadata service does not answer\n"));
     }
 }
 
@@ -178,7 +178,7 @@ static void metrics(struct door_call *call)
         !minio_token_valid(token, server->credentials.access_key, server->credentials.secret_key, env_wall_ms(server->env) / 1000)) {
         LOG_WARN(log_event("admin_refused"), log_text("peer", call->http->peer), log_text("path", call->path->path));
         reply(call, 403, "text/plain",
-              slice_str("access denied: the token of 'mc admin prometheus generate', made with the root keys, is wanted\n"));
+              slice_str("access denied: use a token from 'mc admin prometheus generate', created with the root keys\n"));
         return;
     }
     call->task.run = metrics_make;
@@ -267,7 +267,9 @@ static void on_answer(struct meta_op *op)
     if (known && atomic_exchange(&door->bucket_is_there, there) != there && there) {
         LOG_WARN(
             log_event("minio_paths_are_objects"), log_text("bucket", BUCKET),
-            log_text("note", "/minio/health and /minio/v2/metrics are keys of this bucket: ask /readyz and /metrics of the admin port"));
+            log_text(
+                "note",
+                "/minio/health and /minio/v2/metrics now refer to objects in this bucket: use /readyz and /metrics on the admin port"));
     }
     meta_op_release(op);
     call->asked = true;

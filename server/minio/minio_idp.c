@@ -47,7 +47,7 @@ static unsigned config_read(struct minio_request *request, bool needs_name, stru
         *slash = '\0';
     }
     if (type == NULL || (strcmp(type, "ldap") != 0 && strcmp(type, "openid") != 0) || (needs_name && slash == NULL)) {
-        return server_fail(&request->e, 400, "the path goes on with openid/NAME or ldap/NAME");
+        return server_fail(&request->e, 400, "the path must continue with openid/NAME or ldap/NAME");
     }
     *ret = (struct config){ *type == 'l', type, slash == NULL ? NULL : strcmp(slash + 1, NAMELESS) == 0 ? type : slash + 1 };
     return 200;
@@ -144,12 +144,12 @@ static unsigned address_translate(struct minio_request *request, const json_t *p
     struct enc urls = ENC_INIT;
     if (is_on(pairs, "tls_skip_verify")) {
         return server_fail(&request->e, 400,
-                           "certificates are always checked: leave tls_skip_verify out, then 'cairn idp set NAME ca-file=FILE'");
+                           "certificates are always checked: leave tls_skip_verify out, then run 'cairn idp set NAME ca-file=FILE'");
     }
     if (*address == '\0') {
         return json_object_get(pairs, "server_insecure") == NULL && json_object_get(pairs, "server_starttls") == NULL
                    ? 200
-                   : server_fail(&request->e, 400, "give server_addr with server_insecure and server_starttls");
+                   : server_fail(&request->e, 400, "server_insecure and server_starttls require server_addr");
     }
     for (struct slice rest = slice_str(address), one; provider_list_next(&rest, ',', &one);) {
         enc_format(&urls, "%s%s%.*s", urls.len > 0 ? "," : "", memmem(one.data, one.len, "://", 3) != NULL ? "" : is_plain ? "ldap://" : "ldaps://",
@@ -165,7 +165,8 @@ static unsigned issuer_translate(struct minio_request *request, const json_t *pa
 {
     const char *url = minio_text(pairs, "config_url"), *end = strstr(url, WELL_KNOWN);
     if (*url != '\0' && (end == NULL || end[strlen(WELL_KNOWN)] != '\0')) {
-        return server_fail(&request->e, 400, "config_url ends in " WELL_KNOWN "; for another, see discovery-url of 'cairn idp add'");
+        return server_fail(&request->e, 400,
+                           "config_url must end in " WELL_KNOWN "; for another URL, use discovery-url with 'cairn idp add'");
     }
     if (end != NULL) {
         (void)json_object_set_new(settings, "url", json_stringn(url, (size_t)(end - url)));
@@ -184,7 +185,7 @@ static unsigned settings_translate(struct minio_request *request, bool is_ldap, 
         }
         const char *word = arena_format(&request->arena, " %.64s ", name);
         if (i == KEY_COUNT && (word == NULL || strstr(others, word) == NULL)) {
-            return identity_fail(&request->e, 400, "%.64s is not offered here: 'cairn idp --help' lists the settings", name);
+            return identity_fail(&request->e, 400, "%.64s is not supported: 'cairn idp --help' lists the settings", name);
         }
         if (i < KEY_COUNT && keys[i].ours != NULL) {
             (void)json_object_set(settings, keys[i].ours, value);
@@ -329,7 +330,7 @@ unsigned minio_ldap_entities(struct minio_request *request, json_t **ret_json)
     const bool by_policies = *minio_param(request, "policy") != '\0' || (*user == '\0' && *minio_param(request, "group") == '\0');
     size_t index;
     const unsigned status = *user == '\0' || strchr(user, '=') != NULL ? directory_ask(request, &provider)
-                                                                      : server_fail(&request->e, 400, "--user is a DN here");
+                                                                       : server_fail(&request->e, 400, "--user must be a DN");
     json_array_foreach(json_object_get(provider, "mappings"), index, one) {
         const char *kind = json_object_get(one, "user") != NULL ? "user" : "group";
         const json_t *has = json_object_get(one, "policies");

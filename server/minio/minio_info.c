@@ -118,10 +118,10 @@ unsigned minio_service(struct minio_request *request, json_t **ret_json)
     bool dry = strcmp(minio_param(request, "dry-run"), "true") == 0;
     request->code = "NotImplemented";
     if (strcmp(action, "restart") != 0) {
-        return server_fail(&request->e, 501, "only a restart is offered: who runs Cairn stops it, and 'cairn server' has no other state");
+        return server_fail(&request->e, 501, "only a restart is supported: stop 'cairn server' with your service manager");
     }
     if (request->server->cluster != NULL) {
-        return server_fail(&request->e, 501, "a cluster is restarted process by process: 'systemctl restart cairn-gateway' and its like");
+        return server_fail(&request->e, 501, "restart a cluster process by process, for example with 'systemctl restart cairn-gateway'");
     }
     *ret_json = json_pack("{s:s,s:b}", "action", action, "dryRun", dry);
     if (!dry) {

@@ -44,7 +44,8 @@ static unsigned user_meant(struct minio_request *request, const char *named, con
     *ret_user = *named == '\0' || strcmp(named, caller->access_key) == 0 ? caller_name(request) : named;
     return !caller->only_own || strcmp(*ret_user, caller->user) == 0
                ? 200
-               : denied(request, "access denied: the keys of others take cairn:IdentityRead to see, and cairn:IdentityWrite to change");
+               : denied(request, "access denied: viewing other users' keys requires cairn:IdentityRead, and changing them requires "
+                                 "cairn:IdentityWrite");
 }
 
 /* A key that ends must not make one that does not. */
@@ -57,7 +58,7 @@ static unsigned changer_check(struct minio_request *request)
     const unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", request->caller->access_key, NULL, &key);
     const bool ends = *minio_text(key, "expires") != '\0';
     json_decref(key);
-    return ends ? denied(request, "access denied: a key that expires makes and changes no keys without cairn:IdentityWrite") : status;
+    return ends ? denied(request, "access denied: a key that expires cannot create or change keys without cairn:IdentityWrite") : status;
 }
 
 /* The key that the query names, for a change. Gives. */
@@ -216,7 +217,7 @@ static unsigned key_add(struct minio_request *request, json_t *body, json_t **re
     status = status == 200 ? changer_check(request) : status;
     if (status == 200 && *user == '\0') {
         request->code = "NotImplemented";
-        return server_fail(&request->e, 501, "a session has no further keys: name a user, whose key it will be");
+        return server_fail(&request->e, 501, "a session cannot own access keys: specify the user who will own the key");
     }
     if (status != 200) {
         return status;
@@ -254,7 +255,7 @@ static unsigned key_change(struct minio_request *request, json_t *body)
     const char *state = minio_text(body, "newStatus");
     const bool enabled = strcmp(state, "on") == 0 || strcmp(state, "enabled") == 0;
     if (is_given(body, "newStatus") && !enabled && strcmp(state, "off") != 0 && strcmp(state, "disabled") != 0) {
-        return server_fail(&request->e, 400, "the status of a key is on or off");
+        return server_fail(&request->e, 400, "the status of a key must be on or off");
     }
     json_t *asked = key_named(request);
     if (*state != '\0') {

@@ -71,11 +71,11 @@ static void disks_write(struct server *server, struct enc *text)
     single(text, "minio_cluster_drive_online_total", "Disks in service.", disks.online);
     single(text, "minio_cluster_drive_offline_total", "Disks out of service.", disks.count - disks.online);
     single(text, "minio_cluster_capacity_raw_total_bytes", "Size of the disks.", disks.total_bytes);
-    single(text, "minio_cluster_capacity_raw_free_bytes", "Free on the disks.", disks.free_bytes);
+    single(text, "minio_cluster_capacity_raw_free_bytes", "Free space on the disks.", disks.free_bytes);
     if (shards > 0) {
-        single(text, "minio_cluster_capacity_usable_total_bytes", "Objects that fit, in the code of new buckets.",
+        single(text, "minio_cluster_capacity_usable_total_bytes", "Usable capacity with the erasure scheme of new buckets.",
                disks.total_bytes / shards * k);
-        single(text, "minio_cluster_capacity_usable_free_bytes", "Objects that still fit.", disks.free_bytes / shards * k);
+        single(text, "minio_cluster_capacity_usable_free_bytes", "Usable free capacity.", disks.free_bytes / shards * k);
     }
 }
 
@@ -88,7 +88,7 @@ static void usage_write(struct server *server, struct enc *text)
     if (view->has_meta) {
         single(text, "minio_cluster_bucket_total", "Buckets.", view->meta.buckets);
         single(text, "minio_cluster_usage_object_total", "Current objects.", view->meta.objects);
-        single(text, "minio_cluster_usage_version_total", "Versions, current ones among them.", view->meta.versions);
+        single(text, "minio_cluster_usage_version_total", "Versions, including current ones.", view->meta.versions);
         single(text, "minio_cluster_usage_total_bytes", "Bytes of all versions.", view->meta.bytes);
     }
     mem_free(view);
@@ -217,8 +217,8 @@ bool minio_metrics_of_disks(struct server *server, struct enc *text)
     single(text, "minio_node_drive_online_total", "Disks in service.", sum.online);
     single(text, "minio_node_drive_offline_total", "Disks out of service.", sum.count - sum.online);
     drive_family(disks, count, "minio_node_drive_total_bytes", "Size of the disk.", total_of, text);
-    drive_family(disks, count, "minio_node_drive_free_bytes", "Free on the disk.", free_of, text);
-    drive_family(disks, count, "minio_node_drive_used_bytes", "Used on the disk.", used_of, text);
+    drive_family(disks, count, "minio_node_drive_free_bytes", "Free space on the disk.", free_of, text);
+    drive_family(disks, count, "minio_node_drive_used_bytes", "Used space on the disk.", used_of, text);
     mem_free(disks);
     return true;
 }

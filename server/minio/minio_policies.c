@@ -53,7 +53,7 @@ unsigned minio_policy_add(struct minio_request *request, json_t **ret_json)
     request->code = "MalformedPolicy";
     json_t *text = json_stringn((const char *)request->body.data, request->body.len);
     if (text == NULL) {
-        return server_fail(&request->e, 400, "the policy is no UTF-8 text");
+        return server_fail(&request->e, 400, "the policy is not valid UTF-8");
     }
     return minio_change(request, "/admin/v1/policies",
                         json_pack("{s:s,s:o,s:b}", "name", minio_param(request, "name"), "policy", text, "minio_forms", true));
@@ -145,9 +145,9 @@ static unsigned associate(struct minio_request *request, bool attach, json_t **r
     request->code = NO_POLICY;
     unsigned status = 400;
     if (body != NULL && !holder_of(body, &holder)) {
-        status = server_fail(&request->e, 400, "either 'user' or 'group' says whose policies");
+        status = server_fail(&request->e, 400, "specify either 'user' or 'group'");
     } else if (body != NULL && (!minio_are_texts(policies) || json_array_size(policies) == 0)) {
-        status = server_fail(&request->e, 400, "'policies' is a list of names");
+        status = server_fail(&request->e, 400, "'policies' must be a list of names");
     } else if (body != NULL) {
         status = policies_move(request, holder, policies, attach);
     }

@@ -35,10 +35,10 @@ static unsigned limit_set(struct minio_request *request, const json_t *body)
     const char *type = json_string_value(json_object_get(body, "quotatype"));
     json_int_t bytes = number_of(body, "size") != 0 ? number_of(body, "size") : number_of(body, "quota");
     if (number_of(body, "rate") != 0 || number_of(body, "requests") != 0) {
-        return server_fail(&request->e, 400, "rates are of accounts and access keys here, not of buckets: 'cairn rate --help'");
+        return server_fail(&request->e, 400, "rate limits apply to accounts and access keys, not to buckets: see 'cairn rate --help'");
     }
     if (bytes < 0 || (type != NULL && *type != '\0' && strcmp(type, "hard") != 0)) {
-        return server_fail(&request->e, 400, "a quota is a number of bytes, and of the type hard");
+        return server_fail(&request->e, 400, "a quota must be a number of bytes, and of the type hard");
     }
     return minio_change(request, "/admin/v1/quotas", json_pack("{s:s,s:s,s:o}", "scope", "bucket", "name", minio_param(request, "bucket"),
                                                                "max_bytes", bytes > 0 ? json_integer(bytes) : json_null()));

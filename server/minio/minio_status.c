@@ -17,7 +17,7 @@ static unsigned key_status(struct minio_request *request, const char *name, json
     if (strcmp(minio_text(key, "state"), "enabled") != 0) {
         problem = json_sprintf("the key is %s", minio_text(key, "state"));
     } else if (*service != '\0' && minio_change(request, "/admin/v1/kms/services/test", json_pack("{s:s}", "name", service)) != 200) {
-        problem = json_sprintf("its key service fails: see 'cairn kms service test %s'", service);
+        problem = json_sprintf("its key service is failing: see 'cairn kms service test %s'", service);
         minio_forget(request);
     }
     *ret_json = json_pack("{s:s,s:O*,s:O*}", "key-id", name, "encryption-error", problem, "decryption-error", problem);

@@ -41,7 +41,7 @@ unsigned minio_user(struct minio_request *request, json_t **ret_json)
 static unsigned state_read(struct minio_request *request, const char *state, bool *ret_enabled)
 {
     *ret_enabled = strcmp(state, "enabled") == 0;
-    return *ret_enabled || strcmp(state, "disabled") == 0 ? 200 : server_fail(&request->e, 400, "a status is enabled or disabled");
+    return *ret_enabled || strcmp(state, "disabled") == 0 ? 200 : server_fail(&request->e, 400, "a status must be enabled or disabled");
 }
 
 static unsigned state_set(struct minio_request *request, const char *name, bool enabled)
@@ -191,12 +191,12 @@ static const char *group_refusal(json_t *body)
     json_t *members = json_object_get(body, "members");
     json_t *leave = json_object_get(body, "isRemove");
     if (!json_is_string(json_object_get(body, "group"))) {
-        return "'group' names the group";
+        return "'group' must name the group";
     }
     if (members != NULL && !json_is_null(members) && !minio_are_texts(members)) {
-        return "'members' is a list of users";
+        return "'members' must be a list of users";
     }
-    return leave == NULL || json_is_null(leave) || json_is_boolean(leave) ? NULL : "'isRemove' is true or false";
+    return leave == NULL || json_is_null(leave) || json_is_boolean(leave) ? NULL : "'isRemove' must be true or false";
 }
 
 unsigned minio_group_update(struct minio_request *request, json_t **ret_json)

@@ -80,23 +80,23 @@ const char *minio_verb_missing(struct slice name)
         const char *start;
         const char *text;
     } rows[] = {
-        { "help-config-kv", "not offered here: options stand in cairn.ini ('cairn server --help')" },
-        { "config", "not offered here: options stand in cairn.ini ('cairn server --help')" },
-        { "heal", "not offered here: Cairn repairs by itself; 'cairn repair status' and 'cairn scrub status' say how far it is" },
-        { "background-heal", "not offered here: Cairn repairs by itself; 'cairn repair status' says how far it is" },
-        { "pools", "not offered here: 'cairn node drain' and 'cairn disk drain' take data away from nodes and disks" },
-        { "key/", "not offered here: 'cairn kms key' manages keys" },
-        { "site-replication", "not offered here: 'cairn site' manages a standby site" },
-        { "import-iam", "not offered here: 'cairn apply' makes users, groups and policies from a file" },
-        { "rebalance", "not offered here: 'cairn rebalance'" },
-        { "update", "not offered here: packages and images bring a new version" },
+        { "help-config-kv", "not supported: set options in cairn.ini ('cairn server --help')" },
+        { "config", "not supported: set options in cairn.ini ('cairn server --help')" },
+        { "heal", "not supported: Cairn repairs automatically; 'cairn repair status' and 'cairn scrub status' show the progress" },
+        { "background-heal", "not supported: Cairn repairs automatically; 'cairn repair status' shows the progress" },
+        { "pools", "not supported: 'cairn node drain' and 'cairn disk drain' move data off nodes and disks" },
+        { "key/", "not supported: 'cairn kms key' manages keys" },
+        { "site-replication", "not supported: 'cairn site' manages a standby site" },
+        { "import-iam", "not supported: 'cairn apply' creates users, groups and policies from a file" },
+        { "rebalance", "not supported: use 'cairn rebalance'" },
+        { "update", "not supported: upgrade by installing a new package or image" },
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         if (slice_starts(name, slice_str(rows[i].start))) {
             return rows[i].text;
         }
     }
-    return "Cairn does not offer this call: 'cairn --help' lists its own verbs";
+    return "Cairn does not support this call: 'cairn --help' lists its own commands";
 }
 
 /* ---- what they share ---- */
@@ -129,7 +129,7 @@ json_t *minio_body(struct minio_request *request)
     json_t *body = json_loadb((const char *)request->body.data, request->body.len, 0, NULL);
     if (!json_is_object(body)) {
         json_decref(body);
-        (void)server_fail(&request->e, 400, "the body is no JSON object");
+        (void)server_fail(&request->e, 400, "the body is not a JSON object");
         return NULL;
     }
     return body;
@@ -164,7 +164,7 @@ static unsigned page_ask(struct minio_request *request, const char *method, cons
     json_t *json = json_loads(answer.text, 0, NULL);
     if (answer.status != 200) {
         const char *error = json_string_value(json_object_get(json, "error"));
-        (void)server_fail(&request->e, answer.status, error != NULL ? error : "the verb failed");
+        (void)server_fail(&request->e, answer.status, error != NULL ? error : "the command failed");
     }
     if (answer.status == 200 && ret_json != NULL) {
         *ret_json = json_incref(json);

@@ -93,7 +93,7 @@ bool kms_call_begin(struct query_call *call, struct slice body)
     call->service = &kms_service;
     if (action == NULL) {
         return query_fail(call, 400, "UnsupportedOperationException",
-                          "There is no such operation here: keys are symmetric, and have no grants, imported material or replicas");
+                          "This operation is not supported: keys are symmetric, and have no grants, imported material or replicas");
     }
     struct door_action *at = arena_alloc(&call->arena, sizeof(*at));
     *at = (struct door_action){ .action = { action->name, action_run, "", QUERY_ENDS_ITSELF | (action->is_recorded ? QUERY_RECORDED : 0) },

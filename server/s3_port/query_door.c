@@ -221,7 +221,7 @@ static void on_turn(struct fair_call *turn)
     call->now_ms = env_wall_ms(call->process->env);
     call->end = action_end;
     if (atomic_load(&at->door->stops)) {
-        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process stops");
+        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: this process is stopping");
         action_end(call);
         return;
     }
@@ -291,7 +291,7 @@ static void lane_enter(struct door_call *at)
     at->turn = (struct fair_call){ .run = on_turn,
                                    .places = 1 + (unsigned)((at->received->request.body.len + call->arena.used_bytes) / PLACE_BYTES) };
     if (!fair_lane_submit(at->door->lanes[lane], lane_account(call), &at->turn)) {
-        (void)query_fail(call, 400, "Throttling", "Rate exceeded: %u small calls of one account may wait, and %u of all",
+        (void)query_fail(call, 400, "Throttling", "Rate exceeded: at most %u small calls may wait per account, and %u in total",
                          lanes[lane].account_places, lanes[lane].places);
         answer(at);
         return;
@@ -320,14 +320,14 @@ static void signature_refuse(struct query_call *call, enum s3_error code, const 
         break;
     case S3_ERROR_SIGNATURE_DOES_NOT_MATCH:
         (void)query_fail(call, 403, "SignatureDoesNotMatch", "%s",
-                         said != NULL ? said : "The signature is not that of this request: check the secret key");
+                         said != NULL ? said : "The signature does not match this request: check the secret key");
         break;
     case S3_ERROR_REQUEST_TIME_TOO_SKEWED:
-        (void)query_fail(call, 400, "RequestExpired", "The request was signed over 15 minutes from now");
+        (void)query_fail(call, 400, "RequestExpired", "The request's signing time differs from the server's time by more than 15 minutes");
         break;
     default:
         (void)query_fail(call, 400, "IncompleteSignature", "%s",
-                         said != NULL ? said : "The request is not signed as AWS4-HMAC-SHA256 says");
+                         said != NULL ? said : "The request does not have a valid AWS4-HMAC-SHA256 signature");
     }
 }
 
@@ -384,10 +384,10 @@ static void on_gate_end(struct call_gate *passage)
         (void)query_fail(call, 400, "Throttling", "%s", passage->gate.message);
         break;
     case GATE_UNAVAILABLE:
-        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: the metadata do not say whose keys these are");
+        (void)query_fail(call, 503, "ServiceUnavailable", "Try again: the access key cannot be looked up in the metadata");
         break;
     case GATE_TOO_LARGE:
-        (void)query_fail(call, 413, "ValidationError", "The body says its length, which is %u KiB at most", BODY_BYTES_MAX >> 10);
+        (void)query_fail(call, 413, "ValidationError", "The request must have a Content-Length of at most %u KiB", BODY_BYTES_MAX >> 10);
         break;
     }
     answer(at);

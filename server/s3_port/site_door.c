@@ -43,8 +43,9 @@ static unsigned emptiness_check(struct server *server, struct error *e)
         struct site_items items;
         status = site_items_read(&server->context, &(struct site_place){ .scope = scope }, &items, e);
         if (status == 200 && items.count > 0) {
-            status = server_fail(e, 409, scope == SITE_BUCKETS ? "it has buckets: a stand-by begins empty"
-                                                               : "it has users, groups or policies, or keys: a stand-by begins empty");
+            status = server_fail(e, 409,
+                                 scope == SITE_BUCKETS ? "it has buckets: a standby must start empty"
+                                                       : "it has users, groups or policies, or keys: a standby must start empty");
         }
         site_items_end(&items);
     }
@@ -57,10 +58,10 @@ static unsigned join(struct server *server, const struct site_state *before, str
     const struct site_state state = { .role = META_SITE_STAND_BY, .partner = first, .since_ms = env_wall_ms(server->env) };
     struct error later = ERROR_INIT;
     if (before->role == META_SITE_FIRST || before->role == META_SITE_LEAVING) {
-        return server_fail(e, 409, "it has a stand-by of its own: 'cairn site remove' there first");
+        return server_fail(e, 409, "it has a standby of its own: run 'cairn site remove' there first");
     }
     if (before->role == META_SITE_STAND_BY && !is_same(before->partner, first)) {
-        return server_fail(e, 409, "it is the stand-by of another site");
+        return server_fail(e, 409, "it is the standby of another site");
     }
     unsigned status = http_status_of(service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
     status = status == 200 ? emptiness_check(server, e) : status;
@@ -114,15 +115,16 @@ static unsigned message_answer(struct server *server, const struct site_message 
         return status == 200 ? http_status_of(site_beat_put(&server->context, &beat, message->beat, e)) : status;
     }
     if (!is_same(message->to, server->credentials.cluster)) {
-        return server_fail(e, 409, "it is another store than the one that was added: mend the remote, or 'cairn site remove' and add it");
+        return server_fail(e, 409, "it is not the store that was added: correct the remote, or run 'cairn site remove' and add it again");
     }
     if (state.role != META_SITE_STAND_BY || !is_same(state.partner, message->from)) {
         return server_fail(e, SITE_REPLACED, "it has been promoted"); /* nothing else ends a stand-by */
     }
     if (beat.count != message->beat && beat.count != message->beat + 1) {
-        return server_fail(e, 409, beat.count > message->beat
-                                       ? "it is ahead of this site, which was restored or rebuilt: promote it, or 'cairn site remove'"
-                                       : "it was restored or rebuilt, and lacks what it had: begin with an empty stand-by");
+        return server_fail(e, 409,
+                           beat.count > message->beat
+                               ? "it is ahead of this site, which was restored or rebuilt: promote it, or run 'cairn site remove'"
+                               : "it was restored or rebuilt, and has lost data: start again with an empty standby");
     }
     switch (message->ask) {
     case SITE_CHECK: return 200;
@@ -204,9 +206,9 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
     if (caller->status == 503) {
         admin_call_fail(call, caller->status, caller->refusal);
     } else if (caller->status != 200) {
-        admin_call_fail(call, 403, "these are not its root keys, or the clocks differ: 'cairn remote add --replace' gives others");
+        admin_call_fail(call, 403, "these are not its root keys, or the clocks differ: change the keys with 'cairn remote add --replace'");
     } else if (slice_equal_str(slice_skip(call->http->target, strlen(TARGET)), own)) { /* here: admin_jobs may be who is asking */
-        admin_call_fail(call, 409, "it is this site itself, or was made of a copy of it");
+        admin_call_fail(call, 409, "it is this site itself, or was created from a copy of it");
     } else {
         struct site_job *job = mem_zalloc(sizeof(*job));
         *job = (struct site_job){ .task = { .server = server, .call = call, .caller = caller, .run = job_run, .reply = job_reply },

@@ -54,8 +54,10 @@ enum errc cluster_from_refuse(struct env *env, const struct data_dirs *dirs, str
     for (unsigned i = 0; i < dirs->count; i++) {
         const struct data_dir *dir = &dirs->dirs[i];
         if (dir->kind == DATA_DIR_KNOWN && is_there(env, dir->path, MOVED_NAME)) {
-            return error_set(e, ERRC_INVALID, "'%s' became a cluster's disk by 'cairn cluster init --from', and its metadata has "
-                             "moved: 'cairn storage-node' serves it now", dir->path);
+            return error_set(e, ERRC_INVALID,
+                             "'%s' became a cluster's disk through 'cairn cluster init --from', and its metadata has moved: 'cairn "
+                             "storage-node' serves it now",
+                             dir->path);
         }
     }
     return ERRC_OK;
@@ -113,8 +115,7 @@ static enum errc note_check(struct server *server, const char *dir, struct error
     char *path = mem_format("%s/" MOVED_NAME "/" NOTE_NAME, dir);
     enum errc rc = text_file_read(server->env, path, NOTE_FORMAT, text, e);
     if (rc == ERRC_OK && (!text_file_hex(text, "node", node.bytes, ID_BYTES) || !node_id_equal(node, server->node_id))) {
-        rc = error_set(e, ERRC_EXISTS, "the metadata of '%s' has moved already, to another --data than '%s'", dir,
-                       server->options.data);
+        rc = error_set(e, ERRC_EXISTS, "the metadata of '%s' has moved already, to a --data other than '%s'", dir, server->options.data);
     }
     mem_free(path);
     return rc;
@@ -164,7 +165,7 @@ enum errc cluster_from_look(struct server *server, struct error *e)
     for (unsigned i = 0; rc == ERRC_OK && i < count; i++) {
         const struct data_dir *dir = &server->dirs.dirs[i];
         if (dir->kind != DATA_DIR_KNOWN) {
-            rc = error_set(e, ERRC_INVALID, "'%s' is no directory of a data set of 'cairn server'%s%s", dir->path,
+            rc = error_set(e, ERRC_INVALID, "'%s' is not a data directory of 'cairn server'%s%s", dir->path,
                            dir->kind == DATA_DIR_UNREADABLE ? ": " : "", dir->kind == DATA_DIR_UNREADABLE ? dir->problem.text : "");
         }
     }
@@ -305,7 +306,7 @@ void cluster_from_print(const struct server *server)
     char id[ID_HEX_BYTES];
     id_hex(identity->cluster.bytes, id);
     (void)printf("The data set of %u directories is cluster %s now, with the keys and buckets that it had.\n"
-                 "No 'cairn server' serves it any more.\n"
+                 "'cairn server' can no longer serve it.\n"
                  "Start its voter:  cairn metadata --data %s --listen %s\n"
                  "then its disks:   cairn token create --role storage-node > TOKEN\n"
                  "                  cairn storage-node --data NODE --listen ADDR:PORT --join %s --token-file TOKEN",
@@ -313,9 +314,10 @@ void cluster_from_print(const struct server *server)
     for (unsigned i = 0; i < server->dirs.count; i++) {
         (void)printf(" %s", server->dirs.dirs[i].path);
     }
-    (void)printf("\nthen a gateway:   cairn token create --role gateway > TOKEN\n"
+    (void)printf("\n"
+                 "then a gateway:   cairn token create --role gateway > TOKEN\n"
                  "                  cairn gateway --data GATEWAY --join %s --token-file TOKEN\n"
                  "When it runs:     cairn credentials --export RECOVERY %s\n"
-                 "and then shred the file 'credentials' in each directory: together they still open the cluster's secret.\n",
+                 "and then shred the file 'credentials' in each directory: together they still reveal the cluster's secret.\n",
                  identity->address, server->options.data);
 }

@@ -37,7 +37,7 @@ static enum errc data_take(struct server *server, struct error *e)
         struct env_stat stat;
         char *path = mem_format("%s/%s", data, names[i]);
         if (server->env->vt->stat_path(server->env, path, &stat, NULL) != ERRC_OK) {
-            rc = error_set(e, ERRC_NOT_FOUND, "'%s' is not there: the small files of a voter are no part of a backup", path);
+            rc = error_set(e, ERRC_NOT_FOUND, "'%s' does not exist: a backup does not include a voter's identity and key files", path);
         }
         mem_free(path);
     }
@@ -106,14 +106,15 @@ static enum errc saved_take(struct server *server, struct saved *saved, struct e
         return e->code;
     }
     if (options->listen.port != 0 && options->advertise.port == 0 && server_address_is_any(&options->listen)) {
-        return error_set(e, ERRC_INVALID, "--listen is every address of this machine: --advertise says at which one others reach it");
+        return error_set(e, ERRC_INVALID,
+                         "--listen is a wildcard address: use --advertise to give the address at which others reach this machine");
     }
     saved->has_identity = process_identity_read(server->env, options->data, &server->cluster->identity, NULL) != ERRC_NOT_FOUND;
     if (saved->has_identity) {
         return small_files_take(server, saved, e);
     }
     if (!saved->has_credentials) {
-        return error_set(e, ERRC_INVALID, "'%s/identity' is not there: give --recovery-file, or put a voter's saved files there",
+        return error_set(e, ERRC_INVALID, "'%s/identity' does not exist: give --recovery-file, or put a voter's saved files there",
                          options->data);
     }
     if (saved->secrets.ca_pem[0] == '\0') {
@@ -236,15 +237,15 @@ enum errc cluster_step_rebuild(struct server *server, struct error *e)
     struct backup backup = { .count = 0 };
     struct saved saved = { .has_identity = false };
     if (options->from == NULL) {
-        return error_set(e, ERRC_INVALID, "--from s3://BUCKET/PREFIX says where the backups are");
+        return error_set(e, ERRC_INVALID, "specify the location of the backups with --from s3://BUCKET/PREFIX");
     }
     enum errc rc = s3_client_init(&client, options->from, options->endpoint, e);
     rc = rc == ERRC_OK ? saved_take(server, &saved, e) : rc;
     rotation_forget(saved.secrets.ca_pem);
     rc = rc == ERRC_OK ? backup_choose(server, &client, &backup, e) : rc;
     if (rc == ERRC_OK && !options->accepts_data_loss) {
-        rc = error_set(e, ERRC_INVALID, "nothing was changed: if no voter is left, and this is the backup that you mean, say "
-                       "--i-accept-data-loss");
+        rc = error_set(e, ERRC_INVALID,
+                       "nothing was changed: if no voter is left, and this is the backup that you want, add --i-accept-data-loss");
     }
     rc = rc == ERRC_OK ? rebuild(server, &saved, &client, &backup, e) : rc;
     mem_wipe(&saved, sizeof(saved));

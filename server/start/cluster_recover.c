@@ -95,8 +95,9 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
                      (unsigned long long)found.last_index);
     }
     if (rc == ERRC_OK && !commit) {
-        return error_set(e, ERRC_INVALID, "nothing was changed: if no voter that is left has a greater term or index, and the "
-                         "majority is lost for good, say --i-accept-data-loss");
+        return error_set(e, ERRC_INVALID,
+                         "nothing was changed: if no voter that is left has a greater term or index, and the majority is lost for good, "
+                         "add --i-accept-data-loss");
     }
     rc = rc == ERRC_OK ? cluster_voter_alone(server, e) : rc;
     rc = rc == ERRC_OK ? cluster_voter_open(server, false, e) : rc;
@@ -109,9 +110,9 @@ enum errc cluster_step_recover(struct server *server, struct error *e)
 void cluster_recover_print(const struct server *server)
 {
     const struct process_identity *identity = &server->cluster->identity;
-    (void)printf("Voter '%s' goes on alone. Delete the data of the voters that were lost; they must never run again.\n"
+    (void)printf("Voter '%s' is now the only voter. Delete the data of the voters that were lost; they must never run again.\n"
                  "Start it:  cairn metadata --data %s --listen %s\n"
-                 "Repair is paused until a salvage has run, which starts once every disk is online or given up.\n"
+                 "Repair is paused until a salvage has run, which starts once every disk is online or marked as failed.\n"
                  "If this voter was behind, docs/operate/lost-majority.md says how to bring back newer objects.\n"
                  "Then let other voters join: 'cairn token create --role metadata', 'cairn metadata promote'.\n",
                  identity->name, server->options.data, identity->address);

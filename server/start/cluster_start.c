@@ -203,7 +203,7 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     if (rc == ERRC_OK && call.op.result.outcome == META_NODE_REMOVED) {
         rc = error_set(e, ERRC_DENIED, "this process was removed from the cluster: join with an empty --data");
     } else if (rc == ERRC_OK && call.op.result.outcome != META_OK) {
-        rc = error_set(e, ERRC_CONFLICT, "the voter cannot be put into the map: outcome %u", call.op.result.outcome);
+        rc = error_set(e, ERRC_CONFLICT, "the voter cannot be added to the cluster map: outcome %u", call.op.result.outcome);
     }
     return rc;
 }

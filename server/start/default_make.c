@@ -85,7 +85,7 @@ static enum errc bucket_propose(struct server *server, const struct default_buck
     } else if (rc == ERRC_OK && call.op.result.outcome != META_BUCKET_EXISTS) {
         rc = error_set(e, ERRC_CONFLICT, "refused with outcome %u", call.op.result.outcome);
     }
-    return rc == ERRC_OK ? rc : error_wrap(e, "making the bucket '%s'", bucket->name);
+    return rc == ERRC_OK ? rc : error_wrap(e, "creating the bucket '%s'", bucket->name);
 }
 
 static enum errc bucket_make(struct server *server, const struct default_bucket *bucket, struct error *e)
@@ -145,9 +145,9 @@ static enum errc user_make(struct server *server, const struct default_user *use
     }
     json_decref(query.params);
     if (status == 404) { /* the name may be the end of a secret with a colon in it */
-        return error_set(e, ERRC_INVALID, "making the user '%s': there is no such policy as CAIRN_DEFAULT_USERS gives him", user->name);
+        return error_set(e, ERRC_INVALID, "creating the user '%s': CAIRN_DEFAULT_USERS names a policy that does not exist", user->name);
     }
-    return status == 200 ? ERRC_OK : error_set(e, ERRC_INVALID, "making the user '%s': %s", user->name, why.text);
+    return status == 200 ? ERRC_OK : error_set(e, ERRC_INVALID, "creating the user '%s': %s", user->name, why.text);
 }
 
 enum errc server_step_defaults(struct server *server, struct error *e)

@@ -9,7 +9,7 @@
 
 static void on_writes_fail(const struct error *why)
 {
-    LOG_WARN(log_event("cache_write_failed"), log_error_of(why), log_text("note", "continuing: what is not kept is fetched again"));
+    LOG_WARN(log_event("cache_write_failed"), log_error_of(why), log_text("note", "continuing: data that is not cached is fetched again"));
 }
 
 enum errc server_step_cache(struct server *server, struct error *e)

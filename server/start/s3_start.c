@@ -160,7 +160,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     mem_wipe(config.version_key, sizeof(config.version_key));
     mem_wipe(config.token_key, sizeof(config.token_key));
     if (server->s3.gateway == NULL) {
-        return error_set(e, ERRC_INTERNAL, "the gateway cannot be made");
+        return error_set(e, ERRC_INTERNAL, "the gateway cannot be started");
     }
     watch_await(server, watch_start_there); /* rates hold from the first request on */
     return ERRC_OK;

@@ -42,7 +42,7 @@ static enum errc rotation_judge(struct server *server, struct error *e)
     if (2 * written <= server->dirs.count) {
         return error_set(e, why->code != ERRC_OK ? why->code : ERRC_UNAVAILABLE,
                          "the new root keys are on %u of %u directories, which is not enough to keep them%s%s%s", written,
-                         server->dirs.count, written > 0 ? ", though they hold from the next start on" : "",
+                         server->dirs.count, written > 0 ? ", though they take effect at the next start" : "",
                          why->code != ERRC_OK ? ": " : "", why->code != ERRC_OK ? why->text : "");
     }
     LOG_WARN(log_event("root_keys_rotated"), log_text("access_key", server->credentials.access_key),

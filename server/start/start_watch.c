@@ -21,7 +21,7 @@ static void *watch_main(void *data)
     }
     if (number != END_SIGNAL) {
         char line[128];
-        int len = snprintf(line, sizeof(line), "cairn %s: told to end during its start\n", watch->name);
+        int len = snprintf(line, sizeof(line), "cairn %s: stopped by a signal during startup\n", watch->name);
         service_notify("STOPPING=1");
         ssize_t n = write(STDERR_FILENO, line, (size_t)len); /* not stdio: main may hold its lock */
         (void)n;

@@ -12,7 +12,7 @@ from waiting import until
 
 NOT_YET = {  # verb: what Cairn says of it
     ("admin", "config", "get", "m", "compression"): "cairn.ini",
-    ("admin", "heal", "m"): "repairs by itself",
+    ("admin", "heal", "m"): "repairs automatically",
 }
 
 

@@ -235,7 +235,7 @@ def refused(site, *options, status=1):
 
 def wrong_options_are_refused(site):
     has(refused(site, "--cache", site.cache), "is in use by another gateway")
-    has(refused(site, "--cache", site.file), "no cache can be kept in")
+    has(refused(site, "--cache", site.file), "' for the cache: ")
     for options, words in [(["--cache-size", "1G"], "requires --cache"),
                            (["--cache", "c", "--cache-size", "1M"], "between 16MiB and")]:
         done = subprocess.run([BINARY, "gateway", "--data", "d", *options], cwd=site.folder, capture_output=True, text=True, check=False)

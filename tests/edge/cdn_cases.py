@@ -209,7 +209,7 @@ def purge_by_tag_and_bucket(site, proxy, s3):
 
 
 def purges_reach_every_cache_and_wait_for_one_that_is_away(site, proxy, s3):
-    has(site.cli("target", "add", "wrong", "purge", "http://127.0.0.1:1", "also=127.0.0.1:2", status=1), "caches are named like")
+    has(site.cli("target", "add", "wrong", "purge", "http://127.0.0.1:1", "also=127.0.0.1:2", status=1), "a cache URL must look like")
     with Varnish(site.process("gateway1")).start() as second:
         bucket, both = purged_bucket(site, proxy, f"also=http://127.0.0.1:{second.port}"), (s3, site.client(second.port))
         site.cli("target", "test", bucket)

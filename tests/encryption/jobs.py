@@ -133,7 +133,7 @@ def reencrypt_moves_no_bytes(world):
     same(s3, customers, CUSTOMER)
     equal(state(), before, "bytes of segments, the listing and extents")
 
-    for words, said in ((("--mode", "sse-c"), "sse-s3, sse-kms"), (("--mode", "sse-s3", "--key", "k"), "goes with"),
+    for words, said in ((("--mode", "sse-c"), "sse-s3, sse-kms"), (("--mode", "sse-s3", "--key", "k"), "requires sse-kms"),
                         (("--mode", "dsse", "--bucket-key"), "only sse-kms"), (("--class", "C"), "does not take"),
                         (("--bucket-key", "--no-bucket-key"), "either")):
         code, _, err = up.cli("batch", "reencrypt", "bucket", *words)

@@ -128,7 +128,7 @@ def policies_decide_each_use(world):
     root.s3.put_bucket_policy(Bucket="lake", Policy=policy(allow("s3:*", "arn:aws:s3:::lake/*", Principal={"AWS": "*"})))
     arn = verb(up, "kms", "key", "create", "reports")["arn"]
     ann, bob = (user(up, name, "--policy", "readwrite") for name in ("ann", "bob"))
-    has(put(ann, "a", "reports"), ["403 AccessDenied", "ann", "kms:GenerateDataKey", arn, "name him in the key's policy"])
+    has(put(ann, "a", "reports"), ["403 AccessDenied", "ann", "kms:GenerateDataKey", arn, "name the user in the key's policy"])
     for statement, may in ((allow("*"), False), (allow(USES, arn + "0"), False), (allow(USES, arn), True)):
         verb(up, "policy", "put", "own", file_of(world, policy(statement)), "--user", "ann")
         equal(put(ann, "a", "alias/reports") == "ok", may, str(statement))
@@ -164,7 +164,7 @@ def policies_decide_each_use(world):
             ({"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}, [True, True]), ({"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}, [False, False])):
         equal(named(**condition), wanted, str(condition))
     narrow = verb(up, "key", "create", "ann", "--policy", file_of(world, policy(allow("s3:*"))))
-    has(get(Caller(up.port, narrow), "a"), "the policy of his access key")
+    has(get(Caller(up.port, narrow), "a"), "the policy of the access key")
     verb(up, "kms", "key", "policy", arn, file_of(world, policy(OF_ACCOUNT, {**allow("kms:Decrypt", Principal="*"), "Effect": "Deny"})))
     for who in (ann, root):
         has(get(who, "a"), "the key's policy denies it")
@@ -295,7 +295,7 @@ def a_service_that_hangs_holds_up_nothing_else(world):
             has(seal.result(), ["503", "'far'"])
         write, = begun(pool, 1, lambda: put(root, "b", "inner"))
         equal(up.stop(), 0, "exit status")
-        has(write.result(), ["503", "this process stops"])
+        has(write.result(), ["503", "this process is stopping"])
 
 
 def changes_hold_at_every_gateway(world):
@@ -339,7 +339,7 @@ def a_stand_by_has_the_keys(world):
     blob = kms_of(root).encrypt(KeyId="alias/reports", Plaintext=b"text")["CiphertextBlob"]
     there = kms_of(root_of(far))
     until("the key and its alias arrive", lambda: outcome(there.decrypt, CiphertextBlob=blob, KeyId="alias/reports") == "ok")
-    has(complaint(there.create_key), "stand-by")
+    has(complaint(there.create_key), "standby")
     verb(up, "kms", "key", "disable", "reports")
     until("its state follows", lambda: outcome(there.decrypt, CiphertextBlob=blob) == "DisabledException")
 

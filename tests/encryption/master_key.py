@@ -248,7 +248,7 @@ def a_key_file_is_taken_changed_and_given_up(world):
     equal((status["kept"], status["file"], status["advice"]), ("file", first, None), "status")
     equal(up.stop(), 0, "exit status")
     equal((opens(dirs), opens(dirs[:1], key_of_file(first))["secret_key"]), (None, up.secret), "without the key, and with it")
-    would_do = [status["id"], f"last in '{first}'", "--recovery-file"]
+    would_do = [status["id"], f"last seen in '{first}'", "--recovery-file"]
     world.refused(dirs, ["no --master-key-file", *would_do])
     world.refused(dirs, [f"'{second}' is not the master key", *would_do], "--master-key-file", second)
     world.refused(dirs, [first + ".gone", *would_do], "--master-key-file", first + ".gone")
@@ -429,7 +429,7 @@ def voters_share_it(world):
             cluster.tool("restart", voters[0]["name"])
             cluster.shown["admin"] = voters[0]["admin"]
             until("it answers", lambda: cluster.try_cli("status"))
-        has(cluster.cli("status"), "the one voter's disk tells", "status")
+        has(cluster.cli("status"), "the only voter's disk reveals", "status")
     with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
 
 

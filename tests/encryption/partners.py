@@ -194,7 +194,7 @@ def other_services_encrypt_or_get_nothing(world):
     link.tells = False
     fails(here, "ignored", S3_MODE, "without encrypting it")
     link.knows_encryption = False
-    fails(here, "unknown", S3_MODE, "have the other side offer that encryption")
+    fails(here, "unknown", S3_MODE, "enable that encryption on the remote")
     equal({row["Key"] for row in there.s3.list_object_versions(Bucket="bucket")["Versions"]}, set(made), "what is there")
     here.stop()
 
@@ -220,7 +220,7 @@ def minio_encrypts_once_it_has_a_key(world):
         ok(s3.put("bucket", "plain", b"x"), "put")
         until("MinIO says that the bucket is not there", lambda: here.shown()["reason"] == "bucket")
         versioned(client(port, *names))
-        fails(here, "early", S3_MODE, "have the other side offer that encryption")
+        fails(here, "early", S3_MODE, "enable that encryption on the remote")
     with minio(MINIO_KMS_SECRET_KEY=f"theirs:{b64(os.urandom(32))}"):
         modes = [S3_MODE, kms_modes(key_create(here.up))[0]]
         made = {**fill(s3, modes, in_parts=modes), "early": (S3_MODE, WORDS)}

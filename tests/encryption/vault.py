@@ -131,7 +131,7 @@ def sealed_and_gone(world):
         verb(up, "kms", "service", "add", "untrusted", "vault", vault.url, f"token={token}")
         has(up.cli("kms", "service", "test", "untrusted")[1], "certificate")
         verb(up, "kms", "service", "remove", "untrusted")
-        has(verb(up, "kms", "key", "create", "--service", "safe", "--remote-key", "other", code=1), "lacks a right")
+        has(verb(up, "kms", "key", "create", "--service", "safe", "--remote-key", "other", code=1), "lacks permission")
         vault.ask("sys/seal")
         cache_ends(up)
         has(get(root, "a"), ["503", "'safe'", "sealed"])
@@ -226,7 +226,7 @@ def one_refused_key_is_no_outage(world):
         up, root = with_key(world, vault, "role-id=the-role", f"secret-id={vault.role()}")
         vault.ask("sys/policies/acl/cairn", policy=RIGHTS.replace("plaintext/cairn", "plaintext/other"))
         for _ in range(10):
-            has(put(root, "b", "guarded"), ["400", "lacks a right to /v1/transit/datakey/plaintext/cairn"])
+            has(put(root, "b", "guarded"), ["400", "lacks permission to /v1/transit/datakey/plaintext/cairn"])
         equal((vault.requests("auth/approle/login"), "key_service_fails" in up.log), (1, False), "sign-ins, and an outage")
 
 

@@ -190,9 +190,9 @@ tls {{ cert_file: "{self.cert}", key_file: "{self.key}" }}""")
 
     def refusals(self):
         return [(self.but(password="wrong"), "uthorization"), (self.but(ca_file=self.other), "SSL"),
-                (["nats", f"tls://localhost:{self.port}/nobody", *self.words[2:]], "no stream of JetStream"),
+                (["nats", f"tls://localhost:{self.port}/nobody", *self.words[2:]], "no JetStream stream"),
                 # answered with JSON that is neither an error nor the acknowledgement of a stream
-                (["nats", f"tls://localhost:{self.port}/$JS.API.INFO", *self.words[2:]], "no stream of JetStream")]
+                (["nats", f"tls://localhost:{self.port}/$JS.API.INFO", *self.words[2:]], "no JetStream stream")]
 
 
 class Amqp(Broker):
@@ -236,7 +236,7 @@ distribution.listener.interface = 127.0.0.1
 
     def refusals(self):
         return [(self.but(password="wrong"), "ACCESS_REFUSED"), (self.but(ca_file=self.other), "SSL"),
-                (self.but(routing_key="nobody"), "no queue takes"), (self.but(exchange="none"), "NOT_FOUND")]
+                (self.but(routing_key="nobody"), "no queue is bound"), (self.but(exchange="none"), "NOT_FOUND")]
 
 
 class Redis(Broker):

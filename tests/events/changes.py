@@ -50,7 +50,7 @@ def feed(s3, query, method="POST", bucket="bucket"):
 def each_reader_has_its_place(world):
     up, s3 = begin(world)
     puts(s3, "before")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", "1", status=1), "no reader, so no change of it is kept")
+    has(text(up, "changes", "bucket", "--reader", "one", "--since", "1", status=1), "no reader, so its changes are not recorded")
     equal((lines(up, "one"), lines(up, "slow")), ([], []), "new readers")
     puts(s3, "a", "b\x1b")
     time.sleep(0.01)
@@ -66,10 +66,10 @@ def each_reader_has_its_place(world):
     equal(lines(up, "one", "--since", str(first[1]["sequence"])), first[1:], "since a sequence")
     equal(lines(up, "third", "--since", between), first[2:], "since a time")
     equal(lines(up, "third", "--since", "oldest"), first, "since the oldest")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", str(1 << 40), status=1), "has not come to")
+    has(text(up, "changes", "bucket", "--reader", "one", "--since", str(1 << 40), status=1), "has not reached")
     has(text(up, "changes", "bucket", "--reader", "one", "--since", "2020-01-01", status=1),
-        f"the oldest that can be had is sequence {(1 << 32) + 1},")
-    has(text(up, "changes", "bucket", "--reader", "one", "--since", "soon", status=1), "'since' is")
+        f"the oldest available is sequence {(1 << 32) + 1},")
+    has(text(up, "changes", "bucket", "--reader", "one", "--since", "soon", status=1), "'since' must be")
     has(text(up, "journal"), "bucket               feed    slow                          3")
     has(text(up, "changes", "bucket", "--reader", "slow"), "b\\x1b\n")
     has(text(up, "changes", "bucket", "--reader", "one", "--since", str(first[0]["sequence"]), status=1),
@@ -151,7 +151,7 @@ def a_gap_is_never_silent(world):
     verb(up, "journal", "limit", "--age", "1d")
     puts(s3, "new")
     equal((feed(s3, "reader=r"), feed(s3, f"reader=r&ack={cursor}")), ((410, "ChangesGone"),) * 2, "over HTTP")
-    has(text(up, "changes", "bucket", "--reader", "r", "--follow", status=1), "stayed away beyond the journal's limits")
+    has(text(up, "changes", "bucket", "--reader", "r", "--follow", status=1), "fell behind by more than the journal's limits")
     equal(keys(lines(up, "r", "--since", "oldest")), ["new"], "from the oldest on")
 
 

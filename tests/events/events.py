@@ -226,11 +226,13 @@ def the_verbs(world):
     hook = Hook()
     up = world.up(world.dirs(3))
     has(text(up, "target", "list"), "There are no targets")
-    for words, said in ((["a b", "webhook", hook.url], "name is 1 to 64"), (["t", "pigeon", hook.url], "webhook, lambda"),
-                        (["t", "webhook", "ftp://127.0.0.1/x"], "looks like https://"), (["t", "webhook", "nonsense"], "looks like"),
+    for words, said in ((["a b", "webhook", hook.url], "name must be 1 to 64"), (["t", "pigeon", hook.url], "webhook, lambda"),
+                        (["t", "webhook", "ftp://127.0.0.1/x"], "must look like https://"),
+                        (["t", "webhook", "nonsense"], "must look like"),
                         (["t", "webhook", "http://me:secret@127.0.0.1/"], "as settings"), (["t", "kafka", "kafka://127.0.0.1:1"], "TOPIC"),
                         (["t", "webhook", hook.url, "colour=red"], "no setting 'colour'"), (["t", "webhook", hook.url, "format=xml"], "one of"),
-                        (["t", "webhook", hook.url, "timeout=0"], "whole number"), (["t", "webhook", hook.url, "authorization=a\nb"], "one line"),
+                        (["t", "webhook", hook.url, "timeout=0"], "positive integer"),
+                        (["t", "webhook", hook.url, "authorization=a\nb"], "one line"),
                         (["t", "redis", "redis://127.0.0.1:1"], "needs stream=")):
         has(text(up, "target", "add", *words, status=1), said)
     has(text(up, "target", "add", "t", "webhook", hook.url, "secret", status=2), "SETTING=VALUE")

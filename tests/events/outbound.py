@@ -104,7 +104,7 @@ def a_proxy_weakens_no_filter(world):
     for name, ranges, words in (("both", "127.0.0.1/32,::1/128", "its address is"), ("proxy", "127.0.0.1/32", "address of its proxy is")):
         store = Store(world, name, "--forbid-targets", ranges)
         store.verb("target", "add", "far", "webhook", f"http://localhost:{service.port}", f"proxy={proxy.url}")
-        has(said(store, "target", "test", "far"), f"{words} one of --forbid-targets")
+        has(said(store, "target", "test", "far"), f"{words} blocked by --forbid-targets")
     equal(service.seen + proxy.seen, [], "requests")
 
 

@@ -171,8 +171,8 @@ def what_is_wrong_is_refused(world):
     here = Store(world, "here", "--forbid-targets", "127.0.0.2/32")
     raw, keys_of = here.up.s3(), ("access-key=a", "secret-key=unsaid")
     here.s3.create_bucket(**B)
-    for words, said in ((("http://h/bucket", *keys_of), "rules name its buckets"), (("http://h", "access-key=a"), "secret-key"),
-                        (("ftp://h", *keys_of), "https://"), *((("http://h", *keys_of, f"bandwidth={rate}"), "'bandwidth' is")
+    for words, said in ((("http://h/bucket", *keys_of), "rules name the buckets"), (("http://h", "access-key=a"), "secret-key"),
+                        (("ftp://h", *keys_of), "https://"), *((("http://h", *keys_of, f"bandwidth={rate}"), "'bandwidth' must be")
                                                                 for rate in ("fast", "1", "8-8=1M", "8-25=1M", "1M,2M", "8-9=1M,"))):
         has(text(here.up, "remote", "add", "far", *words, status=1), said)
     with socket.create_server(("127.0.0.2", 0)) as forbidden:
@@ -192,7 +192,7 @@ def what_is_wrong_is_refused(world):
     here.remote("far", here.url, here.keys, "--replace")
     replicate(raw, rule("far"))
     put(here.s3, "k")
-    until("it is told", lambda: "this very bucket" in (here.shown()["error"] or ""))
+    until("it is told", lambda: "the source bucket itself" in (here.shown()["error"] or ""))
     for header in ("", "AAAA", "not base64"):
         equal(raw.put("bucket", "k", b"x", {"x-amz-cairn-replica": header}).code, "InvalidArgument", f"the manifest {header!r}")
     equal(raw.request("PUT", "/bucket/k", "tagging=", b"", {"x-amz-cairn-replica": "AAAA"}).code, "NotImplemented", "where none belongs")

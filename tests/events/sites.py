@@ -239,9 +239,9 @@ def a_stand_by_only_reads(world):
     equal(there.delete_objects(**PLAIN, Delete={"Objects": [{"Key": "key"}]})["Errors"][0]["Code"], "AccessDenied", "DeleteObjects")
     for verb in (("user", "create", "own"), ("lifecycle", "start", "plain"), ("site", "add", "far"), ("site", "remove"),
                  ("batch", "delete", "s3://plain/k")):
-        refused(second, "is a stand-by", *verb)
-    refused(first, "no stand-by", "site", "promote")
-    refused(first, "one site at most", "site", "add", "far")
+        refused(second, "is a standby", *verb)
+    refused(first, "not a standby", "site", "promote")
+    refused(first, "only one standby", "site", "add", "far")
     assert_alike(first, second)
 
     equal(first.verb("site", "remove"), {"role": "none"}, "after remove")
@@ -400,14 +400,14 @@ def a_site_that_goes_back_destroys_nothing(world):
     other, its_second, _ = pair(world, "other")
     its_back = copy_of(its_second)
     first.remote("far", its_second.url, its_second.keys, "--replace")
-    waits_for(first, "another store")
+    waits_for(first, "not the store that was added")
     equal(its_second.s3.get_object(**PLAIN, Key="k")["Body"].read(), b"other", "the stand-by of another site")
     moment = now_ms()
     for _ in range(2):
         other.s3.put_object(**PLAIN, Key="lost", Body=b"x")
         reached(other)
     its_back()
-    held(other, "lacks what it had")
+    held(other, "has lost data")
     true(its_second.verb("site", "promote")["cursor_ms"] < moment, "a cursor past what it has")
 
 

@@ -376,7 +376,7 @@ def bad_answers_are_errors(world):
         equal((response.status, response.read(5)), (200, b"begun"), "the beginning")
         seen.set()
         true(is_cut(response), f"{framing}, then {len(rest)} bytes: taken for whole")
-    until("the log says why", lambda: "transform f: The function's answer" in up.log)
+    until("the log says why", lambda: "transform f: The function's response" in up.log)
     end(up)
 
 
@@ -502,7 +502,7 @@ def addresses_and_settings_are_checked(world):
     refused(answer, 400, "LambdaInvocationFailed")
     true(b"127.0.0.1" not in answer.body and "hidden" not in text(up, "transform", "list") + up.log, "a URL is told")
     for words, said in ((["a b", plain.url], "name of 1 to 64"), (["plain", plain.url], "--replace"),
-                        (["t", "ftp://127.0.0.1/"], "looks like"),
+                        (["t", "ftp://127.0.0.1/"], "must look like"),
                         (["t", plain.url, "timeout=5"], "no setting 'timeout'"), (["t", plain.url, "secret=whsec_!"], "base64"),
                         (["t", plain.url, "--timeout", "16m"], "1 to 900"), (["t", plain.url, "--parallel", "0"], "1 to 256"),
                         (["t", plain.url, "--max-answer", "much"], "takes a size")):

@@ -79,7 +79,8 @@ def only_what_the_issuer_has_signed_for_us_counts(world):
             (by_hand({"alg": "none"}, lambda _: b""), "not signed"), (by_hand({"alg": "None"}, lambda _: b"x"), "not signed"),
             (by_hand({"alg": "HS256", "kid": "rsa"}, lambda text: hmac.digest(public, text, hashlib.sha256)), "not signed"),
             (by_hand({"alg": "ES256", "kid": "p256"}, lambda _: bytes(64)), "signature"),
-            (by_hand({"alg": "ES256"}, lambda _: b"x", '{"sub": "a", "sub": "b"}'), "no JSON Web Token"), ("a.b.c.d", "no JSON Web Token"),
+            (by_hand({"alg": "ES256"}, lambda _: b"x", '{"sub": "a", "sub": "b"}'), "not a JSON Web Token"),
+            ("a.b.c.d", "not a JSON Web Token"),
             (issuer.token("ES256", "rsa", issuer.keys["p256"]), "no key"), (issuer.token("ES256", "p384"), "no key"),
             (issuer.token(kid="new", key=stranger, header={"jwk": jwk_of("new", stranger), "jku": issuer.url + "/jku"}), "no key"),
             (issuer.token(key=stranger), "signature"), (issuer.token(header={"crit": ["x"]}), "critical"),
@@ -188,8 +189,8 @@ def issuers_change_keys_and_misbehave(world):
             handler.wfile.write(b" ")
             time.sleep(0.1)
     for misbehave, words in ((lambda handler: handler.say(b" " * (8 << 20)), "longer than"),
-                             (lambda handler: handler.say(b"<p>"), "no JSON"),
-                             (lambda handler: handler.say({"issuer": "https://else.test", "jwks_uri": issuer.url}), "calls itself"),
+                             (lambda handler: handler.say(b"<p>"), "not JSON"),
+                             (lambda handler: handler.say({"issuer": "https://else.test", "jwks_uri": issuer.url}), "identifies itself"),
                              (lambda handler: handler.say({"issuer": issuer.url, "jwks_uri": issuer.url}), "no key for signatures"),
                              (lambda handler: handler.say(b"", 302, Location="https://" + issuer.name), "another scheme"),
                              (lambda handler: handler.say({"issuer": issuer.url, "jwks_uri": "file://" + up.out_path}), "another scheme")):
@@ -286,7 +287,7 @@ def certificates_become_keys(world):
     run = world.cairn("login", "--cert", chained.file, "--key", chained.key_file, "--ca", authority.file, "--json",
                       "--endpoint", f"https://127.0.0.1:{up.port}")
     equal(run.returncode, 0, run.stderr)
-    refused(shown(None), "InvalidParameterValue", "No certificate")
+    refused(shown(None), "InvalidParameterValue", "No client certificate")
     refused(shown(client("gone")), "IDPRejectedClaim", "gone")
     for certificate, words in ((client("anns", stranger), "refused"), (client("anns", minutes=-1), "expired"), (own, "purpose"),
                                (client("anns", usage=None), "clientAuth"), (client("anns", client("bobs")), "refused")):

@@ -42,7 +42,7 @@ def an_operator_may_what_his_policies_name(world):
     equal([refusal(up, pat, *words) for words in (["status"], ["user", "list"], ["scrub", "start"])], [""] * 3, "on call")
     has(refusal(up, pat, "user", "create", "eve"), "user/pat may not cairn:IdentityWrite")
     true(re.search(r"admin_change.*/admin/v1/scrub.*user/pat", up.log), "the log says who")
-    has(refusal(up, user(up, "tenant", "--policy", "cairn/OnCall"), "status"), "not of root's account")
+    has(refusal(up, user(up, "tenant", "--policy", "cairn/OnCall"), "status"), "not in root's account")
     has(refusal(up, Caller(0, {**pat.keys, "secret_key": "not-his-secret"}), "status"), "sign the request with")
     has(refusal(up, Caller(0, {**pat.keys, "access_key": "AKIANOBODY"}), "status"), "sign the request with")
     session = pat.session(pat.sts.get_session_token())
@@ -208,7 +208,7 @@ def service_accounts_with_mc(world):
     for who in (lister, ann.session(ann.sts.get_session_token())):
         has(mc(who, "accesskey", "create", "m"), "cairn:IdentityWrite")
     has(mc(Caller(0, verb(up, "key", "create", "ann", "--expires", "1d")), "accesskey", "create", "m"), "a key that expires")
-    has(mc(bob, "user", "svcacct", "add", "m", "ann"), "the keys of others")
+    has(mc(bob, "user", "svcacct", "add", "m", "ann"), "other users' keys")
     for action in ("info", "disable", "rm"):
         has(mc(bob, "user", "svcacct", action, "m", lister.access), "there is no")
     has(json.dumps(mc(ann, "accesskey", "ls", "m", "--self")), lister.access)

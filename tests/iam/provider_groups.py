@@ -78,7 +78,7 @@ def a_directory_names_500_groups(world):
         partial_list_check(up, lambda: bob(up), "ldap:groups", groups[-1], groups[-2])
         equal(slapd.logged("(memberUid=bob)"), 2, "searches for the groups of two logins")
         verb(up, "idp", "set", "corp", "group-filter=(|(memberUid=%s)(cn=staff))")
-        refused(bob(up), "AccessDenied", "than the directory tells")  # slapd ends a list after 500 entries
+        refused(bob(up), "AccessDenied", "than the directory returns")  # slapd ends a list after 500 entries
 
 
 def names_compare_as_in_the_directory(world):

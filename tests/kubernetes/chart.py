@@ -34,7 +34,7 @@ CONTRADICTIONS = {
     "storage.replicas=8": "add mode=cluster",
     "storage.replica=8": "'replica' not allowed",
     "classes.ARCHIVE=2+1": "classes.ARCHIVE is 2+1",
-    "rootKeys.accessKey=abc": "go together",
+    "rootKeys.accessKey=abc": "must be set together",
     "rootKeys.existingSecret=a,rootKeys.accessKey=abc,rootKeys.secretKey=abcdefgh": "rootKeys has both",
     "tls.existingSecret=a,tls.certManager.issuerRef.name=b": "tls has both",
     "tls.certManager.dnsNames={a}": "who is to sign them",

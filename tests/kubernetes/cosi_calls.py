@@ -78,17 +78,17 @@ def bad_input_changes_nothing(server, driver):
     with unchanged(server):
         for parameters, words in (({"versionning": "true"}, 'no parameter "versionning": it takes objectLock, '),
                                   ({"versioning": "yes"}, '"true" or "false"'), ({"quotaSize": "1.5G"}, "a whole number"),
-                                  ({"objectLock": "true", "versioning": "false"}, "needs versions"),
+                                  ({"objectLock": "true", "versioning": "false"}, "needs versioning"),
                                   ({"objectLock": "true", "retentionDays": "1"}, "both retentionMode and retentionDays"),
                                   ({"retentionMode": "COMPLIANCE", "retentionDays": "1"}, "needs objectLock")):
             refused(driver.create("bad", **parameters), "InvalidArgument", words)
         for name in ("", "good/key", "good?versioning", "*", "a" * 64):
             for answer in (driver.create(name), driver.delete(name), driver.grant(name, "u")):
-                refused(answer, "InvalidArgument", "no name of a bucket")
+                refused(answer, "InvalidArgument", "not a valid bucket name")
         refused(driver.create("good", versioning="true"), "FailedPrecondition", "other parameters")
         refused(driver.grant("good", "u", readonly="true"), "InvalidArgument", "it takes readOnly")
         refused(driver.grant("good", "u", authentication="IAM"), "InvalidArgument", "authenticationType: Key")
-        refused(driver.grant("good", "u&name=v"), "InvalidArgument", "no name of a user")
+        refused(driver.grant("good", "u&name=v"), "InvalidArgument", "not a valid user name")
         refused(driver.grant("absent", "u"), "FailedPrecondition", "no bucket absent")
 
 
@@ -172,7 +172,7 @@ def a_wrong_address_or_key_is_no_success(server, driver):
         with Driver(server, keys={"CAIRN_SECRET_KEY": "another secret"}) as wrong:
             refused(wrong.delete("kept"), "FailedPrecondition", "needs the root keys")
         with Driver(server, "--admin", server.url) as wrong:
-            refused(wrong.delete("kept"), "Unavailable", "look at --admin")
+            refused(wrong.delete("kept"), "Unavailable", "check --admin")
 
 
 def over_tls_in_another_region(server, _):

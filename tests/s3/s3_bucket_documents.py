@@ -203,7 +203,7 @@ def notification(world):
     answered(put(world, bucket, "notification", "<NotificationConfiguration/>"), 200)
     refused = answered(put(world, bucket, "notification",
                            "<NotificationConfiguration><EventBridgeConfiguration/></NotificationConfiguration>"), 501, "NotImplemented")
-    equal(refused.value("Message"), "There is no EventBridge here: name a target of 'cairn target list'.", "message")
+    equal(refused.value("Message"), "EventBridge is not supported: use a target from 'cairn target list'.", "message")
     answered(put(world, bucket, "notification", "<Notification/>"), 400, "MalformedXML")
 
 

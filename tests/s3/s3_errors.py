@@ -100,7 +100,7 @@ for operation, method, path, query in (("GetObjectTorrent", "GET", "object", "to
         target = stored(world)
         path = {"object": target, "bucket": target[:-2]}.get(path, path)
         refusal = answered(world.raw.request(method, path, query), 501, "NotImplemented")
-        equal(refusal.value("Message"), f"{operation} is not offered.", "Message")
+        equal(refusal.value("Message"), f"{operation} is not supported.", "Message")
 
 
 @case("ListDirectoryBuckets", "is 501 NotImplemented, never the operation that a request without its parameter is", "Choice",

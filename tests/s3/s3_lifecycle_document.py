@@ -117,7 +117,7 @@ def days_are_named(world):
     for count in (0, -1, 2**31):
         got = answered(put(world, world.bucket(), "lifecycle", lifecycle(rule(days(count)))), 400, "InvalidArgument")
         equal((got.value("Message"), got.value("ArgumentName"), got.value("ArgumentValue")),
-              ("'Days' is a positive number of 32 bits", "Days", str(count)), "refusal")
+              ("'Days' must be a positive 32-bit integer", "Days", str(count)), "refusal")
 
 
 @case("PutBucketLifecycleConfiguration", "a rule without ID gets one, of its own", PUT)

@@ -157,7 +157,7 @@ def newer_objects_come_back(world):
         equal(s3.get("bucket", "named").status, 404, "newer than the backup")
         cluster.tool("stop", "node1")
         for more in ([], ["--discard"], ["--partial", "--discard"]):
-            until("refused with a node away", lambda words=more: "disks are away" in site.try_cairn("metadata", "salvage", *words))
+            until("refused with a node away", lambda words=more: "disks are offline" in site.try_cairn("metadata", "salvage", *words))
         cluster.tool("start", "node1")
         salvages_are_killed(site, voter)
         said = [""]
@@ -207,7 +207,7 @@ def newer_objects_come_back_without_a_node(world):
         cluster.tool("kill", "node2")
         shutil.rmtree(os.path.dirname(cluster.process("node2")["data"]))
         site.begin_again(voter, without="node2")
-        until("the node's absence is known", lambda: "disks are away" in site.try_cairn("metadata", "salvage"))
+        until("the node's absence is known", lambda: "disks are offline" in site.try_cairn("metadata", "salvage"))
         back = json.loads(site.cairn("metadata", "salvage", "--partial", "--json"))
         true(back["disks_away"] == 1 and back["objects_back"] == len(LARGE), f"what is back: {back}")
         check(cluster, "a")
@@ -465,7 +465,7 @@ def damage_is_refused(world):
         equal([(b["name"], b.get("damaged", False)) for b in site.backups()],
               [(first["name"], False), (second["name"], True)], "the damaged one is named, the good one listed")
         os.rename(os.path.join(voter["data"], "ca.key"), os.path.join(voter["data"], "elsewhere"))
-        has(site.rebuild(voter, "--i-accept-data-loss", status=1), ["ca.key", "no part of a backup"], "without the small files")
+        has(site.rebuild(voter, "--i-accept-data-loss", status=1), ["ca.key", "a backup does not include"], "without the small files")
         os.rename(os.path.join(voter["data"], "elsewhere"), os.path.join(voter["data"], "ca.key"))
         site.rebuild(voter, "--i-accept-data-loss", "--backup", first["name"])
         site.begin_again(voter)

@@ -185,7 +185,7 @@ class Cluster:
         done = subprocess.run([os.path.join(ROOT, "deploy", "local-cluster"), "down", "--dir", os.path.join(self.folder, "c")],
                               capture_output=True, text=True, timeout=180, check=False)
         scratch.remove(self.folder)
-        return "\n".join(line for line in done.stderr.splitlines() if "does not end" in line)
+        return "\n".join(line for line in done.stderr.splitlines() if "did not stop" in line)
 
 
 def with_cluster(case, **options):
@@ -268,7 +268,7 @@ def renewals(cluster):
     refused = subprocess.run([BINARY, "gateway", "--data", gateway["data"], "--s3-listen", gateway["listen"], "--admin-listen",
                               gateway["admin"]], capture_output=True, text=True, timeout=60, check=False)
     equal(refused.returncode, 1, "a gateway whose certificate has ended")
-    has(refused.stderr, ["ended", "--token", "cairn token create"], "a gateway whose certificate has ended")
+    has(refused.stderr, ["expired", "--token", "cairn token create"], "a gateway whose certificate has ended")
     state = cluster.state()
     for process in state["processes"][1:]:
         process["joined"] = False  # so that it is started with a token
@@ -459,7 +459,7 @@ def joins(cluster):
     voter = ("--listen", f"127.0.0.1:{ports[0]}", "--admin-listen", f"127.0.0.1:{ports[1]}")
     has(cluster.join("metadata", head + ".metadata." + secret_and_hash, *voter, data=os.path.join(cluster.folder, "voter")),
         "another role", "a gateway's token for a voter")
-    has(cluster.cli("disk", "replace", cluster.folder, status=1), "name the disk", "disk replace of a cluster, without --for")
+    has(cluster.cli("disk", "replace", cluster.folder, status=1), "specify the disk", "disk replace of a cluster, without --for")
     # The port of the other processes: no TLS, no word.
     with socket.create_connection((cluster.voter.split(":")[0], int(cluster.voter.split(":")[1])), PATIENCE_SECONDS) as plain:
         plain.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")

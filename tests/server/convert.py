@@ -216,8 +216,8 @@ def what_is_refused(world):
     equal(world.up(other).stop(), 0, "another data set")
     before = [listing(path) for path in dirs]
     refused(world, "cannot be combined with --from", data, listen, dirs, "--erasure", "1+1")
-    refused(world, "is no directory of a data set", data, listen, [*dirs, world.dir("empty")])
-    refused(world, "is no directory of a data set", data, listen, [*dirs, os.path.join(world.base, "absent")])
+    refused(world, "is not a data directory of", data, listen, [*dirs, world.dir("empty")])
+    refused(world, "is not a data directory of", data, listen, [*dirs, os.path.join(world.base, "absent")])
     refused(world, "belongs to another cluster", data, listen, [*dirs, other[0]])
     refused(world, "given twice", data, listen, [*dirs, dirs[0]])
     refused(world, "missing", data, listen, dirs[:2])

@@ -70,13 +70,13 @@ def users_are_made_and_shown(world):
             (("user", "create", "ANN"), "there is a user 'ANN' already"),
             (("user", "create", "eve", "--email", "ANN@example.com"), "another user has this e-mail address"),
             (("user", "create", "eve", "--email", "nobody"), "NAME@DOMAIN"),
-            (("user", "create", "eve", "--account", "bob"), "no user with an account of its own"),
-            (("user", "create", "eve", "--account", "ann", "--email", "e@e"), "has that account's"),
+            (("user", "create", "eve", "--account", "bob"), "not a user who owns an account"),
+            (("user", "create", "eve", "--account", "ann", "--email", "e@e"), "uses that account's"),
             (("user", "create", "eve", "--policy", "none"), "cairn policy list"),
             (("user", "create", "root"), "choose another name"),
-            (("user", "create", "e/ve"), "a user is called by"),
+            (("user", "create", "e/ve"), "a user name must have"),
             (("user", "show", "eve"), "there is no user 'eve'"),
-            (("user", "delete", "ann"), "others are in this user's account: bob"),
+            (("user", "delete", "ann"), "other identities are in this user's account: bob"),
             (("user", "disable", "eve"), "cairn user list")):
         has(ask(up, *words, code=1), wanted, f"cairn {words}")
     names = [u["name"] for u in ask(up, "user", "list")["users"]]
@@ -103,9 +103,9 @@ def keys_come_and_go(world):
     equal(status_of(up.s3("old-key", "another-secret"))[1], "SignatureDoesNotMatch", "the secret of another key")
     has(ask(up, "key", "create", "ann", "--access-key", "x-key", code=2), "--secret-key-file", "no secret")
     has(ask(up, "key", "create", "ann", "--access-key", "old-key", code=1, env={"CAIRN_NEW_SECRET_KEY": "another-secret"}),
-        "somebody's already", "a key twice")
+        "already in use", "a key twice")
     has(ask(up, "key", "create", "ann", "--access-key", up.access, code=1, env={"CAIRN_NEW_SECRET_KEY": "another-secret"}),
-        "somebody's already", "the key of root")
+        "already in use", "the key of root")
     ask(up, "key", "disable", "old-key")
     equal(status_of(old), (403, "InvalidAccessKeyId"), "a disabled key, at once in this process")
     equal(status_of(older), (200, ""), "the user's other key")
@@ -202,10 +202,10 @@ def simulations_agree_with_requests(world):
     equal(status, 0, "for a person")
     has(out, ["Denied: s3:GetObject on arn:aws:s3:::shared/shut/b: denied by the bucket's policy", "bucket shared", "2 Shut"])
     for words, wanted in ((("eve", "s3:GetObject", "shared/a"), "there is no user 'eve'"),
-                          (("guest", "s3:Read", "shared/a"), "no action of S3"),
+                          (("guest", "s3:Read", "shared/a"), "not an S3 action"),
                           (("guest", "s3:GetObject", "none/a"), "there is no bucket 'none'"),
-                          (("guest", "s3:GetObject", "b" * 64), "has at most 63 bytes"),
-                          (("guest", "s3:GetObject", "shared/" + "k" * 1025), "has at most 63 bytes, a key 1024")):
+                          (("guest", "s3:GetObject", "b" * 64), "can have at most 63 bytes"),
+                          (("guest", "s3:GetObject", "shared/" + "k" * 1025), "can have at most 63 bytes, and a key at most 1024")):
         has(ask(up, "policy", "simulate", *words, code=1), wanted, f"simulate {words}")
 
 

@@ -100,7 +100,7 @@ def admin_actions_allow_only_their_calls(world):
     equal(up.cli("status", env={"CAIRN_ACCESS_KEY": "ann", "CAIRN_SECRET_KEY": SECRET})[0], 1, "the admin port")
     verb(up, "user", "create", "tenant", "--policy", "ann")
     mc(up, f"admin user svcacct add m tenant --access-key tenant-key --secret-key {SECRET}")
-    has(mc(up, "admin user list m", "tenant-key", works=False), "not of root's account")
+    has(mc(up, "admin user list m", "tenant-key", works=False), "not in root's account")
 
 
 def a_webhook_gets_reads(world):

@@ -327,9 +327,9 @@ def a_directory_of_last_week(world):
     os.rename(old, dirs[0])
     up = world.up(dirs)
     status = up.wait_status("noticed", lambda s: s["state"] != "ok")
-    has(up.log, ["disk_in_doubt", "older than the records"], "log")
+    has(up.log, ["disk_in_doubt", "older than the metadata expects"], "log")
     equal(status["state"], "degraded", "state")
-    has(up.cli("status", json_wanted=False)[1], "may lack what the records have", "status")
+    has(up.cli("status", json_wanted=False)[1], "may be missing shards that the metadata lists", "status")
     up.wait_status("whole", lambda s: s["state"] == "ok" and whole(s))
     equal(up.stop(), 0, "exit status")
     for lost in dirs[1:3]:
@@ -458,7 +458,7 @@ def more_than_m_gone_and_back(world):
         os.rename(os.path.join(away, name), os.path.join(world.base, "data", name))
     code, _, err = up.cli("disk", "replace", dirs[0])
     equal(code, 1, "replace by the lost disk itself")
-    has(err, [dirs[0], "by itself"], "message")
+    has(err, [dirs[0], "returns to service"], "message")
     up.wait_status("all back by themselves", whole)
     check(up)
     equal([m["state"] for m in up.status()["mirrors"]], ["current"] * 3, "mirrors")
@@ -611,7 +611,7 @@ def every_metadata_mirror_gone_and_back(world):
     until("it is not ready without metadata", lambda: up.http("/readyz")[0] != 200)
     equal(up.http("/readyz"), (503, "not ready\n"), "/readyz")
     has(up.http("/metrics")[1], "\ncairn_ready 0\n", "/metrics")
-    what = "too few of the directories that keep the metadata answer"
+    what = "too few of the metadata directories are responding"
     s3 = up.s3()
     for answer in (s3.get("bucket", "k0"), s3.get("bucket", "none"), s3.put("bucket", "new", b"x"), s3.request("GET", "/bucket")):
         equal((answer.status, answer.code), (503, "ServiceUnavailable"), f"{answer}")

@@ -83,13 +83,13 @@ def the_verbs(world):
     has(text(up, "quota", "set", "bucket", "photos", "--size", "1KiB"), ["photos is full", "Reads and deletes still work"], "too low")
     user(up, "bob", "--account", "root")
     for status, words, said in (
-            (2, "quota set bucket photos", "name a limit"), (2, "quota set bucket photos --size lots", "500MiB"),
+            (2, "quota set bucket photos", "specify a limit"), (2, "quota set bucket photos --size lots", "500MiB"),
             (2, "quota set bucket photos --objects 1.5", "a number"), (2, "quota set photos --size 1", "usage"),
             (2, "quota show bucket photos --size 1", "option '--size'"), (1, "quota set bucket photos --soft-size 1TB", "never warn"),
             (1, "quota set bucket none --size 1", "no bucket 'none'"), (1, "quota show user nobody", "no user 'nobody'"),
             (1, "quota set account bob --size 1", "in the account 'root'"), (1, "quota set user root --size 1", "account root"),
             (1, "quota remove user bob", "has no quota"), (1, "quota remove account nobody", "no account"),
-            (1, "quota assign photos nobody", "no user"), (2, "rate set account root", "name a limit"),
+            (1, "quota assign photos nobody", "no user"), (2, "rate set account root", "specify a limit"),
             (2, "rate set account root --requests 0", "'none'"), (2, "rate set account root --bytes-in 10", "at least 1024 bytes"),
             (1, "rate set key NOKEY --requests 1", "no access key"), (1, "rate set account bob --requests 1", "in the account 'root'"),
             (1, "rate remove account root", "has no rate"), (1, "quota show user x" + "é" * 40, "no user 'x")):

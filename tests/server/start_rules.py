@@ -373,7 +373,7 @@ def told_to_end_during_the_start(world):
             equal(up.process.wait(60), 0, "exit status")
         except subprocess.TimeoutExpired:
             raise AssertionError("it goes on waiting") from None
-        has(up.log, "told to end", "message")
+        has(up.log, "stopped by a signal", "message")
     os.rename(superblock + ".kept", superblock)
     check_some(world.up(dirs))
 

@@ -143,10 +143,10 @@ def refusals(world):
     up = world.up(world.dirs(1))
     equal(up.s3().make_bucket("bucket").status, 200, "make bucket")
     for words, message in (
-        ("--by colour", "bucket, account or prefix"), ("--since yesterday", "a time is"), ("--since 2999-01", "before now"),
+        ("--by colour", "bucket, account or prefix"), ("--since yesterday", "a time must look like"), ("--since 2999-01", "in the past"),
         ("--since 1d --until 2d", "before --until"), ("--since 398d", "13 months"), ("--every week", "hour or day"),
         ("--by account --name nobody", "no such user"), ("--csv", "not both"), ("bucket --since 1d", "--name"), ("track /bucket/a", "s3://"),
-        ("track s3://bucket", "name a prefix"), ("track s3://nope/a", "no such bucket"), ("untrack s3://bucket/a", "not tracked"),
+        ("track s3://bucket", "specify a prefix"), ("track s3://nope/a", "no such bucket"), ("untrack s3://bucket/a", "not tracked"),
         (f"track s3://bucket/{'a' * 901}", "900"),
     ):
         code, _, err = up.cli("usage", *words.split())

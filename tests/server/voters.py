@@ -130,7 +130,7 @@ def majorities(cluster):
     left = metadata_list(cluster, voters[0]["admin"])
     true(left is not None and not left["leads"], f"the voter that is left says who is there, and leads nobody: {left}")
     equal([m["role"] for m in left["members"]], ["voter"] * 3, "members")
-    has(cluster.cli("status", status=1), "no metadata voter leads", "status without a majority")
+    has(cluster.cli("status", status=1), "the metadata has no leader", "status without a majority")
     cluster.tool("start", voters[1]["name"])
     # what lies on disks too, once the gateway's session is renewed
     until("get with two of three", lambda: all(s3.get("bucket", key).status == 200 for key in ("a100", "a70000")))

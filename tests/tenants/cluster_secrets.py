@@ -74,7 +74,7 @@ def the_storage_key_opens_only_its_routes(world):
                             "--join", f"127.0.0.1:{voter.port}", "--token", json.loads(tokens[0].body)["token"], world.dir("disk")])
     until("the node runs", lambda: "runs" in node.out)
     for state in ("draining", "removed"):
-        has(ask("POST", "storage/nodes/state", node="s", state=state).body.decode(), "retires only a silent node")
+        has(ask("POST", "storage/nodes/state", node="s", state=state).body.decode(), "can retire only an offline node")
     equal(ask("POST", "storage/nodes/state", node="s", state="maintenance").status, 400, "maintenance")
 
     key_file.write_text("the-second-storage-key")

@@ -165,7 +165,7 @@ def limits_reach_a_standby_once_it_is_upgraded(world):
     acme.s3.create_bucket(Bucket="second")
     limits(up, "--buckets=1", "--readers=none")
     until("the limits arrive", lambda: limits(far.up) == limits(up))
-    has(far.up.cli("account", "limits", "acme", "--buckets=9")[2], "stand-by")
+    has(far.up.cli("account", "limits", "acme", "--buckets=9")[2], "standby")
     far.verb("site", "promote")
     equal(outcome(acme.at(far.port).s3.create_bucket, Bucket="third"), "TooManyBuckets", "after the promotion")
 

@@ -25,7 +25,7 @@ BODIES = {"DeleteObjects": b"<Delete><Object><Key>good</Key></Object></Delete>",
                                          b"</PublicAccessBlockConfiguration>"}
 NEED_NO_RIGHT = {"GetCallerIdentity", "GetSessionToken", "ListLoginProviders"}
 # Answers to a well-formed request whose subject is in another state, or cannot exist here.
-STATE_ERRORS = r"AlreadyExists|DeleteConflict|NoSuchEntity|no console to log in to"
+STATE_ERRORS = r"AlreadyExists|DeleteConflict|NoSuchEntity|Console logins and instance profiles"
 
 
 def reveals(answer):

@@ -204,7 +204,7 @@ def a_url_that_cannot_be_right_stops_the_start(_world):
             with Server(1, ["--traces-endpoint", url]):
                 raise AssertionError(f"it starts with {url}")
         except ServerFailed as failure:
-            has(str(failure), "--traces-endpoint: wants the URL of a collector", url)
+            has(str(failure), "--traces-endpoint: must be the URL of a collector", url)
 
 
 IS_REAL = "--real" in sys.argv

@@ -74,7 +74,7 @@ static enum access_verdict need_evaluate(struct request *r, struct access_check 
     enum access_verdict verdict = access_decide(&question, need, &check->why);
     check->deciding = NULL;
     if (r->values.used_bytes > VALUES_BYTES_MAX || request_accounts_missing(r)) {
-        check->why = "the policies ask for more than one request may cost";
+        check->why = "evaluating the policies exceeds the cost limit for one request";
         verdict = ACCESS_DENIED;
         if (ret_ground != NULL) {
             *ret_ground = (struct access_ground){ .by = ACCESS_BY_RULE, .action = need->action, .why = check->why };

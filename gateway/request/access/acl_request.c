@@ -157,7 +157,7 @@ void acl_answer(struct request *r, struct slice acl, struct slice owner, bool hi
     struct s3_acl shown;
     struct s3_owner who = acl_shown_owner(r, owner);
     if (!acl_describe(acl, who.id, hides_public, &accounts, &r->scratch, &shown)) {
-        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The ACL is too long for one answer.");
+        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The ACL is too long for one response.");
         return;
     }
     if (request_accounts_await(r, again)) {

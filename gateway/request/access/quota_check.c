@@ -49,7 +49,7 @@ static const char *message_make(struct request *r, uint8_t scope, bool of_object
     const char *figures = quota == NULL ? "" : figures_words(r, quota, of_objects);
     return arena_format(&r->scratch, "The quota of %s has no room for this write%s. Delete %s%s, or ask the operator for a larger quota.",
                         holder_words(r, scope, quota), figures, of_objects ? "objects" : "objects, old versions or unfinished uploads",
-                        scope == META_QUOTA_BUCKET ? "" : " in any of the buckets that count for it");
+                        scope == META_QUOTA_BUCKET ? "" : " in any of the buckets that count toward it");
 }
 
 /* quota: NULL where it is not known. Who is not of the bucket's account learns neither names nor figures. */

@@ -62,7 +62,7 @@ static void source_absent(struct request *r, const struct copy_source *source)
 static void source_range_refuse(struct request *r, uint64_t size)
 {
     struct slice text = SLICE_EMPTY;
-    const char *message = arena_format(&r->scratch, "The range does not lie in the source, which has %llu bytes", (unsigned long long)size);
+    const char *message = arena_format(&r->scratch, "The range is outside the source, which has %llu bytes", (unsigned long long)size);
     (void)s3_value_get(&r->s3, "x-amz-copy-source-range", &text); /* it is there */
     (void)s3_fail_argument(&r->err, message, "x-amz-copy-source-range", text); /* returns the code that was given */
     request_fail(r);
@@ -153,7 +153,7 @@ static void source_gathered(struct request *r, struct copy_source *source)
         total += extent->length;
     }
     if (total != source->range.len) {
-        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's references do not cover its bytes.");
+        request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's metadata does not cover all of its data.");
         return;
     }
     source->next(r);
@@ -227,7 +227,7 @@ static void source_opened(struct request *r)
         if (source->inline_bytes.len == source->range.len) {
             source->next(r);
         } else {
-            request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's record does not hold its bytes.");
+            request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The source's metadata record is missing its inline data.");
         }
     } else {
         source_take(r, source, &source->reply);

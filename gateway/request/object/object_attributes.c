@@ -213,7 +213,7 @@ static void attributes_decided(struct request *r)
     }
     if (result->outcome == META_INVALID && state->attributes.event_hold == META_HOLD_OFF) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST,
-                          "There is no event hold to release. An event hold that is OFF needs a retain until date then.");
+                          "There is no event hold to release. Without one, setting the event hold to OFF requires a retain until date.");
         return;
     }
     if (result->outcome != META_OK) {

@@ -140,7 +140,7 @@ enum s3_error object_conditions_read(struct request *r, struct meta_conditions *
         return code;
     }
     if (wanted.if_none_match.len > 0 && !slice_equal_str(wanted.if_none_match, "*") && !none_match_offered(r)) {
-        return s3_condition_not_offered(&r->err, "If-None-Match", "If-None-Match on a write is offered with the value * only");
+        return s3_condition_not_offered(&r->err, "If-None-Match", "If-None-Match on a write supports only the value *");
     }
     ret->if_match = wanted.if_match;
     ret->if_none_match = wanted.if_none_match;

@@ -230,7 +230,7 @@ static void stream_inline(struct object_stream *stream, struct slice bytes)
 {
     object_stream_unpin(stream); /* they are here, however long the client takes */
     if (bytes.len != stream->length) {
-        request_fail_with(stream->request, S3_ERROR_INTERNAL_ERROR, "The record does not hold the bytes that it promises.");
+        request_fail_with(stream->request, S3_ERROR_INTERNAL_ERROR, "The object's metadata record is missing its inline data.");
         return;
     }
     request_rate_whole(stream->request);

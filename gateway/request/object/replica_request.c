@@ -52,7 +52,7 @@ enum s3_error replica_request_headers_check(struct request *r)
         has_any = has_any || s3_value_get(&r->s3, ignored[i], &value);
     }
     if (has_any) {
-        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "A replica takes no headers for an ACL, tags or a lock.");
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "A replica request must not have ACL, tagging or Object Lock headers.");
     }
     return S3_ERROR_NONE;
 }
@@ -81,11 +81,12 @@ enum s3_error replica_request_take(struct request *r, struct slice bytes)
         .attributes = manifest.attributes };
     if (manifest.is_mirror ? r->auth.principal->kind != PRINCIPAL_ROOT : !may_set(r, &r->replica->replica.attributes)) {
         return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
-                       manifest.is_mirror ? "Only root mirrors a site." : "Its tags or its lock may not be set.");
+                       manifest.is_mirror ? "Only root can mirror a site."
+                                          : "You are not allowed to set the replica's tags or Object Lock settings.");
     }
     struct slice *tags = &r->replica->replica.attributes.tags;
     if (manifest.seals_tags && tags_close(request_store(r)->keys, request_config(r)->env, &r->scratch, tags) != ERRC_OK) {
-        return s3_fail(&r->err, S3_ERROR_SERVICE_UNAVAILABLE, "This process has no keys for tags.");
+        return s3_fail(&r->err, S3_ERROR_SERVICE_UNAVAILABLE, "This process has no keys to encrypt tags with.");
     }
     return S3_ERROR_NONE;
 }

@@ -30,7 +30,7 @@ enum s3_error request_seal_read(struct request *r, struct request_seal *seal, bo
         return r->err.code;
     }
     if (seal->asked.context_text.len > 0 && !key_context_valid(seal->asked.context)) {
-        return s3_fail_argument(&r->err, "The encryption context is a JSON object of strings, without the name aws:s3:arn.",
+        return s3_fail_argument(&r->err, "The encryption context must be a JSON object of strings, without the name aws:s3:arn.",
                                 SSE_HEADER "-context", seal->asked.context_text);
     }
     return S3_ERROR_NONE;
@@ -60,8 +60,8 @@ void request_seal_headers(struct request *r, const struct request_seal *seal)
 
 void request_seal_fail_damaged(struct request *r)
 {
-    request_cause(r, "the envelope of a sealed object does not open");
-    request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The object's keys or sealed bytes are damaged.");
+    request_cause(r, "the envelope of an encrypted object cannot be decrypted");
+    request_fail_with(r, S3_ERROR_INTERNAL_ERROR, "The object's keys or encrypted data are damaged.");
 }
 
 enum s3_error request_seal_error(enum key_status status)

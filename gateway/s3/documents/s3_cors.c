@@ -83,7 +83,7 @@ static enum s3_error max_age_check(const struct s3_xml_node *rule, struct s3_err
 static enum s3_error cors_check(struct arena *arena, struct s3_xml_node *root, struct s3_error_info *err)
 {
     if (s3_xml_count(root, "CORSRule") > S3_CORS_RULES_MAX) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A CORS configuration has 100 rules at most");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A CORS configuration can have at most 100 rules");
     }
     enum s3_error code = S3_ERROR_NONE;
     for (const struct s3_xml_node *rule = root->child; rule != NULL && code == S3_ERROR_NONE; rule = rule->next) {
@@ -92,7 +92,7 @@ static enum s3_error cors_check(struct arena *arena, struct s3_xml_node *root, s
             code = stars_check(rule, "AllowedHeader", 1, "An AllowedHeader can have one wildcard at most", err);
         }
         if (code == S3_ERROR_NONE) {
-            code = stars_check(rule, "ExposeHeader", 0, "An ExposeHeader can have no wildcard", err);
+            code = stars_check(rule, "ExposeHeader", 0, "An ExposeHeader cannot contain a wildcard", err);
         }
         if (code == S3_ERROR_NONE) {
             code = methods_check(arena, rule, err);
@@ -120,8 +120,9 @@ static enum s3_error names_check(struct arena *arena, const struct s3_xml_node *
 {
     for (const struct s3_xml_node *value = s3_xml_child(rule, element); value != NULL; value = s3_xml_again(value)) {
         if (!s3_cors_header_valid(value->text)) {
-            return s3_fail(err, S3_ERROR_INVALID_REQUEST, arena_format(arena, "%s is no name of a header: %.*s", element,
-                                                                       (int)value->text.len, (const char *)value->text.data));
+            return s3_fail(
+                err, S3_ERROR_INVALID_REQUEST,
+                arena_format(arena, "%s is not a valid header name: %.*s", element, (int)value->text.len, (const char *)value->text.data));
         }
     }
     return S3_ERROR_NONE;

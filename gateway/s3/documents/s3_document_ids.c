@@ -81,7 +81,7 @@ static enum s3_error analytics_check(struct arena *arena, struct s3_xml_node *ro
     const struct s3_xml_node *destination = s3_xml_child(s3_xml_child(export, "Destination"), "S3BucketDestination");
     enum s3_error code = filter_check(arena, root, err);
     if (code == S3_ERROR_NONE && !destination_fits(destination)) {
-        code = s3_fail_argument(err, "The destination bucket is no ARN", "Bucket", s3_xml_child_text(destination, "Bucket"));
+        code = s3_fail_argument(err, "The destination bucket must be an ARN", "Bucket", s3_xml_child_text(destination, "Bucket"));
     }
     return code;
 }
@@ -90,9 +90,9 @@ static enum s3_error analytics_check_new(struct arena *arena, const struct s3_xm
 {
     (void)arena;
     (void)root;
-    return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED,
-                   "Storage class analysis is not offered: reads are not recorded by the age of objects. "
-                   "An inventory has sizes, ages and classes.");
+    return s3_fail(
+        err, S3_ERROR_NOT_IMPLEMENTED,
+        "Storage class analysis is not supported: reads are not recorded by the age of objects. An inventory has sizes, ages and classes.");
 }
 
 const struct s3_document s3_document_analytics = { &analytics_rule, analytics_check, analytics_check_new };
@@ -120,7 +120,7 @@ static enum s3_error metrics_check_new(struct arena *arena, const struct s3_xml_
     if (s3_xml_child(filter, "AccessPointArn") == NULL && s3_xml_child(s3_xml_child(filter, "And"), "AccessPointArn") == NULL) {
         return S3_ERROR_NONE;
     }
-    return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Access points are not offered: filter by a prefix or by tags.");
+    return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Access points are not supported: filter by a prefix or by tags.");
 }
 
 const struct s3_document s3_document_metrics = { &metrics_rule, metrics_check, metrics_check_new };
@@ -180,7 +180,7 @@ static enum s3_error inventory_check(struct arena *arena, struct s3_xml_node *ro
         return s3_fail_xml(err, "<Encryption> must hold either <SSE-S3> or <SSE-KMS>");
     }
     return destination_fits(destination) ? S3_ERROR_NONE
-                                         : s3_fail(err, S3_ERROR_INVALID_S3_DESTINATION_BUCKET, "The destination bucket is no ARN");
+                                         : s3_fail(err, S3_ERROR_INVALID_S3_DESTINATION_BUCKET, "The destination bucket must be an ARN");
 }
 
 const struct s3_document s3_document_inventory = { &inventory_rule, inventory_check, NULL };
@@ -212,7 +212,7 @@ static enum s3_error tiering_check(struct arena *arena, struct s3_xml_node *root
     for (const struct s3_xml_node *tier = first; tier != NULL; tier = s3_xml_again(tier)) {
         if (slice_equal_str(s3_xml_child_text(tier, "AccessTier"), "DEEP_ARCHIVE_ACCESS") &&
             s3_xml_integer(s3_xml_child(tier, "Days")) < 180) {
-            return s3_fail_argument(err, "The deep archive access tier takes objects after 180 days or more", "Days",
+            return s3_fail_argument(err, "The deep archive access tier requires at least 180 days", "Days",
                                     s3_xml_child_text(tier, "Days"));
         }
     }

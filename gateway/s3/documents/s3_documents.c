@@ -136,7 +136,8 @@ static enum s3_error accelerate_check(struct arena *arena, struct s3_xml_node *r
 {
     (void)arena;
     return slice_equal_str(s3_xml_child_text(root, "Status"), "Enabled")
-               ? s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Transfer acceleration is not offered.") : S3_ERROR_NONE;
+               ? s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Transfer acceleration is not supported.")
+               : S3_ERROR_NONE;
 }
 
 const struct s3_document s3_document_accelerate = { &accelerate_rule, accelerate_check, NULL };

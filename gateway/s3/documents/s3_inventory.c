@@ -67,19 +67,19 @@ enum s3_error s3_inventory_of(struct arena *arena, const struct s3_xml_node *roo
         .folder = folder_of(arena, s3_xml_child_text(destination, "Prefix"), source, s3_xml_child_text(root, "Id")),
     };
     if (slice_equal_str(s3_xml_child_text(destination, "Format"), "ORC")) {
-        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Inventories in ORC are not offered: take CSV or Parquet.");
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "Inventories in ORC are not supported: use CSV or Parquet.");
     }
     if (!encryption_read(s3_xml_child(destination, "Encryption"), ret)) {
-        return s3_fail_argument(err, "Encryption has either SSE-S3, or SSE-KMS with a KeyId of up to 2048 bytes", "Encryption",
+        return s3_fail_argument(err, "Encryption must have either SSE-S3, or SSE-KMS with a KeyId of up to 2048 bytes", "Encryption",
                                 SLICE_EMPTY);
     }
     if (!columns_read(root, &ret->columns)) {
         return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED,
-                       "The field IntelligentTieringAccessTier is not offered: objects have no access tiers.");
+                       "The field IntelligentTieringAccessTier is not supported: objects have no access tiers.");
     }
     if (!s3_bucket_name_valid(ret->bucket)) {
         return s3_fail(err, S3_ERROR_INVALID_S3_DESTINATION_BUCKET,
-                       "The destination is " ARN " and the name of a bucket, without a prefix.");
+                       "The destination must be " ARN " followed by a bucket name, without a prefix.");
     }
     bool is_long = ret->folder.len == 0 || ret->folder.len + strlen(INVENTORY_LONGEST_KEY) > S3_KEY_BYTES_MAX;
     if (is_long || ret->prefix.len > S3_KEY_BYTES_MAX) {

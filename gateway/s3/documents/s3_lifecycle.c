@@ -15,9 +15,13 @@
 #define PREFIX { .name = "Prefix", .max = 1, .kind = S3_XML_TEXT, .high = 1024, .code = S3_ERROR_INVALID_REQUEST }
 #define SIZES { .name = "ObjectSizeGreaterThan", .max = 1, .kind = S3_XML_INTEGER, .code = S3_ERROR_INVALID_REQUEST }, \
               { .name = "ObjectSizeLessThan", .max = 1, .kind = S3_XML_INTEGER, .low = 1, .code = S3_ERROR_INVALID_REQUEST }
-#define DAYS(element, least, lowest) \
-    { .name = element, .min = least, .max = 1, .kind = S3_XML_INTEGER, .low = lowest, .high = INT32_MAX, .code = S3_ERROR_INVALID_ARGUMENT, \
-      .message = (lowest) > 0 ? "'" element "' is a positive number of 32 bits" : "'" element "' is a number of 32 bits from 0 on" }
+#define DAYS(element, least, lowest)                                                                                                       \
+    {                                                                                                                                      \
+        .name = element, .min = least, .max = 1, .kind = S3_XML_INTEGER, .low = lowest, .high = INT32_MAX,                                 \
+        .code = S3_ERROR_INVALID_ARGUMENT,                                                                                                 \
+        .message =                                                                                                                         \
+            (lowest) > 0 ? "'" element "' must be a positive 32-bit integer" : "'" element "' must be a non-negative 32-bit integer"       \
+    }
 #define DATE { .name = "Date", .max = 1, .kind = S3_XML_DATE, .code = S3_ERROR_INVALID_ARGUMENT }
 #define NEWER { .name = "NewerNoncurrentVersions", .max = 1, .kind = S3_XML_INTEGER, .low = 1, .high = 100, \
                 .code = S3_ERROR_INVALID_REQUEST }
@@ -88,7 +92,7 @@ static enum s3_error tags_differ(const struct s3_xml_node *filter, struct s3_err
         count++;
         for (const struct s3_xml_node *other = s3_xml_again(tag); other != NULL; other = s3_xml_again(other)) {
             if (slice_equal(s3_xml_child_text(tag, "Key"), s3_xml_child_text(other, "Key"))) {
-                return refuse(err, "A filter names each tag key once");
+                return refuse(err, "A filter must not repeat a tag key");
             }
         }
     }
@@ -169,7 +173,7 @@ static enum s3_error class_check(const struct s3_xml_node *transition, const cha
     }
     for (const struct s3_xml_node *other = s3_xml_again(transition); other != NULL; other = s3_xml_again(other)) {
         if (slice_equal(name, s3_xml_child_text(other, "StorageClass"))) {
-            return refuse(err, "The transitions of a rule go to different storage classes");
+            return refuse(err, "The transitions of a rule must go to different storage classes");
         }
     }
     return S3_ERROR_NONE;
@@ -182,7 +186,7 @@ static enum s3_error transition_check(const struct s3_xml_node *rule, const stru
         return s3_fail_xml(err, "A Transition needs exactly one of Days and Date");
     }
     if ((has(transition, "Days") && has(expiration, "Date")) || (has(transition, "Date") && has(expiration, "Days"))) {
-        return refuse(err, "The actions of a rule go by days or by dates, not by both");
+        return refuse(err, "The actions of a rule must use either days or dates, not both");
     }
     if (has(transition, "Days") && has(expiration, "Days") &&
         s3_xml_integer(s3_xml_child(expiration, "Days")) <= s3_xml_integer(s3_xml_child(transition, "Days"))) {
@@ -203,7 +207,7 @@ static enum s3_error actions_check(const struct s3_xml_node *rule, struct s3_err
 {
     if (!has(rule, "Expiration") && !has(rule, "Transition") && !has(rule, "NoncurrentVersionExpiration") &&
         !has(rule, "NoncurrentVersionTransition") && !has(rule, "AbortIncompleteMultipartUpload")) {
-        return refuse(err, "A rule has one action at least");
+        return refuse(err, "A rule must have at least one action");
     }
     const struct s3_xml_node *older = s3_xml_child(rule, "NoncurrentVersionExpiration");
     if (older != NULL && older->child == NULL) {
@@ -307,7 +311,7 @@ static enum s3_error ids_check(struct arena *arena, struct s3_xml_node *root, st
 static enum s3_error lifecycle_check(struct arena *arena, struct s3_xml_node *root, struct s3_error_info *err)
 {
     if (s3_xml_count(root, "Rule") > LIFECYCLE_RULES_MAX) {
-        return refuse(err, "A lifecycle configuration has 1000 rules at most");
+        return refuse(err, "A lifecycle configuration can have at most 1000 rules");
     }
     enum s3_error code = S3_ERROR_NONE;
     size_t number = 0;

@@ -33,10 +33,10 @@ static enum s3_error status_check(struct arena *arena, struct s3_xml_node *root,
     const struct s3_xml_node *grants = s3_xml_child(enabled, "TargetGrants"), *format = s3_xml_child(enabled, "TargetObjectKeyFormat");
     (void)arena;
     if (s3_xml_child(format, "SimplePrefix") != NULL && s3_xml_child(format, "PartitionedPrefix") != NULL) {
-        return s3_fail(err, S3_ERROR_MALFORMED_XML, "TargetObjectKeyFormat is SimplePrefix or PartitionedPrefix, not both.");
+        return s3_fail(err, S3_ERROR_MALFORMED_XML, "TargetObjectKeyFormat must be SimplePrefix or PartitionedPrefix, not both.");
     }
     return grants != NULL && grants->child != NULL
-               ? s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "TargetGrants are not offered: name the readers in the target bucket's policy.")
+               ? s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "TargetGrants are not supported: name the readers in the target bucket's policy.")
                : S3_ERROR_NONE;
 }
 

@@ -54,7 +54,7 @@ static enum s3_error host_check(const struct s3_xml_node *redirect, struct s3_er
     struct slice host = s3_xml_child_text(redirect, "HostName");
     for (size_t i = 0; i < host.len; i++) {
         if (host.data[i] <= ' ' || host.data[i] > '~') {
-            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "HostName holds a character that no host's name has");
+            return s3_fail(err, S3_ERROR_INVALID_REQUEST, "HostName contains an invalid character");
         }
     }
     return S3_ERROR_NONE;
@@ -65,20 +65,20 @@ static enum s3_error routing_check(const struct s3_xml_node *rule, struct s3_err
     const struct s3_xml_node *condition = s3_xml_child(rule, "Condition");
     const struct s3_xml_node *redirect = s3_xml_child(rule, "Redirect");
     if (condition != NULL && condition->child == NULL) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A Condition names a key prefix or an error code, or is left out");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "A Condition must specify a key prefix or an error code");
     }
     if (redirect->child == NULL) {
         return s3_fail_xml(err, "<Redirect> is empty");
     }
     if (s3_xml_child(redirect, "ReplaceKeyWith") != NULL && s3_xml_child(redirect, "ReplaceKeyPrefixWith") != NULL) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "ReplaceKeyWith and ReplaceKeyPrefixWith exclude each other");
+        return s3_fail(err, S3_ERROR_INVALID_REQUEST, "ReplaceKeyWith and ReplaceKeyPrefixWith cannot be used together");
     }
     return host_check(redirect, err);
 }
 
 static enum s3_error together_refuse(const struct s3_xml_node *root, struct slice suffix, struct s3_error_info *err)
 {
-    static const char message[] = "RedirectAllRequestsTo stands alone";
+    static const char message[] = "RedirectAllRequestsTo cannot be combined with other elements";
     return s3_xml_child(root, "IndexDocument") != NULL ? s3_fail_argument(err, message, "IndexDocument", suffix)
                                                        : s3_fail(err, S3_ERROR_INVALID_REQUEST, message);
 }
@@ -96,8 +96,9 @@ static enum s3_error website_check(struct arena *arena, struct s3_xml_node *root
     }
     size_t count = s3_xml_count(rules, "RoutingRule");
     if (count > S3_ROUTING_RULES_MAX) {
-        return s3_fail(err, S3_ERROR_INVALID_REQUEST,
-                       arena_format(arena, "%zu routing rules were sent; a website configuration has %d at most", count, S3_ROUTING_RULES_MAX));
+        return s3_fail(
+            err, S3_ERROR_INVALID_REQUEST,
+            arena_format(arena, "%zu routing rules were sent; a website configuration can have at most %d", count, S3_ROUTING_RULES_MAX));
     }
     enum s3_error code = S3_ERROR_NONE;
     for (const struct s3_xml_node *rule = s3_xml_child(rules, "RoutingRule"); rule != NULL && code == S3_ERROR_NONE;
@@ -114,9 +115,10 @@ static enum s3_error code_check(struct arena *arena, const struct s3_xml_node *p
     const struct s3_xml_node *node = s3_xml_child(parent, name);
     uint64_t code = s3_xml_integer(node);
     bool fits = node == NULL || (code >= ranges[0] && code <= ranges[1]) || (code >= ranges[2] && code <= ranges[3]);
-    return fits ? S3_ERROR_NONE : s3_fail(err, S3_ERROR_INVALID_REQUEST,
-                                          arena_format(arena, "%s cannot be %u; it is %u to %u or %u to %u", name, (unsigned)code, ranges[0],
-                                                       ranges[1], ranges[2], ranges[3]));
+    return fits ? S3_ERROR_NONE
+                : s3_fail(err, S3_ERROR_INVALID_REQUEST,
+                          arena_format(arena, "%s cannot be %u; it must be %u to %u or %u to %u", name, (unsigned)code, ranges[0],
+                                       ranges[1], ranges[2], ranges[3]));
 }
 
 /* Codes that HTTP has, and no empty list (S3-SURFACE B11). */

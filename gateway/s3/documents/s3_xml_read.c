@@ -38,7 +38,7 @@ static enum s3_error read_checksum(const struct s3_xml_node *part, struct checks
             continue;
         }
         if (ret->kind != CHECKSUM_NONE) {
-            return s3_fail_argument(err, "A part has one checksum.", field->name, field->text);
+            return s3_fail_argument(err, "A part can have only one checksum.", field->name, field->text);
         }
         enum checksum_kind kind = checksum_by_name(slice_skip(name, strlen("Checksum")));
         if (kind == CHECKSUM_NONE || !checksum_parse(kind, field->text, ret)) {

@@ -96,10 +96,10 @@ static unsigned members_check(struct batch *b)
     json_object_foreach((json_t *)b->body, name, value) {
         known += is_among(common, name);
         if (is_among(booleans, name) && !json_is_boolean(value)) {
-            return identity_fail(b->e, 400, "\"%s\" is true or false", name);
+            return identity_fail(b->e, 400, "\"%s\" must be true or false", name);
         }
     }
-    return known == json_object_size(b->body) ? 200 : server_fail(b->e, 400, "the body has a member that no job takes");
+    return known == json_object_size(b->body) ? 200 : server_fail(b->e, 400, "the request body has an unknown field");
 }
 
 /* ---- places ---- */
@@ -108,13 +108,14 @@ static unsigned place_read(struct batch *b, const char *member, struct job_place
 {
     const char *bucket, *prefix = "";
     if (json_unpack(json_object_get(b->body, member), "{s:s,s?s!}", "bucket", &bucket, "prefix", &prefix) != 0) {
-        return identity_fail(b->e, 400, "the %s has the text \"bucket\", perhaps the text \"prefix\", and nothing else", member);
+        return identity_fail(b->e, 400, "the %s must have the string \"bucket\", optionally the string \"prefix\", and nothing else",
+                             member);
     }
     *ret = (struct job_place){ .bucket = slice_str(bucket), .prefix = slice_str(prefix) };
     if (!s3_bucket_name_valid(ret->bucket)) {
-        return identity_fail(b->e, 400, "the %s is no bucket's name", member);
+        return identity_fail(b->e, 400, "the %s is not a valid bucket name", member);
     }
-    return ret->prefix.len <= KEY_BYTES_MAX ? 200 : identity_fail(b->e, 400, "the prefix of the %s is longer than a key", member);
+    return ret->prefix.len <= KEY_BYTES_MAX ? 200 : identity_fail(b->e, 400, "the prefix of the %s exceeds the maximum key length", member);
 }
 
 /* A new class or key leaves objects as readers see them, and retiring a disk or a key must reach snapshots too. */
@@ -159,10 +160,10 @@ static unsigned target_read(struct batch *b)
     bool same = head->target.bucket_id == head->source.bucket_id;
     bool overlap = slice_starts(head->source.prefix, head->target.prefix) || slice_starts(head->target.prefix, head->source.prefix);
     if (status == 200 && head->kind == JOB_CLONE && head->source.prefix.len + head->target.prefix.len > 0) {
-        return server_fail(b->e, 400, "a clone is of a whole bucket: 'cairn batch copy' copies a prefix");
+        return server_fail(b->e, 400, "only a whole bucket can be cloned: use 'cairn batch copy' for a prefix");
     }
     if (status == 200 && head->kind == JOB_RENAME && !same) {
-        return server_fail(b->e, 400, "a rename stays within its bucket: copy, then delete");
+        return server_fail(b->e, 400, "a rename must stay within its bucket: copy, then delete");
     }
     if (status == 200 && same && (head->from_list ? head->target.prefix.len == 0 : overlap)) {
         return server_fail(b->e, 400, "within one bucket, neither of the two prefixes may begin with the other");
@@ -187,8 +188,9 @@ static unsigned tags_read(struct batch *b)
         }
     }
     if (!fits || s3_tags_check(tags, count, S3_OBJECT_TAGS_MAX, S3_ERROR_INVALID_REQUEST, &why) != S3_ERROR_NONE) {
-        return server_fail(b->e, 400,
-                           "an object has 10 tags at most: keys of up to 128 and values of up to 256 letters, digits, spaces and +-=._:/@");
+        return server_fail(
+            b->e, 400,
+            "an object can have at most 10 tags: keys of up to 128 and values of up to 256 letters, digits, spaces and +-=._:/@");
     }
     for (size_t i = 0; i < count; i++) {
         meta_pairs_append(&b->text, tags[i].key, tags[i].value);
@@ -223,10 +225,10 @@ static unsigned order_make(struct batch *b, const struct s3_bucket_encryption *b
         }
     }
     if (order.mode == SSE_CUSTOMER) {
-        return server_fail(b->e, 400, "--mode is sse-s3, sse-kms, dsse or keep");
+        return server_fail(b->e, 400, "--mode must be sse-s3, sse-kms, dsse or keep");
     }
     if (key != NULL && (!sse_has_kms(order.mode) || order.key_id.len == 0 || order.key_id.len > SSE_KEY_ID_BYTES_MAX)) {
-        return server_fail(b->e, 400, "--key is the id, ARN or alias of a key ('cairn kms key list'), and goes with sse-kms or dsse");
+        return server_fail(b->e, 400, "--key must be the id, ARN or alias of a key ('cairn kms key list'), and requires sse-kms or dsse");
     }
     if (bucket_key != NULL && order.mode != SSE_KMS) {
         return server_fail(b->e, 400, "only sse-kms has bucket keys: add --key, or --mode sse-kms");
@@ -273,11 +275,11 @@ static unsigned time_read(struct batch *b)
     const char *text = json_string_value(json_object_get(b->body, "time"));
     uint64_t now_ms = env_wall_ms(b->server->env);
     if (text == NULL || !time_parse(text, now_ms, &b->head.number) || b->head.number == 0) {
-        return server_fail(b->e, 400, "a time is 2026-12-24T18:00:00Z, 2026-12-24, or so long ago: 90s, 15m, 2h, 3d");
+        return server_fail(b->e, 400, "a time must look like 2026-12-24T18:00:00Z or 2026-12-24, or be an age such as 90s, 15m, 2h or 3d");
     }
     if (b->head.number > now_ms || b->head.number < b->source.created_ms) {
-        return server_fail(b->e, 400,
-                           b->head.number > now_ms ? "that time has not come yet: times are in UTC" : "the bucket is younger than that");
+        return server_fail(
+            b->e, 400, b->head.number > now_ms ? "that time is in the future: times are in UTC" : "the bucket was created after that time");
     }
     return 200;
 }
@@ -295,11 +297,11 @@ static unsigned batch_read(struct batch *b)
     unsigned status = place_find(b, "source", &head->source, &b->source);
     bool has_time = json_object_get(b->body, "time") != NULL;
     if (status == 200 && rate != NULL && (head->rate == 0 || head->rate > RATE_MAX)) {
-        status = server_fail(b->e, 400, "a rate is from 1 to 1000000 rows a second");
+        status = server_fail(b->e, 400, "a rate must be from 1 to 1000000 rows a second");
     } else if (status == 200 && head->from_list && (head->source.prefix.len > 0 || (head->versions && !b->kind->versions))) {
-        status = server_fail(b->e, 400, "a list names its keys and versions itself: it goes with no prefix, and not with --all-versions");
+        status = server_fail(b->e, 400, "a list of keys cannot be combined with a prefix or with --all-versions");
     } else if (status == 200 && (has_time || head->kind == JOB_RESTORE) && b->source.versioning != META_VERSIONING_ENABLED) {
-        status = server_fail(b->e, 409, "only a bucket whose versioning is enabled has a past");
+        status = server_fail(b->e, 409, "an earlier state is available only for a bucket with versioning enabled");
     }
     status = status == 200 && has_time ? time_read(b) : status;
     status = status == 200 && head->kind == JOB_TAG ? tags_read(b) : status;
@@ -333,8 +335,10 @@ static unsigned submit_wait(struct batch *b, uint64_t *ret_number)
     wait_run(server->completions, submit_there, &submit);
     (void)waiter_wait(&waiter); /* always OK */
     const struct meta_op *op = &submit.call.op;
-    unsigned status = job_call_ok(op) ? 200 : op->status == ERRC_OK ? server_fail(b->e, 404, "the bucket is gone")
-                      : identity_fail(b->e, 503, "%.150s: 'cairn job list' shows whether the job has begun", op->error.text);
+    unsigned status = job_call_ok(op) ? 200
+                      : op->status == ERRC_OK
+                          ? server_fail(b->e, 404, "the bucket no longer exists")
+                          : identity_fail(b->e, 503, "%.150s: 'cairn job list' shows whether the job has begun", op->error.text);
     *ret_number = submit.number;
     job_submit_end(&submit);
     server_jobs_look(atomic_load(&server->jobs));

@@ -317,7 +317,7 @@ unsigned admin_bucket_etag(const struct admin_query *query, json_t **ret_json, s
     uint8_t outcome = META_NO_BUCKET;
     if (json_unpack(query->body, "{s:s,s:s}", "bucket", &name, "etag", &kind) != 0 ||
         (strcmp(kind, "md5") != 0 && strcmp(kind, "opaque") != 0)) {
-        return server_fail(e, 400, "the ETags of a bucket are 'md5' or 'opaque'");
+        return server_fail(e, 400, "the ETags of a bucket must be 'md5' or 'opaque'");
     }
     command.document_put.remove = strcmp(kind, "md5") == 0;
     enum errc rc = lifecycle_bucket_find(server, slice_str(name), &command.document_put.bucket_id, e);

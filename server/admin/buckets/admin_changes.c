@@ -15,7 +15,7 @@ static unsigned refusal_status(struct change_refusal refusal, struct error *e)
 static unsigned reader_find(struct server *server, const char *bucket, const char *name, uint64_t *ret_bucket, struct error *e)
 {
     if (name == NULL || !target_name_valid(slice_str(name))) {
-        return server_fail(e, 400, "a reader's name is 1 to 64 letters, digits, '-', '_' and '.'");
+        return server_fail(e, 400, "a reader's name must be 1 to 64 letters, digits, '-', '_' and '.'");
     }
     return journal_bucket_find(server, bucket, ret_bucket, e);
 }
@@ -61,7 +61,7 @@ unsigned admin_changes_open(const struct admin_query *query, json_t **ret_json, 
 {
     struct meta_reader_put put = { .action = META_READER_OPEN };
     if (json_object_get(query->body, "since") != NULL && !change_feed_since(slice_str(identity_body_text(query, "since")), &put)) {
-        return server_fail(e, 400, "'since' is a sequence, a time as 2026-11-23T03:20:00Z, a date, or oldest");
+        return server_fail(e, 400, "'since' must be a sequence number, a time such as 2026-11-23T03:20:00Z, a date, or oldest");
     }
     return reader_put(query, put, ret_json, e);
 }
@@ -70,7 +70,7 @@ unsigned admin_changes_ack(const struct admin_query *query, json_t **ret_json, s
 {
     const json_t *cursor = json_object_get(query->body, "cursor");
     if (!json_is_integer(cursor) || json_integer_value(cursor) < 0) {
-        return server_fail(e, 400, "'cursor' is that of a page");
+        return server_fail(e, 400, "'cursor' must come from a previous page");
     }
     return reader_put(query, (struct meta_reader_put){ .action = META_READER_ACK, .cursor = (uint64_t)json_integer_value(cursor) },
                       ret_json, e);

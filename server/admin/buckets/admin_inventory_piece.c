@@ -80,7 +80,7 @@ static void piece_open(struct piece *piece, const struct object_seal *seal)
 static void piece_refuse(struct piece *piece, bool is_passing, const char *why)
 {
     piece->is_refused = !is_passing;
-    piece_end(piece, error_set(piece->e, ERRC_UNAVAILABLE, "that file is sealed, and cannot be opened: %s", why));
+    piece_end(piece, error_set(piece->e, ERRC_UNAVAILABLE, "that file cannot be decrypted: %s", why));
 }
 
 static void key_opened(struct key_task *task)
@@ -158,7 +158,7 @@ unsigned admin_inventory_piece(const struct admin_query *query, json_t **ret_jso
                                        .range_first = strtoull(admin_param_or(query, "offset", "0"), NULL, 10),
                                        .range_length = PIECE_BYTES };
     if (!s3_bucket_name_valid(piece.query.bucket) || !s3_key_valid(piece.query.key) || !is_inventorys(piece.query.key)) {
-        return server_fail(e, 400, "that is not the name of a bucket, and of a manifest or a .csv.gz in it");
+        return server_fail(e, 400, "specify a bucket and a manifest or .csv.gz file in it");
     }
     const unsigned checked = admin_param(query, "name") != NULL ? admin_inventory_source_check(query, e) : 200;
     if (checked != 200) {

@@ -64,7 +64,8 @@ void admin_job_author_set(const struct admin_query *query, struct job_head *head
 unsigned admin_job_level_check(struct server *server, struct error *e)
 {
     return voter_level(server->voter) >= META_JOB_STEP_LEVEL
-               ? 200 : server_fail(e, 409, "not before all voters and gateways run this release: see 'cairn node list'");
+               ? 200
+               : server_fail(e, 409, "upgrade all voters and gateways to this release first: see 'cairn node list'");
 }
 
 /* ---- list, show ---- */
@@ -178,7 +179,7 @@ unsigned admin_job_put(struct server *server, const struct job_rows *job, const 
     enum errc rc = meta_call_outcome(&server->context, &command, &outcome, e);
     enc_free(&value);
     server_jobs_look(atomic_load(&server->jobs));
-    return rc != ERRC_OK ? 503 : outcome == META_OK ? 200 : server_fail(e, 409, "the job has changed meanwhile: try again");
+    return rc != ERRC_OK ? 503 : outcome == META_OK ? 200 : server_fail(e, 409, "the job was changed concurrently: try again");
 }
 
 /* The state that it is in already is no error. *ret_lost: somebody else changed it first. */
@@ -193,7 +194,7 @@ static unsigned state_set(const struct admin_query *query, const struct job_rows
         return server_fail(e, 409, "the job has ended");
     }
     if (head.state == JOB_PREPARING && state != JOB_CANCELED) {
-        return server_fail(e, 409, "the job's list of keys is still coming");
+        return server_fail(e, 409, "the job's list of keys is still being uploaded");
     }
     head.state = (uint8_t)state;
     head.lease = (struct job_lease){ .beat = 0 };
@@ -225,7 +226,7 @@ unsigned admin_job_state(const struct admin_query *query, json_t **ret_json, str
     struct slice action = slice_str(text != NULL ? text : "");
     enum job_state state = slice_equal_str(action, "pause") ? JOB_PAUSED : slice_equal_str(action, "resume") ? JOB_RUNNING : JOB_CANCELED;
     if (state == JOB_CANCELED && !slice_equal_str(action, "cancel")) {
-        return server_fail(e, 400, "\"action\" is pause, resume or cancel");
+        return server_fail(e, 400, "\"action\" must be pause, resume or cancel");
     }
     unsigned status = 200;
     bool lost = true;

@@ -31,11 +31,13 @@ static unsigned entry_read(struct server *server, json_t *json, uint64_t number,
 {
     const char *key, *version = "";
     if (json_unpack(json, "{s:s,s?s!}", "key", &key, "version_id", &version) != 0) {
-        return server_fail(e, 400, "each of \"keys\" has the text \"key\", perhaps the text \"version_id\", and nothing else");
+        return server_fail(e, 400,
+                           "each item of \"keys\" must have the string \"key\", optionally the string \"version_id\", and nothing else");
     }
     *ret = (struct job_entry){ .key = slice_str(key), .has_version = version[0] != '\0' };
     if (!s3_key_valid(ret->key)) {
-        return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or no key", (unsigned long long)number);
+        return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or invalid",
+                             (unsigned long long)number);
     }
     if (ret->has_version && version_id_decode(server->admin.version_cipher, slice_str(version), &ret->version) != ERRC_OK) {
         return identity_fail(e, 400,
@@ -91,10 +93,10 @@ static unsigned keys_take(const struct admin_query *query, const struct job_rows
     const json_t *keys = json_object_get(query->body, "keys");
     struct rows rows = { .head = job->head };
     if (job->head.state != JOB_PREPARING) {
-        return server_fail(e, 409, "the job takes no keys any more");
+        return server_fail(e, 409, "the job no longer accepts keys");
     }
     if (!json_is_array(keys) || (uint64_t)json_integer_value(json_object_get(query->body, "before")) != job->head.total) {
-        return server_fail(e, 400, "\"keys\" is an array, and \"before\" the number of keys that the job has");
+        return server_fail(e, 400, "\"keys\" must be an array, and \"before\" the number of keys that the job already has");
     }
     unsigned status = pieces_make(query->server, job->number, keys, &rows, e);
     if (status == 200 && json_is_true(json_object_get(query->body, "last"))) {

@@ -47,7 +47,7 @@ unsigned admin_journal_limits(const struct admin_query *query, json_t **ret_json
     status = status == 200 ? limit_read(query->body, "keep_bytes", JOURNAL_BYTES_MIN, 0, &limits.bytes, e) : status;
     status = status == 200 ? limit_read(query->body, "keep_seconds", 1, 0, &limits.seconds, e) : status;
     if (status == 200 && (limits.bytes == 0 || limits.seconds == 0 || limits.seconds > JOURNAL_SECONDS_MAX)) {
-        return server_fail(e, 400, "a journal has both limits, and keeps changes for ten years at most");
+        return server_fail(e, 400, "a journal's size and age limits must both be above zero, and the age at most ten years");
     }
     journal_limits_encode(&value, &limits);
     status = status == 200 ? journal_setting_put(query->server, JOURNAL_LIMITS_SETTING, enc_slice(&value), e) : status;

@@ -61,7 +61,7 @@ unsigned admin_lifecycle(const struct admin_query *query, json_t **ret_json, str
 
 static unsigned too_old(struct error *e)
 {
-    return server_fail(e, 409, "not before all voters and gateways run this release: see 'cairn node list'");
+    return server_fail(e, 409, "upgrade all voters and gateways to this release first: see 'cairn node list'");
 }
 
 enum errc lifecycle_bucket_find(struct server *server, struct slice name, uint64_t *ret_id, struct error *e)
@@ -101,7 +101,7 @@ unsigned admin_lifecycle_start(const struct admin_query *query, json_t **ret_jso
         return server_fail(e, 409, ADMIN_STAND_BY);
     }
     if (outcome != META_OK) {
-        return server_fail(e, 404, outcome == META_NO_KEY ? "the bucket has no lifecycle rules" : "the bucket is gone");
+        return server_fail(e, 404, outcome == META_NO_KEY ? "the bucket has no lifecycle rules" : "the bucket no longer exists");
     }
     LOG_INFO(log_event("lifecycle_started"), log_text("bucket", name));
     server->admin.asleep_ns = 0;

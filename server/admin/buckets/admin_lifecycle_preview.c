@@ -230,7 +230,7 @@ static unsigned preview_run(struct preview *preview, const struct admin_query *q
         return server_fail(e, 409, "the bucket's lifecycle rules cannot be read: store them again");
     }
     if (rc == ERRC_OK && !next_read(preview, admin_param(query, "after"))) {
-        return server_fail(e, 400, "'after' is not the \"next\" of an answer");
+        return server_fail(e, 400, "'after' must be the \"next\" value of the previous page");
     }
     rc = rc == ERRC_OK ? page_look(preview, &next, e) : rc;
     if (rc != ERRC_OK) {
@@ -247,7 +247,7 @@ unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_j
     char *end = NULL;
     unsigned long days = admin_param(query, "days") != NULL ? strtoul(admin_param(query, "days"), &end, 10) : 1;
     if (end != NULL && (*end != '\0' || end == admin_param(query, "days") || days > DAYS_MAX)) {
-        return server_fail(e, 400, "'days' is a number from 0 to 36500");
+        return server_fail(e, 400, "'days' must be a number from 0 to 36500");
     }
     struct preview *preview = mem_zalloc(sizeof(*preview));
     preview->server = server;

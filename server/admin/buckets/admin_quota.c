@@ -68,7 +68,7 @@ static unsigned user_find(struct holder *holder, const char *name, struct error 
 {
     const struct identity *user = identity_set_find(holder->set, IDENTITY_USER, slice_str(name));
     if (user == NULL && strcmp(name, ACCOUNT_ROOT_NAME) == 0) {
-        return server_fail(e, 404, "root is no user: what the root keys make counts for the account root");
+        return server_fail(e, 404, "root is not a user: what the root keys create counts toward the account root");
     }
     if (user == NULL) {
         return identity_fail(e, 404, "there is no user '%.64s': see 'cairn user list'", name);
@@ -88,7 +88,8 @@ static unsigned holder_find(const struct admin_query *query, struct identity_set
     case META_QUOTA_BUCKET: return bucket_find(ret_holder, name, e);
     case META_QUOTA_ACCOUNT: return account_find(ret_holder, name, e);
     case META_QUOTA_USER: return user_find(ret_holder, name, e);
-    default: return server_fail(e, 400, "'scope' is bucket, account or user");
+    default:
+        return server_fail(e, 400, "'scope' must be bucket, account or user");
     }
 }
 
@@ -232,7 +233,7 @@ static unsigned limits_read(const json_t *body, struct meta_quota *quota, struct
         named += json_object_get(body, names[i]) != NULL;
         status = limit_read(body, names[i], 0, META_QUOTA_NONE, limits[i], e);
     }
-    return status != 200 || named > 0 ? status : server_fail(e, 400, "name a limit: max_bytes, max_objects, soft_bytes or soft_objects");
+    return status != 200 || named > 0 ? status : server_fail(e, 400, "specify a limit: max_bytes, max_objects, soft_bytes or soft_objects");
 }
 
 /* A limit may be lowered below the soft one that there is: that must not keep anybody from stopping writes. */
@@ -240,7 +241,7 @@ static unsigned soft_check(const json_t *body, const struct meta_quota *quota, s
 {
     bool is_above = (json_is_integer(json_object_get(body, "soft_bytes")) && quota->soft.bytes > quota->most.bytes) ||
                     (json_is_integer(json_object_get(body, "soft_objects")) && quota->soft.objects > quota->most.objects);
-    return is_above ? server_fail(e, 400, "a soft limit above the limit would never warn: lower the one, or raise the other") : 200;
+    return is_above ? server_fail(e, 400, "the soft limit must not exceed the hard limit, or it would never warn") : 200;
 }
 
 static enum errc adopt_see(void *data, const struct meta_bucket *bucket, struct slice user, struct error *e)

@@ -26,7 +26,7 @@ static enum errc rates_get(struct server *server, struct rates *ret, struct erro
         return rc;
     }
     rc = rate_list_decode(ret->call.op.setting.value, &ret->list);
-    return rc == ERRC_OK ? rc : error_set(e, rc, "the list of rates cannot be read: %s", errc_text(rc));
+    return rc == ERRC_OK ? rc : error_set(e, rc, "the list of rate limits cannot be read: %s", errc_text(rc));
 }
 
 static enum errc rates_put(struct server *server, const struct rates *rates, struct error *e)
@@ -98,7 +98,7 @@ static unsigned holder_find(const struct admin_query *query, struct identity_set
     *ret_rate = (struct rate){ .scope = strcmp(scope, "key") == 0 ? RATE_OF_KEY : RATE_OF_ACCOUNT, .id = slice_str(name),
                                .name = slice_str(name) };
     if (strcmp(scope, rate_scope_text(ret_rate->scope)) != 0) {
-        return server_fail(e, 400, "'scope' is account or key");
+        return server_fail(e, 400, "'scope' must be account or key");
     }
     if (ret_rate->scope == RATE_OF_KEY) {
         bool is_known = identity_set_key_owner(set, ret_rate->id) != NULL || strcmp(name, query->server->credentials.access_key) == 0;
@@ -120,7 +120,7 @@ static unsigned limits_read(const json_t *body, const struct rate *there, struct
         rate->per_second[kind] = there != NULL ? there->per_second[kind] : 0;
         status = limit_read(body, members[kind], kind == RATE_REQUESTS ? 1 : RATE_LOT_BYTES_MIN, 0, &rate->per_second[kind], e);
     }
-    return status != 200 || named > 0 ? status : identity_fail(e, 400, "name a limit: %s, %s or %s", members[0], members[1], members[2]);
+    return status != 200 || named > 0 ? status : identity_fail(e, 400, "specify a limit: %s, %s or %s", members[0], members[1], members[2]);
 }
 
 static unsigned rate_set(const struct admin_query *query, struct rates *rates, struct rate *rate, struct error *e)
@@ -128,7 +128,7 @@ static unsigned rate_set(const struct admin_query *query, struct rates *rates, s
     unsigned status = limits_read(query->body, rate_list_find(&rates->list, rate->scope, rate->id), rate, e);
     status = status == 200 ? http_status_of(service_level_check(query->process, "rates", META_QUOTA_LEVEL, e)) : status;
     if (status == 200 && rate_list_put(&rates->list, rate) != ERRC_OK) {
-        return identity_fail(e, 409, "there are %d rates already: remove some", RATES_MAX);
+        return identity_fail(e, 409, "there are %d rate limits already: remove some", RATES_MAX);
     }
     return status != 200 || rates_put(query->server, rates, e) == ERRC_OK ? status : 503;
 }
@@ -176,7 +176,7 @@ static json_t *remove_run(const struct admin_query *query, struct identity_set *
     error_clear(e);
     enum errc rc = rates_get(query->server, &rates, e);
     if (rc == ERRC_OK && !rate_remove(&rates.list, &rate)) {
-        *ret_status = identity_fail(e, 404, "the %s '%.128s' has no rate: see 'cairn rate list'", rate_scope_text(rate.scope),
+        *ret_status = identity_fail(e, 404, "the %s '%.128s' has no rate limit: see 'cairn rate list'", rate_scope_text(rate.scope),
                                     identity_body_text(query, "name"));
     } else {
         *ret_status = rc == ERRC_OK && rates_put(query->server, &rates, e) == ERRC_OK ? 200 : 503;

@@ -145,7 +145,7 @@ unsigned admin_replication_resync(const struct admin_query *query, json_t **ret_
     }
     status = status == 200 ? http_status_of(meta_call_propose(&query->server->context, &call, &command, e)) : status;
     if (status == 200 && call.op.result.outcome != META_OK) {
-        status = identity_fail(e, 404, "the bucket %.64s is gone", bucket);
+        status = identity_fail(e, 404, "the bucket %.64s no longer exists", bucket);
     }
     *ret_json = json_pack("{s:s,s:i}", "bucket", bucket, "destinations", __builtin_popcount(choice.put->slots));
     return status;

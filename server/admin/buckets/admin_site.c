@@ -93,7 +93,7 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
     const char *remote = identity_body_text(query, "remote");
     struct site_state before, state = { .role = META_SITE_FIRST, .since_ms = env_wall_ms(server->env) };
     if (remote[0] == '\0' || strlen(remote) >= sizeof(state.remote)) {
-        return server_fail(e, 400, "name the remote that is the other site: see 'cairn remote list'");
+        return server_fail(e, 400, "specify the remote of the other site: see 'cairn remote list'");
     }
     memcpy(state.remote, remote, strlen(remote));
     unsigned status = http_status_of(service_level_check(&server->context, "sites", META_REPLICATION_LEVEL, e));
@@ -102,7 +102,8 @@ unsigned admin_site_add(const struct admin_query *query, json_t **ret_json, stru
         return server_fail(e, 409, ADMIN_STAND_BY);
     }
     if (status == 200 && (before.role == META_SITE_FIRST || before.role == META_SITE_LEAVING)) {
-        return identity_fail(e, 409, "this site is mirrored to '%s', and to one site at most: see 'cairn site status'", before.remote);
+        return identity_fail(e, 409, "this site is already mirrored to '%s', and can have only one standby: see 'cairn site status'",
+                             before.remote);
     }
     status = status == 200 ? partner_join(server, &state, e) : status;
     if (status == 200) {
@@ -126,16 +127,18 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
         return status == 200 ? admin_site(query, ret_json, e) : status;
     }
     if (state.role != META_SITE_STAND_BY) {
-        return server_fail(e, 409, "this site is no stand-by: give --admin and the keys of the one that is to take over");
+        return server_fail(e, 409, "this site is not a standby: use --admin and the keys of the site that should take over");
     }
     if (report.cursor_ms == 0 && !json_is_true(json_object_get(query->body, "force"))) {
-        return server_fail(e, 409, "the first copy has not ended: anything may be missing here. --force promotes it all the same");
+        return server_fail(e, 409,
+                           "the first copy has not finished, so any data may be missing here. Use --force to promote this site anyway");
     }
     state.role = META_SITE_PROMOTED;
     state.since_ms = env_wall_ms(server->env);
     status = http_status_of(site_state_put(&server->context, &state, false, e));
     if (status == 200) {
-        LOG_WARN(log_event("site_promoted"), log_text("note", "it takes writes of clients, and none of the first site"));
+        LOG_WARN(log_event("site_promoted"),
+                 log_text("note", "this site now accepts writes from clients, and no longer from the former primary site"));
     }
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }
@@ -161,8 +164,9 @@ unsigned admin_site_remove(const struct admin_query *query, json_t **ret_json, s
     struct site_state state;
     unsigned status = http_status_of(site_state_get(&server->context, &state, e));
     if (status == 200 && (state.role == META_SITE_NONE || state.role == META_SITE_STAND_BY)) {
-        return server_fail(e, 409, state.role == META_SITE_NONE ? "there is no other site"
-                                                                : "this site is a stand-by: 'cairn site promote' ends that");
+        return server_fail(e, 409,
+                           state.role == META_SITE_NONE ? "there is no other site"
+                                                        : "this site is a standby: run 'cairn site promote' to make it independent");
     }
     if (status == 200 && state.role != META_SITE_LEAVING) {
         state.role = state.role == META_SITE_FIRST ? META_SITE_LEAVING : META_SITE_NONE;

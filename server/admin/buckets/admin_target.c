@@ -27,7 +27,7 @@ struct book {
 static const struct book of_targets = { &courier_trade, "target", "sends events to it: put a notification configuration without it first",
                                         0 };
 static const struct book of_remotes = { &replicator_trade, "remote",
-                                        "is replicated to it: put a replication configuration without it, or 'cairn site remove', first",
+                                        "is replicated to it: first put a replication configuration without it, or run 'cairn site remove'",
                                         REMOTE_IDS_FROM };
 
 struct targets {
@@ -223,8 +223,7 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     struct target_list *list = &targets->list;
     struct target *place = target_list_find(list, target->name);
     if (place != NULL && (!replaces || !slice_equal(place->kind, target->kind))) {
-        return identity_fail(e, 409,
-                             "there is a %.*s %s of this name: --replace gives it another URL and other settings, but no other kind",
+        return identity_fail(e, 409, "a %.*s %s with this name already exists: --replace changes its URL and settings, but not its kind",
                              (int)place->kind.len, (const char *)place->kind.data, targets->book->noun);
     }
     if (place == NULL && list->count == TARGETS_MAX) {
@@ -320,10 +319,10 @@ unsigned admin_target_add(const struct admin_query *query, json_t **ret_json, st
     json_t *settings = json_object_get(query->body, "settings");
     struct target_config config;
     if (!target_name_valid(slice_str(identity_body_text(query, "name")))) {
-        return server_fail(e, 400, "a target's name is 1 to 64 letters, digits, '-', '_' and '.'");
+        return server_fail(e, 400, "a target's name must be 1 to 64 letters, digits, '-', '_' and '.'");
     }
     if (kind == NULL || !json_is_object(settings)) {
-        return identity_fail(e, 400, "a target has a URL, and is of the kind %s", target_kind_names);
+        return identity_fail(e, 400, "a target needs a URL, and its kind must be %s", target_kind_names);
     }
     unsigned status = target_config_read(kind, settings, &config, e) == ERRC_OK ? target_add(query, kind, &config, ret_json, e) : 400;
     target_config_end(&config);
@@ -336,7 +335,7 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     json_t *settings = json_object_get(query->body, "settings");
     struct remote_config config;
     if (!target_name_valid(name) || name.len > META_REMOTE_NAME_BYTES_MAX || !json_is_object(settings)) {
-        return server_fail(e, 400, "a remote has a URL and keys, and a name of 1 to 62 letters, digits, '-', '_' and '.'");
+        return server_fail(e, 400, "a remote needs a URL and keys, and a name of 1 to 62 letters, digits, '-', '_' and '.'");
     }
     unsigned status = http_status_of(service_level_check(query->process, "remotes and replication", META_REPLICATION_LEVEL, e));
     if (status != 200) {
@@ -408,7 +407,7 @@ static unsigned first_skip(const struct skip *skip, json_t **ret_json, struct er
     const struct meta_changes_reply *page = &call.op.changes;
     unsigned status = http_status_of(meta_call_query(&skip->server->context, &call, &query, e));
     if (status == 200 && page->count == 0) {
-        status = identity_fail(e, 409, "no event of a bucket '%.64s' waits for this target: see 'cairn journal'", skip->bucket);
+        status = identity_fail(e, 409, "the bucket '%.64s' has no pending events for this target: see 'cairn journal'", skip->bucket);
     }
     if (status == 200) {
         const bool is_test = page->reader.greets; /* the test message is sent before any event */

@@ -143,7 +143,7 @@ static unsigned limits_read(const json_t *body, struct transform *transform, str
     for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++) {
         const json_t *given = json_object_get(body, limits[i].name);
         if (given != NULL && (json_integer_value(given) < 1 || (uint64_t)json_integer_value(given) > limits[i].most)) {
-            return identity_fail(e, 400, "'%s' is a whole number from 1 to %" PRIu64, limits[i].name, limits[i].most);
+            return identity_fail(e, 400, "'%s' must be a whole number from 1 to %" PRIu64, limits[i].name, limits[i].most);
         }
         *limits[i].value = given != NULL ? (uint64_t)json_integer_value(given) : *limits[i].value;
     }
@@ -157,7 +157,7 @@ static unsigned transform_place(struct transforms *all, const struct admin_query
 {
     struct transform *place = transform_list_find(&all->list, transform->name);
     if (place != NULL && !replaces(query)) {
-        return server_fail(e, 409, "there is a transform of this name: --replace gives it another URL, other settings and limits");
+        return server_fail(e, 409, "a transform with this name already exists: --replace changes its URL, settings and limits");
     }
     if (place == NULL && all->list.count == TRANSFORMS_MAX) {
         return identity_fail(e, 409, "there are %d transforms already: remove some", TRANSFORMS_MAX);
@@ -181,7 +181,7 @@ static unsigned transform_add(struct transforms *all, const struct admin_query *
     struct transform transform = { .name = slice_str(identity_body_text(query, "name")) };
     json_t *settings = json_object_get(query->body, "settings");
     if (!target_name_valid(transform.name) || !json_is_object(settings)) {
-        return server_fail(e, 400, "a transform has a URL, and a name of 1 to 64 letters, digits, '-', '_' and '.'");
+        return server_fail(e, 400, "a transform needs a URL, and a name of 1 to 64 letters, digits, '-', '_' and '.'");
     }
     struct target_config config;
     struct enc box = ENC_INIT;
@@ -211,8 +211,10 @@ static unsigned transform_remove(struct transforms *all, const struct admin_quer
     }
     for (const struct transform_path *path = all->path_room; path < all->path_room + all->list.path_count; path++) {
         if (slice_equal(path->name, meant->name)) {
-            return identity_fail(e, 409, "a path of the bucket %.*s is bound to it: 'cairn transform unbind' first, and what is stored "
-                                 "there is handed out as it is", (int)path->bucket.len, (const char *)path->bucket.data);
+            return identity_fail(e, 409,
+                                 "a path of the bucket %.*s is bound to it: run 'cairn transform unbind' first, after which objects there "
+                                 "are served untransformed",
+                                 (int)path->bucket.len, (const char *)path->bucket.data);
         }
     }
     const struct transform removed = *meant;
@@ -283,7 +285,7 @@ static unsigned path_bind(struct transforms *all, const struct admin_query *quer
         return server_fail(e, 409, "the transform's --accounts do not include the bucket's account");
     }
     if (path.prefix.len > PREFIX_BYTES_MAX) {
-        return identity_fail(e, 400, "a prefix has %d bytes at most", PREFIX_BYTES_MAX);
+        return identity_fail(e, 400, "a prefix can have at most %d bytes", PREFIX_BYTES_MAX);
     }
     if (place != NULL && !slice_equal(place->name, path.name) && !replaces(query)) {
         return identity_fail(e, 409, "the path is bound to %.*s: --replace binds it to this one instead", (int)place->name.len,
@@ -304,7 +306,7 @@ static unsigned path_unbind(struct transforms *all, const struct admin_query *qu
         return 404;
     }
     if (place == NULL || !slice_equal(place->name, path.name)) {
-        return server_fail(e, 404, "this path is not bound to it: see 'cairn transform list'");
+        return server_fail(e, 404, "this path is not bound to the transform: see 'cairn transform list'");
     }
     memmove(place, place + 1, (size_t)(&all->path_room[--all->list.path_count] - place) * sizeof(*place));
     return put_show(all, meant, ret_json, e);

@@ -139,7 +139,7 @@ static unsigned place_read(struct report *r, const char *after)
         r->now = (uint32_t)strtoul(after, &name, 10);
         usage_series_write(&r->series, r->by, slice_str(name + (*name != '\0')));
         bool fits = *name == ':' && r->series.len <= META_USAGE_SERIES_BYTES_MAX;
-        return fits ? 200 : server_fail(r->e, 400, "\"after\" is the \"next\" of a page");
+        return fits ? 200 : server_fail(r->e, 400, "\"after\" must be the \"next\" value of the previous page");
     }
     struct sampling sampling = { .caller = { &r->server->meta, r->server->env, r->server->completions } };
     waiter_init(&sampling.waiter);
@@ -172,17 +172,18 @@ static unsigned hours_read(struct report *r, const struct admin_query *query)
     r->end = r->now + 1;
     r->every = slice_equal_str(every, "hour") ? 1 : slice_equal_str(every, "day") ? 24 : 0;
     if (admin_param(query, "every") != NULL && r->every == 0) {
-        return server_fail(r->e, 400, "--every is hour or day");
+        return server_fail(r->e, 400, "--every must be hour or day");
     }
     if (!hour_parse(admin_param_or(query, "since", "30d"), r->now, &r->first) ||
         (admin_param(query, "until") != NULL && !hour_parse(admin_param(query, "until"), r->now, &r->end))) {
-        return server_fail(r->e, 400, "a time is 2026-12, 2026-12-24, 2026-12-24T18:00:00Z, or so long ago: 12h, 30d");
+        return server_fail(r->e, 400, "a time must look like 2026-12, 2026-12-24 or 2026-12-24T18:00:00Z, or be an age such as 12h or 30d");
     }
     r->end = r->end <= r->now ? r->end : r->now + 1;
     if (r->first >= r->end) {
-        return server_fail(r->e, 400, "--since must lie before now, and an hour or more before --until: times are in UTC");
+        return server_fail(r->e, 400, "--since must be in the past, and at least an hour before --until: times are in UTC");
     }
-    return r->first + META_USAGE_HOURS_KEPT > r->now ? 200 : server_fail(r->e, 400, "usage is kept for 13 months: --since is 397d at most");
+    return r->first + META_USAGE_HOURS_KEPT > r->now ? 200
+                                                     : server_fail(r->e, 400, "usage is kept for 13 months: --since must be at most 397d");
 }
 
 static unsigned name_read(struct report *r, struct slice name)
@@ -212,7 +213,7 @@ static json_t *report_make(const struct admin_query *query, struct identity_set 
     bool more = false;
     r.by = slice_equal_str(by, "account") ? USAGE_BY_ACCOUNT : slice_equal_str(by, "prefix") ? USAGE_BY_PREFIX : USAGE_BY_BUCKET;
     bool is_known = r.by != USAGE_BY_BUCKET || slice_equal_str(by, "bucket");
-    unsigned status = is_known ? 200 : server_fail(e, 400, "--by is bucket, account or prefix");
+    unsigned status = is_known ? 200 : server_fail(e, 400, "--by must be bucket, account or prefix");
     status = status == 200 ? admin_job_level_check(r.server, e) : status;
     status = status == 200 ? name_read(&r, slice_str(admin_param_or(query, "name", ""))) : status;
     status = status == 200 ? place_read(&r, admin_param(query, "after")) : status;

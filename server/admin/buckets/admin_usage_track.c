@@ -59,7 +59,7 @@ static unsigned tracking_read(struct tracking *t, const struct admin_query *quer
 {
     const char *bucket = identity_body_text(query, "bucket"), *prefix = identity_body_text(query, "prefix");
     if (prefix[0] == '\0' || strlen(prefix) > PREFIX_BYTES_MAX) {
-        return server_fail(t->e, 400, "name a prefix of 1 to 900 bytes: whole buckets are always tracked");
+        return server_fail(t->e, 400, "specify a prefix of 1 to 900 bytes: whole buckets are always tracked");
     }
     if (lifecycle_bucket_find(t->server, slice_str(bucket), &t->bucket_id, t->e) != ERRC_OK) {
         return 503;
@@ -85,7 +85,7 @@ static unsigned change_make(struct tracking *t, enum meta_job_action action, str
         return 503;
     }
     server_jobs_look(atomic_load(&t->server->jobs));
-    return outcome == META_OK ? 200 : server_fail(t->e, 409, "the bucket has changed meanwhile: try again");
+    return outcome == META_OK ? 200 : server_fail(t->e, 409, "the bucket was changed concurrently: try again");
 }
 
 /* One that is tracked already stays as it is. */
@@ -101,7 +101,7 @@ static unsigned track(struct tracking *t)
         place++;
     }
     if (place >= TRACKED_MAX) {
-        return server_fail(t->e, 409, "a bucket has 1000 tracked prefixes at most");
+        return server_fail(t->e, 409, "a bucket can have at most 1000 tracked prefixes");
     }
     struct enc value = ENC_INIT;
     t->schedule = (struct job_schedule){ .name = enc_slice(&t->name) };

@@ -65,8 +65,9 @@ static unsigned create(struct server *server, const struct meta_documents_reply 
     if (is_at_limit) {
         return server_fail(e, 409, "the account has reached its limit of buckets: see 'cairn account limits'");
     }
-    return rc != ERRC_OK ? 503 : made ? 200
-           : server_fail(e, 409, "there is a bucket of that name already: 'cairn batch copy' copies into one");
+    return rc != ERRC_OK ? 503
+           : made        ? 200
+                         : server_fail(e, 409, "a bucket with that name already exists: use 'cairn batch copy' to copy into it");
 }
 
 static unsigned user_pass(struct server *server, uint64_t source_id, uint64_t id, struct error *e)
@@ -90,7 +91,7 @@ unsigned bucket_clone_make(struct server *server, uint64_t source_id, struct sli
                                               META_DOC_BIT(META_DOC_SNAPSHOT) };
     META_CALL(call);
     unsigned status = meta_call_query(&server->context, &call, &query, e) != ERRC_OK ? 503
-                      : call.op.documents.outcome != META_OK                         ? server_fail(e, 404, "the bucket is gone")
+                      : call.op.documents.outcome != META_OK                         ? server_fail(e, 404, "the bucket no longer exists")
                                                              : create(server, &call.op.documents, name, read_only, ret_id, e);
     return status == 200 ? user_pass(server, source_id, *ret_id, e) : status;
 }

@@ -16,12 +16,11 @@ unsigned limit_account_find(struct server *server, struct identity_set *set, con
     account_canonical_id(is_user ? user->account : number, id);
     struct principal *owner = identity_account(set, ACCOUNT_BY_CANONICAL_ID, slice_str(id));
     if (owner == NULL) {
-        return identity_fail(e, 404, "there is no account '%.64s': name root, or a user with an account of his own ('cairn user list')",
-                             name);
+        return identity_fail(e, 404, "there is no account '%.64s': specify root, or a user who owns an account ('cairn user list')", name);
     }
     if (is_user && !user->owns_account) {
         struct slice other = limit_account_name(owner);
-        return identity_fail(e, 400, "the user '%.64s' has no account of his own: he is in the account '%.*s'", name, (int)other.len,
+        return identity_fail(e, 400, "the user '%.64s' does not own an account, but is in the account '%.*s'", name, (int)other.len,
                              (const char *)other.data);
     }
     *ret_owner = owner;
@@ -32,7 +31,7 @@ unsigned limit_read(const json_t *body, const char *name, uint64_t least, uint64
 {
     const json_t *value = json_object_get(body, name);
     if (value != NULL && !json_is_null(value) && (!json_is_integer(value) || json_integer_value(value) < (json_int_t)least)) {
-        return identity_fail(e, 400, "'%s' is a whole number from %" PRIu64 " on, or null for no limit", name, least);
+        return identity_fail(e, 400, "'%s' must be a whole number of at least %" PRIu64 ", or null for no limit", name, least);
     }
     *limit = value == NULL ? *limit : json_is_null(value) ? none : (uint64_t)json_integer_value(value);
     return 200;

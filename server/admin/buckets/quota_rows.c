@@ -87,7 +87,7 @@ enum errc quota_rows_put(struct server *server, const struct meta_quota *quota, 
         return rc;
     }
     return outcome == META_NO_BUCKET ? error_set(e, ERRC_NOT_FOUND, "the bucket has been deleted")
-                                     : error_set(e, ERRC_CONFLICT, "the quota was not taken: outcome %u", outcome);
+                                     : error_set(e, ERRC_CONFLICT, "the quota could not be saved: outcome %u", outcome);
 }
 
 enum errc quota_rows_assign(struct server *server, uint64_t bucket_id, struct slice user, struct error *e)

@@ -34,7 +34,7 @@ unsigned admin_apply_turn(const struct admin_query *query, json_t **ret_json, st
     json_int_t seconds = 0;
     if (json_unpack(query->body, "{s:s,s:I}", "holder", &holder, "seconds", &seconds) != 0 || !holder_valid(holder) || seconds < 0 ||
         seconds > TURN_SECONDS_MAX) {
-        return server_fail(e, 400, "'holder' is 1 to 127 printable characters, and 'seconds' 0 to 600");
+        return server_fail(e, 400, "'holder' must be 1 to 127 printable characters, and 'seconds' 0 to 600");
     }
     uint64_t now_ns = env_now_ns(query->server->env);
     bool is_granted = now_ns >= turn.until_ns || strcmp(turn.holder, holder) == 0;

@@ -72,7 +72,9 @@ static json_t *files_json(const struct manifest *manifest)
 static unsigned refuse(const struct admin_query *query, struct error *e)
 {
     return query->server->cluster == NULL
-               ? server_fail(e, 409, "this server is no cluster: its metadata is mirrored on its directories, and has no backup yet")
+               ? server_fail(
+                     e, 409,
+                     "this server is not a cluster: its metadata is mirrored on its directories, and cannot be backed up with this command")
                : 0;
 }
 
@@ -134,7 +136,7 @@ unsigned admin_checkpoint_piece(const struct admin_query *query, json_t **ret_js
         return refused;
     }
     if (admin_param(query, "index") == NULL || admin_param(query, "name") == NULL || admin_param(query, "offset") == NULL) {
-        return server_fail(e, 400, "name the checkpoint's index, the file and the offset");
+        return server_fail(e, 400, "specify the checkpoint's index, the file and the offset");
     }
     const struct snapshot_request request = { SNAPSHOT_PIECE, strtoull(admin_param(query, "index"), NULL, 10),
                                               slice_str(admin_param(query, "name")), strtoull(admin_param(query, "offset"), NULL, 10),

@@ -60,10 +60,10 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
 static unsigned name_check(const char *name, struct error *e)
 {
     if (!storage_class_name_valid(slice_str(name))) {
-        return server_fail(e, 400, "a class is called by 1 to 32 of A-Z, 0-9, '_' and '-'");
+        return server_fail(e, 400, "a class name must have 1 to 32 characters from A-Z, 0-9, '_' and '-'");
     }
     if (strcmp(name, STANDARD) == 0) {
-        return server_fail(e, 400, "STANDARD is each bucket's own code: see 'cairn bucket class'");
+        return server_fail(e, 400, "STANDARD always uses each bucket's own erasure scheme: see 'cairn bucket class'");
     }
     return 200;
 }
@@ -82,7 +82,7 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
         return 400;
     }
     if (class.m == 0) {
-        return server_fail(e, 400, "a class has at least one parity: it must bear the loss of a disk");
+        return server_fail(e, 400, "a class needs at least one parity shard, to survive the loss of a disk");
     }
     if (class_list_get(server, &list, e) != ERRC_OK) {
         return 503;
@@ -158,7 +158,8 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
         return 503;
     }
     if (outcome != META_OK) {
-        return server_fail(e, outcome == META_NO_BUCKET ? 404 : 409, outcome == META_NO_BUCKET ? "no such bucket" : "not taken");
+        return server_fail(e, outcome == META_NO_BUCKET ? 404 : 409,
+                           outcome == META_NO_BUCKET ? "no such bucket" : "the change could not be saved");
     }
     char code[CODE_TEXT_BYTES];
     code_text(command.bucket_class.class_k, command.bucket_class.class_m, code);

@@ -44,7 +44,7 @@ unsigned admin_nodes(const struct admin_query *query, json_t **ret_json, struct 
     struct server *server = query->server;
     META_CALL(call);
     if (server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: it is one process");
+        return server_fail(e, 409, "this server is not a cluster: it runs as a single process");
     }
     json_t *json = json_object();
     json_t *nodes = json_array();
@@ -89,13 +89,13 @@ unsigned admin_token_create(const struct admin_query *query, json_t **ret_json, 
     META_CALL(call);
     struct meta_command command = { .type = META_CMD_TOKEN_PUT };
     if (server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: nothing can join it");
+        return server_fail(e, 409, "this server is not a cluster: nothing can join it");
     }
     if (name == NULL || !cluster_role_from_name(slice_str(name), &role) || role == ROLE_ADMIN) {
-        return server_fail(e, 400, "the role is storage-node, gateway or metadata");
+        return server_fail(e, 400, "the role must be storage-node, gateway or metadata");
     }
     if (minutes < 1 || minutes > TOKEN_MINUTES_MAX) {
-        return server_fail(e, 400, "a token expires after 1 to 10080 minutes");
+        return server_fail(e, 400, "a token must expire after 1 to 10080 minutes");
     }
     struct meta_token *token = &command.token_put.token;
     env_random(server->env, token->id, sizeof(token->id));
@@ -115,5 +115,5 @@ unsigned admin_token_create(const struct admin_query *query, json_t **ret_json, 
     bool put = rc == ERRC_OK && call.op.result.outcome == META_OK;
     mem_wipe(text, strlen(text));
     mem_free(text);
-    return put ? 200 : rc == ERRC_OK ? server_fail(e, 500, "the token was not taken") : 503;
+    return put ? 200 : rc == ERRC_OK ? server_fail(e, 500, "the token could not be saved") : 503;
 }

@@ -35,10 +35,10 @@ static unsigned replace_here(const struct admin_query *query, json_t **ret_json,
     struct disk_id added;
     struct disk_id replaced;
     if (json_is_true(json_object_get(query->body, "dry_run"))) {
-        return server_fail(e, 400, "--dry-run is for clusters");
+        return server_fail(e, 400, "--dry-run is only for clusters");
     }
     if (path == NULL || path[0] != '/') {
-        return server_fail(e, 400, "name an absolute path");
+        return server_fail(e, 400, "specify an absolute path");
     }
     char *real = realpath(path, NULL);
     enum errc rc = server_disk_replace(query->server, real != NULL ? real : path, for_disk, &added, &replaced, e);
@@ -61,7 +61,7 @@ static unsigned disk_named(const struct meta_cluster_reply *map, const char *tex
     const char *colon = text != NULL ? strchr(text, ':') : NULL;
     unsigned count = 0;
     if (text == NULL || (colon == NULL && strlen(text) < ID_TEXT_MIN)) {
-        return server_fail(e, 400, "name the disk: its id, or 8 digits of it at least, or NODE:PATH");
+        return server_fail(e, 400, "specify the disk by its id (at least the first 8 digits) or as NODE:PATH");
     }
     for (uint32_t i = 0; i < map->disk_count; i++) {
         const struct meta_disk *disk = &map->disks[i];
@@ -76,7 +76,9 @@ static unsigned disk_named(const struct meta_cluster_reply *map, const char *tex
         }
     }
     if (count != 1) {
-        (void)error_set(e, ERRC_NOT_FOUND, count == 0 ? "there is no disk '%s': see 'cairn disk list'" : "several disks are called '%s'", text);
+        (void)error_set(e, ERRC_NOT_FOUND,
+                        count == 0 ? "there is no disk '%s': see 'cairn disk list'" : "several disks match '%s': specify the full id",
+                        text);
         return count == 0 ? 404 : 409;
     }
     return 200;
@@ -99,7 +101,7 @@ static unsigned disk_open(struct server *server, const struct meta_cluster_reply
     *ret_disk = (struct meta_disk){ .node = node->id, .state = META_DISK_IN, .path = path, .zone = node->zone, .rack = node->rack,
                                      .bytes = (uint64_t)json_integer_value(json_object_get(answer, "bytes")) };
     if (status == 200 && takes && (id == NULL || !id_from_hex(id, strlen(id), ret_disk->id.bytes))) {
-        status = server_fail(e, 503, "the node's answer makes no sense");
+        status = server_fail(e, 503, "the node's answer is malformed");
     }
     json_decref(answer);
     json_decref(body);
@@ -133,7 +135,7 @@ static unsigned node_ready(struct server *server, const struct meta_node *node, 
     if (node == NULL || node->state == META_NODE_REMOVED_FOR_EVER) {
         return server_fail(e, 409, "the disk's node is not in the cluster");
     }
-    return cluster_node_silent(server, node->id) ? server_fail(e, 409, "the node is silent: start it first") : 200;
+    return cluster_node_silent(server, node->id) ? server_fail(e, 409, "the node is offline: start it first") : 200;
 }
 
 static json_t *change_json(const struct meta_disk *disk, const struct meta_node *node)
@@ -167,7 +169,7 @@ static unsigned add(const struct admin_query *query, const struct meta_cluster_r
     const struct meta_node *node = NULL;
     struct meta_disk disk;
     if (path == NULL || path[0] != '/') {
-        return server_fail(e, 400, "name an absolute path, as the node has it");
+        return server_fail(e, 400, "specify an absolute path on the node");
     }
     if (cluster_limits_disks(map, 1, e) != ERRC_OK) {
         return 409;
@@ -215,10 +217,10 @@ static unsigned replace(const struct admin_query *query, const struct meta_clust
         return status;
     }
     if (path != NULL && path[0] != '/') {
-        return server_fail(e, 400, "name an absolute path, as the node has it");
+        return server_fail(e, 400, "specify an absolute path on the node");
     }
     if (server_disk_serves(server, old->id)) {
-        return server_fail(e, 409, "the disk is in service: 'cairn disk drain' empties it");
+        return server_fail(e, 409, "the disk is in service: empty it with 'cairn disk drain' first");
     }
     if (cluster_watch_replaceable(server, map, old->id, true, e) != ERRC_OK) {
         return e->code == ERRC_CONFLICT ? 409 : 503;
@@ -270,12 +272,14 @@ static unsigned state_check(struct server *server, const struct disk_holdings *h
                             struct error *e)
 {
     if (state == META_DISK_REMOVED && held->shards > 0) {
-        (void)error_set(e, ERRC_CONFLICT, "%llu shards of %llu extents stand on it: 'cairn disk drain' first, or wait until they are "
-                        "rebuilt elsewhere", (unsigned long long)held->shards, (unsigned long long)held->extents);
+        (void)error_set(
+            e, ERRC_CONFLICT,
+            "%llu shards of %llu extents are still on the disk: run 'cairn disk drain' first, or wait until they are rebuilt elsewhere",
+            (unsigned long long)held->shards, (unsigned long long)held->extents);
         return 409;
     }
     if (state == META_DISK_IN && disk->state == META_DISK_OUT) {
-        return server_fail(e, 409, "it was given up, and is in again by itself when it is back");
+        return server_fail(e, 409, "the disk was marked as failed, and returns to service automatically when it is back online");
     }
     bool takes_less = state == META_DISK_DRAINING || (state == META_DISK_REMOVED && disk->state == META_DISK_IN);
     return takes_less ? places_suffice(server, held, e) : 200;
@@ -288,7 +292,7 @@ static unsigned state_change(const struct admin_query *query, const struct meta_
     bool dry_run = json_is_true(json_object_get(query->body, "dry_run"));
     const struct meta_disk *disk = NULL;
     if (state == 0) {
-        return server_fail(e, 400, "name the disk, and its state: in, draining or removed");
+        return server_fail(e, 400, "specify the disk, and its state: in, draining or removed");
     }
     unsigned status = disk_named(map, json_string_value(json_object_get(query->body, "disk")), &disk, e);
     if (status != 200) {
@@ -324,7 +328,7 @@ static unsigned state_change(const struct admin_query *query, const struct meta_
 static unsigned cluster_run(const struct admin_query *query, admin_with_map *run, json_t **ret_json, struct error *e)
 {
     if (query->server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: its directories are named when it starts");
+        return server_fail(e, 409, "this server is not a cluster: its directories are set at startup");
     }
     return admin_map_run(query, run, ret_json, e);
 }

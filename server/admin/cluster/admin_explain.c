@@ -176,7 +176,7 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
 {
     struct server *server = query->server;
     if (admin_param(query, "bucket") == NULL || admin_param(query, "key") == NULL) {
-        return server_fail(e, 400, "name a bucket and a key");
+        return server_fail(e, 400, "specify a bucket and a key");
     }
     struct meta_query ask = { .type = META_QRY_OBJECT,
                               .bucket = slice_str(admin_param(query, "bucket")),
@@ -187,7 +187,7 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     if (admin_param(query, "version-id") != NULL) {
         ask.has_version = true;
         if (version_id_decode(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
-            return server_fail(e, 400, "that is no version id");
+            return server_fail(e, 400, "the version id is invalid");
         }
     }
     META_CALL(call);

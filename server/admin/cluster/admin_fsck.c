@@ -9,7 +9,7 @@ unsigned admin_fsck_begin(const struct admin_query *query, json_t **ret_json, st
     struct voter_status status;
     voter_status(query->server->voter, &status);
     if (!status.serving) {
-        return server_fail(e, 503, "this voter does not lead: ask the one that does");
+        return server_fail(e, 503, "this voter is not the leader: send the request to the leader (see 'cairn metadata list')");
     }
     bool started = fsck_start(query->server->proof.fsck);
     *ret_json = fsck_answer(query->server->proof.fsck);

@@ -15,7 +15,7 @@
 unsigned admin_metadata(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     if (query->server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: its metadata has one voter");
+        return server_fail(e, 409, "this server is not a cluster: its metadata has one voter");
     }
     *ret_json = quorum_view_json(query->server);
     return 200;
@@ -72,7 +72,8 @@ static enum errc node_find(struct server *server, const char *text, enum member_
     if (rc == ERRC_OK && found != 1) {
         rc = error_set(e, found == 0 ? ERRC_NOT_FOUND : ERRC_CONFLICT,
                        found == 0 ? "no metadata process is called '%s': see 'cairn metadata list'"
-                                  : "several metadata processes are called '%s': name its id", text);
+                                  : "several metadata processes are called '%s': specify the id",
+                       text);
     }
     return rc;
 }
@@ -127,10 +128,10 @@ static unsigned change(const struct admin_query *query, enum member_change what,
     const char *name = json_string_value(json_object_get(query->body, "node"));
     struct member_work *work = query->wait->state;
     if (server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: its metadata has one voter");
+        return server_fail(e, 409, "this server is not a cluster: its metadata has one voter");
     }
     if (name == NULL) {
-        return server_fail(e, 400, "name the metadata process");
+        return server_fail(e, 400, "specify the metadata process");
     }
     enum errc rc = ERRC_OK;
     if (work == NULL) {

@@ -47,16 +47,20 @@ static unsigned change_check(struct server *server, const struct disk_holdings *
 {
     bool silent = cluster_node_silent(server, node->id);
     if (state == META_NODE_REMOVED_FOR_EVER && held->shards > 0) {
-        (void)error_set(e, ERRC_CONFLICT, "%llu shards of %llu extents stand on its disks: 'cairn node drain' first, or wait until "
-                        "they are rebuilt elsewhere", (unsigned long long)held->shards, (unsigned long long)held->extents);
+        (void)error_set(e, ERRC_CONFLICT,
+                        "%llu shards of %llu extents are still on the node's disks: run 'cairn node drain' first, or wait until they are "
+                        "rebuilt elsewhere",
+                        (unsigned long long)held->shards, (unsigned long long)held->extents);
         return 409;
     }
     if (state == META_NODE_REMOVED_FOR_EVER && !silent && node->role != ROLE_GATEWAY) { /* a stolen gateway cannot be stopped */
-        return server_fail(e, 409, "it is running: stop it first");
+        return server_fail(e, 409, "the node is running: stop it first");
     }
     if (state == META_NODE_MAINTENANCE && held->unsafe > 0) {
-        (void)error_set(e, ERRC_CONFLICT, "%llu extents cannot be read without it and the nodes that are in maintenance: wait until "
-                        "these are in again, and 'cairn status' shows nothing degraded", (unsigned long long)held->unsafe);
+        (void)error_set(e, ERRC_CONFLICT,
+                        "%llu extents cannot be read without this node and those in maintenance: wait until they are back in service and "
+                        "'cairn status' shows nothing degraded",
+                        (unsigned long long)held->unsafe);
         return 409;
     }
     return state == META_NODE_DRAINING ? places_suffice(server, held, e) : 200;
@@ -89,7 +93,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
     bool dry_run = json_is_true(json_object_get(body, "dry_run"));
     const struct meta_node *node = NULL;
     if (name == NULL || state == 0) {
-        return server_fail(e, 400, "name the node, and its state: in, draining, maintenance or removed");
+        return server_fail(e, 400, "specify the node, and its state: in, draining, maintenance or removed");
     }
     unsigned status = state == META_NODE_REMOVED_FOR_EVER ? node_or_gateway_find(map, name, &node, e) : node_find(map, name, &node, e);
     if (status != 200) {
@@ -130,7 +134,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
 unsigned admin_node_state(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     if (query->server->cluster == NULL) {
-        return server_fail(e, 409, "this server is no cluster: it is one process");
+        return server_fail(e, 409, "this server is not a cluster: it runs as a single process");
     }
     return admin_map_run(query, change, ret_json, e);
 }

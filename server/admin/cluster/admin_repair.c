@@ -147,7 +147,7 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
         return server_fail(e, 409, "repair is paused until a salvage has run: see 'cairn status'");
     }
     if (upkeep.repair_paused) {
-        return server_fail(e, 409, "repair is paused: 'cairn repair resume' first");
+        return server_fail(e, 409, "repair is paused: run 'cairn repair resume' first");
     }
     if (!dry_run && server->cluster == NULL) {
         held.disk_count = dir_spare_look(server, true);
@@ -155,7 +155,7 @@ static unsigned repair_run(const struct admin_query *query, const struct meta_cl
         unsigned given_up = cluster_watch_disks(server, map, true);
         cluster_topology_changed(server);
         if (given_up < held.disk_count) {
-            return server_fail(e, 503, "not every disk that is away could be given up: see the log, and try again");
+            return server_fail(e, 503, "some offline disks could not be marked as failed: see the log, and try again");
         }
     }
     if (!dry_run) {
@@ -177,7 +177,7 @@ unsigned admin_repair_change(const struct admin_query *query, json_t **ret_json,
         return admin_map_run(query, repair_run, ret_json, e);
     }
     if (action == NULL || (strcmp(action, "pause") != 0 && strcmp(action, "resume") != 0)) {
-        return server_fail(e, 400, "name the action: pause, resume or run");
+        return server_fail(e, 400, "specify the action: pause, resume or run");
     }
     bool pause = strcmp(action, "pause") == 0;
     if (say(query->server, REPAIR_PAUSED, pause, e) != ERRC_OK) {
@@ -252,7 +252,7 @@ unsigned admin_rebalance_change(const struct admin_query *query, json_t **ret_js
 {
     const char *action = json_string_value(json_object_get(query->body, "action"));
     if (action == NULL || (strcmp(action, "start") != 0 && strcmp(action, "stop") != 0)) {
-        return server_fail(e, 400, "name the action: start or stop");
+        return server_fail(e, 400, "specify the action: start or stop");
     }
     if (json_is_true(json_object_get(query->body, "dry_run"))) {
         return admin_map_run(query, rebalance_show, ret_json, e);

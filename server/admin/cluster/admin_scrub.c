@@ -122,7 +122,7 @@ unsigned admin_scrub_start(const struct admin_query *query, json_t **ret_json, s
     if (status == 200 && json_array_size(json_object_get(*ret_json, "disks")) == 0) {
         json_decref(*ret_json);
         *ret_json = NULL;
-        return server_fail(e, 404, "no disk in service is called so: see 'cairn disk list'");
+        return server_fail(e, 404, "no disk in service has that name: see 'cairn disk list'");
     }
     return status;
 }

@@ -72,7 +72,7 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     char waits[STAND_IN_TEXT_BYTES];
     stand_in_text(server, map, disk, waits);
     if (disk_logs_doubts(server->proof.disk_logs, &disk->id) > 0) {
-        (void)snprintf(waits, sizeof(waits), "it may lack what the records have on it: a fsck looks for that");
+        (void)snprintf(waits, sizeof(waits), "it may be missing shards that the metadata lists: fsck checks for them");
     }
     struct slice reason = entry->reason.len != 0 ? entry->reason : slice_str(waits);
     (void)json_object_set_new(json, "reason", json_stringn((const char *)reason.data, reason.len));

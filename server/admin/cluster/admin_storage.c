@@ -108,7 +108,7 @@ static unsigned predecessor_check(const struct admin_query *query, const struct 
         return status;
     }
     if (!cluster_node_silent(query->server, node->id) || !has_successor(query->server, map, node)) {
-        return server_fail(e, 409, "the storage key retires only a silent node whose name a running node has taken");
+        return server_fail(e, 409, "the storage key can retire only an offline node whose name a running node has taken");
     }
     return 200;
 }
@@ -117,7 +117,7 @@ unsigned admin_storage_node_retire(const struct admin_query *query, json_t **ret
 {
     const char *state = identity_body_text(query, "state");
     if (query->server->cluster == NULL || (strcmp(state, "draining") != 0 && strcmp(state, "removed") != 0)) {
-        return server_fail(e, 400, "name a storage node of a cluster, and the state draining or removed");
+        return server_fail(e, 400, "specify a storage node of a cluster, and the state draining or removed");
     }
     const unsigned status = admin_map_run(query, predecessor_check, ret_json, e);
     return status == 200 ? admin_node_state(query, ret_json, e) : status;

@@ -81,7 +81,8 @@ unsigned places_suffice(struct server *server, const struct disk_holdings *held,
         places += takes && !is_of(held, disk->id) ? 1 : 0;
     }
     if (places < width) {
-        (void)error_set(e, ERRC_CONFLICT, "%u disks would be left, and the code of what stands there, or of new buckets, has %u shards: add disks first",
+        (void)error_set(e, ERRC_CONFLICT,
+                        "%u disks would be left, but the erasure scheme of existing data or of new buckets has %u shards: add disks first",
                         places, width);
         return 409;
     }

@@ -36,13 +36,15 @@ unsigned node_or_gateway_find(const struct meta_cluster_reply *map, const char *
 unsigned node_find(const struct meta_cluster_reply *map, const char *text, const struct meta_node **ret_node, struct error *e)
 {
     if (text == NULL) {
-        return server_fail(e, 400, "name the node");
+        return server_fail(e, 400, "specify the node");
     }
     unsigned count = matches_count(map, ROLE_STORAGE_NODE, text, ret_node);
     if (count == 1) {
         return 200;
     }
-    (void)error_set(e, ERRC_NOT_FOUND, count == 0 ? "no storage node is called '%s': see 'cairn node list'"
-                                                  : "several storage nodes are called '%s': name its id", text);
+    (void)error_set(e, ERRC_NOT_FOUND,
+                    count == 0 ? "no storage node is called '%s': see 'cairn node list'"
+                               : "several storage nodes are called '%s': specify the id",
+                    text);
     return count == 0 ? 404 : 409;
 }

@@ -76,7 +76,7 @@ static unsigned disk_add(const struct admin_query *query, bool takes, json_t **r
     struct disk_id disk;
     uint64_t bytes = 0;
     if (path == NULL || path[0] != '/') {
-        return server_fail(e, 400, "name an absolute path");
+        return server_fail(e, 400, "specify an absolute path");
     }
     char *real = realpath(path, NULL);
     const char *found = real != NULL ? real : path;

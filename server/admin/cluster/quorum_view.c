@@ -88,12 +88,11 @@ char *quorum_view_waiting_text(struct server *server)
                        name[0] != '\0' ? name : json_string_value(json_object_get(member, "address")));
         }
     }
-    char *text = names.len > 0
-                     ? mem_format("no metadata voter leads now: waiting for %.*s. Start the missing voters; if a majority is lost "
-                                  "for good, see 'cairn metadata recover --help'. Next: cairn metadata list",
-                                  (int)names.len, (const char *)names.data)
-                     : mem_strdup("no metadata voter leads now, or it is still starting: the voters' logs have the cause. "
-                                  "Next: cairn metadata list");
+    char *text = names.len > 0 ? mem_format("the metadata has no leader: waiting for %.*s. Start the missing voters; if a majority is lost "
+                                            "for good, see 'cairn metadata recover --help'. Next: cairn metadata list",
+                                            (int)names.len, (const char *)names.data)
+                               : mem_strdup("the metadata has no leader, or the leader is still starting: the voters' logs have the cause. "
+                                            "Next: cairn metadata list");
     enc_free(&names);
     json_decref(view);
     return text;

@@ -206,7 +206,7 @@ static void recovery_advise(const struct advice *advice)
     }
     if (flag_of(status, "salvage_is_automatic")) {
         advise(advice->notices, "needs_salvage", salvage_command(status),
-               "Repair is paused until a salvage has run. It starts by itself once every disk is online or given up.");
+               "Repair is paused until a salvage has run. It starts automatically once every disk is online or marked as failed.");
     } else if (flag_of(status, "needs_salvage")) {
         advise(advice->notices, "needs_salvage", "cairn metadata salvage",
                "The metadata was restored. Until a salvage, repair is paused, and data written or moved after the backup is missing.");

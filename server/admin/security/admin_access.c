@@ -149,7 +149,7 @@ static json_t *unused_show(const struct admin_query *query, struct identity_set 
     const uint64_t seconds = duration_seconds(admin_param_or(query, "since", "90d"), IDLE_DAYS_MAX * DAY_S);
     uint64_t since_ms = 0;
     if (seconds < DAY_S) {
-        *ret_status = identity_fail(e, 400, "unused for 1d to %dd: a use is noted once an hour", IDLE_DAYS_MAX);
+        *ret_status = identity_fail(e, 400, "the idle period must be 1d to %dd, because use is recorded only once an hour", IDLE_DAYS_MAX);
         return NULL;
     }
     struct report report = report_begin(query, set, e, idle_see);

@@ -9,7 +9,7 @@ static unsigned both_find(struct users_change *change, struct slice *ret_policy)
     *ret_policy = change->target.name;
     status = status == 200 ? identity_target_holder(change) : status;
     return status == 200 && change->target.kind == IDENTITY_GROUP
-               ? identity_fail(change->e, 400, "a group has no boundary: give it to each of its users")
+               ? identity_fail(change->e, 400, "a group cannot have a boundary: set it on each of its users")
                : status;
 }
 
@@ -21,7 +21,8 @@ static unsigned set_decide(struct users_change *change)
         return status;
     }
     if (identity_set_find(change->set, IDENTITY_POLICY, policy)->canned) {
-        return identity_fail(change->e, 400, "an account may take a built-in boundary away itself: 'cairn policy put' one of your own");
+        return identity_fail(change->e, 400,
+                             "an account could remove a built-in boundary itself: create your own policy with 'cairn policy put'");
     }
     change->same = slice_equal(change->target.boundary, policy);
     change->target.boundary = policy;

@@ -65,7 +65,7 @@ static unsigned delete_decide(struct users_change *change)
     bool has_members = json_array_size(members) > 0;
     json_decref(members);
     if (has_members) {
-        return identity_fail(change->e, 409, "the group '%s' has members: 'cairn group remove %s USER' for each first", name, name);
+        return identity_fail(change->e, 409, "the group '%s' has members: run 'cairn group remove %s USER' for each first", name, name);
     }
     change->target = *group;
     change->remove = true;
@@ -81,7 +81,7 @@ static unsigned state_decide(struct users_change *change)
 {
     const json_t *enabled = json_object_get(change->query->body, "enabled");
     if (!json_is_boolean(enabled)) {
-        return server_fail(change->e, 400, "'enabled' is true or false");
+        return server_fail(change->e, 400, "'enabled' must be true or false");
     }
     const unsigned status = identity_target(change, IDENTITY_GROUP, identity_body_text(change->query, "name"));
     if (status != 200) {
@@ -110,7 +110,7 @@ static unsigned member_decide(struct users_change *change)
     }
     if (group == NULL || !json_is_boolean(member)) {
         return group == NULL ? identity_fail(change->e, 404, "there is no group '%.128s': see 'cairn group list'", name)
-                             : server_fail(change->e, 400, "'member' is true or false");
+                             : server_fail(change->e, 400, "'member' must be true or false");
     }
     struct identity *user = &change->target;
     uint32_t at = identity_membership_find(user, group->name);
@@ -119,7 +119,7 @@ static unsigned member_decide(struct users_change *change)
         return 200;
     }
     if (json_is_true(member) && user->group_count == IDENTITY_GROUPS_MAX) {
-        return identity_fail(change->e, 409, "a user is in at most %d groups", IDENTITY_GROUPS_MAX);
+        return identity_fail(change->e, 409, "a user can be in at most %d groups", IDENTITY_GROUPS_MAX);
     }
     if (json_is_true(member)) {
         user->groups[user->group_count++] = group->name;

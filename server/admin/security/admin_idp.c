@@ -210,10 +210,10 @@ static unsigned settings_write(struct users_change *change, json_t *json)
     const struct identity *other =
         is_issuer ? identity_set_get(change->set, identity_term_subject(target->account, IDENTITY_PROVIDER, subject)) : NULL;
     if (other != NULL && !slice_equal(other->name, target->name)) {
-        status = identity_fail(change->e, 409, "the provider '%.*s' has this issuer already: it can have several in client-id",
+        status = identity_fail(change->e, 409, "the provider '%.*s' has this issuer already: add more client ids to its client-id setting",
                                TEXT(other->name));
     } else if (is_issuer && target->subject.len > 0 && !slice_equal(target->subject, subject)) {
-        status = identity_fail(change->e, 409, "another issuer is another provider: add that, and remove this one");
+        status = identity_fail(change->e, 409, "a provider's issuer cannot be changed: add a new provider, and remove this one");
     }
     char *text = json_dumps(json, JSON_COMPACT | JSON_PRESERVE_ORDER);
     enc_raw(&change->list, subject.data, subject.len);
@@ -231,7 +231,7 @@ static unsigned add_decide(struct users_change *change)
     const struct identity *user = identity_set_find(change->set, IDENTITY_USER, slice_str(whose));
     const bool is_roots = *whose == '\0' || strcmp(whose, ACCOUNT_ROOT_NAME) == 0;
     if (!is_roots && (user == NULL || user->damage != ERRC_OK)) {
-        return identity_fail(change->e, 404, "--account is root or a user of the account, and there is no user '%.128s'", whose);
+        return identity_fail(change->e, 404, "--account must be root or a user of the account, and there is no user '%.128s'", whose);
     }
     const unsigned status = http_status_of_refusal(identity_target_new_in(
         change, is_roots ? slice_str(ACCOUNT_ROOT) : user->account, IDENTITY_PROVIDER, identity_body_text(change->query, "name"), "AOPA"));
@@ -332,7 +332,7 @@ unsigned admin_idp_remove(const struct admin_query *query, json_t **ret_json, st
     }
     json_decref(orphans);
     return status == 200 && swept != 200
-               ? identity_fail(e, swept, "it is removed, but not all of its mappings: say it again (%s)", later.text)
+               ? identity_fail(e, swept, "the provider is removed, but some of its mappings remain: repeat the command (%s)", later.text)
                : status;
 }
 
@@ -349,7 +349,8 @@ static unsigned who_read(struct users_change *change, const struct identity *rec
     provider_done(&provider);
     *ret_is_group = *group != '\0';
     if ((*user != '\0') == *ret_is_group || strlen(who) > MAPPING_WHO_BYTES_MAX || (*ret_is_group && type == PROVIDER_CERTIFICATE)) {
-        return server_fail(change->e, 400, "name one: --user with a sub, a DN or a certificate's CN, or --group with a group's name or DN");
+        return server_fail(change->e, 400,
+                           "specify either --user with a sub, a DN or a certificate's CN, or --group with a group's name or DN");
     }
     if (type == PROVIDER_LDAP) {
         return directory_name_normalize(who, out, change->e) == ERRC_OK ? 200 : 400;
@@ -408,7 +409,7 @@ static unsigned policy_move(struct users_change *change, struct slice name, bool
         at++;
     }
     if (attaches && at == IDENTITY_ATTACHED_MAX) {
-        return identity_fail(change->e, 409, "a user or group has at most %d policies", IDENTITY_ATTACHED_MAX);
+        return identity_fail(change->e, 409, "a user or group can have at most %d policies", IDENTITY_ATTACHED_MAX);
     }
     if (attaches && at == mapping->attached_count) {
         mapping->attached[mapping->attached_count++] = policy->name;
@@ -423,7 +424,8 @@ static unsigned policy_move(struct users_change *change, struct slice name, bool
 static unsigned policies_move(struct users_change *change, bool attaches)
 {
     const json_t *policies = json_object_get(change->query->body, "policies");
-    unsigned status = json_array_size(policies) > 0 ? mapping_target(change) : server_fail(change->e, 400, "'policies' is a list of names");
+    unsigned status =
+        json_array_size(policies) > 0 ? mapping_target(change) : server_fail(change->e, 400, "'policies' must be a list of names");
     for (size_t i = 0; status == 200 && i < json_array_size(policies); i++) {
         const char *name = json_string_value(json_array_get(policies, i));
         status = policy_move(change, slice_str(name != NULL ? name : ""), attaches);

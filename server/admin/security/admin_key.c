@@ -37,12 +37,12 @@ static unsigned end_take(struct users_change *change, struct identity_key *key)
     const json_t *at = json_object_get(change->query->body, "expires_at");
     const uint64_t seconds = *after != '\0' ? duration_seconds(after, EXPIRES_SECONDS_MAX) : 0;
     if (*after != '\0' && seconds == 0) {
-        return server_fail(change->e, 400, "a key expires after 10m, 12h, 90d ..., at most ten years");
+        return server_fail(change->e, 400, "a key's lifetime must be a duration such as 10m, 12h or 90d, at most ten years");
     }
     key->expires_ms = seconds > 0 ? change->now_ms + seconds * 1000 : json_is_null(at) ? 0 : key->expires_ms;
     if (at != NULL && !json_is_null(at) &&
         (!s3_time_parse_iso(slice_str(identity_body_text(change->query, "expires_at")), &key->expires_ms) || key->expires_ms <= change->now_ms)) {
-        return server_fail(change->e, 400, "the end of a key is a time to come, as 2040-01-31T00:00:00Z");
+        return server_fail(change->e, 400, "a key's expiry must be a time in the future, such as 2040-01-31T00:00:00Z");
     }
     return 200;
 }
@@ -52,7 +52,7 @@ static unsigned details_take(struct users_change *change, struct identity_key *k
     const json_t *policy = json_object_get(change->query->body, "key_policy");
     if (!line_take(change->query, "key_name", LABEL_BYTES_MAX, &key->label) ||
         !line_take(change->query, "description", DESCRIPTION_BYTES_MAX, &key->description)) {
-        return identity_fail(change->e, 400, "a key's name has at most %d bytes, its description %d, and no control characters",
+        return identity_fail(change->e, 400, "a key's name can have at most %d bytes, its description %d, and no control characters",
                              LABEL_BYTES_MAX, DESCRIPTION_BYTES_MAX);
     }
     if (policy != NULL) { /* null takes it away; an empty text is a mistake, and must not give more */
@@ -71,7 +71,7 @@ static unsigned pair_make(struct users_change *change)
     const char *access_key = identity_body_text(change->query, "access_key");
     const char *secret_key = identity_body_text(change->query, "secret_key");
     if ((*access_key != '\0') != (*secret_key != '\0')) {
-        return server_fail(change->e, 400, "an access key and its secret key are given together, or neither");
+        return server_fail(change->e, 400, "specify both an access key and its secret key, or neither");
     }
     if (*access_key == '\0') {
         credentials_id_make(change->process->env, "AKIA", change->access_key);
@@ -107,7 +107,7 @@ unsigned identity_key_add(struct users_change *change)
     struct identity *user = &change->target;
     key_leave(change);
     if (user->key_count == IDENTITY_KEYS_MAX) {
-        return identity_fail(change->e, 409, "a user has at most %d access keys: delete one", IDENTITY_KEYS_MAX);
+        return identity_fail(change->e, 409, "a user can have at most %d access keys: delete one", IDENTITY_KEYS_MAX);
     }
     unsigned status = pair_make(change);
     if (status != 200) {
@@ -116,7 +116,7 @@ unsigned identity_key_add(struct users_change *change)
     struct slice access_key = slice_str(change->access_key);
     if ((identity_set_key_owner(change->set, access_key) != NULL && !change->replaces) ||
         slice_equal_str(access_key, change->process->credentials->access_key)) {
-        return server_fail(change->e, 409, "this access key is somebody's already");
+        return server_fail(change->e, 409, "this access key is already in use");
     }
     change->only_adds = !change->replaces;
     user->keys[user->key_count] =
@@ -254,7 +254,7 @@ static unsigned change_decide(struct users_change *change)
     uint32_t index = 0;
     const unsigned status = key_find(change, &index);
     if (status != 200 || (enabled != NULL && !json_is_boolean(enabled))) {
-        return status != 200 ? status : server_fail(change->e, 400, "'enabled' is true or false");
+        return status != 200 ? status : server_fail(change->e, 400, "'enabled' must be true or false");
     }
     struct identity_key *key = &change->target.keys[index];
     if (*secret_key != '\0' && credentials_check(identity_body_text(change->query, "access_key"), secret_key, change->e) != ERRC_OK) {
@@ -271,7 +271,7 @@ static unsigned state_decide(struct users_change *change)
     uint32_t index = 0;
     unsigned status = key_find(change, &index);
     if (status != 200 || !json_is_boolean(enabled)) {
-        return status != 200 ? status : server_fail(change->e, 400, "'enabled' is true or false");
+        return status != 200 ? status : server_fail(change->e, 400, "'enabled' must be true or false");
     }
     change->same = change->target.keys[index].disabled == !json_boolean_value(enabled);
     change->target.keys[index].disabled = !json_boolean_value(enabled);

@@ -108,7 +108,7 @@ unsigned admin_kms_cluster_key_rotate(const struct admin_query *query, json_t **
 static bool name_check(const char *name, struct kms_fault *fault)
 {
     return (*name != '\0' && strlen(name) <= NAME_BYTES_MAX && name[strspn(name, NAME_CHARACTERS)] == '\0') ||
-           kms_fail(fault, KMS_INVALID, "a key service is called by 1 to %d of a-z, 0-9, '-', '_' and '.'", NAME_BYTES_MAX);
+           kms_fail(fault, KMS_INVALID, "a key service name must have 1 to %d characters from a-z, 0-9, '-', '_' and '.'", NAME_BYTES_MAX);
 }
 
 static bool absence_tell(const char *name, struct kms_fault *fault)
@@ -162,7 +162,7 @@ static bool add_decide(struct kms_change *change)
     if (change->before != NULL &&
         (!json_is_true(json_object_get(edit->query->body, "replace")) || strcmp(kms_text(change->json, "kind"), kind) != 0)) {
         return kms_fail(change->fault, KMS_EXISTS,
-                        "there is a key service of this name: --replace gives it other settings, but no other kind");
+                        "a key service with this name already exists: --replace changes its settings, but not its kind");
     }
     if (!kms_store_walk(kms->store, KMS_SERVICE_RECORDS, NULL, one_count, edit, change->fault)) {
         return false;

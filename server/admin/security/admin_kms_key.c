@@ -124,7 +124,7 @@ unsigned admin_kms_key_show(const struct admin_query *query, json_t **ret_json, 
 {
     struct verb verb = { .kms = kms_of(query->process), .query = query, .account = ACCOUNT_ROOT };
     if (admin_param(query, "name") == NULL || *admin_param(query, "name") == '\0') {
-        return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
+        return server_fail(e, 400, "specify a key by its id, ARN or alias");
     }
     return key_show(&verb, admin_param(query, "name"), ret_json) ? 200 : admin_kms_fail(&verb.fault, e);
 }
@@ -135,7 +135,7 @@ unsigned admin_kms_key_locked(const struct admin_query *query, json_t **ret_json
     struct kms_found found;
     struct kms_fault fault;
     if (admin_param(query, "name") == NULL || *admin_param(query, "name") == '\0') {
-        return server_fail(e, 400, "name a key: by its id, its ARN or an alias");
+        return server_fail(e, 400, "specify a key by its id, ARN or alias");
     }
     if (!kms_search_name(&search, slice_str(admin_param(query, "name")), &fault) ||
         kms_find(kms_of(query->process), &search, KMS_FRESH, &found, &fault) != KMS_GOT) {
@@ -230,7 +230,7 @@ static bool service_check(struct verb *verb)
 {
     struct kms_record *service = NULL;
     if ((verb->service == NULL) != (verb->remote_key == NULL)) {
-        return kms_fail(&verb->fault, KMS_INVALID, "--service and --remote-key go together");
+        return kms_fail(&verb->fault, KMS_INVALID, "--service and --remote-key must be used together");
     }
     const bool ok = verb->service == NULL || (admin_kms_service_get(verb->kms, verb->service, &service, &verb->fault) &&
                                               service_key_check(service, verb->remote_key, &verb->fault) &&
@@ -245,8 +245,9 @@ static bool region_check(struct verb *verb)
 {
     const char *region = verb->region;
     return region == NULL ||
-           (*region != '\0' && strlen(region) <= REGION_BYTES_MAX && region[strspn(region, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0') ||
-           kms_fail(&verb->fault, KMS_INVALID, "--region is a name like eu-west-1");
+           (*region != '\0' && strlen(region) <= REGION_BYTES_MAX &&
+            region[strspn(region, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0') ||
+           kms_fail(&verb->fault, KMS_INVALID, "--region must be a name like eu-west-1");
 }
 
 unsigned admin_kms_key_create(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -355,5 +356,5 @@ unsigned admin_kms_key_change(const struct admin_query *query, json_t **ret_json
         return admin_kms_fail(&verb.fault, e);
     }
     return server_fail(e, 400,
-                       "the action is enable, disable, schedule-delete, cancel-delete, rotate, rotate-every, rotate-never or policy");
+                       "the action must be enable, disable, schedule-delete, cancel-delete, rotate, rotate-every, rotate-never or policy");
 }

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define OFFER "give --master-key-file a key file or a key service"
+#define OFFER "use --master-key-file with a key file or a key service"
 
 /* A voter's own file says most; of shares, which only the leader has seen all of, its own one. */
 static void voter_standing(struct server *server, struct key_standing *ret)
@@ -37,16 +37,16 @@ static const char *advice_of(struct server *server, const struct key_standing *s
     bool is_voter = server->cluster != NULL;
     if (is_voter && !standing->opens) {
         return voter_level(server->voter) < MASTER_KEY_LEVEL
-                   ? "each voter's and gateway's disk has the credentials in clear until all processes are upgraded"
-                   : "a voter's disk tells the credentials: keep a recovery file ('cairn recovery export'), then 'cairn master-key "
+                   ? "the credentials are unencrypted on each voter's and gateway's disk until all processes are upgraded"
+                   : "any voter's disk reveals the credentials: save a recovery file ('cairn recovery export'), then run 'cairn master-key "
                      "split'; or " OFFER;
     }
     if (!standing->opens || standing->in_clear > 0) {
-        return "a directory has the credentials in clear, and cannot be written: see credentials_not_written in the log";
+        return "a directory holds unencrypted credentials and cannot be written: see credentials_not_written in the log";
     }
     if (standing->kind == MASTER_KEY_SHARES && standing->threshold == 1) {
-        return is_voter ? "the one voter's disk tells the credentials: add voters, or " OFFER
-                        : "each directory alone tells the credentials: " OFFER;
+        return is_voter ? "the only voter's disk reveals the credentials: add voters, or " OFFER
+                        : "each directory alone reveals the credentials: " OFFER;
     }
     const bool uses_key_files = standing->kind != MASTER_KEY_SHARES || server->options.old_master_key_file != NULL;
     if (standing->is_settled || !uses_key_files) {
@@ -99,7 +99,8 @@ unsigned admin_master_key_rotate(const struct admin_query *query, json_t **ret_j
                                    "--master-key-file NEW --old-master-key-file OLD");
     }
     if (server->cluster != NULL && (!keeper->has_key || keeper->is_clear)) {
-        return server_fail(e, 409, "this voter has no master key of its own: 'cairn master-key status' says how the credentials rest");
+        return server_fail(e, 409,
+                           "this voter has no master key of its own: 'cairn master-key status' shows how the credentials are protected");
     }
     return ended(server, server->cluster != NULL ? process_keys_rotate(server, e) : dir_keys_rotate(server, e), ret_json);
 }
@@ -107,7 +108,7 @@ unsigned admin_master_key_rotate(const struct admin_query *query, json_t **ret_j
 unsigned admin_master_key_deal(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     if (query->server->cluster == NULL || !voter_shares_are_wanted(query->server)) {
-        return server_fail(e, 409, "no voters share the master key: see 'cairn master-key --help'");
+        return server_fail(e, 409, "the master key is not split among the voters: see 'cairn master-key --help'");
     }
     return ended(query->server, voter_shares_deal(query->server, e), ret_json);
 }
@@ -126,7 +127,7 @@ unsigned admin_master_key_split(const struct admin_query *query, json_t **ret_js
     static const uint8_t wanted = 1;
     struct server *server = query->server;
     if (server->cluster == NULL) {
-        return server_fail(e, 409, "this is for clusters: 'cairn server' shares the key over its directories by itself");
+        return server_fail(e, 409, "this command is only for clusters: 'cairn server' splits the key across its directories automatically");
     }
     if (voter_level(server->voter) < MASTER_KEY_LEVEL) {
         return server_fail(e, 409, "not all processes of the cluster are upgraded: see 'cairn node list'");

@@ -94,7 +94,7 @@ static json_t *policy_show(const struct admin_query *query, struct identity_set 
     }
     json_t *document = text.len > 0 ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
     if (document == NULL) {
-        *ret_status = identity_fail(e, 404, "there is no such policy: see 'cairn policy list', and 'cairn user show' for a user's own");
+        *ret_status = identity_fail(e, 404, "there is no such policy: see 'cairn policy list', and 'cairn user show' for inline policies");
         return NULL;
     }
     return json_pack("{s:o,s:o}", "name", identity_text_json(name), "policy", document);
@@ -122,13 +122,13 @@ unsigned identity_policy_check(struct users_change *change, enum policy_kind kin
                                             kind == POLICY_IDENTITY && json_is_true(json_object_get(change->query->body, "minio_forms")) };
     struct policy *policy = NULL;
     if (text.len > POLICY_TEXT_BYTES_MAX) {
-        return identity_fail(change->e, 400, "a policy has at most %d bytes", POLICY_TEXT_BYTES_MAX);
+        return identity_fail(change->e, 400, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
     }
     if (policy_parse(text, &scope, &policy, change->e) != ERRC_OK) {
         char where[POLICY_FLAW_BYTES];
         if (policy_flaw(text, where)) { /* the parser's message does not say where */
             error_clear(change->e);
-            return identity_fail(change->e, 400, "the policy is no JSON: %s", where);
+            return identity_fail(change->e, 400, "the policy is not valid JSON: %s", where);
         }
         return 400;
     }
@@ -145,10 +145,10 @@ static unsigned inline_put(struct users_change *change, struct identity_document
     struct identity *holder = &change->target;
     uint32_t at = status == 200 ? inline_find(holder, document.name) : 0;
     if (status == 200 && !identity_name_valid(IDENTITY_POLICY, document.name)) {
-        return server_fail(change->e, 400, "a policy is called by 1 to 128 of A-Z, a-z, 0-9 and _+=,.@-");
+        return server_fail(change->e, 400, "a policy name must have 1 to 128 characters from A-Z, a-z, 0-9 and _+=,.@-");
     }
     if (status == 200 && at == IDENTITY_INLINE_MAX) {
-        return identity_fail(change->e, 409, "a user or group has at most %d policies of its own", IDENTITY_INLINE_MAX);
+        return identity_fail(change->e, 409, "a user or group can have at most %d inline policies", IDENTITY_INLINE_MAX);
     }
     if (status == 200) {
         holder->inlines[at] = document;
@@ -181,7 +181,7 @@ static unsigned put_decide(struct users_change *change)
         return inline_put(change, (struct identity_document){ .name = slice_str(name), .text = text, .is_strict = true });
     }
     if (found != NULL && found->canned) {
-        return identity_fail(change->e, 409, "the policy '%s' is built in and stays as it is: choose another name", name);
+        return identity_fail(change->e, 409, "the policy '%s' is built in and cannot be changed: choose another name", name);
     }
     if (found != NULL && found->id.len > 0) { /* also where its old text cannot be read */
         change->target = *found;
@@ -239,7 +239,7 @@ static unsigned inline_delete(struct users_change *change, struct slice name)
     struct identity *holder = &change->target;
     uint32_t at = status == 200 ? inline_find(holder, name) : 0;
     if (status == 200 && at == holder->inline_count) {
-        return server_fail(change->e, 404, "it has no such policy of its own: 'cairn policy detach' takes away a shared one");
+        return server_fail(change->e, 404, "there is no such inline policy: use 'cairn policy detach' for a managed policy");
     }
     if (status == 200) {
         holder->inline_count--;
@@ -263,8 +263,10 @@ static unsigned delete_decide(struct users_change *change)
         return identity_fail(change->e, 409, "the policy '%s' is built in", name);
     }
     if (count > 0) {
-        return identity_fail(change->e, 409, "%u users or groups have this policy: 'cairn policy detach' it first ('cairn user list', "
-                             "'cairn group list' and 'cairn role list' show from whom; a boundary goes with 'unbound')", count);
+        return identity_fail(change->e, 409,
+                             "%u users or groups have this policy: run 'cairn policy detach' first, or 'unbound' for a boundary ('cairn "
+                             "user list', 'cairn group list' and 'cairn role list' show who has it)",
+                             count);
     }
     change->target = *policy;
     change->remove = true;
@@ -289,7 +291,7 @@ static unsigned attach_decide(struct users_change *change)
     struct identity *holder = &change->target;
     change->same = attached_find(holder, policy) < holder->attached_count;
     if (!change->same && holder->attached_count == IDENTITY_ATTACHED_MAX) {
-        return identity_fail(change->e, 409, "a user or group has at most %d policies attached: put what they say into one",
+        return identity_fail(change->e, 409, "a user or group can have at most %d policies attached: combine some of them into one",
                              IDENTITY_ATTACHED_MAX);
     }
     if (!change->same) {
@@ -347,6 +349,7 @@ unsigned identity_policies_give(struct users_change *change)
     holder->attached_count = holder->attached[0].len > 0 ? 1 : 0;
     status = status == 200 ? policy_named(change, "boundary", &holder->boundary) : status;
     return status == 200 && policy_canned(holder->boundary) != NULL
-               ? server_fail(change->e, 400, "an account may take a built-in boundary away itself: 'cairn policy put' one of your own")
+               ? server_fail(change->e, 400,
+                             "an account could remove a built-in boundary itself: create your own policy with 'cairn policy put'")
                : status;
 }

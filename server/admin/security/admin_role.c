@@ -64,7 +64,7 @@ static unsigned trust_take(struct users_change *change)
     const char *text = identity_body_text(change->query, "trust"), *name = identity_body_text(change->query, "trust_user");
     const struct identity *user = *name != '\0' ? identity_set_find(change->set, IDENTITY_USER, slice_str(name)) : NULL;
     if ((*text != '\0') == (*name != '\0')) {
-        return server_fail(change->e, 400, "say whom the role trusts: --trust FILE, or --trust-user USER");
+        return server_fail(change->e, 400, "specify whom the role trusts: --trust FILE, or --trust-user USER");
     }
     if (*name != '\0' && (user == NULL || user->damage != ERRC_OK)) {
         return identity_fail(change->e, 404, "there is no user '%.64s': see 'cairn user list'", name);
@@ -90,7 +90,7 @@ static unsigned longest_take(struct users_change *change)
     const char *longest = identity_body_text(change->query, "max_session");
     const uint64_t seconds = duration_seconds(longest, SESSION_SECONDS_LONGEST);
     if (*longest != '\0' && seconds < SESSION_SECONDS_USUAL) {
-        return server_fail(change->e, 400, "the longest session of a role is 1h to 12h");
+        return server_fail(change->e, 400, "a role's maximum session duration must be 1h to 12h");
     }
     change->target.session_seconds_max = *longest != '\0' ? (uint32_t)seconds : change->target.session_seconds_max;
     return 200;
@@ -105,7 +105,7 @@ static unsigned create_decide(struct users_change *change)
         return identity_fail(change->e, 404, "there is no account '%.64s': see 'cairn account list'", account);
     }
     if (description.len > DESCRIPTION_BYTES_MAX) {
-        return identity_fail(change->e, 400, "a description has at most %d bytes", DESCRIPTION_BYTES_MAX);
+        return identity_fail(change->e, 400, "a description can have at most %d bytes", DESCRIPTION_BYTES_MAX);
     }
     unsigned status = http_status_of_refusal(
         identity_target_new_in(change, owner->account.number, IDENTITY_ROLE, identity_body_text(change->query, "name"), "AROA"));

@@ -28,7 +28,7 @@ static unsigned line_read(struct users_change *change, struct session_revocation
         ret->of++;
     }
     if (ret->of == REVOCATION_OF_END || (ret->of == REVOCATION_OF_ALL) != (*name == '\0') || ret->name.len > NAME_BYTES_MAX) {
-        return identity_fail(change->e, 400, "'of' is all; or user, role, provider, subject or key, with a 'name' of 1 to %d bytes",
+        return identity_fail(change->e, 400, "'of' must be all; or user, role, provider, subject or key, with a 'name' of 1 to %d bytes",
                              NAME_BYTES_MAX);
     }
     if (kinds[ret->of].kind == 0 || (ret->of == REVOCATION_OF_USER && strcmp(name, ACCOUNT_ROOT_NAME) == 0)) {
@@ -52,13 +52,15 @@ static unsigned revoke_decide(struct users_change *change)
         return status;
     }
     if (is_damaged && line.of != REVOCATION_OF_ALL) {
-        return server_fail(change->e, 409, "the list of revocations cannot be read, so every session is refused: "
-                                           "'cairn session revoke --all' begins a new one");
+        return server_fail(
+            change->e, 409,
+            "the list of revocations cannot be read, so every session is refused: 'cairn session revoke --all' starts a new list");
     }
     session_revocation_add(record != NULL && !is_damaged ? record->text : SLICE_EMPTY, &line, &change->list);
     if (change->list.len > SESSION_REVOCATIONS_BYTES_MAX) {
-        return server_fail(change->e, 409, "the list of revocations is full; its lines go after eight days. Disable the user or the key, "
-                                           "or 'cairn session revoke --all', which takes the place of every line");
+        return server_fail(change->e, 409,
+                           "the list of revocations is full; its entries expire after eight days. Disable the user or the key, or run "
+                           "'cairn session revoke --all', which replaces all entries");
     }
     credentials_id_make(change->process->env, "AREV", change->id);
     change->target = (struct identity){ .kind = IDENTITY_REVOCATIONS,
@@ -85,7 +87,7 @@ static json_t *revoked_show(const struct admin_query *query, struct identity_set
     struct session_revocation line;
     (void)query;
     if (record != NULL && record->damage != ERRC_OK) {
-        *ret_status = server_fail(e, 409, "the list of revocations cannot be read: 'cairn session revoke --all' begins a new one");
+        *ret_status = server_fail(e, 409, "the list of revocations cannot be read: 'cairn session revoke --all' starts a new list");
         return NULL;
     }
     json_t *lines = json_array();

@@ -195,10 +195,10 @@ static unsigned subject_read(struct simulation *s, const char *resource, const c
         return access_trial_subject(&s->trial, resource, action);
     }
     if (strpbrk(action, "*?") != NULL || operator_action_is_unknown(slice_str(action))) {
-        return identity_fail(s->e, 400, "'%.64s' is no action of Cairn's: 'cairn policy --help' lists them", action);
+        return identity_fail(s->e, 400, "'%.64s' is not a Cairn action: 'cairn policy --help' lists them", action);
     }
     if (!slice_equal_str(s->trial.question.principal->account.number, ACCOUNT_ROOT)) {
-        return server_fail(s->e, 409, "admin verbs are for those of root's account only, whatever a policy says");
+        return server_fail(s->e, 409, "admin commands are only for users of root's account, whatever a policy says");
     }
     s->trial.need = (struct access_need){ .action = action, .on = ACCESS_ON_SERVICE };
     s->trial.question.resource = slice_str("*");

@@ -27,11 +27,11 @@
 static unsigned account_join(struct users_change *change, const char *account)
 {
     if (*identity_body_text(change->query, "email") != '\0' || *identity_body_text(change->query, "display_name") != '\0') {
-        return server_fail(change->e, 400, "a user of another's account has that account's e-mail address and display name");
+        return server_fail(change->e, 400, "a user in another user's account uses that account's e-mail address and display name");
     }
     const struct principal *owner = identity_account_named(change->set, account);
     if (owner == NULL) {
-        return identity_fail(change->e, 404, "'%.64s' is no user with an account of its own: name one, or root", account);
+        return identity_fail(change->e, 404, "'%.64s' is not a user who owns an account: specify one who does, or root", account);
     }
     change->target.account = owner->account.number;
     return 200;
@@ -61,13 +61,13 @@ static unsigned account_open(struct users_change *change)
     struct slice email = slice_str(identity_body_text(change->query, "email"));
     struct slice display_name = slice_str(identity_body_text(change->query, "display_name"));
     if (email.len > 0 && !email_valid(email)) {
-        return server_fail(change->e, 400, "the e-mail address makes no sense: NAME@DOMAIN");
+        return server_fail(change->e, 400, "the e-mail address must have the form NAME@DOMAIN");
     }
     if (email.len > 0 && identity_set_get(change->set, identity_term_email(email)) != NULL) {
-        return server_fail(change->e, 409, "another user has this e-mail address: grants by address would mean both");
+        return server_fail(change->e, 409, "another user has this e-mail address: grants by address would be ambiguous");
     }
     if (!display_name_valid(display_name)) {
-        return server_fail(change->e, 400, "a display name has at most 128 bytes, and no control characters");
+        return server_fail(change->e, 400, "a display name can have at most 128 bytes, and no control characters");
     }
     do {
         uint64_t random;
@@ -86,7 +86,7 @@ static unsigned create_decide(struct users_change *change)
     const char *name = identity_body_text(change->query, "name");
     const char *account = identity_body_text(change->query, "account");
     if (strcasecmp(name, ACCOUNT_ROOT_NAME) == 0) {
-        return server_fail(change->e, 400, "root is whoever has the server's own keys: choose another name");
+        return server_fail(change->e, 400, "the name root is reserved for the root keys: choose another name");
     }
     unsigned status = identity_target_new(change, IDENTITY_USER, name, "AIDA");
     if (status == 200) {
@@ -161,7 +161,7 @@ static unsigned state_decide(struct users_change *change)
     const json_t *enabled = json_object_get(change->query->body, "enabled");
     unsigned status = identity_target(change, IDENTITY_USER, identity_body_text(change->query, "name"));
     if (status != 200 || !json_is_boolean(enabled)) {
-        return status != 200 ? status : server_fail(change->e, 400, "'enabled' is true or false");
+        return status != 200 ? status : server_fail(change->e, 400, "'enabled' must be true or false");
     }
     change->same = change->target.disabled == !json_boolean_value(enabled);
     change->target.disabled = !json_boolean_value(enabled);
@@ -240,7 +240,7 @@ static unsigned account_leave(struct users_change *change)
         struct names others = { .count = 0 };
         (void)identity_set_walk(change->set, identity_term_all_in(user->account, kind), SLICE_EMPTY, joined_add, &others);
         if (others.count > 0) {
-            return identity_fail(change->e, 409, "others are in this user's account: %s%s%s. Delete them first",
+            return identity_fail(change->e, 409, "other identities are in this user's account: %s%s%s. Delete them first",
                                  kind == IDENTITY_USER ? "" : identity_kind_text(kind), kind == IDENTITY_USER ? "" : " ", others.text);
         }
     }
@@ -249,7 +249,7 @@ static unsigned account_leave(struct users_change *change)
         return 503;
     }
     if (buckets.count > 0 && !force) {
-        return identity_fail(change->e, 409, "this user has buckets: %s%s. Delete them, or use --force: then they are root's to look after",
+        return identity_fail(change->e, 409, "this user has buckets: %s%s. Delete them, or use --force to leave them for root to manage",
                              buckets.text, buckets.shown < buckets.count ? ", ..." : "");
     }
     return 200;

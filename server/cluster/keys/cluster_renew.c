@@ -58,7 +58,7 @@ enum errc cluster_renew_allowed(const struct meta_cluster_reply *map, struct nod
 {
     const struct meta_node *node = meta_cluster_node(map, id);
     if (memcmp(id.bytes, key_hash, ID_BYTES) != 0) { /* hashes of what is public */
-        return error_set(e, ERRC_DENIED, "the key is not that of the caller's certificate");
+        return error_set(e, ERRC_DENIED, "the key does not match the caller's certificate");
     }
     if (node == NULL) {
         return error_set(e, ERRC_DENIED, "the cluster does not know this node");
@@ -124,7 +124,7 @@ enum errc cluster_renew_ended(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "node.pem", certificate, e) : rc;
     if (rc != ERRC_OK) {
         mem_free(certificate);
-        return error_wrap(e, "this voter's certificate has ended, and it cannot issue itself another");
+        return error_wrap(e, "this voter's certificate has expired, and it cannot issue itself another");
     }
     mem_free(cluster->certificate_pem);
     cluster->certificate_pem = certificate;
@@ -163,7 +163,7 @@ static enum errc install(struct cluster_renewal *self, char *certificate, struct
         rc = error_set(e, ERRC_UNAVAILABLE, "the voter is at another step of the certificate authority's rotation");
     }
     if (rc == ERRC_OK && !own && cluster->authority.has_issued_certificate && found.not_after_s <= self->held.not_after_s) {
-        rc = error_set(e, ERRC_INVALID, "the new certificate does not end later than the old one");
+        rc = error_set(e, ERRC_INVALID, "the new certificate does not expire later than the old one");
     }
     rc = rc == ERRC_OK ? certificate_file_write(server->env, server->options.data, "node.pem", certificate, e) : rc;
     rc = rc == ERRC_OK ? tls_context_reload(cluster->tls, &material, e) : rc;
@@ -224,7 +224,7 @@ static void on_answer(struct rpc_call *call)
     if (rc != ERRC_OK) {
         (void)error_set(&e, rc, "%s", call->error.code != ERRC_OK ? call->error.text : errc_text(rc));
     } else if (cluster_join_reply_decode(enc_slice(&call->reply), &reply) != ERRC_OK) {
-        rc = error_set(&e, ERRC_CORRUPT, "the voter's answer makes no sense");
+        rc = error_set(&e, ERRC_CORRUPT, "the voter's answer is malformed");
     } else {
         rc = install(self, mem_strndup((const char *)reply.certificate.data, reply.certificate.len), &e);
     }
@@ -292,7 +292,7 @@ enum errc cluster_renew_start(struct server *server, struct error *e)
     held_set(self, &held);
     cluster_duty_begin(&self->duty);
     if (cluster->ca_key_pem != NULL && atomic_load(&cluster->certificate_end_s) <= wall_s(self)) {
-        return error_set(e, ERRC_DENIED, "this voter's certificate has ended, and it cannot issue itself another: see the log");
+        return error_set(e, ERRC_DENIED, "this voter's certificate has expired, and it cannot issue itself another: see the log");
     }
     return ERRC_OK;
 }

@@ -103,7 +103,8 @@ static enum errc too_few(const struct server *server, const struct error *why, c
     char missing[ERROR_TEXT_BYTES] = "";
     missing_print(&server->dirs, missing, sizeof(missing));
     if (missing[0] == '\0') {
-        return error_set(e, why->code, "%s%s%s. A --recovery-file would do", why->text, unread->code != ERRC_OK ? ": " : "", unread->text);
+        return error_set(e, why->code, "%s%s%s. You can use a --recovery-file instead", why->text, unread->code != ERRC_OK ? ": " : "",
+                         unread->text);
     }
     return error_set(e, why->code, "%s; missing: %.130s. Bring them back, or give --recovery-file and --start-without", why->text, missing);
 }
@@ -291,7 +292,8 @@ enum errc dir_keys_rotate(struct server *server, struct error *e)
     }
     struct key_holders *holders = holders_read(server);
     if (holders->count < keeper->disk_count) {
-        rc = error_set(e, ERRC_CONFLICT, "%u of %u directories are there: bring the others back or replace them, which makes new shares",
+        rc = error_set(e, ERRC_CONFLICT,
+                       "%u of %u directories are present: bring the others back or replace them, which creates new key shares",
                        holders->count, keeper->disk_count);
     } else if (keeper->has_key) {
         rc = key_file_fresh(server->env, server->options.master_key_file, &fresh, e);

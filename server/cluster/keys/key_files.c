@@ -75,7 +75,7 @@ static enum errc service_unwrap(struct env *env, struct service *service, const 
     enum errc rc =
         transit_decrypt(service->client, service->values[KEY], slice_str(wrapped), env_now_ns(env) + SERVICE_TIMEOUT_NS, &plain, e);
     if (rc == ERRC_OK && plain.len != MASTER_KEY_BYTES) {
-        rc = error_set(e, ERRC_CORRUPT, "what it gives back is no key");
+        rc = error_set(e, ERRC_CORRUPT, "it did not return a valid key");
     }
     if (rc == ERRC_OK) {
         master_key_init(ret, MASTER_KEY_SERVICE, plain.data);
@@ -179,10 +179,10 @@ static enum errc refusal(const struct key_files *files, const struct key_holders
     }
     if (seal != NULL) {
         hex_encode(seal->key_id, MASTER_KEY_ID_BYTES, id);
-        return error_set(e, ERRC_INVALID, "%s; key %s would do, last in '%s', or a --recovery-file", fault, id, seal->place);
+        return error_set(e, ERRC_INVALID, "%s; use key %s, last seen in '%s', or a --recovery-file", fault, id, seal->place);
     }
     if (key_holders_seal(holders, MASTER_KEY_SERVICE, &count) != NULL) {
-        return error_set(e, ERRC_INVALID, "%s; it takes the service that wrapped the master key, or a --recovery-file", fault);
+        return error_set(e, ERRC_INVALID, "%s; use the service that wrapped the master key, or a --recovery-file", fault);
     }
     if (stops) {
         return error_set(e, ERRC_INVALID, "%s", fault);
@@ -215,7 +215,7 @@ enum errc key_files_open(const struct key_files *files, struct key_holders *hold
     struct error why_old = ERROR_INIT;
     if (files->master_key != NULL && key_give(holders, files->master_key, &why) != ERRC_OK) {
         return files->recovery != NULL
-                   ? error_set(e, ERRC_INVALID, "%s; beside --recovery-file leave --master-key-file out, or name a new key", why.text)
+                   ? error_set(e, ERRC_INVALID, "%s; with --recovery-file, omit --master-key-file or specify a new key", why.text)
                    : refusal(files, holders, &why, true, e);
     }
     bool has_key = holders->given_count > 0;

@@ -30,7 +30,7 @@ static enum errc folder_check(const char *path, const char *folder, struct error
     const bool is_in = file != NULL && dir != NULL && strncmp(file, dir, strlen(dir)) == 0 && file[strlen(dir)] == '/';
     free(file);
     free(dir);
-    return is_in ? error_set(e, ERRC_INVALID, "the key file '%s' lies in the directory '%s': keep it on another disk", path, folder)
+    return is_in ? error_set(e, ERRC_INVALID, "the key file '%s' is inside the directory '%s': keep it on another disk", path, folder)
                  : ERRC_OK;
 }
 

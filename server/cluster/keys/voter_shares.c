@@ -92,8 +92,8 @@ static enum errc own_put(struct server *server, struct slice head, struct error 
     file_hash(&file, hash);
     enum errc rc = head.len > SHA256_BYTES && memcmp(hash, head.data, SHA256_BYTES) == 0
                        ? file_decode(server, slice_of(head.data + SHA256_BYTES, head.len - SHA256_BYTES), &file, e)
-                       : error_set(e, ERRC_CONFLICT, "another voter has dealt shares meanwhile");
-    rc = rc == ERRC_OK && file.is_clear ? error_set(e, ERRC_CORRUPT, "these are no shares") : rc;
+                       : error_set(e, ERRC_CONFLICT, "another voter has distributed new key shares in the meantime");
+    rc = rc == ERRC_OK && file.is_clear ? error_set(e, ERRC_CORRUPT, "the key shares are malformed") : rc;
     rc = rc == ERRC_OK ? sealed_credentials_write(server->env, server->options.data, SHARES_NAME, &file, e) : rc;
     (void)pthread_mutex_unlock(&server->keeper->shares_lock);
     mem_wipe(&file, sizeof(file));
@@ -116,7 +116,7 @@ static enum errc answer(struct server *server, struct rpc_call *call)
         return ERRC_OK;
     }
     if (!atomic_load(&server->keeper->is_open)) {
-        return error_set(&call->error, ERRC_UNAVAILABLE, "this voter waits for the master key");
+        return error_set(&call->error, ERRC_UNAVAILABLE, "this voter is waiting for the master key");
     }
     enc_raw(&call->reply, text, credentials_print(&server->credentials, text));
     mem_wipe(text, sizeof(text));
@@ -173,7 +173,7 @@ static void on_served(struct task *task)
 void voter_shares_call(struct server *server, struct rpc_call *call)
 {
     if (call->peer == NULL) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_DENIED, "keys are for callers with a certificate"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_DENIED, "only callers with a certificate can request keys"));
         return;
     }
     struct served_call *served = mem_zalloc(sizeof(*served));
@@ -299,7 +299,7 @@ static enum errc holder_write(struct key_holders *holders, unsigned index, const
     struct enc head = ENC_INIT;
     uint8_t hash[SHA256_BYTES];
     if (dealing->is_overtaken || !voter_leads(dealing->server->voter)) {
-        return error_set(e, ERRC_UNAVAILABLE, "another voter leads now");
+        return error_set(e, ERRC_UNAVAILABLE, "another voter is now the leader");
     }
     file_hash(&holders->of[index].file, hash);
     enc_raw(&head, hash, sizeof(hash));

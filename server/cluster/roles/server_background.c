@@ -94,7 +94,8 @@ static void on_repair_failed(void *data, const struct extent *extent, const stru
     if (background->failed_lines <= FAILED_LINES) {
         id_hex(extent->id.bytes, id);
         LOG_WARN(log_event("repair_failed"), log_text("extent", id), log_u64("missing", extent->missing), log_error_of(reason),
-                 log_text("note", background->failed_lines == FAILED_LINES ? "further ones of this minute are not logged" : ""));
+                 log_text("note",
+                          background->failed_lines == FAILED_LINES ? "further events of this kind are not logged during this minute" : ""));
     }
 }
 
@@ -323,7 +324,7 @@ void background_progress(struct server_background *background, struct background
 void background_crew_call(struct server_background *background, struct rpc_call *call)
 {
     if (background == NULL || background->crew == NULL) {
-        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter gives out no work"));
+        rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not assigning work"));
     } else {
         rpc_call_start(repair_crew_channel(background->crew), call);
     }

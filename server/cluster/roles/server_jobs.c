@@ -56,8 +56,10 @@ static void planner_start(struct server_jobs *jobs)
                                                .begun = job_begun, .ask_voters = server->cluster != NULL ? voters_ask : NULL, .data = jobs,
                                                .day_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
     if (config.day_ms != LIFECYCLE_DAY_MS) {
-        LOG_WARN(log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),
-                 log_text("note", "--lifecycle-day is for tests: lifecycle rules delete objects after so many seconds for each day"));
+        LOG_WARN(
+            log_event("lifecycle_day_is_short"), log_u64("seconds", server->options.lifecycle_day_s),
+            log_text("note",
+                     "--lifecycle-day is for tests: lifecycle rules count this many seconds as a day, and delete objects accordingly"));
     }
     jobs->planner = job_planner_start(&config);
 }

@@ -1521,7 +1521,7 @@ static void a_voter_whose_state_differs_leaves(void **state)
     has_many(&w, 0, 410);
     member_close(wrong);
     assert_int_equal(member_try_open(wrong, false, &e), ERRC_CONFLICT);
-    assert_non_null(strstr(e.text, "join anew"));
+    assert_non_null(strstr(e.text, "join it again"));
     world_done(&w);
 }
 

@@ -22,7 +22,7 @@ static void what_belongs_elsewhere_is_left_alone(void **state)
     struct node_fixture f;
     node_fixture_init(&f, "/tmp", NULL);
     f.client.disk.bytes[0] ^= 1;
-    left_alone(&f, "another disk");
+    left_alone(&f, "not the expected disk");
     f.client.disk.bytes[0] ^= 1;
     f.client.cluster.bytes[0] ^= 1;
     left_alone(&f, "another cluster");

@@ -163,7 +163,7 @@ static void deadlines(void **state)
     struct wire_call call = { 0 };
     wire_call_start(&call, &world, client, RPC_NODE_SHARD_STAT, "hold", 2000); /* long enough to be sent on a busy machine */
     assert_int_equal(wire_call_wait(&call), ERRC_TIMEOUT); /* sent, outcome unknown */
-    assert_non_null(strstr(call.call.error.text, "no answer"));
+    assert_non_null(strstr(call.call.error.text, "no response"));
     assert_in_range(atomic_load(&world.last_deadline_ms), 1, 2000);
     wire_world_release(&world); /* an answer for nobody */
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);

@@ -418,7 +418,7 @@ static void programs_below_the_clusters_level(void **state)
     (void)state;
     struct enc old = hello_frame(1, 1, 0xc1, 7); /* at level 1 */
     atomic_store(&world.level, 2);
-    refused_bytes(false, enc_slice(&old), ERRC_FORMAT, "the cluster is at level 2 and this program speaks 1");
+    refused_bytes(false, enc_slice(&old), ERRC_FORMAT, "the cluster is at level 2 and this program supports only level 1");
     atomic_store(&world.level, 0);
     enc_free(&old);
 }
@@ -428,7 +428,7 @@ static void wrong_frames(void **state)
     (void)state;
     struct rpc_frame_header header = { .version = RPC_PROTOCOL_MAX, .kind = RPC_FRAME_REQUEST, .method = RPC_NODE_SHARD_STAT };
     struct enc good = raw_frame(&header, slice_str("e"));
-    refused_bytes(false, enc_slice(&good), ERRC_INVALID, "out of place"); /* before HELLO */
+    refused_bytes(false, enc_slice(&good), ERRC_INVALID, "unexpected frame"); /* before HELLO */
     enc_free(&good);
     header.version = 1;
     good = raw_frame(&header, slice_str("e"));
@@ -452,7 +452,7 @@ static void wrong_frames(void **state)
     header.head_bytes = 0;
     header.kind = RPC_FRAME_REPLY;
     rpc_frame_header_encode(&header, bytes);
-    refused_bytes(true, slice_of(bytes, sizeof(bytes)), ERRC_INVALID, "out of place");
+    refused_bytes(true, slice_of(bytes, sizeof(bytes)), ERRC_INVALID, "unexpected frame");
 }
 
 /* A request cut in the middle: not called, and nothing is left of it. */
@@ -470,7 +470,7 @@ static void cut_frame(void **state)
         rpc_frame_drop(&frame);
         raw_tls_send(ssl, slice_of(good.data, len));
         raw_tls_close(ssl);
-        must_be_refused((unsigned)(len - (RPC_HEADER_BYTES - 1)) + 1, ERRC_IO, "in the midst of a frame");
+        must_be_refused((unsigned)(len - (RPC_HEADER_BYTES - 1)) + 1, ERRC_IO, "in the middle of a frame");
     }
     struct rpc_server_status status = { .connections = 1 };
     REPEAT_UNTIL(status.connections == 0) {

@@ -137,7 +137,7 @@ static void a_join_that_makes_no_sense(void **state)
         struct rpc_call call;
         call_run(&call, RPC_CLUSTER_JOIN, i == 0 ? NULL : &stranger, heads[i]);
         assert_int_equal(call.status, ERRC_CORRUPT);
-        assert_string_equal(call.error.text, "the request to join makes no sense");
+        assert_string_equal(call.error.text, "the request to join is malformed");
         rpc_call_release(&call);
     }
 }
@@ -174,7 +174,7 @@ static void who_cannot_join(void **state)
     memcpy(node.bytes, hash, ID_BYTES);
     assert_int_equal(join_as(ROLE_ADMIN, node, csr, &e), ERRC_DENIED);
     assert_int_equal(join_as(ROLE_STORAGE_NODE, node_a, csr, &e), ERRC_DENIED);
-    assert_non_null(strstr(e.text, "not that of the key"));
+    assert_non_null(strstr(e.text, "does not match the key"));
     assert_int_not_equal(join_as(ROLE_STORAGE_NODE, node, "no request", &e), ERRC_OK);
     certificate_key_free(key);
     mem_free(csr);

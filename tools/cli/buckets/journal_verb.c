@@ -70,7 +70,7 @@ int journal_limit_command(const struct command_call *call)
     const char *size = command_value(call, "--size"), *age = command_value(call, "--age");
     uint64_t bytes = 0, seconds = age != NULL ? duration_seconds(age, SECONDS_MAX) : 0;
     if ((size == NULL && age == NULL) || (size != NULL && !amount_text_read_size(size, &bytes)) || (age != NULL && seconds == 0)) {
-        return admin_usage_fail("name a limit: --size such as 512MiB, or --age such as 12h or 30d (at most ten years)");
+        return admin_usage_fail("specify a limit: --size such as 512MiB, or --age such as 12h or 30d (at most ten years)");
     }
     return admin_post_print(call, "/admin/v1/journal/limits",
                             json_pack("{s:o*,s:o*}", "keep_bytes", size != NULL ? json_integer((json_int_t)bytes) : NULL, "keep_seconds",

@@ -36,7 +36,7 @@ int limit_options_post(const struct command_call *call, const struct limit_optio
     struct error e = ERROR_INIT;
     if (!limit_options_given(call, rows)) {
         json_decref(body);
-        return admin_syntax_fail(call, "name a limit to set");
+        return admin_syntax_fail(call, "specify a limit to set");
     }
     for (; rows->name != NULL; rows++) {
         const char *text = command_value(call, rows->name);
