@@ -119,6 +119,10 @@ class Libraries:
     def _build_isal(self) -> None:
         work, archive = self.folder / "isal", self.folder / "lib/libisal.a"
         shutil.copytree(sources.fetch("libisal")[0], work)
+        # These load an absolute address, so the loader would have to write to code. The systemd units and SELinux forbid that.
+        for path in work.glob("erasure_code/aarch64/*_mad_neon.S"):
+            relative = "adrp\tx_const, const_tbl\n\tadd\tx_const, x_const, :lo12:const_tbl"
+            path.write_text(path.read_text().replace("ldr\tx_const, =const_tbl", relative))
         run("make", "-f", "Makefile.unx", f"-j{os.cpu_count()}", f"host_cpu={self.processor}", f"CC={self.triplet}-gcc {C_FLAGS}",
             f"AR={self.triplet}-ar", "lib", "isa-l.h", cwd=work)
         shutil.copy(work / "bin/isa-l.a", archive)
