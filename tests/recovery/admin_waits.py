@@ -136,6 +136,12 @@ def a_stop_waits_for_pending_answers(world):
         equal(get(voter, "rates")["rates"], [], "rates after the restart")
 
 
+def a_gateway_lists_webhooks_without_a_voter(world):
+    cluster, voter = small_cluster(world)
+    post(voter, "targets", name="hook", kind="webhook", settings={"url": f"http://{cluster.endpoint()}/unused"})
+    ok(request(cluster.endpoint(), "GET", "/minio/admin/v3/get-config-kv", "key=notify_webhook%3Ahook"))
+
+
 def a_single_server_refuses_and_applies(world):
     server = Single(world, "one", 1).up()
     for address, path in ((server.admin, "/admin/v1/users/delete"), (server.listen, "/minio/admin/v3/service")):
@@ -151,4 +157,4 @@ def a_single_server_refuses_and_applies(world):
 
 if __name__ == "__main__":
     run_cases("admin_waits", [commands_overlap_at_every_entrance, a_namesake_keeps_its_own_limits, a_stop_waits_for_pending_answers,
-                              a_single_server_refuses_and_applies])
+                              a_gateway_lists_webhooks_without_a_voter, a_single_server_refuses_and_applies])

@@ -250,7 +250,11 @@ static unsigned accounts_read(const struct admin_query *query, const struct targ
 {
     const struct target *replaced = target_list_find(&targets->list, name);
     const struct slice root = query->server->context.root->account.canonical_id;
-    if (!is_audits(targets, name) || voter_level(query->server->voter) < LEVEL_TENANTS) {
+    unsigned level = 0; /* from the metadata: `mc admin config` gets here in a gateway, which has no voter */
+    if (is_audits(targets, name) && meta_level_read(query->process, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    if (!is_audits(targets, name) || level < LEVEL_TENANTS) {
         return account_set_read(query, replaced != NULL ? replaced->accounts : SLICE_EMPTY, out, e);
     }
     const unsigned status = account_set_read(query, root, out, e);
