@@ -43,7 +43,8 @@ static enum errc call_run(const struct service_context *process, struct meta_cal
         return rc;
     }
     const char *cause = call->op.error.code != ERRC_OK ? call->op.error.text : errc_text(rc);
-    return error_set(e, rc, "metadata %s: %s", query != NULL ? "query" : "command", cause);
+    /* INTERNAL is kept for the caller's own faults, which become a 500. UNAVAILABLE would make some callers repeat the call. */
+    return error_set(e, rc == ERRC_INTERNAL ? ERRC_IO : rc, "metadata %s: %s", query != NULL ? "query" : "command", cause);
 }
 
 enum errc meta_call_query(const struct service_context *process, struct meta_call *call, const struct meta_query *query, struct error *e)

@@ -67,6 +67,14 @@ static void a_failure_leaves_no_earlier_value(void **state)
     assert_int_equal(call.op.setting.value.len, 0);
 }
 
+static void an_internal_error_of_the_metadata_is_a_503(void **state)
+{
+    struct feature_world *world = *state;
+    world->failure = ERRC_INTERNAL;
+    assert_int_equal(http_status_of(service_level_check(&world->process, "quotas", META_QUOTA_LEVEL, NULL)), 503);
+    assert_int_equal(http_status_of(meta_setting_write(&world->process, "colour", slice_str("red"), NULL)), 503);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +82,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_failed_page_is_not_the_end, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(the_empty_last_page_is_delivered, feature_world_open, feature_world_close),
         cmocka_unit_test_setup_teardown(a_failure_leaves_no_earlier_value, feature_world_open, feature_world_close),
+        cmocka_unit_test_setup_teardown(an_internal_error_of_the_metadata_is_a_503, feature_world_open, feature_world_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
