@@ -316,7 +316,7 @@ void cluster_from_print(const struct server *server)
     }
     (void)printf("\n"
                  "then a gateway:   cairn token create --role gateway > TOKEN\n"
-                 "                  cairn gateway --data GATEWAY --join %s --token-file TOKEN\n"
+                 "                  cairn gateway --data GATEWAY --join %s --token-file TOKEN --admin-listen 127.0.0.1:9002\n"
                  "When it runs:     cairn credentials --export RECOVERY %s\n"
                  "and then shred the file 'credentials' in each directory: together they still reveal the cluster's secret.\n",
                  identity->address, server->options.data);
