@@ -17,6 +17,10 @@ from runner import catalog
 SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors", "tenant_jobs",
           "applications", "outbound", "minio_scripts", "aws_answers", "objects", "admin_waits"]
+# The topology thread works beside admin commands, in a single server and in a cluster.
+TSAN_CASES = ["operate.numbers_while_disks_are_lost_and_replaced", "operate.a_replaced_disk_comes_back",
+              "server_recovery.a_spare_disk_is_used_after_the_repair_wait", "disks.a_disk_is_replaced_while_its_node_runs",
+              "cluster.a_node_is_drained_and_removed", "upkeep.a_silent_node_is_given_up_by_command"]
 
 
 def run_case(preset, suite, case):
@@ -43,6 +47,8 @@ def main():
     if chosen == "--list":
         for name in SUITES:
             print(*(f"case {name}.{case}" for case in catalog.cases_of(suites[name])), sep="\n")
+        if preset == "tsan":
+            print(*(f"case {case}" for case in TSAN_CASES), sep="\n")
         return
     name, _, case = chosen.partition(".")
     sys.exit(run_case(preset, suites[name], case))
