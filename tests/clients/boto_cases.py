@@ -52,6 +52,7 @@ except Skip as reason:
     sys.exit(0)
 
 ENDPOINT = os.environ["CAIRN_ENDPOINT"]
+SENDS_CHECKSUMS = "request_checksum_calculation" in CONFIG.OPTION_DEFAULTS  # botocore 1.36 and later, as in Debian 13
 
 
 def client(**options):
@@ -62,7 +63,7 @@ def client(**options):
 
 def quiet_client():
     """One that sends no checksum of its own accord: older clients never do."""
-    return client(request_checksum_calculation="when_required") if WHICH == "current" else client()
+    return client(request_checksum_calculation="when_required") if SENDS_CHECKSUMS else client()
 
 
 C = client()

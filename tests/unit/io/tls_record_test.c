@@ -31,6 +31,7 @@ struct pair {
 };
 
 static size_t tickets; /* that our side hands out */
+static size_t padding_bytes; /* of their records; OpenSSL 3.5 ignores a change after the handshake */
 static uint8_t text[TLS_RECORD_BYTES];
 static uint8_t target[TLS_RECORD_BYTES];
 
@@ -56,6 +57,7 @@ static struct pair *pair_open(unsigned side)
     assert_int_equal(BIO_new_bio_pair(&near, sizeof(p->wire), &far, sizeof(p->wire)), 1);
     SSL_set_bio(p->ours, near, near);
     SSL_set_bio(p->theirs, far, far);
+    assert_int_equal(SSL_set_block_padding(p->theirs, padding_bytes), 1);
     if (tickets > 0) {
         assert_int_equal(SSL_set_num_tickets(p->ours, tickets), 1);
     }
@@ -150,8 +152,9 @@ static void data_go_straight_to_a_target_that_has_room(void **state)
 static void padding_is_taken_off(void **state)
 {
     (void)state;
+    padding_bytes = 512;
     struct pair *p = pair_open(0);
-    assert_int_equal(SSL_set_block_padding(p->theirs, 512), 1);
+    padding_bytes = 0;
     for (size_t len = 1; len < 8; len++) {
         they_send(p, len);
         assert_true(p->wire_len > 512);
