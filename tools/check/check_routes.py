@@ -21,7 +21,7 @@ def table(descriptions: dict[str, str]) -> str:
     actions["MAY_ROOT_ONLY"] = "root only"
     routes = [[field.strip(' "\n') for field in row.split(",")] for row in re.findall(r"^ROUTE\(([^)]*)\)", tree.text(ROUTES), re.M)]
     rows = ["| route | answered by | required action | description |", "|---|---|---|---|"]
-    for method, path, _, place, action in sorted(routes, key=lambda route: (route[1], route[0])):
+    for method, path, _, place, action, *_ in sorted(routes, key=lambda route: (route[1], route[0])):
         if place == "BY_NODE":  # internal RPC, not served over HTTP
             continue
         name = f"{method} {path}"
