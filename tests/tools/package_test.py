@@ -126,6 +126,16 @@ def units_wait_for_mounts(deb, root):
                   "srv.mount mnt-disk\\x2d2.mount mnt.mount")
         assert [line.strip() for line in lines] == ["[Unit]", f"Wants={mounts}", f"After={mounts}"], lines
         assert sorted(os.listdir(folder)) == ["cairn-storage-node.service.d", "cairn.ini"], os.listdir(folder)
+        with open(config, "w", encoding="utf-8") as f:
+            f.write('\ufeff[Server] # not [gateway]\r\ndir = /a # was /x/../y\r\nDir = "/b #2" ; new\r\n'
+                    "dir = '/c'\r\ndir = /d{09...10}{a...b}\r\ndir = /e #1\r\n")
+        done = run(os.path.join(root, "usr/lib/systemd/system-generators/cairn-mounts"), folder, folder, folder, config)
+        assert (done.returncode, done.stderr) == (0, ""), done
+        with open(os.path.join(folder, "cairn-server.service.d", "mounts.conf"), encoding="utf-8") as f:
+            after = f.read().split("After=")[1].split()
+        for name in ("a", r"b\x20\x232", "c", "d09a", "d09b", "d10a", "d10b", r"e\x20\x231"):
+            assert f"{name}.mount" in after, (name, after)
+        assert "cairn-gateway.service.d" not in os.listdir(folder), "a comment was read as a section"
 
 
 def units_are_sound(deb, root):
