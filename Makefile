@@ -30,8 +30,7 @@ build: ## build build/release/cairn; installs nothing
 	@tools/build.sh release cairn
 
 install: $(if $(DESTDIR),,deps) build ## install the program, manual, completions and units in PREFIX=/usr/local; deps first, unless DESTDIR is set
-	@umask 022 && cmake --install build/release --prefix "$(install_prefix)" >/dev/null
-	@echo "cairn: installed $(DESTDIR)$(install_prefix)/bin/cairn"
+	@tools/install_program.sh "$(install_prefix)"
 
 uninstall: ## remove them from PREFIX; configuration and data stay
 	@tools/uninstall.sh "$(install_prefix)"

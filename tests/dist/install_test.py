@@ -46,6 +46,7 @@ def installs_and_uninstalls(folder):
                  "zsh/site-functions/_cairn", "fish/vendor_completions.d/cairn.fish", "doc/cairn/start/install.md", "cairn/cairn.ini"):
         true("cairn" in (prefix / "share" / name).read_text(), name)
     true("\nExecStart=/opt/store/bin/cairn server " in (prefix / "lib/systemd/system/cairn-server.service").read_text(), "the unit's path")
+    true(not (ROOT / "build/release/install_manifest.txt").exists(), "after sudo, this file would stop the user's next installation")
     (prefix / "bin/other").touch()
     equal(make("uninstall", *where).returncode, 0)
     equal([path for path in folder.rglob("*") if not path.is_dir()], [prefix / "bin/other"], "files that are left")
