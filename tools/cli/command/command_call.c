@@ -176,7 +176,8 @@ static enum errc line_take(struct command_call *call, bool *is_name, struct erro
     }
     const enum errc rc = words_take(call, is_name, unknown == NULL ? e : NULL);
     call->json = command_has(call, "--json");
-    call->help = command_has(call, "--help") && call->command != command_table;
+    const bool asks_help = command_has(call, "--help") || (unknown != NULL && strcmp(unknown, "help") == 0);
+    call->help = asks_help && call->command != command_table;
     if (rc == ERRC_OK && call->help) {
         return ERRC_OK;
     }
