@@ -166,6 +166,7 @@ def grows(place):
 
 
 def shrinks_only_when_told(place):
+    place.machines.run("m1", "sed -i 's|^dir = /srv/cairn/d1$|& # bay 1|' /etc/cairn/cairn.ini")
     said = place.apply(SHRUNK, "--yes")
     for words in ("Nothing to do", "the disk m1:/srv/cairn/d1 is not", "storage-node m3 is not", "metadata m3 is not", "gateway m2 is not"):
         true(words in said, f"{words}: {said}")

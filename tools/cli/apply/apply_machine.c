@@ -20,8 +20,9 @@
     "ini_set() {\n"                                                                                                                        \
     "  cp -p $ini $ini.new\n"                                                                                                              \
     "  S=\"[$1]\" K=\" $2 \" V=$3 L=$4 awk '\n"                                                                                            \
-    "    { key = tolower($0); sub(/=.*/, \"\", key); gsub(/[ \\t\\r]/, \"\", key)\n"                                                       \
-    "      value = $0; sub(/^[^=]*=[ \\t\"\\047]*/, \"\", value); sub(/[ \\t\\r\"\\047\\/]*$/, \"\", value) }\n"                           \
+    "    { key = tolower($0); sub(/[=#;].*/, \"\", key); gsub(/[ \\t\\r]/, \"\", key)\n"                                                   \
+    "      value = $0; sub(/[ \\t]+[#;].*/, \"\", value)\n"                                                                                \
+    "      sub(/^[^=]*=[ \\t\"\\047]*/, \"\", value); sub(/[ \\t\\r\"\\047\\/]*$/, \"\", value) }\n"                                       \
     "    key ~ /^\\[/ { inside = key == ENVIRON[\"S\"]; print; if (inside && !seen++) printf \"%s\", ENVIRON[\"L\"]; next }\n"             \
     "    inside && key != \"\" && index(ENVIRON[\"K\"], \" \" key \" \") &&\n"                                                             \
     "      (ENVIRON[\"V\"] == \"\" || value == ENVIRON[\"V\"]) { next }\n"                                                                 \
@@ -44,7 +45,7 @@ static const char look_script[] =
     "  elif [ \"$(realpath $disk)\" != $disk ]; then state=link\n"
     "  elif [ -z \"$(ls -A $disk | grep -vxF lost+found)\" ]; then\n"
     "    [ \"$(stat -L -c %d $disk)\" = \"$(stat -c %d /)\" ] && state=empty-on-root || state=empty\n"
-    "  elif [ -e /var/lib/cairn/storage-node/identity ] && grep -qxF \"dir = $disk\" $ini; then state=taken\n"
+    "  elif [ -e /var/lib/cairn/storage-node/identity ] && sed 's/\\s\\+[#;].*//' $ini | grep -qxF \"dir = $disk\"; then state=taken\n"
     "  else state=used; fi\n"
     "  echo $disk $state\n"
     "done\n";
