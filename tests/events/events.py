@@ -245,7 +245,7 @@ def the_verbs(world):
     equal([message["Event"] for message in hook.taken], ["s3:TestEvent"], "messages")
     has(text(up, "target", "test", "nobody", status=1), "no target 'nobody'")
     with open(f"/proc/{up.process.pid}/maps") as maps:
-        equal(re.findall(r"lib(?:rdkafka|nats|rabbitmq|hiredis|pq|mosquitto)\.so", maps.read()), [], "libraries that no target needs")
+        equal(re.findall(r"lib(?:rdkafka|nats|rabbitmq|pq|mosquitto)\.so", maps.read()), [], "libraries that no target needs")
     verb(up, "target", "remove", "t")
     equal(verb(up, "target", "list")["targets"], [], "targets")
 

@@ -113,7 +113,7 @@ def data_of_minio_is_left_alone(world):
 
 def machines_are_told_what_to_type(world):
     os.makedirs(os.path.join(world.base, "data"))
-    world.refused(["http://node{1...4}/disk{1...2}"], ["node{1...4}", "machines"], code=2)
+    world.refused(["http://node{1...4}/disk{1...2}"], ["node{1...4}", "distributed MinIO"], code=2)
     has(world.running[-1].log, ["cairn cluster init", "# on node4", "/disk1 /disk2"], "what is to be typed")
 
 

@@ -359,14 +359,14 @@ def leaders_are_killed(_world):
 
 
 def in_cluster(cluster):
-    """kill -9 of the voter that leads, twice in a pass: another one goes on."""
+    """kill -9 of the voter that leads, in each of two passes: another one goes on."""
     s3 = cluster.s3()
     equal(s3.make_bucket("bucket").status, 200, "make bucket")
     for number in range(MANY):
         equal(s3.put("bucket", f"{'tmp' if number % 2 else 'keep'}/{number:05}", b"x").status, 200, "put")
-    rules_put(s3, "bucket", rule("tmp", expires(1), "<Prefix>tmp/</Prefix>"))
-    for _ in range(2):
-        before = objects(cluster)
+    for prefix in ("tmp/00", "tmp/"):  # each kill gets work of its own, however fast the pass before it was
+        before = until("a voter leads", lambda: objects(cluster))
+        rules_put(s3, "bucket", rule("tmp", expires(1), f"<Prefix>{prefix}</Prefix>"))
         until("it removes", lambda before=before: (objects(cluster) or before) < before)
         leader = leader_of(cluster)["name"]
         cluster.tool("kill", leader)

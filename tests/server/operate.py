@@ -709,6 +709,7 @@ def admin_verbs(world):
         true("no keys" not in keyless.stderr, f"{args}: what is wrong is the command line: {keyless.stderr}")
     for command in ("server", "status", "disk", "bench", "version"):
         equal(world.cairn("help", command).stdout, world.cairn(command, "--help").stdout, f"help {command}")
+    equal(world.cairn("bucket", "help").stdout, world.cairn("bucket", "--help").stdout, "help after a command")
     equal(world.cairn("help").stdout, world.cairn("--help").stdout, "help")
     equal(world.cairn("help", "nonsense").returncode, 2, "help of an unknown command")
     equal(world.cairn().returncode, 2, "no command")
