@@ -43,7 +43,7 @@ static void lists_check(struct query_call *call)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct query_call call = { .server = NULL };
+    struct query_call call = { .process = NULL };
     if (size > BODY_BYTES_MAX) {
         return 0;
     }
