@@ -271,7 +271,7 @@ def by_email(world):
     true(("CanonicalUser", bob.canonical_id, "READ") in grants(alice.client.get_bucket_acl(Bucket=bucket)), "bob's grant is shown")
 
 
-@case("GetBucketAcl", "a grantee is shown with his display name", "API_GetBucketAcl")
+@case("GetBucketAcl", "a grantee is shown with a display name", "API_GetBucketAcl")
 def display_names(world):
     bob = world.user("bob")
     answer = world.user("alice").client.get_bucket_acl(Bucket=bucket_grant("Read")(world))

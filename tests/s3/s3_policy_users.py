@@ -195,7 +195,7 @@ def account_of_the_bucket(world):
         reads(user, world_of(world, of()), False)
 
 
-@case("CreateBucket", "s3:LocationConstraint in a user's own policy limits where he makes buckets", KEYS)
+@case("CreateBucket", "s3:LocationConstraint in a user's own policy limits where buckets are made", KEYS)
 def location_in_a_policy(world):
     allow = {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}
     deny = {"Effect": "Deny", "Action": "s3:CreateBucket", "Resource": "*",

@@ -149,7 +149,7 @@ def policy_blocked(world):
     refused("AccessDenied", 403, s3.put_bucket_policy, Bucket=bucket, Policy=policy(bucket))
 
 
-@case("GetObject", "RestrictPublicBuckets shuts strangers out of a bucket with a public policy", PAGE)
+@case("GetObject", "RestrictPublicBuckets shuts outsiders out of a bucket with a public policy", PAGE)
 def restricted(world):
     bucket, s3 = blocked(world)
     s3.put_bucket_policy(Bucket=bucket, Policy=policy(bucket))
