@@ -454,12 +454,14 @@ enum errc server_start(const struct server_options *options, struct server **ret
         server->space = space_watch_start(server);
     }
     atomic_store(&server->context.ready, true);
+    (void)pthread_mutex_lock(&server->dirs_lock); /* the banners describe the directories, which a command may replace by now */
     if (server->cluster != NULL) {
         cluster_banner_print(server);
-    } else {
-        if (!server->options.minio.quiet || server->print_keys) {
-            banner_print(server);
-        }
+    } else if (!server->options.minio.quiet || server->print_keys) {
+        banner_print(server);
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    if (server->cluster == NULL) {
         keys_note_shown(server);
     }
     *ret_server = server;
