@@ -137,11 +137,13 @@ class Instructions:
     needs = "valgrind"
     THREADS = ("s3", "meta")  # those of the disks work by the clock as well, for scrub, and valgrind makes that much of it
     SERIES = 3
+    # The skip list of RocksDB has a random shape, which alone moves a small GET by up to 10%. Its search is not counted.
+    UNCOUNTED = ("--toggle-collect=rocksdb::InlineSkipList*FindGreaterOrEqual*", "--collect-atstart=yes")
 
     def __init__(self, folder, library):
         self.out, self.library = os.path.join(folder, "callgrind"), os.path.basename(library)
         self.server = {"wrap": ["valgrind", "-q", "--tool=callgrind", "--separate-threads=yes", "--compress-strings=no",
-                                f"--callgrind-out-file={self.out}"]}
+                                *self.UNCOUNTED, f"--callgrind-out-file={self.out}"]}
 
     def in_library(self, profile):
         """Instructions of counters.c itself, which is preloaded for its clock. The line after calls= is the cost of the callee."""
