@@ -6,6 +6,7 @@ rotate certificates, stop it; and what every admin verb says when something is w
 
 CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
+import concurrent.futures
 import contextlib
 import errno
 import json
@@ -111,6 +112,32 @@ def numbers_while_disks_are_lost_and_replaced(world):
     up = world.up(dirs)
     check(up)
     equal(up.status()["degraded_stripes"], 0, "after a restart")
+
+
+def reports_agree_with_themselves_when_a_disk_fails(world):
+    """Several clients keep the server counting, so that each disk fails in the middle of a report."""
+    dirs = world.dirs(6)
+    up = world.up(dirs)
+    fill(up)
+
+    def watch(report, wanted):
+        admin = S3("127.0.0.1", up.admin_port, up.access, up.secret)
+
+        def is_noticed():
+            shown = json.loads(admin.request("GET", f"/admin/v1/{report}").body)
+            offline = shown["disks_away"] if report == "durability" else sum(disk["state"] != "online" for disk in shown["disks"])
+            line = ("full", "missing_1", "missing_2", "unreadable")[offline]
+            equal(shown["stripes_by_strength"][line], shown["stripes"], f"{report} with {offline} disks offline")
+            return offline == wanted
+        until(f"{report} shows {wanted} disks offline", is_noticed, pause_seconds=0)
+
+    holders = {mirror["path"] for mirror in up.status()["mirrors"]}
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for lost, path in enumerate([path for path in dirs if path not in holders][:3], 1):
+            watchers = [pool.submit(watch, report, lost) for report in ("status", "durability") * 2]
+            shutil.rmtree(path)
+            for watcher in watchers:
+                watcher.result()
 
 
 def uploads_go_on_while_a_disk_is_replaced(world):

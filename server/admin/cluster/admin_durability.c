@@ -1,6 +1,7 @@
 /* `cairn durability`: how many stripes stand at which strength, where, and when they were last verified; each class by itself. */
 #include "common/base/mem.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/cluster/steady_report.h"
 #include "server/cluster/placement_judge.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/server.h"
@@ -138,7 +139,7 @@ static json_t *durability_json(const struct durability *d)
     return json;
 }
 
-unsigned admin_durability(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned durability_report(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct durability *d = mem_zalloc(sizeof(*d));
     json_t *disks = NULL;
@@ -151,4 +152,9 @@ unsigned admin_durability(const struct admin_query *query, json_t **ret_json, st
     json_decref(disks);
     mem_free(d);
     return status;
+}
+
+unsigned admin_durability(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return steady_report(durability_report, query, ret_json, e);
 }

@@ -8,6 +8,7 @@
 #include "server/admin/cluster/disk_holdings.h"
 #include "server/admin/cluster/move_forecast.h"
 #include "server/admin/cluster/status_facts.h"
+#include "server/admin/cluster/steady_report.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/dir_spare.h"
@@ -115,9 +116,14 @@ static unsigned repair_show(const struct admin_query *query, const struct meta_c
     return 200;
 }
 
-unsigned admin_repair_show(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned repair_report(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     return admin_map_run(query, repair_show, ret_json, e);
+}
+
+unsigned admin_repair_show(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return steady_report(repair_report, query, ret_json, e);
 }
 
 /* The disks that `repair run` gives up now; how many. */

@@ -9,6 +9,7 @@
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/cluster/status_advice.h"
 #include "server/admin/cluster/status_facts.h"
+#include "server/admin/cluster/steady_report.h"
 #include "server/admin/security/account_limits.h"
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
@@ -214,7 +215,7 @@ static void status_fill(struct server *server, const struct meta_status *status,
     (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
 }
 
-unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned status_report(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     META_CALL(call);
@@ -252,4 +253,9 @@ unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct
     }
     status_advice_add(json);
     return rc == ERRC_OK ? 200 : 503;
+}
+
+unsigned admin_status(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return steady_report(status_report, query, ret_json, e);
 }
