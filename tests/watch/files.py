@@ -105,7 +105,8 @@ def each_alert_has_its_runbook(world):
           [f"operate/alerts.md#{alert.lower()}" for alert in alert_names(folder)], "runbook annotations")
     pages = "".join(read(parent, name) for parent, _, names in os.walk(os.path.join(ROOT, "docs"))
                     for name in names if name.endswith(".md"))
-    equal(set(re.findall(r"`(Cairn[A-Z]\w+)`", pages)) - set(alert_names(folder)), set(), "alerts of the pages that no rule has")
+    named = set(re.findall(r"`(Cairn[A-Z]\w+)`", pages)) - {"CairnAllow"}  # the Sid prefix of `cairn bucket allow`
+    equal(named - set(alert_names(folder)), set(), "alerts of the pages that no rule has")
 
 
 def process_and_tenants_are_as_they_are(world):

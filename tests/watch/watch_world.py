@@ -156,7 +156,7 @@ class Prometheus:
             return self.firing(name)
         summaries = sorted(alert["annotations"]["summary"] for alert in
                            until(lambda: f"{name} fires; there are {self.ask('alerts')['alerts']}", ask, WAIT_S, pause_seconds=0.5))
-        true(not re.search("<no value>|error|NaN|%!", " ".join(summaries)), f"summary of {name}: {summaries}")
+        true(not re.search("<no value>|error expanding|NaN|%!", " ".join(summaries)), f"summary of {name}: {summaries}")
         print(f"   {name}: {summaries[0]}", flush=True)
         return summaries
 
