@@ -467,8 +467,10 @@ def clients_that_stop_reading(t):
         for i in range(5):
             with latency.limit("a GET beside clients that do not read", 18):
                 true(s3.get(B, "large").body == body, f"get {i} while others do not read")
-        # Once nobody needs their memory, the rest is cut for making no progress.
-        until(lambda: f"the {t.server.metric(HELD) >> 20} MiB that they hold are given back", lambda: t.server.metric(HELD) == 0)
+        # Once nobody needs their memory, the rest is cut for making no progress. A load balancer has acknowledged megabytes of each
+        # response, which earns it the full five minutes of a slow reader (common/http/tcp_progress.h).
+        until(lambda: f"the {t.server.metric(HELD) >> 20} MiB that they hold are given back", lambda: t.server.metric(HELD) == 0,
+              PATIENCE_SECONDS + (300 if t.server.balanced else 0), pause_seconds=1)
         timeouts = t.server.metric(TIMEOUTS) - timeouts
         if not t.server.balanced:  # divided between two gateways, they need not use up the memory of either
             true(timeouts < len(socks), "none had to give way: the gets waited until the others were cut for their silence")
