@@ -233,7 +233,9 @@ class S3:
         if fresh or self.sock is None:
             self.connect()
         try:
-            self.sock.sendall(data)
+            # The timeout of sendall() covers the whole call, and would cut a large upload that is slow but steady.
+            for start in range(0, len(data), 1 << 20):
+                self.sock.sendall(memoryview(data)[start:start + (1 << 20)])
         except OSError:
             pass  # a refusal may wait in the receive buffer
         try:
