@@ -105,16 +105,26 @@ static void cut(uint16_t method, bool repeats)
 
 static void retry_classes(void **state)
 {
-    (void)state;
-    cut(RPC_NODE_SHARD_READ, true);    /* SAFE, bulk */
-    cut(RPC_NODE_SHARD_STAT, true);    /* SAFE, small */
-    cut(RPC_NODE_SHARD_FREE, true);    /* SAME */
-    cut(RPC_NODE_SHARD_COMMIT, false); /* ONCE */
-    cut(RPC_NODE_SHARD_PUT, false);
-    cut(RPC_META_PROPOSE, false);
-    struct rpc_client_status status;
-    rpc_client_status(client, &status);
-    assert_int_equal(status.repeats, 3);
+    static const struct {
+        uint16_t method;
+        bool repeats;
+    } calls[] = {
+        { RPC_NODE_SHARD_READ, true },    /* SAFE, bulk */
+        { RPC_NODE_SHARD_STAT, true },    /* SAFE, small */
+        { RPC_NODE_SHARD_FREE, true },    /* SAME */
+        { RPC_NODE_SHARD_COMMIT, false }, /* ONCE */
+        { RPC_NODE_SHARD_PUT, false },    /* ONCE */
+        { RPC_META_PROPOSE, false },      /* ONCE */
+    };
+    for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+        cut(calls[i].method, calls[i].repeats);
+        struct rpc_client_status status;
+        rpc_client_status(client, &status);
+        assert_int_equal(status.repeats, calls[i].repeats);
+        /* A cut also ends the idle connections. The next call must not be sent on one whose end the client has yet to notice. */
+        (void)close_world(state);
+        (void)open_world(state);
+    }
 }
 
 /* Repeated once, not twice. */
