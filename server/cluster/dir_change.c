@@ -132,10 +132,26 @@ static enum errc disk_into_service(struct server *server, const struct data_dir 
     return node_scrub_start(server->node, dir->disk, SERVER_SCRUB_BYTES_PER_SECOND);
 }
 
+/* Other threads read the entry under dirs_lock, which must not be held while a disk is written. So a copy is formatted. */
 static enum errc dir_format(struct server *server, struct data_dir *dir, struct error *e)
 {
-    enum errc rc = data_dir_prepare(server->env, dir, e);
-    return rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    struct data_dir copy = *dir;
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+
+    enum errc rc = data_dir_prepare(server->env, &copy, e);
+    if (rc == ERRC_OK) {
+        rc = data_dir_format(server->env, &copy, server->dirs.cluster, e);
+    }
+
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    dir->kind = copy.kind;
+    dir->cluster = copy.cluster;
+    dir->made = copy.made;
+    dir->lock = copy.lock;
+    dir->lock_made = copy.lock_made;
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    return rc;
 }
 
 /* Formats the DIR, unless an earlier attempt did, and gives it to the node and to the metadata mirrors; nothing refers to it
@@ -545,8 +561,7 @@ enum errc server_dir_add(struct server *server, const char *path, const struct d
         return rc != ERRC_OK ? rc : error_set(e, ERRC_LIMIT, "a server can have at most %d directories", SERVER_DIRS_MAX);
     }
     if (dir->kind != DATA_DIR_KNOWN) {
-        rc = data_dir_prepare(server->env, dir, e);
-        rc = rc == ERRC_OK ? data_dir_format(server->env, dir, server->dirs.cluster, e) : rc;
+        rc = dir_format(server, dir, e);
     }
     rc = rc == ERRC_OK ? disk_into_service(server, dir, e) : rc;
     *ret_disk = dir->disk;
