@@ -1,0 +1,46 @@
+// IAM, STS and KMS.
+import { request } from "./request";
+import { encodeQuery, type Query } from "./sigv4";
+import { parseXml, type XmlElement } from "./xml";
+
+const READING_ACTION = /^(Get|List|Describe|Simulate)/;
+
+function queryClient(api: "iam" | "sts", version: string) {
+  return async (action: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement> => {
+    const body = encodeQuery({ ...parameters, Action: action, Version: version });
+    const headers = { "content-type": "application/x-www-form-urlencoded" };
+    const response = await request({ api, method: "POST", path: "/", headers, body, signal, isRepeatable: READING_ACTION.test(action) });
+    const root = parseXml(await response.text());
+    return root.one(`${action}Result`) ?? root;
+  };
+}
+
+/** Both return the action's Result element. */
+export const iam = queryClient("iam", "2010-05-08");
+export const sts = queryClient("sts", "2011-06-15");
+
+/** The members of all pages, as in iamList("ListUsers", "Users"). */
+export async function iamList(action: string, list: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement[]> {
+  const members: XmlElement[] = [];
+  let marker: string | undefined;
+  do {
+    const page = await iam(action, { ...parameters, Marker: marker }, signal);
+    members.push(...page.all(`${list}/member`));
+    marker = page.text("Marker");
+  } while (marker);
+  return members;
+}
+
+export async function kms<T>(action: string, input: object = {}, signal?: AbortSignal): Promise<T> {
+  const headers = { "content-type": "application/x-amz-json-1.1", "x-amz-target": `TrentService.${action}` };
+  const response = await request({
+    api: "kms",
+    method: "POST",
+    path: "/",
+    headers,
+    body: JSON.stringify(input),
+    signal,
+    isRepeatable: READING_ACTION.test(action),
+  });
+  return JSON.parse((await response.text()) || "{}");
+}

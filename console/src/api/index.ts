@@ -1,0 +1,10 @@
+export * from "./admin";
+export * from "./aws";
+export { config, s3Endpoint } from "./config";
+export { isReachable, loadChunk, reconnect } from "./connection";
+export { ApiError, optional } from "./errors";
+export { serverNow } from "./http";
+export * from "./s3";
+export { can, currentSession, type Identity, identity } from "./session";
+export { objectPath, type Query, sha256Base64, sha256Hex, uriEncode } from "./sigv4";
+export * from "./xml";

@@ -1,0 +1,28 @@
+// A call with the session's keys, which outlasts an expired sign-in and a restart of the server.
+import { reconnect } from "./connection";
+import { ApiError } from "./errors";
+import { areKeysObsolete, usableKeys } from "./session";
+import { type Call, sendSigned } from "./signed";
+import type { Keys } from "./sigv4";
+
+const ATTEMPTS_MAX = 4;
+
+async function shouldRepeat(call: Call, keys: Keys, error: ApiError): Promise<boolean> {
+  if (error.status !== 0) return error.code === "RequestTimeTooSkewed" || areKeysObsolete(keys, error);
+  const reconnected = reconnect();
+  // A change that got no response may have taken effect, so only the user can decide to send it again.
+  if (!(call.isRepeatable ?? ["GET", "HEAD"].includes(call.method))) return false;
+  await reconnected;
+  return true;
+}
+
+export async function request(call: Call): Promise<Response> {
+  for (let attempt = 1; ; attempt++) {
+    const keys = await usableKeys(call.signal);
+    try {
+      return await sendSigned(call, keys);
+    } catch (error) {
+      if (!(error instanceof ApiError) || attempt === ATTEMPTS_MAX || !(await shouldRepeat(call, keys, error))) throw error;
+    }
+  }
+}

@@ -1,0 +1,6 @@
+export * from "./browser";
+export * from "./format";
+export * from "./hooks";
+export * from "./route";
+export * from "./router";
+export * from "./store";

@@ -1,0 +1,37 @@
+import { useLayoutEffect } from "preact/hooks";
+import { parseRoute, type Route } from "./route";
+import { Store, useStore } from "./store";
+
+const currentHash = new Store("");
+let unsavedCount = 0;
+
+export function useRoute(): Route {
+  return parseRoute(useStore(currentHash));
+}
+
+/** `target` comes from href(). Unlike a link, this does not ask about unsaved changes. */
+export function navigate(target: string, { replace = false } = {}): void {
+  if (replace) history.replaceState(null, "", target);
+  else history.pushState(null, "", target);
+  currentHash.set(location.hash);
+}
+
+/** While there are unsaved changes, links, the Back button and closing the tab ask first. */
+export function useUnsaved(isUnsaved: boolean): void {
+  useLayoutEffect(() => {
+    if (!isUnsaved) return;
+    unsavedCount++;
+    return () => unsavedCount--;
+  }, [isUnsaved]);
+}
+
+export function startRouter(mayDiscard: () => Promise<boolean>): void {
+  currentHash.set(location.hash);
+  addEventListener("hashchange", async () => {
+    if (unsavedCount === 0 || (await mayDiscard())) currentHash.set(location.hash);
+    else history.pushState(null, "", currentHash.value || "#/");
+  });
+  addEventListener("beforeunload", (event) => {
+    if (unsavedCount > 0) event.preventDefault();
+  });
+}

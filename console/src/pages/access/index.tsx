@@ -1,0 +1,5 @@
+import { PageHeader } from "../../ui";
+
+export default function AccessPage() {
+  return <PageHeader title="Access" />;
+}

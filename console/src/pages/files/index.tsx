@@ -1,0 +1,5 @@
+import { PageHeader } from "../../ui";
+
+export default function FilesPage() {
+  return <PageHeader title="Files" />;
+}

@@ -1,0 +1,73 @@
+import type { ComponentType } from "preact";
+import { can } from "../api/session";
+import type { Route } from "../lib";
+import type { IconName } from "../ui";
+
+export interface Page {
+  /** The first segment of its routes. */
+  id: string;
+  title: string;
+  icon: IconName;
+  group?: string;
+  isVisible: () => boolean;
+  load: () => Promise<{ default: ComponentType<Route> }>;
+}
+
+/** In the order of the navigation. The first page that a user may see is their start page. */
+export const PAGES: Page[] = [
+  {
+    id: "overview",
+    title: "Overview",
+    icon: "overview",
+    isVisible: () => can("cairn:StatusRead"),
+    load: () => import("./overview"),
+  },
+  {
+    id: "files",
+    title: "Files",
+    icon: "folder",
+    group: "Storage",
+    isVisible: () => true,
+    load: () => import("./files"),
+  },
+  {
+    id: "buckets",
+    title: "Buckets",
+    icon: "bucket",
+    group: "Storage",
+    isVisible: () => true,
+    load: () => import("./buckets"),
+  },
+  {
+    id: "access",
+    title: "Access",
+    icon: "shield",
+    group: "Security",
+    isVisible: () => can("cairn:IdentityRead") || can("cairn:KmsRead") || can("iam:ListUsers"),
+    load: () => import("./access"),
+  },
+  {
+    id: "keys",
+    title: "My access keys",
+    icon: "key",
+    group: "Security",
+    isVisible: () => true,
+    load: () => import("./keys"),
+  },
+  {
+    id: "cluster",
+    title: "Cluster",
+    icon: "server",
+    group: "Operations",
+    isVisible: () => can("cairn:StatusRead"),
+    load: () => import("./cluster"),
+  },
+  {
+    id: "usage",
+    title: "Usage and cost",
+    icon: "chart",
+    group: "Operations",
+    isVisible: () => can("cairn:SettingRead"),
+    load: () => import("./usage"),
+  },
+];

@@ -1,0 +1,61 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { Store, useStore, visibleText } from "../lib";
+import { FormDialog } from "./dialog";
+import { TextField } from "./fields";
+
+interface Question {
+  title: string;
+  /** What will be lost, in full sentences. */
+  loss: ComponentChildren;
+  /** A verb and its object, such as "Delete bucket". */
+  confirmLabel: string;
+  /** For a large loss that cannot be undone: a word that the user must type. */
+  typeToConfirm?: string;
+  danger?: boolean;
+  /** Runs while the dialog is open, so that a failure is shown there. */
+  action?: () => unknown;
+}
+
+type OpenQuestion = Question & { answer: (isConfirmed: boolean) => void };
+const open = new Store<OpenQuestion | undefined>(undefined);
+
+/** Resolves to true once the user has confirmed and the action has succeeded. */
+export function confirm(question: Question): Promise<boolean> {
+  open.value?.answer(false);
+  return new Promise((resolve) => {
+    const answer = (isConfirmed: boolean) => {
+      if (open.value?.answer === answer) open.set(undefined);
+      resolve(isConfirmed);
+    };
+    open.set({ ...question, answer });
+  });
+}
+
+function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, action, answer }: OpenQuestion) {
+  const [typed, setTyped] = useState("");
+  const [isRunning, setRunning] = useState(false);
+  const word = visibleText(typeToConfirm);
+  const submit = async () => {
+    setRunning(true);
+    try {
+      await action?.();
+    } finally {
+      setRunning(false);
+    }
+    answer(true);
+  };
+  // An action that has started cannot be called back, so Cancel is not offered then.
+  const cancel = isRunning ? undefined : () => answer(false);
+  return (
+    <FormDialog title={title} submitLabel={confirmLabel} danger={danger} disabled={typed !== word} onSubmit={submit} onClose={cancel}>
+      <div>{typeof loss === "string" ? visibleText(loss) : loss}</div>
+      {word && <TextField label={`Type “${word}” to confirm`} value={typed} onChange={setTyped} />}
+    </FormDialog>
+  );
+}
+
+export function ConfirmHost() {
+  const question = useStore(open);
+  return question ? <Confirmation key={question} {...question} /> : null;
+}
