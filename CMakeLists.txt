@@ -88,7 +88,7 @@ cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_journal)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/security
-                                  server/minio server/s3_port server/start
+                                  server/console server/minio server/s3_port server/start
              LINK cairn_replication cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 
