@@ -48,7 +48,7 @@ test: ## deps, build, run the linters and the quick tier of tests (about seven m
 test-full: ## deps, build, run every test (hours), or some parts of them: PART="core servers" (docs/internals/testing.md)
 	@exec tests/run.sh $(PART)
 
-lint: ## clang-tidy, ruff, mypy and shellcheck on the files that are new since the release 97b3db3
+lint: ## clang-tidy, ruff, mypy, shellcheck, tsc and Biome on the files that are new since the release 97b3db3
 	@tools/install.sh build lint
 	@/usr/bin/python3 tools/lint/lint.py
 

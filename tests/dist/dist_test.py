@@ -51,12 +51,14 @@ def sbom_and_licences_name_what_is_linked_in(dist):
     for architecture, runner in RUNNERS.items():
         prefix = dist.unpacked(architecture)
         components = json.loads(dist.file(f"*_{architecture}.cdx.json").read_text())["components"]
-        listed = {component["name"]: component["version"] for component in components}
+        listed = {component["name"]: component["version"] for component in components if component["purl"].startswith("pkg:deb/")}
+        bundled = {component["name"].lstrip("@").replace("/", "-") for component in components if component["purl"].startswith("pkg:npm/")}
+        true({"preact", "noble-hashes", "uplot"} <= bundled, bundled)
         printed = run(*runner, prefix / "bin/cairn", "version", "--verbose").split("Linked in:\n")[1].split("\n\n")[0]
         equal(dict(line.split() for line in printed.splitlines()), listed)
         true({"h2o", "libisal", "rocksdb", "openssl", "libxml2", "raft", "curl"} <= set(listed), listed)
         true(f"OpenSSL {listed['openssl'].split('-')[0]} ".encode() in (prefix / "bin/cairn").read_bytes(), "another OpenSSL is linked in")
-        for name in [*(f"{name}.txt" for name in listed), "common-licenses/Apache-2.0", "common-licenses/LGPL-3"]:
+        for name in [*(f"{name}.txt" for name in [*listed, *bundled]), "common-licenses/Apache-2.0", "common-licenses/LGPL-3"]:
             true("copyright" in (prefix / "share/doc/cairn/licenses" / name).read_text().lower(), name)
 
 

@@ -95,6 +95,14 @@ def shellcheck_finds_an_unquoted_variable(repository):
     repository.finds("new", "#!/bin/sh\nrm $1\n", '#!/bin/sh\nrm "$1"\n', "shellcheck failed", "SC2086")
 
 
+def tsc_and_biome_find_faults_in_the_console(repository):
+    for name in ("package.json", "tsconfig.json", "biome.json"):
+        repository.write(f"console/{name}", (ROOT / "console" / name).read_text())
+    (repository.folder / "console" / "node_modules").symlink_to(ROOT / "console" / "node_modules")
+    source = "export const isEmpty = (text%s) => text %s \"\";\n"
+    repository.finds(Path("console", "src", "new.ts"), source % ("", "=="), source % (": string", "==="), "TS7006", "noDoubleEquals")
+
+
 def an_old_file_stays_exempt_through_moves_and_edits(repository):
     (repository.folder / "old.sh").rename(repository.folder / "moved.sh")
     equal(repository.linted(), [], "after a move that is not committed")
@@ -112,7 +120,8 @@ def an_old_file_stays_exempt_through_moves_and_edits(repository):
 def main():
     cases = {case.__name__: case for case in (
         this_tree_is_clean, clang_tidy_finds_a_use_after_free, clang_tidy_reads_headers, ruff_finds_an_undefined_name,
-        mypy_finds_a_wrong_type, shellcheck_finds_an_unquoted_variable, an_old_file_stays_exempt_through_moves_and_edits)}
+        mypy_finds_a_wrong_type, shellcheck_finds_an_unquoted_variable, tsc_and_biome_find_faults_in_the_console,
+        an_old_file_stays_exempt_through_moves_and_edits)}
     counter = Counter("lint")
     for name in choose(cases, sys.argv[1:]):
         with tempfile.TemporaryDirectory() as folder:

@@ -51,11 +51,12 @@ RENAMED_SYMBOLS = {"crypto": ["gf_mul"]}
 
 @dataclass(frozen=True, order=True)
 class Component:
-    """A library in the program, under the name and version of Debian's source package."""
+    """A library in the program, under the name and version of Debian's source package or of its npm package."""
     name: str
     version: str
     licence: str
     copyright_file: Path
+    is_from_npm: bool = False
 
 
 class Libraries:

@@ -6,9 +6,23 @@ from pathlib import Path
 from urllib.parse import quote
 
 from libraries import Component
-from steps import fresh_folder, source_time, version, write
+from steps import ROOT, fresh_folder, source_time, version, write
 
 COMMON_LICENCES = Path("/usr/share/common-licenses")
+
+
+def console_libraries(build_folder: Path) -> list[Component]:
+    """The npm packages that console/build.mjs has bundled. A build without the console has none."""
+    listing = build_folder / "console" / "libraries.json"
+    entries = json.loads(listing.read_text()) if listing.exists() else []
+    return [Component(entry["name"], entry["version"], entry["licence"], ROOT / "console" / entry["licence_file"], is_from_npm=True)
+            for entry in entries]
+
+
+def package_url(component: Component) -> str:
+    if component.is_from_npm:
+        return f"pkg:npm/{quote(component.name)}@{quote(component.version)}"
+    return f"pkg:deb/debian/{component.name}@{quote(component.version)}?arch=source&distro=debian-12"
 
 
 def write_licences(documents: Path, copyright_files: dict[str, Path]) -> None:
@@ -16,7 +30,7 @@ def write_licences(documents: Path, copyright_files: dict[str, Path]) -> None:
     folder = fresh_folder(documents / "licenses")
     common = {"GPL-3", "LGPL-3"}  # libraft's; the second is a supplement to the first
     for name, path in copyright_files.items():
-        shutil.copyfile(path, folder / f"{name}.txt")
+        shutil.copyfile(path, folder / f"{name.lstrip('@').replace('/', '-')}.txt")
         common.update(re.findall(r"common-licenses/([\w.-]*\w)", path.read_text(errors="replace")))
     texts = fresh_folder(folder / "common-licenses")
     for path in COMMON_LICENCES.iterdir():
@@ -25,10 +39,10 @@ def write_licences(documents: Path, copyright_files: dict[str, Path]) -> None:
 
 
 def write_sbom(path: Path, architecture: str, components: list[Component]) -> None:
-    """CycloneDX 1.5. The package URLs name Debian's source packages, as its security advisories do."""
+    """CycloneDX 1.5. The package URLs name Debian's source packages and npm's packages, as security advisories do."""
     libraries = [{
         "type": "library", "bom-ref": component.name, "name": component.name, "version": component.version,
-        "purl": f"pkg:deb/debian/{component.name}@{quote(component.version)}?arch=source&distro=debian-12",
+        "purl": package_url(component),
         "licenses": [{"expression": component.licence}],
     } for component in components]
     program = {"type": "application", "bom-ref": "cairn", "name": "cairn", "version": version(), "licenses": [{"expression": "Apache-2.0"}],

@@ -40,6 +40,7 @@ class Program:
             notices.write_sbom(documents / "sbom.cdx.json", self.architecture, self.components)
             return
         copyright_files = {"raft": Path("/usr/share/doc/libraft-dev/copyright")}
+        copyright_files |= {library.name: library.copyright_file for library in notices.console_libraries(self.build_folder)}
         if (self.build_folder / "libh2o_parts.a").exists():
             copyright_files["h2o"] = sources.FOLDER / "h2o/debian/copyright"
         notices.write_licences(documents, copyright_files)
@@ -84,4 +85,4 @@ def build_self_contained(architecture: str) -> Program:
     run("ninja", "--quiet", "-C", folder)
     check_symbols_are_unique([*folder.glob("*.a"), *libraries.folder.glob("lib/*.a")], f"{libraries.triplet}-nm")
     check_needs_only_glibc(folder / "cairn")
-    return Program(folder, architecture, DIST_RELEASE, components)
+    return Program(folder, architecture, DIST_RELEASE, components + notices.console_libraries(folder))

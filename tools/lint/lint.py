@@ -5,6 +5,7 @@
 
 clang-tidy reads C, ruff reads Python, and shellcheck reads scripts. mypy reads Python outside tests/. A file that existed in that
 release is exempt, also after a move. It works on the checkout of the current directory, and includes files that are not committed.
+tsc and Biome read all of console/.
 """
 import argparse
 import os
@@ -22,7 +23,7 @@ PROJECT = HERE.parents[1]
 RELEASE = "97b3db3"
 PYTHON_TOOLS = PROJECT / "build" / "lint"
 SHEBANGS = {"python": re.compile(rb"#!.*\bpython"), "shell": re.compile(rb"#!.*\b(ba|da)?sh\b")}
-SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell"}
+SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".ts": "typescript", ".tsx": "typescript"}
 
 
 def git(*words: str, environment: dict[str, str] | None = None) -> str:
@@ -73,7 +74,7 @@ def language_of(name: str) -> str | None:
 def new_files(release: str) -> dict[str, list[str]]:
     """By language."""
     present = set(git("ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0"))
-    found: dict[str, list[str]] = {"c": [], "python": [], "shell": []}
+    found: dict[str, list[str]] = {"c": [], "python": [], "shell": [], "typescript": []}
     for name in sorted(present - exempt_files(baseline(release))):
         if os.path.isfile(name) and (language := language_of(name)):
             found[language].append(name)
@@ -98,6 +99,10 @@ def compile_commands() -> str:
 
 
 def commands(files: dict[str, list[str]]) -> Iterator[list[str]]:
+    if files["typescript"]:
+        subprocess.run([PROJECT / "console" / "install.sh", "development"], check=True)
+        yield ["npm", "--prefix=console", "--silent", "run", "types"]
+        yield ["npm", "--prefix=console", "--silent", "run", "lint"]
     database = compile_commands() if files["c"] else ""
     for name in files["c"]:
         alone = ["--extra-arg=-Wno-unused-function", "--extra-arg=-Wno-empty-translation-unit"] if name.endswith(".h") else []
