@@ -103,6 +103,7 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/main.c)
     add_executable(cairn ${CMAKE_SOURCE_DIR}/main.c)
     target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
     target_link_libraries(cairn PRIVATE cairn_key_tools cairn_server cairn_apply cairn_top cairn_tools)
+    include(cmake/console.cmake)
 endif()
 
 include(cmake/install.cmake)

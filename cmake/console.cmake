@@ -9,13 +9,7 @@ if(CAIRN_CONSOLE)
     add_custom_command(OUTPUT ${console_output}/console_assets.c ${console_output}/libraries.json
                        DEPENDS ${console_inputs} console/build.mjs console/package-lock.json console/tsconfig.json
                        COMMAND ${console_source}/install.sh build node build.mjs ${console_output} VERBATIM)
-    target_sources(cairn_server PRIVATE ${console_output}/console_assets.c)
+    target_sources(cairn PRIVATE ${console_output}/console_assets.c)
 else()
-    file(REMOVE ${console_output}/libraries.json)
-    file(CONFIGURE OUTPUT ${console_output}/no_assets.c CONTENT [[
-#include "server/console/console_assets.h"
-const struct console_asset console_assets[1];
-const size_t console_asset_count = 0;
-]])
-    target_sources(cairn_server PRIVATE ${console_output}/no_assets.c)
+    file(REMOVE ${console_output}/libraries.json) # tools/dist would list the libraries of an earlier build
 endif()

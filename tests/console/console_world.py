@@ -19,6 +19,7 @@ from waiting import PATIENCE_SECONDS, until  # noqa: E402
 __all__ = ["ROOT", "equal", "expect", "run_cases", "true", "until"]
 
 PLAYWRIGHT = "playwright==1.66.1"
+AXE = ROOT / "console" / "node_modules/axe-core/axe.min.js"
 PATIENCE_MS = 1000 * int(os.environ.get("CAIRN_CONSOLE_PATIENCE", PATIENCE_SECONDS))
 SCREENSHOTS = os.environ.get("CAIRN_SCREENSHOTS")
 VIEWPORTS = {"desktop": {"width": 1360, "height": 850}, "phone": {"width": 390, "height": 800}}
@@ -31,7 +32,8 @@ REPORT_VIOLATIONS = """addEventListener("securitypolicyviolation",
 RUN_AXE = """async (options) => (await axe.run(document, {resultTypes: ["violations"], iframes: false, preload: false, ...options}))
     .violations.flatMap((rule) => rule.nodes.slice(0, 3).map((node) => `${rule.id}: ${node.html.slice(0, 160)}: ${node.failureSummary}`))"""
 OVERFLOWING = """[...document.querySelectorAll("html, dialog[open], .modal-body, dialog .form-fields, .card")]
-    .filter((box) => box.scrollWidth > box.clientWidth + 1).map((box) => `${box.tagName}.${box.className}: ${box.innerText.slice(0, 60)}`)"""
+    .filter((box) => box.scrollWidth > box.clientWidth + 1)
+    .map((box) => `${box.tagName}.${box.className}: ${box.innerText.slice(0, 60)}`)"""
 NEXT_FRAME = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
 
 
@@ -105,7 +107,7 @@ class World:
                 page.screenshot(path=f"{SCREENSHOTS}/{name}-{size}-{theme}.png", caret="initial",
                                 full_page=page.locator("dialog[open]").count() == 0)
         if not page.evaluate("'axe' in window"):
-            page.evaluate(f"() => {{ {(ROOT / 'console/node_modules/axe-core/axe.min.js').read_text()}\n}}")
+            page.evaluate(f"() => {{ {AXE.read_text()}\n}}")
         for theme, options in (("dark", {"runOnly": ["color-contrast"]}), ("light", {})):
             set_theme(page, theme)
             findings += page.evaluate(RUN_AXE, options)

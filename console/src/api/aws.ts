@@ -1,15 +1,12 @@
 // IAM, STS and KMS.
 import { request } from "./request";
-import { encodeQuery, type Query } from "./sigv4";
+import { formCall, isReadingAction } from "./signed";
+import type { Query } from "./sigv4";
 import { parseXml, type XmlElement } from "./xml";
-
-const READING_ACTION = /^(Get|List|Describe|Simulate)/;
 
 function queryClient(api: "iam" | "sts", version: string) {
   return async (action: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement> => {
-    const body = encodeQuery({ ...parameters, Action: action, Version: version });
-    const headers = { "content-type": "application/x-www-form-urlencoded" };
-    const response = await request({ api, method: "POST", path: "/", headers, body, signal, isRepeatable: READING_ACTION.test(action) });
+    const response = await request(formCall(api, action, { ...parameters, Version: version }, signal));
     const root = parseXml(await response.text());
     return root.one(`${action}Result`) ?? root;
   };
@@ -40,7 +37,7 @@ export async function kms<T>(action: string, input: object = {}, signal?: AbortS
     headers,
     body: JSON.stringify(input),
     signal,
-    isRepeatable: READING_ACTION.test(action),
+    isRepeatable: isReadingAction(action),
   });
   return JSON.parse((await response.text()) || "{}");
 }

@@ -1,20 +1,16 @@
 import { exchange } from "./http";
 
-export interface Provider {
-  name: string;
-  kind: "ldap" | "oidc";
-}
-
 export interface Config {
+  version: string;
   region: string;
   s3_url: string;
-  providers: Provider[];
+  is_cluster: boolean;
 }
 
 let loaded: Config;
 
 export async function loadConfig(): Promise<void> {
-  loaded = await (await exchange("console/v1/config", { method: "GET" })).json();
+  loaded = await (await exchange("api/info", { method: "GET" })).json();
 }
 
 export function config(): Config {

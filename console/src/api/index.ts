@@ -1,3 +1,4 @@
+export * from "./actions";
 export * from "./admin";
 export * from "./aws";
 export { config, s3Endpoint } from "./config";

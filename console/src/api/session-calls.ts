@@ -1,15 +1,23 @@
-// The routes that start, describe and end a session.
-import { exchange, serverNow } from "./http";
-import { sendSigned } from "./signed";
-import type { Keys } from "./sigv4";
+// The actions that start, describe and end a session.
+import { ApiError } from "./errors";
+import { serverNow } from "./http";
+import { formCall, send, sendSigned } from "./signed";
+import type { Keys, Query } from "./sigv4";
 
-export interface Identity {
+interface User {
   name: string;
+  kind: "root" | "user" | "federated";
   arn: string;
   account: string;
-  isRoot: boolean;
-  actions: string[];
+  account_name: string;
+  provider: string | null;
+  access_key: string | null;
+  admin_actions: string[];
+  may_use_iam: boolean;
+  own_keys_refusal: string | null;
 }
+
+export type Identity = User & { isRoot: boolean };
 
 export interface Session {
   keys: Keys;
@@ -18,30 +26,70 @@ export interface Session {
   identity: Identity;
 }
 
-export async function readIdentity(keys: Keys): Promise<Identity> {
-  const answer = await (await sendSigned({ api: "console", method: "GET", path: "/whoami" }, keys)).json();
-  return { ...answer, isRoot: answer.kind === "root" };
+export interface Provider {
+  name: string;
+  type: "ldap" | "oidc";
+  display_name: string | null;
 }
 
-async function sessionFrom(response: Response): Promise<Session> {
-  const answer = await response.json();
-  const keys = { accessKey: answer.access_key, secretKey: answer.secret_key, token: answer.session_token };
-  const expiresMs = Date.parse(answer.expires);
-  return { keys, expiresMs, renewAtMs: (serverNow() + expiresMs) / 2, identity: await readIdentity(keys) };
+interface Grant {
+  access_key: string;
+  secret_key: string;
+  session_token: string;
+  expires_ms: number;
+  ends_ms: number;
+  user: User;
+}
+
+const WRONG_KEYS = ["InvalidAccessKeyId", "InvalidClientTokenId", "SignatureDoesNotMatch"];
+
+/** Without keys, the call is not signed. */
+export async function callAction<T>(action: string, parameters: Query = {}, keys?: Keys): Promise<T> {
+  const call = formCall("console", action, parameters);
+  return (await (keys ? sendSigned(call, keys) : send(call))).json();
+}
+
+function identityOf(user: User): Identity {
+  return { ...user, isRoot: user.kind === "root" };
+}
+
+export async function obtainSession(action: string, parameters: Query, keys?: Keys): Promise<Session> {
+  const grant = await callAction<Grant>(action, parameters, keys);
+  return {
+    keys: { accessKey: grant.access_key, secretKey: grant.secret_key, token: grant.session_token },
+    expiresMs: grant.expires_ms,
+    // Renewing early leaves a presigned URL, such as that of a video, most of its hour.
+    renewAtMs: grant.expires_ms < grant.ends_ms ? (3 * serverNow() + grant.expires_ms) / 4 : Number.MAX_SAFE_INTEGER,
+    identity: identityOf(grant.user),
+  };
+}
+
+export async function listProviders(): Promise<Provider[]> {
+  return (await callAction<{ providers: Provider[] }>("ListProviders")).providers;
+}
+
+export async function readIdentity(keys: Keys): Promise<Identity> {
+  return identityOf((await callAction<{ user: User }>("GetSession", {}, keys)).user);
 }
 
 export async function signInWithKeys(keys: Keys): Promise<Session> {
-  return sessionFrom(await sendSigned({ api: "console", method: "POST", path: "/session" }, keys));
+  if (/[^ -~]/.test(keys.accessKey)) throw new Error("The access key has a character that no access key can have.");
+  try {
+    return await obtainSession("SignIn", {}, keys);
+  } catch (error) {
+    if (!(error instanceof ApiError && WRONG_KEYS.includes(error.code))) throw error;
+    throw new Error("The access key or the secret key is wrong, or the key is no longer active.");
+  }
 }
 
-export async function signInWithLdap(provider: string, username: string, password: string): Promise<Session> {
-  return sessionFrom(await exchange("console/v1/ldap", { method: "POST", body: JSON.stringify({ provider, username, password }) }));
+export function signInWithLdap(provider: string, name: string, password: string): Promise<Session> {
+  return obtainSession("SignInWithLdap", { ProviderId: provider, LDAPUsername: name, LDAPPassword: password });
 }
 
 export function renewSession(session: Session): Promise<Session> {
-  return signInWithKeys(session.keys);
+  return obtainSession("RenewSession", {}, session.keys);
 }
 
-export function revokeSession(keys: Keys): Promise<Response> {
-  return sendSigned({ api: "console", method: "DELETE", path: "/session" }, keys);
+export function revokeSession(keys: Keys): Promise<unknown> {
+  return callAction("SignOut", {}, keys);
 }

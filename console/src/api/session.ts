@@ -1,5 +1,5 @@
 // The life of a sign-in: its storage, its renewal, its end, and its handover to other tabs.
-import { delay, stored } from "../lib/browser";
+import { basePath, delay, stored } from "../lib/browser";
 import { Store } from "../lib/store";
 import { ApiError } from "./errors";
 import { serverNow } from "./http";
@@ -16,7 +16,7 @@ const RENEWAL_CHECK_MS = 30_000;
 /** A session that has ended stays here, so that its page stays on the screen behind the dialog that asks to sign in again. */
 export const session = new Store<(Session & { hasEnded?: boolean }) | undefined>(undefined);
 const saved = stored<Session>("sessionStorage", "session");
-const otherTabs = new BroadcastChannel(`cairn:${location.pathname}`);
+const otherTabs = new BroadcastChannel(`cairn:${basePath()}`);
 let isRenewing = false;
 
 export function currentSession(): Session {
@@ -28,9 +28,9 @@ export function identity(): Identity {
   return currentSession().identity;
 }
 
-/** Whether the user has an action such as "cairn:StatusRead". It only decides what is shown. */
+/** Whether the user has an operator action such as "cairn:StatusRead", or for "iam:..." any use of IAM. See also useAllowed(). */
 export function can(action: string): boolean {
-  return identity().isRoot || identity().actions.includes(action);
+  return action.startsWith("iam:") ? identity().may_use_iam : identity().admin_actions.includes(action);
 }
 
 function liveSession(): Session | undefined {
@@ -56,17 +56,16 @@ function isAnotherUser(next: Session): boolean {
 }
 
 export function beginSession(next: Session): void {
-  tell({ kind: "session", session: next });
-  saved.write(next);
   // The calls that are waiting must never run with another user's rights.
-  if (isAnotherUser(next)) location.reload();
-  else session.set(next);
+  if (isAnotherUser(next)) throw new Error("This is another user. To switch users, sign out first.");
+  tell({ kind: "session", session: next });
+  adopt(next);
 }
 
 /** Reloading drops everything that the pages hold in memory. */
 function forgetSession(): void {
   markEnded();
-  history.replaceState(null, "", location.pathname);
+  history.replaceState(null, "", basePath());
   location.reload();
 }
 
@@ -130,7 +129,7 @@ export async function startSession(): Promise<void> {
   otherTabs.onmessage = onTabMessage;
   setInterval(renewIfDue, RENEWAL_CHECK_MS);
   const previous = saved.read();
-  if (previous) await resume(previous);
+  if (previous && !session.value) await resume(previous);
   if (session.value) return;
   tell({ kind: "ask" });
   await Promise.race([session.until(Boolean), delay(HANDOVER_WAIT_MS)]);

@@ -18,10 +18,15 @@ export function saveText(fileName: string, text: string): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
+/** The path that the console is served under, with a final slash. */
+export function basePath(): string {
+  return new URL(".", location.href).pathname;
+}
+
 /** Browsers can be set to refuse storage. The console then works, but forgets everything on a reload. */
 export function stored<T>(area: "localStorage" | "sessionStorage", name: string) {
   // One proxy can serve several stores under different paths.
-  const key = () => `cairn:${location.pathname}:${name}`;
+  const key = () => `cairn:${basePath()}:${name}`;
   return {
     read(): T | undefined {
       try {

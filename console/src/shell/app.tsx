@@ -1,13 +1,17 @@
 import { loadConfig } from "../api/config";
+import { continueOpenId } from "../api/openid";
 import { session, startSession } from "../api/session";
-import { useLoad, useStore } from "../lib";
+import { asError, useLoad, useStore } from "../lib";
 import { ConfirmHost, ErrorState, ToastHost } from "../ui";
 import { Frame } from "./frame";
 import { SignInDialog, SignInPage } from "./sign-in";
 
-async function start(): Promise<void> {
+/** Resolves to the reason why a sign-in at an identity provider failed, if one did. */
+async function start(): Promise<Error | undefined> {
   await loadConfig();
+  const failure = await continueOpenId().then(() => undefined, asError);
   await startSession();
+  return failure;
 }
 
 export function App() {
@@ -22,7 +26,7 @@ export function App() {
   if (started.loading) return null;
   return (
     <>
-      {current ? <Frame /> : <SignInPage />}
+      {current ? <Frame /> : <SignInPage failure={started.data} />}
       <ConfirmHost />
       {current?.hasEnded && <SignInDialog />}
       <ToastHost />

@@ -1,9 +1,9 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { config } from "../api/config";
+import { goToProvider, openProviderTab } from "../api/openid";
 import { beginSession, identity, signOut, wasNotRevoked } from "../api/session";
-import { signInWithKeys, signInWithLdap } from "../api/session-calls";
-import { stored } from "../lib";
-import { Button, Card, Dialog, Form, Name, Notice, Segmented, Select, TextField } from "../ui";
+import { listProviders, type Provider, signInWithKeys, signInWithLdap } from "../api/session-calls";
+import { stored, useLoad } from "../lib";
+import { Button, Card, Dialog, ErrorNotice, Form, Name, Notice, type Option, Segmented, Select, TextField } from "../ui";
 import { Logo } from "./logo";
 
 const METHODS = [
@@ -12,10 +12,10 @@ const METHODS = [
 ] as const;
 const lastMethod = stored<"keys" | "ldap">("localStorage", "sign-in-method");
 
-function providerNames(kind: "ldap" | "oidc"): string[] {
-  return config()
-    .providers.filter((provider) => provider.kind === kind)
-    .map(({ name }) => name);
+function choices(providers: Provider[] | undefined, type: Provider["type"]): Option<string>[] {
+  return (providers ?? [])
+    .filter((provider) => provider.type === type)
+    .map(({ name, display_name }) => ({ value: name, label: display_name || name }));
 }
 
 function KeysForm() {
@@ -30,39 +30,51 @@ function KeysForm() {
   );
 }
 
-function LdapForm({ directories }: { directories: string[] }) {
-  const [directory, setDirectory] = useState(directories[0] ?? "");
+function LdapForm({ directories }: { directories: Option<string>[] }) {
+  const [directory, setDirectory] = useState(directories[0]?.value ?? "");
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   return (
     <Form submitLabel="Sign in" onSubmit={async () => beginSession(await signInWithLdap(directory, name, password))}>
-      {directories.length > 1 && (
-        <Select
-          label="Directory"
-          value={directory}
-          onChange={setDirectory}
-          options={directories.map((value) => ({ value, label: value }))}
-        />
-      )}
+      {directories.length > 1 && <Select label="Directory" value={directory} onChange={setDirectory} options={directories} />}
       <TextField label="User name" value={name} onChange={setName} autocomplete="username" required autofocus />
       <TextField label="Password" type="password" value={password} onChange={setPassword} autocomplete="current-password" required />
     </Form>
   );
 }
 
-function Methods() {
-  const directories = providerNames("ldap");
+function Methods({ onOpenId }: { onOpenId: (provider: string) => unknown }) {
+  const providers = useLoad(listProviders, []);
+  const directories = choices(providers.data, "ldap");
+  const issuers = choices(providers.data, "oidc");
   const [method, setMethod] = useState(lastMethod.read() ?? "keys");
   useLayoutEffect(() => lastMethod.write(method), [method]);
   return (
     <div class="sign-in-methods stack">
       {directories.length > 0 && <Segmented label="How to sign in" options={METHODS} value={method} onChange={setMethod} />}
       {directories.length > 0 && method === "ldap" ? <LdapForm directories={directories} /> : <KeysForm />}
+      {issuers.length > 0 && <div class="divider muted small">or</div>}
+      {issuers.map(({ value, label }) => (
+        <Button key={value} icon="globe" onClick={() => onOpenId(value)}>
+          <Name value={`Continue with ${label}`} />
+        </Button>
+      ))}
+      {providers.error && (
+        <Notice
+          tone="warning"
+          title="Other ways to sign in could not be loaded"
+          action={
+            <Button small onClick={providers.reload}>
+              Try again
+            </Button>
+          }
+        />
+      )}
     </div>
   );
 }
 
-export function SignInPage() {
+export function SignInPage({ failure }: { failure: Error | undefined }) {
   const [isStillValid] = useState(wasNotRevoked.read);
   useLayoutEffect(() => wasNotRevoked.write(undefined), []);
   return (
@@ -78,7 +90,8 @@ export function SignInPage() {
         </Notice>
       )}
       <Card>
-        <Methods />
+        <ErrorNotice error={failure} />
+        <Methods onOpenId={goToProvider} />
       </Card>
       <p class="muted small">On a new server, sign in with the root keys.</p>
     </main>
@@ -105,7 +118,7 @@ export function SignInDialog() {
         </Button>
       }
     >
-      <Methods />
+      <Methods onOpenId={(provider) => openProviderTab(provider, identity().arn)} />
     </Dialog>
   );
 }

@@ -39,6 +39,7 @@ function Modal({ kind, title, description, onClose, wide, footer, children }: Di
   };
   // Browsers close a dialog on the second Escape even if the page objects.
   const reopen = () => ref.current?.isConnected && ref.current.showModal();
+  const ignoreEscape = (event: KeyboardEvent) => event.key === "Escape" && !onClose && event.preventDefault();
   const closeFromBackdrop = (event: PointerEvent) => kind === "drawer" && event.target === ref.current && event.offsetX < 0 && onClose?.();
   return (
     <dialog
@@ -48,6 +49,7 @@ function Modal({ kind, title, description, onClose, wide, footer, children }: Di
       aria-labelledby={id}
       onCancel={cancel}
       onClose={reopen}
+      onKeyDown={ignoreEscape}
       onPointerDown={closeFromBackdrop}
     >
       <div class="modal-header">
