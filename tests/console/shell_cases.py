@@ -46,7 +46,7 @@ def expect_sign_in_page(page):
 
 
 def choose_in_account_menu(page, text):
-    button(page, "Your account").click()
+    page.get_by_role("button", name="Your account").click()
     page.get_by_role("menu").get_by_text(text).click()
 
 
@@ -277,7 +277,7 @@ def the_keyboard_and_a_phone_reach_everything(world):
         page.keyboard.press(key)
     expect(page.get_by_role("main")).to_be_focused()
     world.check(page, "frame")
-    account, theme = button(page, "Your account"), page.get_by_role("menuitemradio")
+    account, theme = page.get_by_role("button", name="Your account"), page.get_by_role("menuitemradio")
     for key, focused in (("Shift+Tab", account), ("Enter", theme.first), ("ArrowUp", page.get_by_role("menuitem")), ("Escape", account),
                          ("Space", theme.first), ("ArrowDown", theme.nth(1)), ("ArrowDown", theme.last), ("Enter", account),
                          ("Shift+Tab", link(page, "Usage and cost")), ("Enter", page.get_by_role("main"))):

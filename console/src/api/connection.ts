@@ -9,7 +9,7 @@ const PROBE_TIMEOUT_MS = 10_000;
 export const isReachable = new Store(true);
 /** The server now has another build of the console than the one in this tab. */
 export const isOutdated = new Store(false);
-let probing: Promise<void> | undefined;
+const isProbing = new Store(false);
 
 async function probe(): Promise<boolean> {
   try {
@@ -23,21 +23,20 @@ async function probe(): Promise<boolean> {
 }
 
 async function probeUntilReachable(): Promise<void> {
+  isProbing.set(true);
   while (!(await probe())) {
     isReachable.set(false);
     await delay(PROBE_INTERVAL_MS);
   }
-  probing = undefined;
   isReachable.set(true);
+  isProbing.set(false);
 }
 
 /** Call it after a request got no response. It resolves when the server responds again. */
-export function reconnect(): Promise<void> {
-  probing ??= probeUntilReachable();
-  return probing;
+export function reconnect(signal?: AbortSignal): Promise<void> {
+  if (!isProbing.value) probeUntilReachable();
+  return isProbing.until((probing) => !probing, signal);
 }
-
-export class ChunkError extends Error {}
 
 /** Wrap every import() in this. The tab is never reloaded automatically, because it may hold uploads or unsaved text. */
 export async function loadChunk<T>(load: () => Promise<T>): Promise<T> {
@@ -48,7 +47,7 @@ export async function loadChunk<T>(load: () => Promise<T>): Promise<T> {
     // Some browsers remember a failed import until the page is reloaded.
     return load().catch(() => {
       const reason = isOutdated.value ? "Cairn was upgraded after this tab was opened." : "A part of the console did not arrive.";
-      throw new ChunkError(`${reason} Reload the page to continue. You will stay signed in.`, { cause });
+      throw new Error(`${reason} Reload the page to continue. You will stay signed in.`, { cause });
     });
   }
 }

@@ -9,10 +9,10 @@ const ATTEMPTS_MAX = 4;
 
 async function shouldRepeat(call: Call, keys: Keys, error: ApiError): Promise<boolean> {
   if (error.status !== 0) return error.code === "RequestTimeTooSkewed" || areKeysObsolete(keys, error);
-  const reconnected = reconnect();
+  reconnect();
   // A change that got no response may have taken effect, so only the user can decide to send it again.
   if (!(call.isRepeatable ?? ["GET", "HEAD"].includes(call.method))) return false;
-  await reconnected;
+  await reconnect(call.signal);
   return true;
 }
 

@@ -18,11 +18,8 @@ function AccountMenu() {
   const themes = THEMES.map(({ choice, ...item }) => ({ ...item, checked: choice === chosen, onSelect: () => themeChoice.set(choice) }));
   return (
     <div class="account">
-      <Menu
-        label="Your account"
-        variant="ghost"
-        items={[...themes, "separator", { label: "Sign out", icon: "sign-out", onSelect: signOut }]}
-      >
+      <Menu variant="ghost" items={[...themes, "separator", { label: "Sign out", icon: "sign-out", onSelect: signOut }]}>
+        <span class="visually-hidden">Your account: </span>
         <span class="avatar">
           <Icon name="user" />
         </span>

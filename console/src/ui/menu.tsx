@@ -16,7 +16,8 @@ export interface MenuItem {
 }
 
 interface MenuProps {
-  label: string;
+  /** The accessible name. A button without text needs it. */
+  label?: string;
   items: (MenuItem | "separator" | false)[];
   variant?: ButtonProps["variant"];
   /** The content of the button. The default is three dots. */

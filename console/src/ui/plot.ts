@@ -30,11 +30,11 @@ function line(color: string): uPlot.Series {
     return gradient;
   };
   const isAlone = (plot: uPlot, index: number) => Array.from(plot.data[index] ?? []).filter((value) => value !== null).length === 1;
-  return { stroke: color, width: 1.75, fill, points: { show: isAlone, fill: color } };
+  return { stroke: color, width: 1.75, pxAlign: 0, fill, points: { show: isAlone, fill: color } };
 }
 
 export function createPlot(host: HTMLElement, { colors, height, isBinary, format, onPoint }: PlotOptions): uPlot {
-  const axis = { stroke: token("--text-muted"), font: `11px ${token("--font")}`, ticks: { show: false } };
+  const axis = { stroke: token("--text-muted"), font: `11px ${token("--font")}`, gap: 8, ticks: { show: false } };
   const resizer = new ResizeObserver(() => plot.setSize({ width: host.clientWidth, height }));
   const options: uPlot.Options = {
     width: host.clientWidth,
@@ -43,12 +43,12 @@ export function createPlot(host: HTMLElement, { colors, height, isBinary, format
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
-      x: { range: (_, min, max) => (plot.data[0].length === 1 ? [min - 3600, min + 3600] : [min, max]) },
+      x: { range: ({ data }, min, max) => (data[0].length === 1 ? [min - 3600, min + 3600] : [min, max]) },
       y: { range: (_, __, max) => [0, max > 0 ? max * 1.1 : 1] },
     },
     series: [{}, ...colors.map(token).map(line)],
     axes: [
-      { ...axis, size: 24, space: 80, grid: { show: false }, values: TIME_LABELS },
+      { ...axis, size: 24, space: 64, grid: { show: false }, values: TIME_LABELS },
       {
         ...axis,
         ...(isBinary && { incrs: POWERS_OF_TWO }),
