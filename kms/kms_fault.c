@@ -17,6 +17,7 @@ static const struct kms_trouble_names names[KMS_TROUBLES] = {
     [KMS_WRONG_KEY] = { "IncorrectKeyException", ERRC_INVALID, KEY_DAMAGED },
     [KMS_DAMAGED] = { "InvalidCiphertextException", ERRC_INVALID, KEY_DAMAGED },
     [KMS_BAD_POLICY] = { "MalformedPolicyDocumentException", ERRC_INVALID, KEY_WRONG_USAGE },
+    [KMS_POLICY_CHANGED] = { "PreconditionFailedException", ERRC_CONFLICT, KEY_WRONG_USAGE },
     [KMS_BAD_ALIAS] = { "InvalidAliasNameException", ERRC_INVALID, KEY_NOT_FOUND },
     [KMS_BAD_TAG] = { "TagException", ERRC_INVALID, KEY_WRONG_USAGE },
     [KMS_DRY_RUN] = { "DryRunOperationException", ERRC_INVALID, KEY_WRONG_USAGE },

@@ -21,6 +21,7 @@ enum kms_trouble {
     KMS_WRONG_KEY,
     KMS_DAMAGED,
     KMS_BAD_POLICY,
+    KMS_POLICY_CHANGED,
     KMS_BAD_ALIAS,
     KMS_BAD_TAG,
     KMS_DRY_RUN,

@@ -1,4 +1,5 @@
 /* The actions that make, show and change keys: their state, rotation, policy and tags. */
+#include "common/base/revision.h"
 #include "gateway/access/key_access.h"
 #include "gateway/s3/s3_request.h"
 #include "identity/store/users_view.h"
@@ -415,6 +416,13 @@ static bool rotation_run(struct kms_request *request)
 
 static bool policy_edit(struct kms_request *request, struct kms_change *change)
 {
+    const char *expected = NULL;
+    if (json_object_get(request->in, "IfRevision") != NULL && !request_text(request, "IfRevision", 1, REVISION_BYTES_MAX, &expected)) {
+        return false;
+    }
+    if (expected != NULL && !revision_matches(slice_str(expected), slice_str(kms_text(change->json, "policy")))) {
+        return kms_fail(&request->fault, KMS_POLICY_CHANGED, REVISION_MISMATCH);
+    }
     return policy_take(request, change->json, true);
 }
 
@@ -477,7 +485,7 @@ const struct kms_action kms_key_actions[] = {
     { "RotateKeyOnDemand", rotate_run, " KeyId ", true },
     { "ListKeyRotations", rotations_run, " KeyId IncludeKeyMaterial Limit Marker ", false },
     { "GetKeyPolicy", policy_show_run, " KeyId PolicyName ", false },
-    { "PutKeyPolicy", policy_put_run, " KeyId PolicyName Policy BypassPolicyLockoutSafetyCheck ", true },
+    { "PutKeyPolicy", policy_put_run, " KeyId PolicyName Policy IfRevision BypassPolicyLockoutSafetyCheck ", true },
     { "ListKeyPolicies", policies_run, " KeyId Limit Marker ", false },
     { "TagResource", tag_run, " KeyId Tags ", true },
     { "UntagResource", untag_run, " KeyId TagKeys ", true },

@@ -5,6 +5,7 @@
 #include "common/base/bytes.h"
 #include "common/base/checksum.h"
 #include "common/base/level.h"
+#include "common/base/revision.h"
 #include "common/messages/metadata_parts.h"
 
 #include <string.h>
@@ -633,6 +634,9 @@ static const struct later_field {
     LATER_FIELD(READER_PUT, 11, BOOL(meta_reader_put, is_operator)),
     LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, author, META_DOCUMENT_BYTES_MAX)),
     LATER_FIELD(OBJECTS_PACK, 11, SAME(pack_nonces)),
+    LATER_FIELD(DOCUMENT_PUT, 11, BYTES(meta_document_put, if_revision, REVISION_BYTES_MAX)),
+    LATER_FIELD(NOTIFICATION_PUT, 11, BYTES(meta_notification_put, if_revision, REVISION_BYTES_MAX)),
+    LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, if_revision, REVISION_BYTES_MAX)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 

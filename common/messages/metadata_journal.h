@@ -169,6 +169,7 @@ struct meta_notification_put {
     bool greets;
     uint32_t count;
     const struct meta_subscription *subscriptions; /* each target once */
+    struct slice if_revision;                      /* as in meta_document_put */
 };
 
 /* JOURNAL_TRIM: removes what all have read, and the oldest of what is beyond the limits; and watches that are not heard of. Ages go by the

@@ -381,7 +381,12 @@ struct meta_bucket_class { struct slice name; uint8_t class_k, class_m; }; /* co
 struct meta_bucket_lock_put { uint64_t bucket_id; struct meta_bucket_lock lock; };
 /* Insert, replace, or delete (`remove`; absent is fine). Result `detail`: 1 if there was one. INVALID beyond
  * META_DOCUMENTS_NAMED_MAX, and where a name is given to a kind without or the other way round. */
-struct meta_document_put { uint64_t bucket_id; struct meta_document document; bool remove; };
+struct meta_document_put {
+    uint64_t bucket_id;
+    struct meta_document document;
+    bool remove;
+    struct slice if_revision; /* unless empty: PRECONDITION if the stored document has another (common/base/revision.h). Level 11 */
+};
 
 /* Changes attributes of one version; others stay. NO_KEY, NO_VERSION as queries answer; a delete marker: NO_KEY with
  * `delete_marker`. Until it has ended, retention keeps its mode and only grows (LOCKED), but GOVERNANCE falls to `bypass`; BUCKET_STATE

@@ -78,6 +78,7 @@ struct meta_replication_put {
     uint32_t count;
     const struct meta_destination *destinations;
     struct slice author; /* of rules; empty: not known. From level 11 on, where FOREIGN says that a destination is another account's */
+    struct slice if_revision; /* as in meta_document_put */
 };
 
 /* REPLICATION_ACK: what has come of some versions, and how far the reader is. NO_KEY: it is not there; NO_BUCKET: with marks. */

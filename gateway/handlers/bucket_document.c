@@ -20,6 +20,7 @@
 #include "gateway/handlers/logging_check.h"
 #include "gateway/request/object/request_seal.h"
 #include "gateway/request/object/write_class.h"
+#include "gateway/request/request_revision.h"
 #include "gateway/s3/documents/s3_documents.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_listing.h"
@@ -247,6 +248,7 @@ static void put_propose(struct request *r, struct slice id)
 {
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
     command.document_put.bucket_id = r->bucket.id;
+    command.document_put.if_revision = request_revision_expected(r);
     command.document_put.document = (struct meta_document){ row_of(r)->kind, id, enc_slice(&r->out) };
     command.document_put.remove = r->out.len == 0;
     (void)request_propose(r, &command, put_decided); /* found again as r->calls */
@@ -290,7 +292,7 @@ static void logging_put(struct request *r)
     struct s3_logging logging;
     if (s3_logging_of(r->state, &logging)) {
         logging_check(r, &logging, put_checked);
-    } else if (record_is_logged(&r->bucket)) {
+    } else if (record_is_logged(&r->bucket) || request_revision_expected(r).len > 0) {
         put_checked(r);
     } else {
         put_answer(r); /* at any level */
@@ -324,7 +326,7 @@ static void put_parsed(struct request *r)
     struct slice id;
     if (id_read(r, row, &id) != S3_ERROR_NONE) {
         request_fail(r);
-    } else if (row->kind == META_DOC_ABAC && r->out.len == 0 && !has_abac(r)) {
+    } else if (row->kind == META_DOC_ABAC && r->out.len == 0 && !has_abac(r) && request_revision_expected(r).len == 0) {
         put_answer(r); /* at any level */
     } else if (row->kind == META_DOC_LOGGING) {
         logging_put(r);
@@ -407,6 +409,7 @@ static void get_asked(struct request *r)
         return;
     }
     struct slice document = call->op.documents.documents[0].value;
+    request_revision_header(r, document);
     (void)name_pins_take(&document);
     struct slice header = header_take(row, &document);
     if (header.len > 0) {
@@ -460,6 +463,7 @@ void bucket_document_delete(struct request *r)
     }
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
     command.document_put.bucket_id = r->bucket.id;
+    command.document_put.if_revision = request_revision_expected(r);
     command.document_put.remove = true;
     command.document_put.document = (struct meta_document){ row->kind, id, SLICE_EMPTY };
     (void)request_propose(r, &command, remove_decided); /* found again as r->calls */

@@ -9,6 +9,7 @@
 
 #include "common/base/level.h"
 #include "gateway/events/notification.h"
+#include "gateway/request/request_revision.h"
 
 static void put_decided(struct request *r)
 {
@@ -38,6 +39,7 @@ static void put_propose(struct request *r, const struct target_list *targets)
         return;
     }
     put->bucket_id = r->bucket.id;
+    put->if_revision = request_revision_expected(r);
     put->document = root->child != NULL ? enc_slice(&r->out) : SLICE_EMPTY;
     (void)request_propose(r, &command, put_decided); /* found again as r->calls */
 }
@@ -81,7 +83,7 @@ static bool asks_for_reads(const struct s3_xml_node *root)
 void bucket_notification_put(struct request *r)
 {
     const struct s3_xml_node *root = r->state;
-    if (root->child == NULL && (r->bucket.documents & META_DOC_BIT(META_DOC_NOTIFICATION)) == 0) {
+    if (root->child == NULL && (r->bucket.documents & META_DOC_BIT(META_DOC_NOTIFICATION)) == 0 && request_revision_expected(r).len == 0) {
         request_reply_empty(r, 200); /* at any level */
     } else if (asks_for_reads(root)) {
         request_level_ask(r, level_asked);

@@ -15,6 +15,7 @@
 #include "gateway/access/policy/policy.h"
 #include "gateway/access/policy/policy_edition.h"
 #include "gateway/request/access/request_accounts.h"
+#include "gateway/request/request_revision.h"
 #include "gateway/s3/documents/s3_xml_read.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 
@@ -42,6 +43,7 @@ static void change_propose(struct request *r, struct slice text)
 {
     struct meta_command command = { .type = META_CMD_DOCUMENT_PUT };
     command.document_put.bucket_id = r->bucket.id;
+    command.document_put.if_revision = request_revision_expected(r);
     command.document_put.document = (struct meta_document){ META_DOC_POLICY, SLICE_EMPTY, text };
     command.document_put.remove = text.len == 0;
     (void)request_propose(r, &command, change_decided); /* found again as r->calls */
@@ -178,6 +180,7 @@ static void get_asked(struct request *r)
         status_answer(r, reply->documents[0].value);
     } else {
         struct slice text = reply->documents[0].value;
+        request_revision_header(r, text);
         if (policy_mark_take(&text)) {
             (void)name_pins_take(&text);
         }

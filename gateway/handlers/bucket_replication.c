@@ -11,6 +11,7 @@
 #include "gateway/events/replication_rules.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/object/request_seal.h"
+#include "gateway/request/request_revision.h"
 
 #define AUTHOR_VALUES_BYTES (1u << 20) /* more than all headers of a request */
 
@@ -49,6 +50,7 @@ static void put_propose(struct request *r, const struct meta_command *command)
     arena_done(&r->values);
     struct meta_command *kept = r->state = request_zalloc(r, sizeof(*kept) + author.len);
     *kept = *command;
+    kept->replication_put.if_revision = request_revision_expected(r);
     kept->replication_put.author = slice_of(memcpy(kept + 1, author.data, author.len), author.len);
     enc_free(&author);
     (void)request_propose(r, kept, decided); /* found again as r->calls */
@@ -104,8 +106,9 @@ void bucket_replication_put(struct request *r)
 
 void bucket_replication_delete(struct request *r)
 {
-    const struct meta_command command = { .type = META_CMD_REPLICATION_PUT, .replication_put.bucket_id = r->bucket.id };
-    if ((r->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) == 0) {
+    const struct meta_command command = { .type = META_CMD_REPLICATION_PUT,
+                                          .replication_put = { .bucket_id = r->bucket.id, .if_revision = request_revision_expected(r) } };
+    if ((r->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION)) == 0 && command.replication_put.if_revision.len == 0) {
         request_reply_empty(r, 204); /* at any level */
     } else {
         (void)request_propose(r, &command, decided); /* found again as r->calls */

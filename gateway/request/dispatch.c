@@ -16,6 +16,7 @@
 #include "gateway/request/handler_request.h"
 #include "gateway/request/operations.h"
 #include "gateway/request/request_end.h"
+#include "gateway/request/request_revision.h"
 #include "gateway/request/request_span.h"
 #include "gateway/s3/s3_http_headers.h"
 #include "gateway/s3/s3_known_names.h"
@@ -232,6 +233,12 @@ static bool listing_waits(struct request *r)
     return !listing_turn_take(r->gateway->listings, &r->listing_turn, request_share_account(r), r->http->started_ns);
 }
 
+static bool changes_document(const struct handler *handler)
+{
+    return handler->start == bucket_document_put || handler->start == bucket_document_delete || handler->start == bucket_policy_put ||
+           handler->start == bucket_policy_delete || handler->start == bucket_replication_delete;
+}
+
 static void handler_run(struct request *r)
 {
     int64_t body_bytes = auth_payload_is_chunked(r->auth.payload) ? (int64_t)r->auth.decoded_bytes : r->http->content_length;
@@ -240,7 +247,8 @@ static void handler_run(struct request *r)
     if (ignored > 0) {
         (void)atomic_fetch_add(&r->gateway->ignored_headers, ignored); /* the old value is not needed */
     }
-    if (!known || s3_http_headers_check(&r->s3, body_bytes, &r->err) != S3_ERROR_NONE) {
+    if (!known || s3_http_headers_check(&r->s3, body_bytes, &r->err) != S3_ERROR_NONE ||
+        request_revision_check(r, r->s3.key.len == 0 && changes_document(handler_find(&r->s3))) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (!gateway_knows_transforms(r->gateway, r->http) && reads_stored_bytes(r->s3.operation)) {
         request_transforms_ask(r, handler_find(&r->s3)->start);

@@ -25,7 +25,7 @@
     ROW("Attach" noun "Policy", kind, NAMED, CHANGES, attach, noun "Name PolicyArn"),                        \
     ROW("Detach" noun "Policy", kind, NAMED, CHANGES, detach, noun "Name PolicyArn"),                        \
     ROW("ListAttached" noun "Policies", kind, NAMED, READS, attached_list, noun "Name PathPrefix" PAGE),     \
-    ROW("Put" noun "Policy", kind, NAMED, CHANGES, inline_put, noun "Name PolicyName PolicyDocument"),       \
+    ROW("Put" noun "Policy", kind, NAMED, CHANGES, inline_put, noun "Name PolicyName PolicyDocument IfRevision"), \
     ROW("Get" noun "Policy", kind, NAMED, READS, inline_get, noun "Name PolicyName"),                        \
     ROW("Delete" noun "Policy", kind, NAMED, CHANGES, inline_delete, noun "Name PolicyName"),                \
     ROW("List" noun "Policies", kind, NAMED, READS, inline_list, noun "Name" PAGE)
@@ -66,7 +66,7 @@ static const struct iam_action actions[] = {
     ROW("GetRole", ROLE, NAMED, READS, entity_get, "RoleName"),
     ROW("UpdateRole", ROLE, NAMED, MAKES, role_update, "RoleName Description MaxSessionDuration"),
     ROW("UpdateRoleDescription", ROLE, NAMED, MAKES, role_describe, "RoleName Description"),
-    ROW("UpdateAssumeRolePolicy", ROLE, NAMED, CHANGES, role_trust, "RoleName PolicyDocument"),
+    ROW("UpdateAssumeRolePolicy", ROLE, NAMED, CHANGES, role_trust, "RoleName PolicyDocument IfRevision"),
     ROWS_OF_HOLDER("Role", ROLE),
     ROWS_OF_BOUNDARY("Role", ROLE),
     ROWS_OF_TAGS("Role", ROLE, "Name"),
@@ -76,7 +76,7 @@ static const struct iam_action actions[] = {
     ROW("DeletePolicy", POLICY, NAMED, CHANGES, policy_delete, "PolicyArn"),
     ROW("ListPolicies", POLICY, ACCOUNT, READS, policy_list, "Scope OnlyAttached PathPrefix PolicyUsageFilter" PAGE),
     ROW("ListEntitiesForPolicy", POLICY, NAMED, READS, policy_holders, "PolicyArn EntityFilter PathPrefix PolicyUsageFilter" PAGE),
-    ROW("CreatePolicyVersion", POLICY, NAMED, MAKES, version_create, "PolicyArn PolicyDocument SetAsDefault"),
+    ROW("CreatePolicyVersion", POLICY, NAMED, MAKES, version_create, "PolicyArn PolicyDocument SetAsDefault IfRevision"),
     ROW("GetPolicyVersion", POLICY, NAMED, READS, version_get, "PolicyArn VersionId"),
     ROW("DeletePolicyVersion", POLICY, NAMED, CHANGES, version_delete, "PolicyArn VersionId"),
     ROW("SetDefaultPolicyVersion", POLICY, NAMED, CHANGES, version_choose, "PolicyArn VersionId"),

@@ -44,7 +44,7 @@ static bool trust_read(struct iam_call *call, const char *parameter)
 
 bool iam_role_trust(struct iam_call *call)
 {
-    return trust_read(call, "PolicyDocument");
+    return iam_revision_check(call, call->entity->text) && trust_read(call, "PolicyDocument");
 }
 
 /* ---- all three ---- */

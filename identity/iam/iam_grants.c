@@ -114,6 +114,9 @@ bool iam_inline_put(struct iam_call *call)
     if (!inline_find(call, &name, &index) || !iam_document_read(call, "PolicyDocument", POLICY_IDENTITY, &text)) {
         return false;
     }
+    if (!iam_revision_check(call, index < holder->inline_count ? holder->inlines[index].text : SLICE_EMPTY)) {
+        return false;
+    }
     if (index == IDENTITY_INLINE_MAX) {
         return iam_full(call, iam_word(call, "InlinePoliciesPer", holder->kind, ""), IDENTITY_INLINE_MAX);
     }

@@ -248,7 +248,8 @@ bool iam_version_create(struct iam_call *call)
                                      .created_ms = call->change->now_ms,
                                      .is_strict = true };
     bool is_default;
-    if (!iam_flag_read(call, "SetAsDefault", &is_default) || !iam_document_read(call, "PolicyDocument", POLICY_IDENTITY, &made.text)) {
+    if (!iam_flag_read(call, "SetAsDefault", &is_default) || !iam_document_read(call, "PolicyDocument", POLICY_IDENTITY, &made.text) ||
+        !iam_revision_check(call, policy->text)) {
         return false;
     }
     if (policy->other_count == IDENTITY_VERSIONS_MAX - 1) {

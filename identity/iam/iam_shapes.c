@@ -1,6 +1,7 @@
 #include "identity/iam/iam_shapes.h"
 
 #include "common/base/level.h"
+#include "common/base/revision.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_uri.h"
 #include "identity/iam/iam_policies.h"
@@ -200,4 +201,16 @@ bool iam_flag_read(struct iam_call *call, const char *parameter, bool *ret_flag)
     const bool ok = iam_choice_read(call, parameter, (const char *const[]){ "false", "true", NULL }, &index);
     *ret_flag = index == 1;
     return ok;
+}
+
+bool iam_revision_check(struct iam_call *call, struct slice document)
+{
+    const char *expected = query_text(call->query, "IfRevision");
+    if (expected == NULL) {
+        return true;
+    }
+    if (!revision_is_valid(slice_str(expected))) {
+        return query_fail(call->query, 400, "ValidationError", "IfRevision must be the SHA-256 of the document in hex, or none.");
+    }
+    return revision_matches(slice_str(expected), document) || query_fail(call->query, 412, "PreconditionFailed", REVISION_MISMATCH);
 }

@@ -22,6 +22,8 @@ bool iam_path_read(struct iam_call *call, const char *parameter, struct slice *p
 bool iam_new_name_read(struct iam_call *call, const char *parameter, struct slice *ret_name);
 bool iam_description_read(struct iam_call *call, struct slice *description); /* stays likewise */
 bool iam_document_read(struct iam_call *call, const char *parameter, enum policy_kind kind, struct slice *ret_text);
+/* The parameter IfRevision, against the document that is about to be replaced. */
+bool iam_revision_check(struct iam_call *call, struct slice document);
 /* "true" or "false", which is also what none means. */
 bool iam_flag_read(struct iam_call *call, const char *parameter, bool *ret_flag);
 /* Which of the words, behind which is NULL; none is the first. */

@@ -189,6 +189,8 @@ void apply_document_insert(struct apply *a, uint64_t bucket, const struct meta_d
 void apply_document_delete(struct apply *a, uint64_t bucket, const struct meta_document *document); /* likewise */
 void apply_documents_delete(struct apply *a, uint64_t bucket);                                      /* likewise, all rows */
 MUST_CHECK enum errc apply_document_put(struct apply *a, const struct meta_document_put *cmd);
+/* Loads the bucket. The outcome is PRECONDITION if a revision is given and the stored document of that kind and name has another. */
+MUST_CHECK enum errc apply_document_expect(struct apply *a, uint64_t bucket, const struct meta_document *document, struct slice revision);
 
 /* ---- apply_job.c ---- */
 MUST_CHECK enum errc apply_job_put(struct apply *a, const struct meta_job_put *cmd);

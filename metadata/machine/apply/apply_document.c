@@ -5,6 +5,7 @@
  * change of a document raises its revision, by which gateways know that what they remember is old.
  */
 #include "common/base/assert.h"
+#include "common/base/revision.h"
 #include "metadata/machine/machine_state.h"
 
 static void document_key(struct key *key, uint64_t bucket, const struct meta_document *document)
@@ -123,6 +124,34 @@ static enum errc document_remove(struct apply *a, const struct meta_document *do
     return rc;
 }
 
+static enum errc document_get(struct apply *a, uint64_t bucket, const struct meta_document *document, struct slice *ret_text)
+{
+    struct key key;
+    struct enc *value = machine_scratch(a->m);
+    *ret_text = SLICE_EMPTY;
+    document_key(&key, bucket, document);
+    enum errc rc = apply_get(a, &key, value);
+    if (rc != ERRC_OK) {
+        return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+    }
+    rc = record_bytes_decode(enc_slice(value), ret_text);
+    return rc == ERRC_OK ? ERRC_OK : record_error(a->e, rc, "a bucket's document");
+}
+
+enum errc apply_document_expect(struct apply *a, uint64_t bucket, const struct meta_document *document, struct slice revision)
+{
+    struct slice stored;
+    enum errc rc = apply_bucket_load(a, bucket);
+    if (rc != ERRC_OK || !apply_ok(a) || revision.len == 0) {
+        return rc;
+    }
+    rc = document_get(a, bucket, document, &stored);
+    if (rc == ERRC_OK && !revision_matches(revision, stored)) {
+        apply_outcome(a, META_PRECONDITION);
+    }
+    return rc;
+}
+
 enum errc apply_document_put(struct apply *a, const struct meta_document_put *cmd)
 {
     struct key key;
@@ -130,7 +159,7 @@ enum errc apply_document_put(struct apply *a, const struct meta_document_put *cm
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
-    enum errc rc = apply_bucket_load(a, cmd->bucket_id);
+    enum errc rc = apply_document_expect(a, cmd->bucket_id, &cmd->document, cmd->if_revision);
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }

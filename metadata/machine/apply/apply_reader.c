@@ -468,7 +468,11 @@ enum errc apply_notification_put(struct apply *a, const struct meta_notification
 {
     const struct meta_document document = { .kind = META_DOC_NOTIFICATION, .value = cmd->document };
     struct readers readers;
-    enum errc rc = readers_load_live(a, cmd->bucket_id, &readers);
+    enum errc rc = apply_document_expect(a, cmd->bucket_id, &document, cmd->if_revision);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
+    rc = readers_load_live(a, cmd->bucket_id, &readers);
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }

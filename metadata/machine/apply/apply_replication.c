@@ -243,7 +243,7 @@ enum errc apply_replication_put(struct apply *a, const struct meta_replication_p
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
-    enum errc rc = apply_bucket_load(a, cmd->bucket_id);
+    enum errc rc = apply_document_expect(a, cmd->bucket_id, &(struct meta_document){ .kind = META_DOC_REPLICATION }, cmd->if_revision);
     rc = rc == ERRC_OK && apply_ok(a) ? plan_get(a, &before) : rc;
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;

@@ -16,6 +16,9 @@
 
 unsigned admin_kms_fail(const struct kms_fault *fault, struct error *e)
 {
+    if (fault->trouble == KMS_POLICY_CHANGED) {
+        return server_fail(e, 412, fault->message);
+    }
     return fault->trouble == KMS_FINE ? 200
                                       : server_fail(e, http_status_of_refusal(kms_trouble_names(fault->trouble)->code), fault->message);
 }

@@ -350,6 +350,9 @@ unsigned admin_kms_key_change(const struct admin_query *query, json_t **ret_json
         if (changes[i].member != NULL && json_object_get(query->body, changes[i].member) != NULL) {
             (void)json_object_set(in, changes[i].parameter, json_object_get(query->body, changes[i].member));
         }
+        if (json_object_get(query->body, "if_revision") != NULL) {
+            (void)json_object_set(in, "IfRevision", json_object_get(query->body, "if_revision"));
+        }
         if (action_run(&verb, changes[i].action, in) && key_show(&verb, verb.id, ret_json) && changes[i].tells_buckets) {
             buckets_tell(&verb, *ret_json);
         }

@@ -8,6 +8,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/security/admin_identities.h"
+#include "server/admin/security/admin_revision.h"
 #include "server/server.h"
 
 static bool names_holder(const struct admin_query *query)
@@ -97,7 +98,7 @@ static json_t *policy_show(const struct admin_query *query, struct identity_set 
         *ret_status = identity_fail(e, 404, "there is no such policy: see 'cairn policy list', and 'cairn user show' for inline policies");
         return NULL;
     }
-    return json_pack("{s:o,s:o}", "name", identity_text_json(name), "policy", document);
+    return admin_revision_add(json_pack("{s:o,s:o}", "name", identity_text_json(name), "policy", document), text);
 }
 
 unsigned admin_policy_show(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -151,6 +152,9 @@ static unsigned inline_put(struct users_change *change, struct identity_document
         return identity_fail(change->e, 409, "a user or group can have at most %d inline policies", IDENTITY_INLINE_MAX);
     }
     if (status == 200) {
+        status = admin_revision_check(change, at < holder->inline_count ? holder->inlines[at].text : SLICE_EMPTY);
+    }
+    if (status == 200) {
         holder->inlines[at] = document;
         holder->inline_count += at == holder->inline_count ? 1 : 0;
     }
@@ -182,6 +186,10 @@ static unsigned put_decide(struct users_change *change)
     }
     if (found != NULL && found->canned) {
         return identity_fail(change->e, 409, "the policy '%s' is built in and cannot be changed: choose another name", name);
+    }
+    status = admin_revision_check(change, found != NULL ? found->text : SLICE_EMPTY);
+    if (status != 200) {
+        return status;
     }
     if (found != NULL && found->id.len > 0) { /* also where its old text cannot be read */
         change->target = *found;

@@ -1,6 +1,7 @@
 /* Admin verbs of roles: policies without keys, which those whom the role trusts take on for a while. */
 #include "common/base/duration.h"
 #include "server/admin/security/admin_identities.h"
+#include "server/admin/security/admin_revision.h"
 #include "server/server.h"
 
 #include <stdlib.h>
@@ -48,7 +49,7 @@ static json_t *role_show(const struct admin_query *query, struct identity_set *s
         *ret_status = identity_fail(e, 404, "there is no role '%.128s': see 'cairn role list'", name);
         return NULL;
     }
-    json_t *json = role_json(set, role);
+    json_t *json = admin_revision_add(role_json(set, role), role->text);
     if (role->text.len > 0) {
         (void)json_object_set_new(json, "trust", json_loadb((const char *)role->text.data, role->text.len, 0, NULL));
     }
@@ -122,6 +123,9 @@ static unsigned trust_decide(struct users_change *change)
                               json_object_get(change->query->body, "trust") == NULL &&
                               json_object_get(change->query->body, "trust_user") == NULL;
     unsigned status = identity_target(change, IDENTITY_ROLE, identity_body_text(change->query, "name"));
+    if (status == 200) {
+        status = admin_revision_check(change, change->target.text);
+    }
     status = status == 200 && !only_longest ? trust_take(change) : status;
     return status == 200 ? longest_take(change) : status;
 }

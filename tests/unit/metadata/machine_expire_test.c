@@ -16,7 +16,7 @@
 static struct meta_result rules_put(struct fixture *f, uint64_t bucket, bool remove)
 {
     struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT };
-    cmd.document_put = (struct meta_document_put){ bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, remove };
+    cmd.document_put = (struct meta_document_put){ bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, remove, SLICE_EMPTY };
     return fixture_apply(f, &cmd);
 }
 

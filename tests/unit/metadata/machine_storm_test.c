@@ -163,8 +163,9 @@ static void op_document(struct storm *s)
 {
     uint8_t kind = (uint8_t)(1 + below(s, META_DOC_COUNT - 1));
     struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT };
-    cmd.document_put = (struct meta_document_put){ s->buckets[below(s, BUCKETS)],
-                                                   { kind, slice_of("id", below(s, 3)), slice_str("text") }, below(s, 2) == 0 };
+    cmd.document_put = (struct meta_document_put){ .bucket_id = s->buckets[below(s, BUCKETS)],
+                                                   { kind, slice_of("id", below(s, 3)), slice_str("text") },
+                                                   below(s, 2) == 0 };
     (void)apply(s, &cmd);
 }
 
