@@ -25,6 +25,7 @@ struct preview {
     struct server *server;
     uint64_t bucket_id;
     uint64_t now_ms, until_ms, day_ms;
+    const char *draft; /* NULL: the stored rules */
     struct bucket_rules rules;
     bool of_uploads;
     struct slice key;             /* it is behind this version, or upload */
@@ -219,21 +220,31 @@ static enum errc page_look(struct preview *preview, json_t **ret_next, struct er
     return rc;
 }
 
+static unsigned rules_load(struct preview *preview, struct error *e)
+{
+    if (preview->draft != NULL) {
+        return bucket_rules_draft(slice_str(preview->draft), &preview->rules, e) == ERRC_OK ? 200 : 400;
+    }
+    if (bucket_rules_get(preview->server, preview->bucket_id, &preview->rules, e) != ERRC_OK) {
+        return 503;
+    }
+    if (preview->rules.document.op.documents.count == 0) {
+        return server_fail(e, 404, "the bucket has no lifecycle rules");
+    }
+    return preview->rules.unreadable ? server_fail(e, 409, "the bucket's lifecycle rules cannot be read: store them again") : 200;
+}
+
 static unsigned preview_run(struct preview *preview, const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     json_t *next = NULL;
-    enum errc rc = bucket_rules_get(preview->server, preview->bucket_id, &preview->rules, e);
-    if (rc == ERRC_OK && preview->rules.document.op.documents.count == 0) {
-        return server_fail(e, 404, "the bucket has no lifecycle rules");
+    const unsigned status = rules_load(preview, e);
+    if (status != 200) {
+        return status;
     }
-    if (rc == ERRC_OK && preview->rules.unreadable) {
-        return server_fail(e, 409, "the bucket's lifecycle rules cannot be read: store them again");
-    }
-    if (rc == ERRC_OK && !next_read(preview, admin_param(query, "after"))) {
+    if (!next_read(preview, admin_param(query, "after"))) {
         return server_fail(e, 400, "'after' must be the \"next\" value of the previous page");
     }
-    rc = rc == ERRC_OK ? page_look(preview, &next, e) : rc;
-    if (rc != ERRC_OK) {
+    if (page_look(preview, &next, e) != ERRC_OK) {
         json_decref(next);
         return 503;
     }
@@ -241,7 +252,7 @@ static unsigned preview_run(struct preview *preview, const struct admin_query *q
     return 200;
 }
 
-unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_json, struct error *e)
+static unsigned preview_answer(const struct admin_query *query, const char *draft, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
     char *end = NULL;
@@ -251,6 +262,7 @@ unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_j
     }
     struct preview *preview = mem_zalloc(sizeof(*preview));
     preview->server = server;
+    preview->draft = draft;
     preview->now_ms = env_wall_ms(server->env);
     preview->day_ms = server->options.lifecycle_day_s * UINT64_C(1000);
     preview->until_ms = preview->now_ms + days * preview->day_ms;
@@ -266,4 +278,18 @@ unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_j
     json_decref(preview->versions);
     mem_free(preview);
     return status;
+}
+
+unsigned admin_lifecycle_preview(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return preview_answer(query, NULL, ret_json, e);
+}
+
+unsigned admin_lifecycle_preview_draft(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const char *draft = json_string_value(json_object_get(query->body, "rules"));
+    if (draft == NULL) {
+        return server_fail(e, 400, "'rules' must be a string that holds a LifecycleConfiguration in XML");
+    }
+    return preview_answer(query, draft, ret_json, e);
 }

@@ -1,5 +1,6 @@
 #include "server/admin/buckets/bucket_rules.h"
 
+#include "gateway/s3/documents/s3_documents.h"
 #include "identity/store/users_change.h"
 #include "server/server.h"
 #include "service/job_call.h"
@@ -43,6 +44,27 @@ enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct buc
         return rc;
     }
     bucket_rules_read(ret, ret->document.op.documents.documents[0].value, job);
+    return ERRC_OK;
+}
+
+enum errc bucket_rules_draft(struct slice xml, struct bucket_rules *ret, struct error *e)
+{
+    struct s3_error_info refusal = S3_ERROR_INFO_INIT;
+    struct s3_xml_node *root;
+    *ret = (struct bucket_rules){ .act = false };
+    arena_init(&ret->arena, ARENA_BYTES);
+    if (s3_document_read_new(&ret->arena, xml, S3_XML_BYTES_MAX, &s3_document_lifecycle, &root, &refusal) != S3_ERROR_NONE) {
+        return error_set(e, ERRC_INVALID, "the rules are not valid: %s",
+                         refusal.message != NULL ? refusal.message : s3_error_text(refusal.code));
+    }
+    struct enc stored = ENC_INIT;
+    enc_u8(&stored, '\n'); /* the line for the minimum size of transitions, which keeps its default */
+    s3_xml_tree_write(&stored, root);
+    const struct slice document = arena_copy(&ret->arena, enc_slice(&stored));
+    enc_free(&stored);
+    if (document.data == NULL || lifecycle_rules_read(&ret->arena, document, &ret->rules) != S3_ERROR_NONE) {
+        return error_set(e, ERRC_INVALID, "the rules are too long");
+    }
     return ERRC_OK;
 }
 

@@ -25,6 +25,8 @@ struct bucket_rules {
 };
 
 MUST_CHECK enum errc bucket_rules_get(struct server *server, uint64_t bucket_id, struct bucket_rules *ret, struct error *e);
+/* Rules that are not stored, from the body of a PutBucketLifecycleConfiguration. Fails with INVALID. */
+MUST_CHECK enum errc bucket_rules_draft(struct slice xml, struct bucket_rules *ret, struct error *e);
 /* What bucket_rules_get() makes of the stored document and the bucket's job (NULL: it has none); *ret has its arena. */
 void bucket_rules_read(struct bucket_rules *ret, struct slice document, const struct meta_job *job);
 void bucket_rules_end(struct bucket_rules *rules);
