@@ -29,6 +29,7 @@ static enum s3_permission bucket_permission(enum s3_operation operation)
     case S3_OPERATION_HEAD_BUCKET:
     case S3_OPERATION_LIST_OBJECTS:
     case S3_OPERATION_LIST_OBJECTS_V2:
+    case S3_OPERATION_GET_BUCKET_ARCHIVE:
     case S3_OPERATION_LIST_OBJECT_VERSIONS:
     case S3_OPERATION_LIST_MULTIPART_UPLOADS: return S3_PERMISSION_READ;
     case S3_OPERATION_PUT_OBJECT:

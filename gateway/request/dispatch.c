@@ -101,6 +101,7 @@ static const struct handler handlers[] = {
     { S3_OPERATION_LISTEN_BUCKET_NOTIFICATION, bucket_watch, true, false },
     { S3_OPERATION_READ_BUCKET_CHANGES, bucket_changes, true, false },
     { S3_OPERATION_DELETE_BUCKET_CHANGES_READER, bucket_changes, true, false },
+    { S3_OPERATION_GET_BUCKET_ARCHIVE, bucket_archive, true, false },
     { S3_OPERATION_PUT_BUCKET_LOGGING, bucket_document_put, true, true },
     { S3_OPERATION_GET_BUCKET_LOGGING, bucket_document_get, true, false },
     { S3_OPERATION_GET_BUCKET_REPLICATION, bucket_document_get, true, false },
@@ -203,7 +204,8 @@ static bool parse_is_final(const struct request *r)
 static bool reads_stored_bytes(enum s3_operation operation)
 {
     return operation == S3_OPERATION_GET_OBJECT || operation == S3_OPERATION_HEAD_OBJECT || operation == S3_OPERATION_GET_PART ||
-           operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_UPLOAD_PART_COPY || operation == S3_OPERATION_RENAME_OBJECT;
+           operation == S3_OPERATION_COPY_OBJECT || operation == S3_OPERATION_UPLOAD_PART_COPY || operation == S3_OPERATION_RENAME_OBJECT ||
+           operation == S3_OPERATION_GET_BUCKET_ARCHIVE;
 }
 
 static bool is_listing(enum s3_operation operation)

@@ -135,6 +135,7 @@ struct request {
     struct request_meter meter;
     void *state;                   /* the handler's own */
     void (*cleanup)(struct request *r); /* runs once at the end, may be NULL: frees what `state` holds */
+    request_step *on_failure;           /* if set, request_fail() runs this instead of answering (inner_get.h) */
 
     unsigned status;
 
@@ -142,6 +143,7 @@ struct request {
     struct record_subject *subjects; /* besides its own */
     struct record_subject *kept;   /* its own, where that is not the last that it worked on */
     size_t kept_header_count;
+    unsigned record_number; /* 0, except during an inner_get */
     uint64_t sent_bytes;
     uint64_t read_ns, head_ns;     /* the end of its body, the head of a streamed answer; 0: none */
     bool has_written_size;

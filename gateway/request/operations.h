@@ -43,6 +43,7 @@ request_step bucket_replication_put;  /* bucket_replication.c: likewise */
 request_step bucket_replication_delete;
 request_step replica_attributes_put;  /* replica_request.c */
 request_step bucket_changes;     /* bucket_changes.c */
+request_step bucket_archive;     /* bucket_archive.c */
 request_step bucket_watch;       /* bucket_watch.c */
 request_step object_copy;        /* object_copy.c */
 request_step object_rename;      /* object_rename.c */

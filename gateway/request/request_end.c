@@ -318,6 +318,10 @@ static void subject_add(struct request *r)
 void request_fail(struct request *r)
 {
     ASSERT(r->err.code != S3_ERROR_NONE);
+    if (r->on_failure != NULL) {
+        r->on_failure(r);
+        return;
+    }
     unsigned status = s3_error_told_status(&r->err);
     r->scratch.limit_bytes = REQUEST_SCRATCH_BYTES + REFUSAL_BYTES; /* whatever has filled it, the refusal goes out */
     if (status == 500 && r->cause == NULL) { /* whoever refused it left only what the client is told */

@@ -88,6 +88,7 @@ void request_record_tell(struct request *r, uint64_t sent_bytes)
     s3.header_count = r->kept != NULL ? r->kept_header_count : s3.header_count;
     struct request_record record = {
         .s3 = &s3,
+        .number = r->record_number,
         .is_cut = r->cut,
         .http = r->http,
         .auth = &r->auth,

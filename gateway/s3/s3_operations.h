@@ -8,7 +8,7 @@
  * table covers the 119 operations of the service model, plus preflight, form upload and append, and the account's
  * public access block of S3 Control, whose names have \"Account\" in them to tell them from the bucket's, and the three calls
  * for tags that S3 Control has; and the three that read a bucket's journal, of which the first is MinIO's; and the one
- * by which another Cairn brings the tags and the lock of a replica.
+ * by which another Cairn brings the tags and the lock of a replica; and the download of a folder as an archive.
  *
  * Columns: enum, name, method, resource, query that selects, second query that must be present too,
  * header that selects, wave (9: refused on purpose), whether a handler exists (else 501), action.
@@ -160,6 +160,7 @@ enum s3_resource {
     X(READ_BUCKET_CHANGES, "ReadBucketChanges", "POST", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
     X(DELETE_BUCKET_CHANGES_READER, "DeleteBucketChangesReader", "DELETE", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
     X(REPLICATE_ATTRIBUTES, "ReplicateAttributes", "PUT", OBJECT, "replica", "", "", 4, true, "s3:ReplicateObject") \
+    X(GET_BUCKET_ARCHIVE, "GetBucketArchive", "GET", BUCKET, "cairn-archive", "", "", 5, true, "s3:ListBucket") \
     X(LIST_DIRECTORY_BUCKETS, "ListDirectoryBuckets", "GET", SERVICE, "max-directory-buckets", "", "", 9, false, "s3express:ListAllMyDirectoryBuckets") \
     X(CREATE_SESSION, "CreateSession", "GET", BUCKET, "session", "", "", 9, false, "s3express:CreateSession") \
     X(GET_OBJECT_TORRENT, "GetObjectTorrent", "GET", OBJECT, "torrent", "", "", 9, false, "s3:GetObjectTorrent") \

@@ -110,7 +110,7 @@ class Victim:
     def own_state(self):
         """Everything that the owner can read through S3, IAM and KMS."""
         answers = {row.name: call(self.up.port, self.owner, "GET", row.path, row.selector, self.headers_of(row))
-                   for row in self.operations if row.method == "GET" and row.name != "ListenBucketNotification"}
+                   for row in self.operations if row.method == "GET" and row.name not in ("ListenBucketNotification", "GetBucketArchive")}
         answers |= {(service, action): self.act(self.owner, service, action) for service in ("iam", "kms") for action in actions(service)
                     if action.startswith(("Get", "List", "Describe"))}
         return comparable(answers)

@@ -76,6 +76,10 @@ static enum renewal_verdict judge(struct access_renewal *renewal, const struct b
     if (verdict == RENEWAL_KEPT) {
         verdict = access_would_allow(r, caller, documents, &renewal->block) ? owner_judge(r, caller) : RENEWAL_LOST;
     }
+    if (verdict == RENEWAL_KEPT && renewal->caller != NULL) {
+        principal_unref(*renewal->caller);
+        *renewal->caller = principal_ref(caller);
+    }
     principal_unref(caller);
     return verdict;
 }

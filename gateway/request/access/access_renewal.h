@@ -25,6 +25,7 @@ struct access_renewal {
     struct arena arena;
     struct public_access_block block;
     enum renewal_verdict verdict;
+    struct principal **caller; /* optional: a reference that each renewal replaces with the caller's current principal */
 };
 
 /* After the request has been authorized. */

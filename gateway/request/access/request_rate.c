@@ -171,5 +171,6 @@ void request_rate_done(struct request *r)
     }
     if (rate->bought_bytes > 0) {
         rate_meters_return(r->gateway->rates, caller_of(r), rate->kind, rate->bought_bytes);
+        rate->bought_bytes = 0;
     }
 }

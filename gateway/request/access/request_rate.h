@@ -33,6 +33,6 @@ bool request_rate_download(struct request *r, uint64_t bytes);
 size_t request_rate_allow(struct request *r, size_t bytes, void (*next)(void *data), void *data);
 /* All of a small transfer moves now, and is paid by who comes next. */
 void request_rate_whole(struct request *r);
-void request_rate_done(struct request *r); /* with the request */
+void request_rate_done(struct request *r); /* with the request, or between two of its transfers */
 
 #endif

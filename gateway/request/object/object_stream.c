@@ -41,11 +41,9 @@ void object_stream_close(struct object_stream *stream)
     object_stream_unpin(stream);
 }
 
-static void stream_start(struct object_stream *stream)
+static void stream_cut(struct object_stream *stream)
 {
-    ASSERT(!stream->started);
-    stream->started = true;
-    stream->start(stream->request);
+    (stream->section != NULL ? stream->section->cut : request_cut)(stream->request);
 }
 
 /* ---- data from the nodes ---- */
@@ -58,13 +56,39 @@ static void stream_sent(void *data, struct http_request *http, enum errc code)
     struct object_stream *stream = data;
     stream->writing = false;
     if (code != ERRC_OK) {
-        request_cut(stream->request); /* the client left, or takes nothing any more */
+        stream_cut(stream); /* the client left, or takes nothing any more */
         return;
     }
     if (stream->reader != NULL) {
         object_reader_repay(stream->reader);
     }
     stream_pump(stream);
+}
+
+static void section_write(struct object_stream *stream, const struct http_part *parts, size_t count, bool is_first)
+{
+    struct object_section *section = stream->section;
+    struct http_part all[SEND_PARTS_MAX + 1] = { { section->preamble, NULL } };
+    size_t all_count = is_first ? 1 : 0;
+    for (size_t i = 0; i < count; i++) {
+        section->crc = crc32_ieee_update(section->crc, parts[i].bytes.data, parts[i].bytes.len);
+        all[all_count++] = parts[i];
+    }
+    http_body_write(stream->request->http, all, all_count, stream_sent, stream);
+}
+
+static void stream_write(struct object_stream *stream, const struct http_part *parts, size_t count)
+{
+    const bool is_first = !stream->started;
+    stream->started = stream->writing = true;
+    if (stream->section != NULL) {
+        section_write(stream, parts, count, is_first);
+        return;
+    }
+    if (is_first) {
+        stream->start(stream->request);
+    }
+    http_body_write(stream->request->http, parts, count, stream_sent, stream);
 }
 
 static void stream_ready(void *data)
@@ -78,9 +102,9 @@ void object_stream_fail(struct object_stream *stream, enum errc code)
 {
     struct request *r = stream->request;
     struct error story = *object_reader_error(stream->reader);
-    if (r->replied) {
+    if (stream->section != NULL ? stream->started : r->replied) {
         request_cause_errc(r, code, &story);
-        request_cut(r);
+        stream_cut(stream);
         return;
     }
     request_fail_errc(r, code, &story);
@@ -153,15 +177,11 @@ static void stream_pump(struct object_stream *stream)
     }
     stream->reading = code == ERRC_WOULD_BLOCK;
     if (count > 0) {
-        if (!stream->started) {
-            stream_start(stream);
-        }
-        stream->writing = true;
-        http_body_write(stream->request->http, parts, count, stream_sent, stream);
+        stream_write(stream, parts, count);
         parts_drop(parts, count); /* HTTP has its own references */
     } else if (stream->at_end) {
         ASSERT(stream->sent == stream->length);
-        request_finish(stream->request);
+        (stream->section != NULL ? stream->section->finish : request_finish)(stream->request);
     } else if (stream->reading) {
         object_reader_repay(stream->reader); /* no write is under way that would do it */
     }
@@ -183,7 +203,7 @@ static void stream_check(struct task *task)
     struct object_stream *stream = container_of(container_of(task, struct timer, task), struct object_stream, check_timer);
     struct request *r = stream->request;
     if (object_stream_hinders(stream, stream->writing || stream->unpaid.bytes.len > 0, http_acked_bytes(r->http))) {
-        request_cut(r);
+        stream_cut(stream);
         return;
     }
     timer_start(r->executor, &stream->check_timer, OBJECT_STREAM_CHECK_MS);
@@ -234,12 +254,10 @@ static void stream_inline(struct object_stream *stream, struct slice bytes)
         return;
     }
     request_rate_whole(stream->request);
-    stream_start(stream);
     stream->at_end = true;
     stream->sent = bytes.len;
-    stream->writing = true;
     struct http_part part = { bytes, NULL }; /* lives until the request ends, after on_written */
-    http_body_write(stream->request->http, &part, 1, stream_sent, stream);
+    stream_write(stream, &part, 1);
 }
 
 void object_stream_send(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,

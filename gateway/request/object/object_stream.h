@@ -18,9 +18,17 @@
 
 #define OBJECT_STREAM_CHECK_MS 1000 /* of somebody who takes bytes slowly */
 
+/* For an object that is only a section of the response. */
+struct object_section {
+    struct slice preamble;      /* sent with the first bytes, and not at all if they cannot be read */
+    uint32_t crc;               /* the CRC-32 of the object's bytes so far */
+    request_step *finish, *cut; /* instead of request_finish() and request_cut() */
+};
+
 struct object_stream {
     struct request *request;     /* set by the caller, the rest zero */
     struct request_seal seal;    /* read, opened and unpacked by the caller */
+    struct object_section *section; /* set by the caller; NULL: the object is the whole response */
 
     struct session_read pin;
     bool pinned;
@@ -47,7 +55,7 @@ void object_stream_unpin(struct object_stream *stream);
  *
  * more    how to ask for what lies beyond it (object_reader.h); copied
  * range   not empty; as the extents count
- * start   sends the head, once: at the first bytes
+ * start   sends the head, once: at the first bytes. NULL for a section
  */
 void object_stream_send(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
                         const struct s3_range *range, request_step *start);

@@ -35,7 +35,7 @@ NO_BUCKET = """
     PutObjectRetention GetObjectRetention PutObjectLegalHold GetObjectLegalHold UpdateObjectEncryption
     PutObjectAnnotation GetObjectAnnotation ListObjectAnnotations DeleteObjectAnnotation PostObject Preflight CreateSession
     ListTagsForResource TagResource UntagResource
-    ListenBucketNotification ReadBucketChanges DeleteBucketChangesReader ReplicateAttributes
+    ListenBucketNotification ReadBucketChanges DeleteBucketChangesReader ReplicateAttributes GetBucketArchive
     PutBucketVersioning GetBucketVersioning PutBucketTagging GetBucketTagging DeleteBucketTagging PutBucketAcl GetBucketAcl
     PutBucketCors GetBucketCors DeleteBucketCors PutBucketWebsite GetBucketWebsite DeleteBucketWebsite
     PutBucketOwnershipControls GetBucketOwnershipControls DeleteBucketOwnershipControls

@@ -1,0 +1,362 @@
+/*
+ * GetBucketArchive: the objects under a prefix as one ZIP archive (docs/features/archives.md).
+ *
+ *   a page is listed -> head -> each of its objects (inner_get.h) -> the next page ... -> the report of refusals -> the directory
+ *
+ * r->out collects the bytes between two objects. The directory comes last, so a response that is cut is never a valid archive.
+ */
+#include "gateway/request/operations.h"
+
+#include "common/base/safe_text.h"
+#include "common/base/zip_name.h"
+#include "common/base/zip_writer.h"
+#include "gateway/request/access/access_renewal.h"
+#include "gateway/request/gateway_state.h"
+#include "gateway/request/object/inner_get.h"
+#include "gateway/s3/s3_uri.h"
+
+#define REPORT_NAME            "CAIRN-ERRORS.txt"
+#define REPORT_BYTES_MAX       (1U << 20) /* further refusals are only counted */
+#define PAGE_KEYS              250
+#define PAGE_ARENA_BYTES       (4U << 20)
+#define FLUSH_BYTES            (64U << 10)
+#define PAUSE_MS               100
+#define PAUSES_MAX             600          /* in a row */
+#define DIRECTORIES_BYTES_MAX  (256U << 20) /* for all archives of the process */
+#define DIRECTORY_EXEMPT_BYTES (256U << 10) /* so that huge archives cannot break small ones */
+
+static atomic_size_t directories_bytes;
+
+struct archive_page {
+    struct meta_op op;
+    struct arena arena;
+    uint32_t at;
+};
+
+struct archive {
+    struct inner_get get;
+    struct request *request;
+    struct slice prefix, folder_name;
+    size_t folder_bytes; /* of the prefix, through its last slash */
+    struct archive_page page;
+    struct access_renewal renewal;
+    struct principal *caller;
+    struct timer next_step;
+    unsigned pause_count;
+
+    struct zip_writer zip;
+    struct zip_entry entry;
+    struct enc entry_name, report;
+    size_t entry_at;      /* where the entry's header begins in r->out */
+    size_t counted_bytes; /* in directories_bytes */
+    uint64_t refused_count;
+    bool is_complete;
+};
+
+static void archive_step(struct archive *archive);
+
+static void archive_cut(struct archive *archive, const char *cause)
+{
+    request_cause(archive->request, cause);
+    request_cut(archive->request);
+}
+
+static void on_next_step(struct task *task)
+{
+    archive_step(container_of(task, struct archive, next_step.task));
+}
+
+static void archive_pause(struct archive *archive)
+{
+    if (++archive->pause_count > PAUSES_MAX) {
+        archive_cut(archive, "the archive has made no progress for a minute");
+    } else {
+        timer_start(archive->request->executor, &archive->next_step, PAUSE_MS);
+    }
+}
+
+static void on_flushed(void *data, struct http_request *http, enum errc code)
+{
+    struct archive *archive = data;
+    (void)http;
+    enc_reset(&archive->request->out);
+    if (code != ERRC_OK) {
+        request_cut(archive->request);
+    } else if (archive->is_complete) {
+        request_finish(archive->request);
+    } else {
+        archive_step(archive);
+    }
+}
+
+static void archive_flush(struct archive *archive)
+{
+    struct request *r = archive->request;
+    http_body_write(r->http, &(struct http_part){ enc_slice(&r->out), NULL }, 1, on_flushed, archive);
+}
+
+/* ---- objects ---- */
+
+static struct slice current_key(const struct archive *archive)
+{
+    return archive->page.op.list.entries[archive->page.at].key;
+}
+
+static struct slice entry_name_make(struct archive *archive, bool is_empty)
+{
+    const struct slice rest = slice_skip(current_key(archive), archive->folder_bytes);
+    struct enc path = ENC_INIT;
+    enc_raw(&path, archive->folder_name.data, archive->folder_name.len);
+    enc_u8(&path, '/');
+    enc_raw(&path, rest.data, rest.len);
+    enc_reset(&archive->entry_name);
+    zip_name_write(&archive->entry_name, enc_slice(&path), is_empty);
+    enc_free(&path);
+    return enc_slice(&archive->entry_name);
+}
+
+static void on_object_opened(struct request *r)
+{
+    struct archive *archive = r->state;
+    const struct meta_row *row = &archive->get.reply.row;
+    archive->entry =
+        (struct zip_entry){ .name = entry_name_make(archive, row->size == 0), .size_bytes = row->size, .mtime_ms = row->mtime_ms };
+    zip_writer_begin(&archive->zip, &archive->entry);
+    inner_get_send(r, enc_slice(&r->out));
+}
+
+static void entry_end(struct archive *archive)
+{
+    if (archive->entry.size_bytes > 0) {
+        enc_reset(&archive->request->out); /* it was the preamble */
+    }
+    archive->entry.crc = archive->get.section.crc;
+    zip_writer_end(&archive->zip, &archive->entry);
+    (void)atomic_fetch_add(&directories_bytes, archive->zip.entries.len - archive->counted_bytes);
+    archive->counted_bytes = archive->zip.entries.len;
+}
+
+static void refusal_note(struct archive *archive)
+{
+    archive->refused_count++;
+    if (archive->report.len < REPORT_BYTES_MAX) {
+        safe_text_terminal(&archive->report, current_key(archive));
+        enc_format(&archive->report, "\t%s\n", archive->get.reason);
+    }
+}
+
+static void on_object_done(struct request *r, enum inner_get_result result)
+{
+    struct archive *archive = r->state;
+    switch (result) {
+    case INNER_GET_SENT:
+        entry_end(archive);
+        break;
+    case INNER_GET_REFUSED:
+        r->out.len = archive->entry_at;
+        refusal_note(archive);
+        break;
+    case INNER_GET_BUSY:
+        r->out.len = archive->entry_at;
+        archive_pause(archive);
+        return;
+    case INNER_GET_BROKEN:
+        archive_cut(archive, archive->get.reason);
+        return;
+    }
+    archive->pause_count = 0;
+    archive->page.at++;
+    executor_post(r->executor, &archive->next_step.task); /* the callers of this function still refer to the old stream */
+}
+
+static void on_renewed(struct request *r, enum renewal_verdict verdict)
+{
+    switch (verdict) {
+    case RENEWAL_KEPT:
+        archive_step(r->state);
+        break;
+    case RENEWAL_UNKNOWN:
+        archive_pause(r->state);
+        break;
+    case RENEWAL_LOST:
+        archive_cut(r->state, "the caller has lost the right to list the bucket");
+        break;
+    }
+}
+
+static void object_next(struct archive *archive)
+{
+    if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && atomic_load(&directories_bytes) > DIRECTORIES_BYTES_MAX) {
+        archive_cut(archive, "the archives that are being downloaded have too many objects together");
+    } else if (access_renewal_is_due(&archive->renewal)) {
+        access_renewal_start(&archive->renewal);
+    } else {
+        archive->entry_at = archive->request->out.len;
+        inner_get_start(archive->request, current_key(archive), archive->caller);
+    }
+}
+
+/* ---- pages ---- */
+
+static void head_send(struct archive *archive)
+{
+    struct request *r = archive->request;
+    struct enc disposition = ENC_INIT;
+    enc_format(&disposition, "attachment; filename*=UTF-8''");
+    s3_uri_encode(&disposition, archive->folder_name, false);
+    enc_format(&disposition, ".zip");
+    (void)request_header(r, "Content-Disposition", enc_slice(&disposition)); /* encoded, so it is valid */
+    enc_free(&disposition);
+    request_header_str(r, "Content-Type", "application/zip");
+    request_header_str(r, "Cache-Control", "no-store");
+    request_header_str(r, "X-Accel-Buffering", "no");
+    request_reply_start(r, 200, (uint64_t)HTTP_LENGTH_UNKNOWN);
+}
+
+static void page_fail(struct archive *archive, const struct meta_op *op)
+{
+    if (archive->request->replied) {
+        archive_cut(archive, "the bucket could not be listed to its end");
+    } else if (op->status != ERRC_OK) {
+        request_fail_errc(archive->request, op->status, &op->error);
+    } else {
+        request_fail_outcome(archive->request, (enum meta_outcome)op->list.outcome);
+    }
+}
+
+static void on_page(struct meta_op *op)
+{
+    struct archive *archive = op->data;
+    if (op->status != ERRC_OK || op->list.outcome != META_OK) {
+        page_fail(archive, op);
+        return;
+    }
+    if (!archive->request->replied) {
+        head_send(archive);
+    }
+    archive_step(archive);
+}
+
+static void page_ask(struct archive *archive, struct slice marker)
+{
+    struct request *r = archive->request;
+    const struct meta_query query = {
+        .type = META_QRY_LIST, .bucket_id = r->bucket.id, .prefix = archive->prefix, .marker = marker, .limit = PAGE_KEYS
+    };
+    archive->page.at = 0;
+    arena_init(&archive->page.arena, PAGE_ARENA_BYTES);
+    meta_op_init(&archive->page.op, r->executor, &archive->page.arena, on_page, archive);
+    meta_read(request_store(r)->meta, &archive->page.op, &query);
+}
+
+static void page_release(struct archive_page *page)
+{
+    meta_op_release(&page->op);
+    arena_done(&page->arena);
+}
+
+static void page_next(struct archive *archive)
+{
+    ASSERT(archive->page.at > 0); /* a truncated page is never empty */
+    const struct slice last = archive->page.op.list.entries[archive->page.at - 1].key;
+    struct enc marker = ENC_INIT;
+    enc_raw(&marker, last.data, last.len);
+    page_release(&archive->page);
+    page_ask(archive, enc_slice(&marker));
+    enc_free(&marker);
+}
+
+/* ---- the whole ---- */
+
+static void ending_send(struct archive *archive)
+{
+    if (archive->refused_count > 0) {
+        enc_format(&archive->report, "\nObjects that are missing from this archive: %llu\n", (unsigned long long)archive->refused_count);
+        zip_writer_add(&archive->zip, REPORT_NAME, enc_slice(&archive->report));
+        archive->refused_count = 0;
+    }
+    archive->is_complete = zip_writer_directory(&archive->zip, FLUSH_BYTES);
+    archive_flush(archive);
+}
+
+static void archive_step(struct archive *archive)
+{
+    struct request *r = archive->request;
+    const struct meta_list_reply *list = &archive->page.op.list;
+    if (request_gone(r) || atomic_load(&r->gateway->stops)) {
+        request_cut(r);
+    } else if (r->out.len >= FLUSH_BYTES) {
+        archive_flush(archive);
+    } else if (archive->page.at < list->count) {
+        object_next(archive);
+    } else if (list->truncated) {
+        page_next(archive);
+    } else {
+        ending_send(archive);
+    }
+}
+
+static void archive_cleanup(struct request *r)
+{
+    struct archive *archive = r->state;
+    (void)atomic_fetch_sub(&directories_bytes, archive->counted_bytes);
+    page_release(&archive->page);
+    principal_unref(archive->caller);
+    zip_writer_free(&archive->zip);
+    enc_free(&archive->entry_name);
+    enc_free(&archive->report);
+}
+
+static enum s3_error request_check(struct request *r, struct slice prefix)
+{
+    if (r->auth.is_v2) { /* it does not sign the query, so a URL for a listing could be turned into one for the content */
+        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "A request for an archive must use Signature Version 4.");
+    }
+    if (prefix.len > KEY_BYTES_MAX || !s3_utf8_valid(prefix)) {
+        return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The prefix must be valid UTF-8 of at most 1,024 bytes.");
+    }
+    /* A policy may allow a listing only with a delimiter or with max-keys, which would have no effect here. */
+    for (size_t i = 0; i < r->s3.param_count; i++) {
+        const struct slice name = r->s3.params[i].name;
+        if (!slice_equal_str(name, "cairn-archive") && !slice_equal_str(name, "prefix") && !s3_name_starts(name, "x-")) {
+            return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The only parameter of an archive is prefix.");
+        }
+    }
+    return S3_ERROR_NONE;
+}
+
+/* All entries are in one folder, named after the last one in the prefix or else after the bucket. No key can thus replace the report. */
+static void folder_find(struct archive *archive)
+{
+    for (size_t at = 0; at < archive->prefix.len; at++) {
+        if (archive->prefix.data[at] == '/') {
+            archive->folder_name = slice_of(archive->prefix.data + archive->folder_bytes, at - archive->folder_bytes);
+            archive->folder_bytes = at + 1;
+        }
+    }
+    if (archive->folder_name.len == 0) {
+        archive->folder_name = archive->request->s3.bucket;
+    }
+}
+
+void bucket_archive(struct request *r)
+{
+    const struct s3_param *prefix = s3_param_get(&r->s3, "prefix");
+    struct archive *archive = r->state = request_zalloc(r, sizeof(*archive));
+    archive->prefix = prefix != NULL ? prefix->value : SLICE_EMPTY;
+    if (request_check(r, archive->prefix) != S3_ERROR_NONE) {
+        request_fail(r);
+        return;
+    }
+    r->cleanup = archive_cleanup;
+    archive->request = r;
+    archive->get.opened = on_object_opened;
+    archive->get.done = on_object_done;
+    archive->next_step.task.run = on_next_step;
+    archive->zip.out = &r->out;
+    archive->caller = principal_ref(r->auth.principal);
+    access_renewal_init(&archive->renewal, r, on_renewed);
+    archive->renewal.caller = &archive->caller;
+    folder_find(archive);
+    page_ask(archive, SLICE_EMPTY);
+}
