@@ -76,18 +76,19 @@ cairn_module(cairn_service FOLDERS service LINK cairn_handlers cairn_secrets)
 cairn_module(cairn_upkeep FOLDERS upkeep LINK cairn_gateway_data)
 cairn_module(cairn_jobs FOLDERS jobs jobs/inventory jobs/lifecycle LINK cairn_service PkgConfig::JANSSON)
 cairn_module(cairn_http_client FOLDERS remote/http LINK cairn_io cairn_auth PkgConfig::JANSSON PkgConfig::CURL)
-cairn_module(cairn_journal FOLDERS journal journal/targets telemetry LINK cairn_jobs cairn_remote target_headers PkgConfig::HIREDIS ${CMAKE_DL_LIBS})
+cairn_module(cairn_audit_search FOLDERS telemetry/search LINK cairn_s3 PkgConfig::JANSSON)
+cairn_module(cairn_journal FOLDERS journal journal/targets telemetry LINK cairn_audit_search cairn_jobs cairn_remote target_headers PkgConfig::HIREDIS ${CMAKE_DL_LIBS})
 cairn_module(cairn_remote FOLDERS remote LINK cairn_io PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_functions FOLDERS journal/functions LINK cairn_journal)
 cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster tools/cli/command tools/cli/objects tools/cli/security tools/bench
-             LINK cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
+             LINK cairn_audit_search cairn_remote cairn_io cairn_rpc PkgConfig::JANSSON cairn_http_client cairn_auth)
 cairn_module(cairn_apply FOLDERS tools/cli/apply LINK cairn_tools PkgConfig::YAML)
 cairn_module(cairn_top FOLDERS tools/cli/top LINK cairn_tools PkgConfig::NCURSES)
 cairn_module(cairn_identity FOLDERS identity/store identity/federation identity/iam LINK cairn_service cairn_remote)
 cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_journal)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
-                                  server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/security
+                                  server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
                                   server/console server/minio server/s3_port server/start
              LINK cairn_replication cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)

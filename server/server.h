@@ -53,6 +53,7 @@ struct server_s3 {
     struct http_front *front;
     struct http_front *website;        /* NULL: not asked for */
     struct trace *trace;
+    struct traffic_history *traffic;
     struct access_log *access_log;
 };
 
@@ -125,6 +126,7 @@ struct server {
     _Atomic(struct server_jobs *) jobs;             /* server_jobs.h */
     _Atomic(struct server_journal *) journal;       /* server_journal.h */
     struct server_logs *logs;                       /* server_logs.h; NULL in a storage node */
+    struct survey_desk *surveys;                    /* cluster/survey_desk.h */
 
     struct http_tls *tls;
     struct server_s3 s3;               /* start/s3_start.c; of a gateway */

@@ -51,7 +51,9 @@ static FIELDS(node_heartbeat,
 static FIELDS(disk_id, RAW(disk_id, bytes));
 static FIELDS(node_heartbeat_reply,
     U64(node_heartbeat_reply, map_revision),
-    { .kind = FIELD_BOOL, .at = offsetof(struct node_heartbeat_reply, leads), .most = UINT8_MAX }, /* any byte but 0 */
+    FLAGS, /* below level 11, any byte but 0 means `leads` */
+    FLAG(node_heartbeat_reply, leads),
+    FLAG(node_heartbeat_reply, has_questions),
     LIST(node_heartbeat_reply, voter_count, voters, CLUSTER_VOTERS_MAX, cluster_voter),
     LIST(node_heartbeat_reply, away_count, away, CLUSTER_AWAY_MAX, disk_id));
 

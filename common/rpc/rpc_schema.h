@@ -70,6 +70,8 @@
     X(CREDENTIALS_GET,      0x0309, ROLES_DATA,     SAFE, SMALL) /* reply: the credentials of a voter that has them open */ \
     X(SHARES_GET,           0x030a, ROLES_VOTER,    SAFE, SMALL) /* reply: a voter's file of shares */                  \
     X(SHARES_PUT,           0x030b, ROLES_VOTER,    ONCE, SMALL) /* head: the hash of that file, and a new one */       \
+    X(SURVEY_ASK,           0x0318, ROLES_VOTER,    SAFE, SMALL) /* head: the leader's question; reply: a voter's answer */ \
+    X(SURVEY_PULL,          0x0319, ROLES_GATEWAY,  ONCE, SMALL) /* head: a gateway's answer; reply: the next question */ \
     X(CLUSTER_GREET,        0x030c, ROLES_MEMBER,   SAME, SMALL) /* addresses of voters, and the certificate authority */ \
     X(AUTHORITY_OFFER,      0x030d, ROLES_STRANGER, SAME, SMALL) /* head: CA certificates that a restored voter may lack */ \
     X(KEY_COPY_PUT,         0x030e, ROLES_DATA,     SAME, SMALL) /* a storage node keeps a KMS record on one disk */    \

@@ -18,6 +18,7 @@
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/damage_report.h"
 #include "server/cluster/dir_change.h"
+#include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 #include "service/cluster_duty.h"
 
@@ -46,6 +47,7 @@ struct cluster_heartbeat {
     uint64_t started_ms;
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
+    struct survey_pull pull;       /* counts in `told` while it runs */
     unsigned told;                 /* tales without an answer, and the damage that is being told */
     bool stopping;                 /* the last answer wakes `stopped` */
     struct task stop_task;
@@ -109,6 +111,9 @@ static void on_told(struct rpc_call *call)
         }
         if (reply->leads) {
             cluster_hand_leader(beat->server, tale->voter, tale->channel);
+        }
+        if (reply->has_questions && survey_pull_start(&beat->pull, beat->server, tale->channel, told_less, beat)) {
+            beat->told++;
         }
         if (reply->leads && damage != NULL && !beat->stopping && damage_report_tell(damage, tale->channel, told_less, beat)) {
             beat->told++;
@@ -209,6 +214,7 @@ static void stop_there(struct task *task)
 {
     struct cluster_heartbeat *beat = container_of(task, struct cluster_heartbeat, stop_task);
     beat->stopping = true;
+    survey_pull_stop(&beat->pull);
     if (beat->told == 0) {
         waiter_wake(&beat->stopped, ERRC_OK);
     }

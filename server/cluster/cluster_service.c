@@ -16,6 +16,7 @@
 #include "server/cluster/keys/process_keys.h"
 #include "server/cluster/keys/voter_shares.h"
 #include "server/cluster/roles/server_background.h"
+#include "server/cluster/survey_desk.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -271,6 +272,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     reply->leads = voter_leads(server->voter);
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
         cluster_away_fill(server, reply);
+        reply->has_questions = server->surveys != NULL && survey_desk_has_questions(server->surveys, call->peer->node);
     }
     (void)pthread_mutex_lock(&server->cluster->guard);
     voters_fill(server->cluster, reply->voters, &reply->voter_count);
@@ -333,6 +335,10 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
     case RPC_REPAIR_ASK:
     case RPC_REPAIR_REPORT:
         background_crew_call(atomic_load(&server->background), call);
+        return;
+    case RPC_SURVEY_ASK:
+    case RPC_SURVEY_PULL:
+        survey_desk_serve(server->surveys, call);
         return;
     case RPC_CLUSTER_CLOCK:
         rpc_call_finish(call, cluster_clock_answer(server, call));

@@ -148,8 +148,19 @@ static bool line_wanted(const struct trace_line *line, const struct trace_filter
            (filter->status == NULL || strncmp(status, filter->status, length) == 0);
 }
 
+uint64_t trace_instance(const struct trace *trace)
+{
+    return trace->instance;
+}
+
 json_t *trace_answer(struct trace *trace, bool has_after, uint64_t after, const struct trace_filter *filter)
 {
+    return trace_answer_within(trace, has_after, after, filter, SIZE_MAX);
+}
+
+json_t *trace_answer_within(struct trace *trace, bool has_after, uint64_t after, const struct trace_filter *filter, size_t bytes_max)
+{
+    size_t bytes = 0;
     json_t *lines = json_array();
     atomic_store(&trace->on_until_ns, env_now_ns(trace->env) + TRACE_ON_NS);
     (void)pthread_mutex_lock(&trace->lock);
@@ -157,10 +168,11 @@ json_t *trace_answer(struct trace *trace, bool has_after, uint64_t after, const 
     uint64_t from = has_after && after < trace->next ? after + 1 : trace->next;
     uint64_t dropped = from < trace->first ? trace->first - from : 0;
     from += dropped;
-    for (; from < trace->next && json_array_size(lines) < TRACE_ANSWER_LINES; from++) {
+    for (; from < trace->next && json_array_size(lines) < TRACE_ANSWER_LINES && bytes < bytes_max; from++) {
         const struct trace_line *line = &trace->lines[from % TRACE_LINES_MAX];
         if (line_wanted(line, filter)) {
             (void)json_array_append_new(lines, json_loads(line->json, 0, NULL));
+            bytes += line->bytes;
         }
     }
     bool more = from < trace->next;

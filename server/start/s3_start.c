@@ -10,6 +10,7 @@
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/metrics/trace.h"
+#include "server/metrics/traffic_history.h"
 #include "server/minio/minio_door.h"
 #include "server/s3_port/query_door.h"
 #include "server/s3_port/site_door.h"
@@ -162,6 +163,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     if (server->s3.gateway == NULL) {
         return error_set(e, ERRC_INTERNAL, "the gateway cannot be started");
     }
+    server->s3.traffic = traffic_history_start(server->env, server->completions, server->s3.gateway);
     watch_await(server, watch_start_there); /* rates hold from the first request on */
     return ERRC_OK;
 }

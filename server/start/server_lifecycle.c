@@ -17,6 +17,7 @@
 #include "replication/site/site_link.h"
 #include "server/admin/buckets/limits_end.h"
 #include "server/admin/buckets/quota_rows.h"
+#include "server/admin/live/survey_topics.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/keys/dir_keys.h"
@@ -29,9 +30,11 @@
 #include "server/cluster/roles/server_logs.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/cluster/space_watch.h"
+#include "server/cluster/survey_desk.h"
 #include "server/compat_mode.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
+#include "server/metrics/traffic_history.h"
 #include "server/server.h"
 #include "server/start/banner.h"
 #include "server/start/self_signed.h"
@@ -147,6 +150,7 @@ enum errc server_step_executors(struct server *server, struct error *e)
     server->completions = server->context.completions = env->vt->executor_create(env, "server", 1);
     server->admin_jobs = server->context.admin_jobs = env->vt->executor_create(env, "admin", 1);
     server->topology_jobs = env->vt->executor_create(env, "topology", 1);
+    server->surveys = survey_desk_create(env, server->completions, survey_topics_respond, server);
     server->topology_lock = (pthread_mutex_t)PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
     return ERRC_OK;
 }
@@ -581,6 +585,8 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     }
     executor_end(server->topology_jobs);
     executor_end(server->admin_jobs);
+    survey_desk_stop(server->surveys);
+    traffic_history_stop(server->s3.traffic);
     if (server->cluster == NULL && !server->failed) { /* what was lost or damaged a moment ago must not be needed for the next start */
         dir_keys_check(server);
     }
@@ -615,6 +621,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     executor_end(server->query_pool);
     executor_end(server->meta_executor);
     executor_end(server->completions);
+    survey_desk_free(server->surveys);
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);
     json_decref(server->admin.asleep);

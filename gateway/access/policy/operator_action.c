@@ -13,6 +13,7 @@ static const char *const texts[MAY_END] = {
     [MAY_IDENTITY_READ] = SERVICE "IdentityRead",
     [MAY_LOG_READ] = SERVICE "LogRead",
     [MAY_TRACE_READ] = SERVICE "TraceRead",
+    [MAY_AUDIT_SEARCH] = SERVICE "AuditSearch",
     [MAY_OBJECT_INSPECT] = SERVICE "ObjectInspect",
     [MAY_REPAIR_RUN] = SERVICE "RepairRun",
     [MAY_DISK_REPLACE] = SERVICE "DiskReplace",

@@ -2,11 +2,11 @@
 #include "common/base/gzip.h"
 #include "common/base/mem.h"
 #include "common/base/safe_text.h"
+#include "telemetry/search/audit_filter.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/terminal.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -23,8 +23,7 @@
 
 struct search {
     const struct command_call *call;
-    const char *key, *bucket, *user, *operation, *since, *until;
-    bool refused;
+    struct audit_filter filter;
     char *key_text;       /* as a line of the file spells it; NULL: any line may match */
     struct enc safe_key_text; /* the same with unsafe characters escaped: files of earlier releases have them raw */
     struct enc line;      /* its beginning, of the piece before */
@@ -39,26 +38,9 @@ static bool has(const json_t *record, const char *name, const char *wanted)
     return wanted == NULL || (text != NULL && strcmp(text, wanted) == 0);
 }
 
-/* "alice" of arn:aws:iam::000000000000:user/alice, "root" of ...:root. */
 static const char *who_of(const json_t *record)
 {
-    const char *principal = format_text(record, "principal"), *slash = strchr(principal, '/'), *colon = strrchr(principal, ':');
-    return slash != NULL ? slash + 1 : colon != NULL ? colon + 1 : principal;
-}
-
-static bool is_in_time(const struct search *search, const json_t *record)
-{
-    const char *time = format_text(record, "time");
-    return (search->since == NULL || strncmp(time, search->since, strcspn(search->since, "Z")) >= 0) &&
-           (search->until == NULL || strncmp(time, search->until, strcspn(search->until, "Z")) < 0);
-}
-
-static bool matches(const struct search *search, const json_t *record)
-{
-    return has(record, "key", search->key) && has(record, "bucket", search->bucket) && is_in_time(search, record) &&
-           (has(record, "access_key", search->user) || strcmp(who_of(record), search->user) == 0) &&
-           (search->operation == NULL || strcasestr(format_text(record, "operation"), search->operation) != NULL) &&
-           (!search->refused || format_number(record, "status") >= 400 || json_object_get(record, "error") != NULL);
+    return json_is_string(json_object_get(record, "principal")) ? audit_record_user(record) : format_text(record, "principal");
 }
 
 static bool holds(struct slice line, const char *text)
@@ -78,7 +60,7 @@ static void line_take(struct search *search, struct slice line)
         search->unread++;
     } else if (has(record, "kind", "lost")) {
         search->lost += (unsigned long long)format_number(record, "count");
-    } else if (matches(search, record) && search->count++ < FOUND_MAX) {
+    } else if (audit_filter_matches(&search->filter, record) && search->count++ < FOUND_MAX) {
         search->found[search->count - 1] = json_incref(record);
     }
     json_decref(record);
@@ -243,7 +225,7 @@ static void found_print(struct search *search)
 static int search_run(struct search *search)
 {
     struct error e = ERROR_INIT;
-    json_t *key = search->key != NULL ? json_string(search->key) : NULL;
+    json_t *key = search->filter.key != NULL ? json_string(search->filter.key) : NULL;
     search->key_text = json_dumps(key, JSON_ENCODE_ANY);
     if (search->key_text != NULL) {
         safe_text_json(&search->safe_key_text, slice_str(search->key_text));
@@ -269,30 +251,18 @@ static int search_run(struct search *search)
     return rc == ERRC_OK ? 0 : admin_fail(&e);
 }
 
-/* The day, and as much of the time as one likes. */
-static bool time_valid(const char *text)
-{
-    static const char form[] = "0000-00-00T00:00:00.000";
-    size_t len = text != NULL ? strcspn(text, "Z") : 0;
-    bool is_valid = text != NULL && len >= strlen("0000-00-00") && len < sizeof(form) && strlen(text) <= len + 1;
-    for (size_t i = 0; is_valid && i < len; i++) {
-        is_valid = form[i] == '0' ? isdigit((unsigned char)text[i]) != 0 : text[i] == form[i];
-    }
-    return text == NULL || is_valid;
-}
-
 int audit_find_command(const struct command_call *call)
 {
     char since[ADMIN_TIME_BYTES], until[ADMIN_TIME_BYTES];
     struct search search = { .call = call,
-                             .key = command_value(call, "--key"),
-                             .bucket = command_value(call, "--bucket"),
-                             .user = command_value(call, "--user"),
-                             .operation = command_value(call, "--operation"),
-                             .since = admin_time_value(call, "--since", since),
-                             .until = admin_time_value(call, "--until", until),
-                             .refused = command_has(call, "--refused") };
-    if (!time_valid(search.since) || !time_valid(search.until)) {
+                             .filter = { .key = command_value(call, "--key"),
+                                         .bucket = command_value(call, "--bucket"),
+                                         .user = command_value(call, "--user"),
+                                         .operation = command_value(call, "--operation"),
+                                         .since = admin_time_value(call, "--since", since),
+                                         .until = admin_time_value(call, "--until", until),
+                                         .refused = command_has(call, "--refused") } };
+    if (!audit_filter_has_valid_times(&search.filter)) {
         return admin_usage_fail("--since and --until need a time in UTC, such as 2026-11-23 or 2026-11-23T03:20:00Z, or an age such as 1h");
     }
     return search_run(&search);
