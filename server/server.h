@@ -52,6 +52,7 @@ struct server_s3 {
     struct query_door *query;          /* and of that: IAM and STS */
     struct http_front *front;
     struct http_front *website;        /* NULL: not asked for */
+    struct http_front *console;        /* NULL: the console has no port of its own */
     struct trace *trace;
     struct traffic_history *traffic;
     struct access_log *access_log;
@@ -72,6 +73,7 @@ struct server_admin {
     struct admin_turn *cleanup_owner;  /* on admin_jobs: the run whose wait.unfinished is set, or NULL */
     struct json_t *asleep;             /* admin_jobs: buckets whose lifecycle rules sleep, as they were at asleep_ns; NULL: not asked */
     uint64_t asleep_ns;
+    unsigned likely_leader; /* admin_jobs: the place in voter_links_list() at which forwarding begins */
 };
 
 struct meta_cluster_reply;
@@ -131,6 +133,7 @@ struct server {
     struct http_tls *tls;
     struct server_s3 s3;               /* start/s3_start.c; of a gateway */
     struct server_admin admin;         /* start/admin_start.c */
+    struct console_port *console;      /* NULL: this process serves none */
     struct server_proof proof;         /* likewise; of a voter */
 };
 

@@ -103,12 +103,12 @@ static enum errc bind_all(struct http_front *front, int *fds, struct error *e)
     struct sockaddr_storage address;
     socklen_t len = 0;
     enum errc rc = parse_address(front->options.address, front->options.port, &address, &len, e);
-    if (rc == ERRC_OK && front->options.port != 0) {
+    if (rc == ERRC_OK && front->options.port != 0 && !front->options.shares_port) {
         rc = probe_address(&address, len, e);
     }
     size_t count = 0;
     while (rc == ERRC_OK && count < front->loop_count) {
-        rc = bind_socket(&address, len, front->loop_count > 1, &fds[count], e);
+        rc = bind_socket(&address, len, front->loop_count > 1 || front->options.shares_port, &fds[count], e);
         if (rc != ERRC_OK) {
             break;
         }

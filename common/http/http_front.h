@@ -26,6 +26,9 @@ struct http_front_options {
     uint16_t port;             /* 0: the system chooses */
     struct http_tls *tls;      /* NULL: plain http */
     struct http_handler handler;
+    /* Set on both fronts if one listens on all addresses and the other on a single address with the same port, which then takes
+     * precedence. The caller has checked that no other program uses the port. */
+    bool shares_port;
     /* 0 means the default in brackets */
     uint32_t head_deadline_ms;  /* from the first byte to the end of the head [30,000] */
     uint32_t body_deadline_ms;  /* without progress, reading or writing [20,000] */

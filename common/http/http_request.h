@@ -62,6 +62,7 @@ struct http_request {
     /* Set by the handler, who knows which proxies to trust. */
     struct slice forwarded_address; /* empty: the peer is the client */
     bool client_uses_tls;
+    bool is_sandboxed; /* a browser must neither store the response nor run anything in it */
 
     /* The handler's, NULL at first. on_closed: the client is gone; not called after release. */
     void *user;

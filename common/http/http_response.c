@@ -117,6 +117,27 @@ size_t response_format(struct front_loop *owner, const struct http_response *res
     return (size_t)(at - head);
 }
 
+/* Gives the headers, which `response` then borrows. */
+static struct http_header *sandbox_headers_add(struct http_response *response)
+{
+    static const char *const added[][2] = { { "Cache-Control", "no-store" },
+                                            { "Content-Security-Policy", "sandbox; default-src 'none'; frame-ancestors 'none'" },
+                                            { "X-Content-Type-Options", "nosniff" } };
+    const size_t added_count = sizeof(added) / sizeof(added[0]);
+    struct http_header *headers = mem_alloc((response->header_count + added_count) * sizeof(*headers));
+    for (size_t i = 0; i < response->header_count; i++) {
+        const struct slice name = response->headers[i].name;
+        const bool is_replaced =
+            name.len == strlen("Cache-Control") && strncasecmp((const char *)name.data, "Cache-Control", name.len) == 0;
+        headers[i] = (struct http_header){ is_replaced ? slice_str("X-Cairn-Cache-Control") : name, response->headers[i].value };
+    }
+    for (size_t i = 0; i < added_count; i++) {
+        headers[response->header_count++] = (struct http_header){ slice_str(added[i][0]), slice_str(added[i][1]) };
+    }
+    response->headers = headers;
+    return headers;
+}
+
 void http_respond(struct http_request *req, const struct http_response *response)
 {
     struct http_exchange *self = exchange_of(req);
@@ -137,8 +158,10 @@ void http_respond(struct http_request *req, const struct http_response *response
         continue_owed) {
         self->close_after = true;
     }
-    self->head_len = response_format(self->conn->owner, response, self->out_chunked, !self->close_after,
-                                     req->minor_version, &self->head);
+    struct http_response sent = *response;
+    struct http_header *headers = req->is_sandboxed ? sandbox_headers_add(&sent) : NULL;
+    self->head_len = response_format(self->conn->owner, &sent, self->out_chunked, !self->close_after, req->minor_version, &self->head);
+    mem_free(headers);
 }
 
 /* ---- writing ---- */

@@ -63,6 +63,15 @@ static FIELDS(admin_request,
     BYTES(admin_request, query, ADMIN_FORWARD_QUERY_BYTES_MAX),
     BYTES(admin_request, body, ADMIN_FORWARD_BODY_BYTES_MAX));
 
+static FIELDS(admin_relay,
+    BYTES(admin_relay, method, ADMIN_FORWARD_PATH_BYTES_MAX),
+    BYTES(admin_relay, target, ADMIN_RELAY_HEAD_BYTES_MAX),
+    BYTES(admin_relay, body, ADMIN_FORWARD_BODY_BYTES_MAX),
+    BYTES(admin_relay, headers, ADMIN_RELAY_HEAD_BYTES_MAX),
+    BYTES(admin_relay, peer, ADMIN_FORWARD_PATH_BYTES_MAX),
+    BYTES(admin_relay, client_address, ADMIN_FORWARD_PATH_BYTES_MAX),
+    U8(admin_relay, client_uses_tls, 0, 1));
+
 static bool status_is_http(const void *message)
 {
     const struct admin_reply *reply = message;

@@ -91,6 +91,14 @@ struct node_damage {
 struct admin_request {
     struct slice method, path, query, body;
 };
+/* RPC_ADMIN_RELAY: an HTTP request as a gateway received it. The reply is an admin_reply. */
+#define ADMIN_RELAY_HEAD_BYTES_MAX (32u << 10)
+struct admin_relay {
+    struct slice method, target, body;
+    struct slice headers; /* `bytes` fields: a name, its value, and so on */
+    struct slice peer, client_address;
+    uint8_t client_uses_tls;
+};
 struct admin_reply {
     uint32_t status;           /* of HTTP */
     struct slice text;         /* JSON */
@@ -98,9 +106,10 @@ struct admin_reply {
 
 /* For each message M: void M_encode(struct enc *, const struct M *) and
  * MUST_CHECK enum errc M_decode(struct slice, struct M *): CORRUPT unless the input is exactly one M. */
-#define CLUSTER_MESSAGES(X) \
-    X(cluster_join) X(cluster_join_reply) X(cluster_renew) X(node_heartbeat) X(node_heartbeat_reply) \
-    X(admin_request) X(admin_reply) X(node_damage)
+#define CLUSTER_MESSAGES(X)                                                                                                                \
+    X(cluster_join)                                                                                                                        \
+    X(cluster_join_reply) X(cluster_renew) X(node_heartbeat) X(node_heartbeat_reply) X(admin_request) X(admin_relay) X(admin_reply)        \
+        X(node_damage)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct message *ret);

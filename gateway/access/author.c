@@ -26,6 +26,16 @@ static int bytes_append(const char *bytes, size_t len, void *out)
     return 0;
 }
 
+static bool needs_token(const struct principal *principal)
+{
+    return principal->session != NULL && !session_acts_as_key(principal->session) && principal->session->use != SESSION_FOR_OWN_KEYS;
+}
+
+struct slice author_access_key(const struct principal *principal, struct slice signing_key)
+{
+    return session_acts_as_key(principal->session) ? principal->session->parent_key : signing_key;
+}
+
 static const char *kind_word(const struct principal *principal)
 {
     if (principal->kind == PRINCIPAL_ROOT) {
@@ -34,10 +44,10 @@ static const char *kind_word(const struct principal *principal)
     if (principal->kind == PRINCIPAL_ANONYMOUS) {
         return "anonymous";
     }
-    if (principal->session != NULL) {
+    if (needs_token(principal)) {
         return "session";
     }
-    return principal->limits[PRINCIPAL_KEY_POLICY].applies ? "key" : "user";
+    return principal->limits[PRINCIPAL_KEY_POLICY].applies || principal->kind == PRINCIPAL_FEDERATED ? "key" : "user";
 }
 
 struct slice author_assumer_key(const struct principal *principal)
@@ -57,8 +67,8 @@ void author_write_assumed(const struct author_request *request, const struct pri
     text_set(json, "arn", principal->arn);
     text_set(json, "name", principal_full_name(principal));
     text_set(json, "id", principal->user_id);
-    text_set(json, "key", request->access_key);
-    text_set(json, "token", principal->session != NULL ? request->token : SLICE_EMPTY);
+    text_set(json, "key", author_access_key(principal, request->access_key));
+    text_set(json, "token", needs_token(principal) ? request->token : SLICE_EMPTY);
     if (assumer != NULL) {
         text_set(json, "assumer", principal_full_name(assumer));
         text_set(json, "assumer_id", assumer->user_id);

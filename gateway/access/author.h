@@ -23,6 +23,8 @@ struct author_request {
 };
 /* The permanent access key that asked for this session of a role; else empty. Work ends when its user is deleted or disabled. */
 struct slice author_assumer_key(const struct principal *principal);
+/* The key that signed, or the one that a console session stands in for. */
+struct slice author_access_key(const struct principal *principal, struct slice signing_key);
 void author_write(const struct author_request *request, struct enc *out);
 /* Also records who has author_assumer_key(), unless that is NULL, so that the work survives a rotation of the key. */
 void author_write_assumed(const struct author_request *request, const struct principal *assumer, struct enc *out);

@@ -51,6 +51,22 @@ static void policies_parse(struct identity_entry *entry)
     }
 }
 
+static void federated_parse(struct identity_entry *entry)
+{
+    struct session_token user;
+    if (entry->identity->kind != IDENTITY_USER || entry->identity->text.len == 0) {
+        return;
+    }
+    if (session_token_decode(entry->identity->text, &user) != ERRC_OK || user.use != SESSION_FOR_OWN_KEYS ||
+        user.kind != SESSION_EXTERNAL) {
+        entry->is_unreadable = true;
+        return;
+    }
+    entry->federated = mem_alloc(sizeof(user));
+    *entry->federated = user;
+    entry->bytes += sizeof(user);
+}
+
 struct identity_entry *identity_entry_open(struct slice record_name, struct slice record, const uint8_t key[SEALED_BOX_KEY_BYTES])
 {
     enum identity_kind kind;
@@ -62,6 +78,7 @@ struct identity_entry *identity_entry_open(struct slice record_name, struct slic
     enum errc rc = identity_record_open(record_name, record, key, &entry->text, entry->identity);
     if (rc == ERRC_OK) {
         policies_parse(entry);
+        federated_parse(entry);
     } else {
         enc_raw(&entry->text, name.data, name.len);
         *entry->identity = (struct identity){ .kind = kind, .name = enc_slice(&entry->text), .damage = rc };
@@ -123,5 +140,6 @@ void identity_entry_unref(struct identity_entry *entry)
     }
     enc_free(&entry->text);
     mem_free(entry->session);
+    mem_free(entry->federated);
     mem_free(entry);
 }

@@ -18,6 +18,7 @@ struct identity_entry {
     struct policy *inlines[IDENTITY_INLINE_MAX];
     struct policy *of_keys[IDENTITY_KEYS_MAX];
     struct session_token *session;        /* NULL: a record. Else there is no `identity` */
+    struct session_token *federated;      /* whose keys this user holds; NULL: its own */
     struct identity identity[];
 };
 

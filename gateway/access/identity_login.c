@@ -98,6 +98,19 @@ static const struct identity_key *key_use(struct built_principal *built, const s
     return &user->keys[i];
 }
 
+static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry, const struct session_token *session);
+
+static struct built_principal *key_owner_build(struct identity_set *set, const struct identity *user)
+{
+    struct identity_entry *entry = identity_entry_of(user);
+    if (entry->federated == NULL) {
+        return holder_build(set, user);
+    }
+    struct built_principal *built = session_build(set, entry, entry->federated);
+    principal_grant(built, set, user);
+    return built;
+}
+
 enum login_outcome identity_login_key(struct identity_set *set, struct slice access_key, uint64_t wall_ms, struct identity_login *ret)
 {
     const struct identity_term term = identity_term_key(access_key);
@@ -105,7 +118,7 @@ enum login_outcome identity_login_key(struct identity_set *set, struct slice acc
     struct built_principal *built = kept(set, term);
     const struct identity *user = built == NULL ? identity_set_get(set, term) : NULL;
     if (user != NULL) {
-        built = holder_build(set, user);
+        built = key_owner_build(set, user);
         const struct identity_key *key = key_use(built, user, access_key);
         built->is_refused = built->is_refused || key == NULL;
         built->secret_key = key != NULL ? key->secret_key : SLICE_EMPTY;
@@ -128,12 +141,25 @@ static const struct identity *same_find(struct identity_set *set, enum identity_
     return found != NULL && !found->disabled && slice_equal(found->id, id) ? found : NULL;
 }
 
-/* Root's sessions are no root: they reach the buckets of his account, and not the admin port. */
+/* Root's sessions from STS are no root: they reach the buckets of his account, and not the admin port. */
 static bool roots_grant(struct built_principal *built, struct identity_set *set, const struct session_token *session)
 {
     const struct identity_set_config *config = identity_set_config(set);
-    principal_grant(built, set, identity_set_find(set, IDENTITY_POLICY, slice_str("readwrite")));
+    if (session_acts_as_key(session)) {
+        built->principal.kind = PRINCIPAL_ROOT;
+        built->principal.user_id = principal_text(built, "%.*s", TEXT(config->root->user_id));
+        built->principal.arn = principal_text(built, "%.*s", TEXT(config->root->arn));
+    } else {
+        principal_grant(built, set, identity_set_find(set, IDENTITY_POLICY, slice_str("readwrite")));
+    }
     return slice_equal(session->source_id, slice_of(config->root_mark, sizeof(config->root_mark)));
+}
+
+static bool secret_has_changed(const struct identity_key *key, const struct session_token *session)
+{
+    uint8_t hash[SHA256_BYTES];
+    sha256_once(key->secret_key.data, key->secret_key.len, hash);
+    return session->parent_hash.len > 0 && !slice_equal(session->parent_hash, slice_of(hash, sizeof(hash)));
 }
 
 static bool users_grant(struct built_principal *built, struct identity_set *set, const struct session_token *session)
@@ -143,7 +169,7 @@ static bool users_grant(struct built_principal *built, struct identity_set *set,
     }
     const struct identity *user = same_find(set, IDENTITY_USER, session->source, session->source_id);
     const struct identity_key *key = user != NULL ? key_use(built, user, session->parent_key) : NULL;
-    if (key == NULL) {
+    if (key == NULL || secret_has_changed(key, session)) {
         return false;
     }
     principal_grant(built, set, user);
@@ -204,9 +230,19 @@ static bool session_grant(struct built_principal *built, struct identity_set *se
     return stands && is_vouched && (revoked == NULL || (revoked->damage == ERRC_OK && !session_is_revoked(session, revoked->text)));
 }
 
-static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry)
+/* A damaged list does not count, or nobody could sign in to replace it. */
+static bool has_signed_out(struct identity_set *set, const struct session_token *session)
 {
-    const struct session_token *session = entry->session;
+    char name[SESSION_SIGN_OUTS_NAME_BYTES];
+    if (session->use != SESSION_FOR_CONSOLE) {
+        return false;
+    }
+    const struct identity *list = identity_set_find(set, IDENTITY_REVOCATIONS, session_sign_outs_name(session->account, name));
+    return list != NULL && session_is_revoked(session, list->text);
+}
+
+static struct built_principal *session_build(struct identity_set *set, struct identity_entry *entry, const struct session_token *session)
+{
     struct built_principal *built = principal_begin(PRINCIPAL_FEDERATED);
     char issued[S3_TIME_ISO_BYTES];
     principal_hold(built, entry);
@@ -227,6 +263,9 @@ static struct built_principal *session_build(struct identity_set *set, struct id
     }
     for (struct slice rest = session->policy_names, name; text_list_next(&rest, &name);) {
         principal_limit_named(built, set, PRINCIPAL_SESSION_POLICY, name);
+    }
+    if (has_signed_out(set, session)) {
+        built->expires_ms = 1; /* an expiry, unlike a revocation, does not stop the session's jobs (author.h) */
     }
     built->is_refused = built->is_refused || !stands;
     return built;
@@ -254,7 +293,7 @@ enum login_outcome identity_login_session(struct identity_set *set, struct slice
         return entry == NULL ? LOGIN_BAD_TOKEN : LOGIN_EXPIRED;
     }
     struct built_principal *built = kept(set, term);
-    built = built != NULL ? built : keep(set, term, session_build(set, entry), misses);
+    built = built != NULL ? built : keep(set, term, session_build(set, entry, entry->session), misses);
     if (built == NULL || built->is_refused) {
         return LOGIN_VOID;
     }

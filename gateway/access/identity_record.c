@@ -10,6 +10,7 @@
 #define RECORD_VERSION_FIRST 1 /* written wherever it says all: programs before level 9 read it */
 #define RECORD_VERSION 2
 #define RECORD_VERSION_SUSPENDED 3 /* the fields of version 2; an older program must not take the account for an active one */
+#define RECORD_VERSION_FEDERATED 4 /* the fields of version 2, and a user's `text` */
 
 const char *identity_kind_text(enum identity_kind kind)
 {
@@ -96,12 +97,18 @@ static bool holder_is_newer(const struct identity *in)
     return is;
 }
 
+static bool is_federated(const struct identity *in)
+{
+    return in->kind == IDENTITY_USER && in->text.len > 0;
+}
+
 bool identity_is_newer(const struct identity *in)
 {
     const bool is_roots = in->account.len == 0 || slice_equal_str(in->account, ACCOUNT_ROOT);
     return in->kind > IDENTITY_POLICY || is_qualified(in->name) || (in->kind != IDENTITY_USER && !is_roots) ||
            in->path.len + in->description.len + in->tags.len > 0 || in->star_is_iam || in->version > 1 || in->versions_made > 1 ||
-           in->version_ms != 0 || in->suspends_account || (in->kind == IDENTITY_GROUP && in->disabled) || holder_is_newer(in);
+           in->version_ms != 0 || in->suspends_account || (in->kind == IDENTITY_GROUP && in->disabled) || is_federated(in) ||
+           holder_is_newer(in);
 }
 
 static bool has_text(enum identity_kind kind)
@@ -189,11 +196,21 @@ static void addition_encode(struct enc *enc, const struct identity *in)
     }
 }
 
+static uint8_t record_version(const struct identity *in)
+{
+    if (is_federated(in)) {
+        return RECORD_VERSION_FEDERATED;
+    }
+    if (in->suspends_account) {
+        return RECORD_VERSION_SUSPENDED;
+    }
+    return identity_is_newer(in) ? RECORD_VERSION : RECORD_VERSION_FIRST;
+}
+
 static void identity_encode(struct enc *enc, const struct identity *in)
 {
     const bool is_newer = identity_is_newer(in);
-    const uint8_t version = is_newer ? RECORD_VERSION : RECORD_VERSION_FIRST;
-    enc_u8(enc, in->suspends_account ? RECORD_VERSION_SUSPENDED : version);
+    enc_u8(enc, record_version(in));
     enc_u8(enc, (uint8_t)in->kind);
     enc_bytes(enc, in->name);
     enc_bytes(enc, in->id.len == IDENTITY_LONG_ID_BYTES ? slice_skip(in->id, 1) : in->id); /* see long_id_restore() */
@@ -213,6 +230,9 @@ static void identity_encode(struct enc *enc, const struct identity *in)
     }
     if (is_newer) {
         addition_encode(enc, in);
+    }
+    if (is_federated(in)) {
+        enc_bytes(enc, in->text);
     }
 }
 
@@ -364,7 +384,7 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
 {
     struct dec dec = dec_of(text);
     uint8_t version = dec_u8(&dec);
-    if (version > RECORD_VERSION_SUSPENDED) {
+    if (version > RECORD_VERSION_FEDERATED) {
         return ERRC_FORMAT;
     }
     uint8_t kind = dec_u8(&dec);
@@ -387,6 +407,10 @@ static enum errc identity_decode(struct slice text, struct identity *ret)
     }
     if (version > RECORD_VERSION_FIRST) {
         addition_decode(&dec, ret);
+    }
+    if (version == RECORD_VERSION_FEDERATED) {
+        ret->text = dec_bytes(&dec);
+        dec.failed = dec.failed || !is_federated(ret) || ret->owns_account;
     }
     ret->suspends_account = version == RECORD_VERSION_SUSPENDED;
     return dec_done(&dec) && names_fit(ret) && (!ret->suspends_account || ret->owns_account) ? ERRC_OK : ERRC_CORRUPT;

@@ -38,7 +38,7 @@ enum identity_kind {
     IDENTITY_ROLE,
     IDENTITY_PROVIDER,    /* who vouches for people that have no record here */
     IDENTITY_MAPPING,     /* the policies of one of them, or of a group of theirs */
-    IDENTITY_REVOCATIONS, /* one record for all: session_revocation.h */
+    IDENTITY_REVOCATIONS, /* session_revocation.h */
     IDENTITY_KIND_END
 };
 
@@ -75,7 +75,8 @@ struct identity {
     struct slice tags;                /* pairs of text_list.h */
     bool disabled;                    /* users, providers; groups from level 11 on */
 
-    /* JSON as it was given. A policy's version in force; a role's trust policy; a provider's settings. Of revocations: no JSON */
+    /* JSON as it was given. A policy's version in force; a role's trust policy; a provider's settings. Of revocations: no JSON.
+     * Of a user who holds the keys of a federated user: that user, as session_token_encode() writes it */
     struct slice text;
 
     /* policies */

@@ -2,7 +2,10 @@
 
 #include "gateway/access/principal.h"
 
+#include <stdio.h>
+
 #define MERGED_BYTES_MAX 22                                               /* a line without a name */
+#define SIGN_OUT_KEPT_MS ((SESSION_CONSOLE_SECONDS_MAX + UINT64_C(3600)) * 1000)
 #define KEPT_MS ((SESSION_SECONDS_MAX + UINT64_C(86400)) * 1000) /* a day more, for clocks that differ */
 
 bool session_revocation_next(struct slice *rest, struct session_revocation *ret)
@@ -68,7 +71,9 @@ static bool is_meant(const struct session_token *session, const struct session_r
     case REVOCATION_OF_ROLE: return session->kind == SESSION_ROLE && slice_equal(line->name, session->source);
     case REVOCATION_OF_PROVIDER: return slice_equal(line->name, session->provider);
     case REVOCATION_OF_SUBJECT: return slice_equal(line->name, session->subject) || slice_equal(line->name, session->name);
-    case REVOCATION_OF_KEY: return slice_equal(line->name, session->access_key) || slice_equal(line->name, session->parent_key);
+    case REVOCATION_OF_KEY:
+        return slice_equal(line->name, session->access_key) || slice_equal(line->name, session->parent_key) ||
+               (session->sign_in.len > 0 && slice_equal(line->name, session->sign_in));
     case REVOCATION_OF_ALL:
     case REVOCATION_OF_END: break;
     }
@@ -83,4 +88,25 @@ bool session_is_revoked(const struct session_token *session, struct slice text)
         }
     }
     return false;
+}
+
+struct slice session_sign_outs_name(struct slice account, char ret_name[SESSION_SIGN_OUTS_NAME_BYTES])
+{
+    (void)snprintf(ret_name, SESSION_SIGN_OUTS_NAME_BYTES, "sign-outs-%.*s", (int)account.len, (const char *)account.data);
+    return slice_str(ret_name);
+}
+
+void session_sign_out_add(struct slice text, const struct session_revocation *added, struct enc *out)
+{
+    const size_t start = out->len;
+    for (struct session_revocation line; session_revocation_next(&text, &line);) {
+        if (line.made_ms + SIGN_OUT_KEPT_MS > added->made_ms) {
+            line_add(&line, out);
+        }
+    }
+    line_add(added, out);
+    if (out->len - start > SESSION_REVOCATIONS_BYTES_MAX) {
+        out->len = start;
+        line_add(&(struct session_revocation){ .of = REVOCATION_OF_ALL, .revision = added->revision, .made_ms = added->made_ms }, out);
+    }
 }

@@ -36,4 +36,14 @@ bool session_revocation_next(struct slice *rest, struct session_revocation *ret)
 void session_revocation_add(struct slice text, const struct session_revocation *added, struct enc *out);
 bool session_is_revoked(const struct session_token *session, struct slice text);
 
+/*
+ * Sign-outs from the console have a record of the same form for each account. Its entries are dropped once their sessions have ended, so
+ * that users can neither fill the operator's list nor affect another account.
+ */
+#define SESSION_CONSOLE_SECONDS_MAX  43200u
+#define SESSION_SIGN_OUTS_NAME_BYTES (sizeof("sign-outs-") + ACCOUNT_NUMBER_BYTES)
+struct slice session_sign_outs_name(struct slice account, char ret_name[SESSION_SIGN_OUTS_NAME_BYTES]);
+/* Appends `text` with one more entry. If that is too long, the result signs out the whole account. */
+void session_sign_out_add(struct slice text, const struct session_revocation *added, struct enc *out);
+
 #endif

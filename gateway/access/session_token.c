@@ -6,6 +6,7 @@
 #include "gateway/access/identity_record.h"
 
 #define TOKEN_VERSION 1
+#define TOKEN_VERSION_CONSOLE 2
 #define NUMBERS_BYTES_MAX 256 /* and the lengths of the texts */
 #define BOX_NAME "session"
 
@@ -18,15 +19,15 @@ static void own_key(const uint8_t key[SEALED_BOX_KEY_BYTES], struct slice access
     hmac_sha256(slice_of(key, SEALED_BOX_KEY_BYTES), access_key, ret_key);
 }
 
-static void session_encode(const struct session_token *in, struct enc *text)
+void session_token_encode(const struct session_token *in, struct enc *text)
 {
-    size_t bytes = NUMBERS_BYTES_MAX;
+    size_t bytes = NUMBERS_BYTES_MAX + in->sign_in.len + in->parent_hash.len;
 #define X(member) bytes += in->member.len;
     TEXTS(X)
 #undef X
     (void)enc_reserve(text, bytes); /* no copy of the secret is left behind by a block that grew */
     enc_reset(text);
-    enc_u8(text, TOKEN_VERSION);
+    enc_u8(text, in->use == SESSION_FOR_STS ? TOKEN_VERSION : TOKEN_VERSION_CONSOLE);
     enc_u8(text, (uint8_t)in->kind);
     enc_uint(text, in->issued_ms);
     enc_uint(text, in->expires_ms);
@@ -34,6 +35,12 @@ static void session_encode(const struct session_token *in, struct enc *text)
 #define X(member) enc_bytes(text, in->member);
     TEXTS(X)
 #undef X
+    if (in->use != SESSION_FOR_STS) {
+        enc_u8(text, (uint8_t)in->use);
+        enc_bytes(text, in->sign_in);
+        enc_uint(text, in->ends_ms);
+        enc_bytes(text, in->parent_hash);
+    }
 }
 
 enum errc session_token_seal(const struct session_token *session, const uint8_t key[SEALED_BOX_KEY_BYTES],
@@ -41,7 +48,7 @@ enum errc session_token_seal(const struct session_token *session, const uint8_t 
 {
     uint8_t box_key[SEALED_BOX_KEY_BYTES];
     struct enc text = ENC_INIT, box = ENC_INIT;
-    session_encode(session, &text);
+    session_token_encode(session, &text);
     own_key(key, session->access_key, box_key);
     sealed_box_close(box_key, nonce, slice_str(BOX_NAME), enc_slice(&text), &box);
     mem_wipe(box_key, sizeof(box_key));
@@ -54,22 +61,37 @@ enum errc session_token_seal(const struct session_token *session, const uint8_t 
     return len <= SESSION_TOKEN_BYTES_MAX ? ERRC_OK : ERRC_LIMIT;
 }
 
-static enum errc session_decode(struct slice text, struct session_token *ret)
+static void console_fields_decode(struct dec *dec, struct session_token *ret)
+{
+    const uint8_t use = dec_u8(dec);
+    dec->failed = dec->failed || use == SESSION_FOR_STS || use >= SESSION_USE_END;
+    ret->use = (enum session_use)use;
+    ret->sign_in = dec_bytes(dec);
+    ret->ends_ms = dec_uint(dec);
+    ret->parent_hash = dec_bytes(dec);
+}
+
+enum errc session_token_decode(struct slice text, struct session_token *ret)
 {
     struct dec dec = dec_of(text);
-    if (dec_u8(&dec) != TOKEN_VERSION) {
+    const uint8_t version = dec_u8(&dec);
+    if (version != TOKEN_VERSION && version != TOKEN_VERSION_CONSOLE) {
         return ERRC_FORMAT;
     }
     const uint8_t kind = dec_u8(&dec);
-    ret->kind = (enum session_kind)kind;
+    *ret = (struct session_token){ .kind = (enum session_kind)kind };
     ret->issued_ms = dec_uint(&dec);
     ret->expires_ms = dec_uint(&dec);
     ret->revision = dec_uint(&dec);
 #define X(member) ret->member = dec_bytes(&dec);
     TEXTS(X)
 #undef X
+    if (version == TOKEN_VERSION_CONSOLE) {
+        console_fields_decode(&dec, ret);
+    }
     const bool fits = kind >= SESSION_USER && kind < SESSION_KIND_END && ret->account.len == ACCOUNT_NUMBER_BYTES &&
-                      ret->secret_key.len > 0 && ret->secret_key.len <= IDENTITY_SECRET_KEY_BYTES_MAX;
+                      (ret->secret_key.len == 0) == (ret->use == SESSION_FOR_OWN_KEYS) &&
+                      ret->secret_key.len <= IDENTITY_SECRET_KEY_BYTES_MAX;
     return dec_done(&dec) && fits ? ERRC_OK : ERRC_CORRUPT;
 }
 
@@ -84,6 +106,6 @@ enum errc session_token_open(struct slice access_key, struct slice token, const 
     own_key(key, access_key, box_key);
     enum errc rc = sealed_box_open(box_key, slice_str(BOX_NAME), slice_of(box, len), ret_text);
     mem_wipe(box_key, sizeof(box_key));
-    rc = rc == ERRC_OK ? session_decode(enc_slice(ret_text), ret) : rc;
+    rc = rc == ERRC_OK ? session_token_decode(enc_slice(ret_text), ret) : rc;
     return rc == ERRC_OK && !slice_equal(ret->access_key, access_key) ? ERRC_CORRUPT : rc;
 }

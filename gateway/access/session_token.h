@@ -23,6 +23,14 @@ enum session_kind {
     SESSION_KIND_END
 };
 
+enum session_use {
+    SESSION_FOR_STS,
+    SESSION_FOR_CONSOLE,  /* has all rights of the key that signed in, even root's */
+    SESSION_FOR_LINK,     /* likewise, but has signed one URL, and nobody knows its secret */
+    SESSION_FOR_OWN_KEYS, /* is not a token: it describes a federated user in the record that holds that user's keys */
+    SESSION_USE_END
+};
+
 /* Lists and pairs are those of text_list.h. */
 struct session_token {
     enum session_kind kind;
@@ -42,7 +50,21 @@ struct session_token {
     struct slice transitive;       /* list: names of the tags that go on into the next role's session */
     struct slice source_identity;
     struct slice claims;           /* pairs: condition keys; those of one name follow one another */
+    enum session_use use;
+    struct slice sign_in;     /* a random id that all renewals of a console session share */
+    uint64_t ends_ms;         /* no renewal lasts beyond this */
+    struct slice parent_hash; /* SHA-256 of parent_key's secret, so that a new secret ends the session; may be empty */
 };
+
+/* Does the session (NULL: none) stand in for its parent_key, with exactly the same rights? */
+static inline bool session_acts_as_key(const struct session_token *session)
+{
+    return session != NULL && session->use != SESSION_FOR_STS && session->kind == SESSION_USER;
+}
+
+/* The plaintext of a token. `text` must be empty, and the decoded session borrows it. */
+void session_token_encode(const struct session_token *in, struct enc *text);
+MUST_CHECK enum errc session_token_decode(struct slice text, struct session_token *ret);
 
 /* Appends the token's text. LIMIT: it is longer than SESSION_TOKEN_BYTES_MAX, and is appended all the same. */
 MUST_CHECK enum errc session_token_seal(const struct session_token *session, const uint8_t key[SEALED_BOX_KEY_BYTES],

@@ -64,7 +64,8 @@ static void remotes_asked(struct request *r)
     if (request_call_failed(r, r->calls)) {
         return;
     }
-    const struct slice author = r->auth.principal->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : r->auth.access_key;
+    const struct slice author =
+        r->auth.principal->kind == PRINCIPAL_ROOT ? SLICE_EMPTY : author_access_key(r->auth.principal, r->auth.access_key);
     enum errc rc = target_list_decode(r->calls->op.setting.value, &r->scratch, &remotes);
     if (rc != ERRC_OK) {
         request_fail_errc(r, rc, NULL);
@@ -96,7 +97,8 @@ void bucket_replication_put(struct request *r)
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, "The access key that assumed this role has been deleted: assume the role again.");
     } else if (!replication_takes_kms(r->state)) {
         remotes_ask(r);
-    } else if (principal->session != NULL || (principal->kind != PRINCIPAL_ROOT && principal->kind != PRINCIPAL_USER)) {
+    } else if ((principal->session != NULL && !session_acts_as_key(principal->session)) ||
+               (principal->kind != PRINCIPAL_ROOT && principal->kind != PRINCIPAL_USER)) {
         request_fail_with(r, S3_ERROR_ACCESS_DENIED, "A rule with SseKmsEncryptedObjects decrypts with the rights of the access key that "
                                                      "puts it: use one that is not temporary.");
     } else {

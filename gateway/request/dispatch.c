@@ -455,7 +455,7 @@ void dispatch_request(void *data, struct http_request *http)
         cors_preflight(r);
         return;
     }
-    ASSERT(http->loop_index < gateway->config.loop_count);
+    ASSERT(http->loop_index <= gateway->config.loop_count);
     request_authenticate(r, authenticated);
 }
 

@@ -16,7 +16,7 @@ static struct slice slice_or(struct slice text, const char *otherwise)
 struct gateway *gateway_create(const struct gateway_config *config)
 {
     ASSERT(config->loop_count > 0);
-    ASSERT(config->loop_count <= GATEWAY_LOOPS_MAX);
+    ASSERT(config->loop_count < GATEWAY_LOOPS_MAX);
     ASSERT(config->store != NULL);
     struct gateway *gateway = mem_zalloc(sizeof(*gateway));
     gateway->config = *config;
@@ -30,7 +30,7 @@ struct gateway *gateway_create(const struct gateway_config *config)
     account_canonical_id(gateway->config.account, gateway->canonical_id);
     data_budget_init(&gateway->documents[0], DOCUMENTS_BYTES_MAX);
     data_budget_init(&gateway->documents[1], DOCUMENTS_BYTES_MAX);
-    for (size_t i = 0; i < config->loop_count; i++) {
+    for (size_t i = 0; i <= config->loop_count; i++) {
         gateway->auth[i] = (struct auth_config){
             .identities = config->identities,
             .region = config->s3.region,
@@ -58,7 +58,7 @@ void gateway_destroy(struct gateway *gateway)
         return;
     }
     ASSERT(atomic_load(&gateway->active) == 0);
-    for (size_t i = 0; i < gateway->config.loop_count; i++) {
+    for (size_t i = 0; i <= gateway->config.loop_count; i++) {
         auth_key_cache_destroy(gateway->auth[i].cache);
         access_cache_destroy(gateway->access[i]);
     }

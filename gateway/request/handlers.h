@@ -82,7 +82,7 @@ struct gateway_config {
     uint64_t origin;                      /* plus a bucket's id: meta_replica.here */
     const char *audit_target;             /* NULL: none */
     uint64_t lifecycle_day_ms;            /* of lifecycle rules, where a test has made it short; 0: 24 hours */
-    size_t loop_count;                    /* of the front: bounds http_request.loop_index */
+    size_t loop_count;                    /* of the S3 port. The admin port's loop has this as its http_request.loop_index */
     /* Called once for each request at its end, on its loop. May be NULL. */
     void (*access_log)(void *data, const struct gateway_access *access);
     void *access_log_data;

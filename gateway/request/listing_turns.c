@@ -33,7 +33,7 @@ struct listing_turns {
 
 struct listing_turns *listing_turns_create(size_t loop_count)
 {
-    struct listing_turns *turns = mem_zalloc(sizeof(*turns) + loop_count * sizeof(turns->loops[0]));
+    struct listing_turns *turns = mem_zalloc(sizeof(*turns) + (loop_count + 1) * sizeof(turns->loops[0])); /* with the admin loop */
     turns->loop_count = loop_count;
     list_init(&turns->queues);
     (void)pthread_mutex_init(&turns->lock, NULL);
@@ -77,7 +77,7 @@ void listing_turns_note_request(struct listing_turns *turns, unsigned loop_index
 
 static bool serves_others(struct listing_turns *turns, uint32_t account, uint64_t now_ns)
 {
-    for (struct loop_activity *loop = turns->loops; loop < turns->loops + turns->loop_count; loop++) {
+    for (struct loop_activity *loop = turns->loops; loop <= turns->loops + turns->loop_count; loop++) {
         if (now_ns < atomic_load(atomic_load(&loop->account) == account ? &loop->others_until_ns : &loop->until_ns)) {
             return true;
         }

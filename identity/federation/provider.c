@@ -39,6 +39,10 @@ static const struct setting {
     { "token-file", OIDC, .form = FILE_NAME },
     { "login-client", OIDC, .form = TEXT },
     { "login-scopes", OIDC, TEXT, .initial = "openid profile email" },
+    { "console-client", OIDC, .form = TEXT },
+    { "client-secret", OIDC, .form = SECRET },
+    { "display-name", OIDC | LDAP, .form = TEXT },
+    { "key-days", OIDC | LDAP, NUMBER, "30", .least = 0, .most = 3650 },
     { "tls", LDAP, CHOICE, "required", .other = "none" },
     { "bind-dn", LDAP, .form = TEXT },
     { "bind-password", LDAP, .form = SECRET },
@@ -224,16 +228,38 @@ static enum errc setting_apply(const struct provider *provider, const char *name
     return ERRC_OK;
 }
 
+static bool client_is_accepted(const json_t *ids, const char *client)
+{
+    for (size_t i = 0; client != NULL && i < json_array_size(ids); i++) {
+        if (json_is_string(json_array_get(ids, i)) && strcmp(json_string_value(json_array_get(ids, i)), client) == 0) {
+            return true;
+        }
+    }
+    return client == NULL;
+}
+
+const char *provider_console_client(const struct provider *provider)
+{
+    const char *client = provider_text(provider, "console-client");
+    if (client != NULL || (provider_text(provider, "client-secret") == NULL && provider_text(provider, "display-name") == NULL)) {
+        return client;
+    }
+    return json_string_value(json_array_get(json_object_get(provider->json, "client_ids"), 0));
+}
+
 static enum errc issuer_check(const struct provider *provider, struct error *e)
 {
     const json_t *ids = json_object_get(provider->json, "client_ids");
     const char *keys = provider_text(provider, "keys"), *login = provider_text(provider, "login-client");
     json_t *usable = keys != NULL ? jwt_keys_read(slice_str(keys)) : NULL;
     const bool has_keys = usable != NULL;
-    bool knows_login = login == NULL;
+    const bool knows_login = client_is_accepted(ids, login);
     json_decref(usable);
-    for (size_t i = 0; i < json_array_size(ids) && !knows_login; i++) {
-        knows_login = json_is_string(json_array_get(ids, i)) && strcmp(json_string_value(json_array_get(ids, i)), login) == 0;
+    if (!client_is_accepted(ids, provider_text(provider, "console-client"))) {
+        return error_set(e, ERRC_INVALID, "console-client must be one of those in client-id");
+    }
+    if (!provider->is_roots && provider_console_client(provider) != NULL) {
+        return error_set(e, ERRC_INVALID, "console-client, client-secret and display-name are only for providers of root's account");
     }
     if (json_array_size(ids) == 0 || json_array_size(ids) > CLIENT_IDS_MAX) {
         return error_set(e, ERRC_INVALID, "client-id must list the accepted token audiences (aud): 1 to %d, separated by commas",

@@ -33,6 +33,8 @@ enum provider_type provider_type_of(const char *text);
 const char *provider_text(const struct provider *provider, const char *name);
 unsigned provider_number(const struct provider *provider, const char *name);
 bool provider_setting_is(const struct provider *provider, const char *name, const char *value);
+/* The OpenID Connect client of the console. NULL: the console does not offer this issuer. */
+const char *provider_console_client(const struct provider *provider);
 /* All that was set, with url and client-id, and a secret as "(not shown)". Gives. */
 json_t *provider_settings_shown(const struct provider *provider);
 

@@ -322,7 +322,7 @@ static bool change_run(struct query_call *query)
 bool iam_call_run(struct query_call *query)
 {
     const struct session_token *session = query->principal->session;
-    if (session != NULL && session->kind != SESSION_ROLE) {
+    if (session != NULL && session->kind != SESSION_ROLE && !session_acts_as_key(session)) {
         return query_fail(query, 403, "AccessDenied", "Cannot call IAM with these session credentials: use a user's keys, or a role");
     }
     return (query->action->flags & QUERY_RECORDED) != 0 ? change_run(query) : query_with_identities(query, read_run);

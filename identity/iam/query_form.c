@@ -65,10 +65,13 @@ static const struct query_service *service_of(const char *version)
 static bool action_find(struct query_call *call)
 {
     const char *action = query_text(call, "Action"), *version = query_text(call, "Version");
+    if (call->service != NULL) { /* chosen by the path */
+        version = call->service->version;
+    }
     if (action == NULL || version == NULL) {
         return query_fail(call, 400, action == NULL ? "MissingAction" : "MissingParameter", "A call must have an Action and a Version");
     }
-    call->service = service_of(version);
+    call->service = call->service != NULL ? call->service : service_of(version);
     call->action = call->service != NULL ? call->service->find(slice_str(action)) : NULL;
     if (call->action == NULL) {
         return query_fail(call, 400, "InvalidAction", "Could not find operation %.64s for version %.16s", action, version);

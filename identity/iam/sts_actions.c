@@ -13,8 +13,7 @@
 
 /* ---- the caller's own ---- */
 
-/* Of the user who signs, or of root. */
-static bool own_begin(struct query_call *call, struct identity_set *set, enum session_kind kind, struct session_token *ret)
+bool sts_own_session(struct query_call *call, struct identity_set *set, enum session_kind kind, struct session_token *ret)
 {
     const struct principal *caller = call->principal;
     const struct identity_set_config *config = identity_set_config(set);
@@ -36,7 +35,7 @@ static bool session_token_run(struct query_call *call, struct identity_set *set)
 {
     struct session_token session;
     const uint32_t usual = call->principal->kind == PRINCIPAL_ROOT ? STS_SECONDS_USUAL : USERS_SECONDS_USUAL;
-    return own_begin(call, set, SESSION_USER, &session) && sts_duration_read(call, usual, USERS_SECONDS_MAX, &session) &&
+    return sts_own_session(call, set, SESSION_USER, &session) && sts_duration_read(call, usual, USERS_SECONDS_MAX, &session) &&
            sts_session_issue(call, set, &session);
 }
 
@@ -49,7 +48,7 @@ static bool federation_token_run(struct query_call *call, struct identity_set *s
 {
     struct session_token session;
     const char *name;
-    if (!own_begin(call, set, SESSION_FEDERATED, &session) ||
+    if (!sts_own_session(call, set, SESSION_FEDERATED, &session) ||
         !query_text_check(call, "Name", 2, GUEST_NAME_CHARACTERS_MAX, STS_NAME_OTHERS, &name) ||
         !sts_duration_read(call, USERS_SECONDS_USUAL, USERS_SECONDS_MAX, &session) ||
         !query_tags(call, QUERY_TAGS_OF_SESSION, &session.tags)) {
@@ -124,8 +123,9 @@ static bool no_role_run(struct query_call *call, struct identity_set *set)
         }
     }
     call->has_asked_policies = true; /* like GetSessionToken, it needs no right */
-    return own_begin(call, set, SESSION_USER, &session) && sts_duration_read(call, STS_SECONDS_USUAL, SESSION_SECONDS_MAX, &session) &&
-           sts_limits_read(call, set, &session) && sts_session_issue(call, set, &session);
+    return sts_own_session(call, set, SESSION_USER, &session) &&
+           sts_duration_read(call, STS_SECONDS_USUAL, SESSION_SECONDS_MAX, &session) && sts_limits_read(call, set, &session) &&
+           sts_session_issue(call, set, &session);
 }
 
 /* A session that is made by a session stands and falls with the same provider, and is revoked by the same subject and key. */
@@ -134,7 +134,8 @@ static bool role_run(struct query_call *call, struct identity_set *set)
     const struct session_token *before = call->principal->session;
     struct session_token session = { .parent_key = call->access_key };
     const char *external_id;
-    if (before != NULL && (before->kind == SESSION_FEDERATED || (before->kind == SESSION_USER && before->source.len == 0))) {
+    if (before != NULL && (before->use == SESSION_FOR_CONSOLE || before->kind == SESSION_FEDERATED ||
+                           (before->kind == SESSION_USER && before->source.len == 0))) {
         return query_fail(call, 403, "AccessDenied", "Cannot call AssumeRole with these session credentials");
     }
     if (before != NULL) {

@@ -4,8 +4,12 @@
 #ifndef IDENTITY_IAM_STS_ACTIONS_H
 #define IDENTITY_IAM_STS_ACTIONS_H
 
+#include "gateway/access/session_token.h"
 #include "identity/iam/query_call.h"
 
 extern const struct query_service sts_service;
+
+/* Begins a session of the user who signs, or of root. Temporary keys are refused. */
+bool sts_own_session(struct query_call *call, struct identity_set *set, enum session_kind kind, struct session_token *ret);
 
 #endif

@@ -124,9 +124,11 @@ bool sts_role_assume(struct query_call *call, struct identity_set *set, const ch
 
 /* ---- keys ---- */
 
-static void answer_write(struct enc *out, const char *action, const struct session_token *session, struct slice token,
-                         const struct principal *principal)
+static void answer_write(struct query_call *call, struct identity_set *set, struct slice token, const struct principal *principal)
 {
+    (void)set;
+    struct enc *out = &call->out;
+    const struct session_token *session = principal->session;
     const bool is_role = session->kind == SESSION_ROLE;
     char expires[S3_TIME_ISO_BYTES];
     s3_time_iso_seconds(session->expires_ms, expires);
@@ -136,7 +138,7 @@ static void answer_write(struct enc *out, const char *action, const struct sessi
     s3_xml_element(out, "SessionToken", token);
     s3_xml_element_str(out, "Expiration", expires);
     s3_xml_close(out, "Credentials");
-    if (strcmp(action, "GetSessionToken") == 0) {
+    if (strcmp(call->action->name, "GetSessionToken") == 0) {
         return;
     }
     s3_xml_open(out, session->kind == SESSION_FEDERATED ? "FederatedUser" : "AssumedRoleUser");
@@ -177,7 +179,7 @@ static bool token_fit(struct query_call *call, struct identity_set *set, struct 
 }
 
 /* The keys are tried as a gateway will: none leave that would be refused. */
-static bool token_give(struct query_call *call, struct identity_set *set, const struct session_token *session)
+static bool token_give(struct query_call *call, struct identity_set *set, const struct session_token *session, sts_answer_write *write)
 {
     struct enc token = ENC_INIT;
     struct identity_login login;
@@ -188,10 +190,12 @@ static bool token_give(struct query_call *call, struct identity_set *set, const 
         (void)query_fail(call, 403, "AccessDenied",
                          "The session would be refused: its user or role, or one of its policies, is disabled or unusable");
     } else {
-        answer_write(&call->out, call->action->name, session, enc_slice(&token), login.principal);
+        struct principal *principal = principal_ref(login.principal); /* reading more records can drop it from the set */
+        write(call, set, enc_slice(&token), principal);
         call->given =
             slice_str(arena_format(&call->arena, "%.*s %.*s", (int)session->access_key.len, (const char *)session->access_key.data,
-                                   (int)login.principal->arn.len, (const char *)login.principal->arn.data));
+                                   (int)principal->arn.len, (const char *)principal->arn.data));
+        principal_unref(principal);
     }
     enc_free(&token);
     return call->code == NULL;
@@ -208,6 +212,11 @@ static bool caller_is_revoked(const struct query_call *call, struct identity_set
 
 bool sts_session_issue(struct query_call *call, struct identity_set *set, struct session_token *session)
 {
+    return sts_session_issue_as(call, set, session, answer_write);
+}
+
+bool sts_session_issue_as(struct query_call *call, struct identity_set *set, struct session_token *session, sts_answer_write *write)
+{
     char access_key[CREDENTIALS_ID_BYTES + 1], secret_key[CREDENTIALS_SECRET_BYTES + 1];
     if (!users_view_is_indexed(set) && users_view_level(set) < META_IDENTITY_LEVEL) {
         return query_fail(call, 503, "ServiceUnavailable", "Temporary keys need level %d: upgrade every process of the cluster",
@@ -220,8 +229,11 @@ bool sts_session_issue(struct query_call *call, struct identity_set *set, struct
     credentials_secret_make(call->process->env, secret_key);
     session->access_key = slice_str(access_key);
     session->secret_key = slice_str(secret_key);
-    session->revision = identity_set_revision(set);
-    const bool ok = token_give(call, set, session);
+    const bool is_derived = session->use != SESSION_FOR_STS && call->principal != NULL && call->principal->session != NULL;
+    if (!is_derived) { /* a renewal keeps its revision, or it could overtake a sign-out that has not reached this gateway */
+        session->revision = identity_set_revision(set);
+    }
+    const bool ok = token_give(call, set, session, write);
     mem_wipe(secret_key, sizeof(secret_key));
     session->access_key = session->secret_key = SLICE_EMPTY;
     return ok;

@@ -29,4 +29,8 @@ bool sts_role_assume(struct query_call *call, struct identity_set *set, const ch
 /* Gives it keys and writes Credentials; then, as it is of a role or a guest, AssumedRoleUser or FederatedUser, and what else it has. */
 bool sts_session_issue(struct query_call *call, struct identity_set *set, struct session_token *session);
 
+/* Writes the answer for a session that has been given keys. Its arguments are valid only during the call. */
+typedef void sts_answer_write(struct query_call *call, struct identity_set *set, struct slice token, const struct principal *principal);
+bool sts_session_issue_as(struct query_call *call, struct identity_set *set, struct session_token *session, sts_answer_write *write);
+
 #endif

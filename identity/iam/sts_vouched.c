@@ -164,7 +164,7 @@ bool vouched_issue(struct vouched *vouched, struct slice subject)
     session->provider_id = vouched->provider.record->id;
     session->subject = subject;
     session->claims = enc_slice(&vouched->claims);
-    if (!sts_session_issue(call, vouched->set, session)) {
+    if (vouched->issue != NULL ? !vouched->issue(vouched) : !sts_session_issue(call, vouched->set, session)) {
         return false;
     }
     call->given = slice_str(arena_format(&call->arena, "%.*s %.*s", TEXT(call->given), TEXT(subject)));
@@ -197,7 +197,7 @@ static bool person_issue(struct vouched *vouched, const json_t *person)
     return vouched_as_himself(vouched, name, 0) && vouched_issue(vouched, dn);
 }
 
-static bool ldap_run(struct vouched *vouched)
+bool vouched_by_directory(struct vouched *vouched)
 {
     struct query_call *call = vouched->call;
     struct slice names = vouched_providers(vouched, PROVIDER_LDAP), name;
@@ -228,7 +228,7 @@ static bool ldap_run(struct vouched *vouched)
 
 static bool ldap_with(struct query_call *call, struct identity_set *set)
 {
-    return vouched_run(call, set, ldap_run);
+    return vouched_run(call, set, vouched_by_directory);
 }
 
 bool sts_ldap_identity(struct query_call *call)

@@ -15,6 +15,7 @@ struct vouched {
     struct provider provider;
     struct session_token session;
     struct enc granted, claims; /* become the session's */
+    bool (*issue)(struct vouched *vouched); /* gives the session its keys and writes the answer; NULL: as STS does */
 };
 
 /* Around `run`, which sets the provider. */
@@ -39,6 +40,10 @@ bool vouched_grant_mapping(struct vouched *vouched, bool is_group, struct slice 
 /* Makes it a session with what was granted and the provider's own policies; it ends by `latest_ms` (0: whenever). */
 bool vouched_as_himself(struct vouched *vouched, struct slice name, uint64_t latest_ms);
 bool vouched_issue(struct vouched *vouched, struct slice subject);
+
+/* Both end with vouched_issue(). The first takes LDAPUsername, LDAPPassword and ProviderId from the call. */
+bool vouched_by_directory(struct vouched *vouched);
+bool vouched_by_token(struct vouched *vouched, const char *token);
 
 bool sts_web_identity(struct query_call *call);
 bool sts_login_providers(struct query_call *call);

@@ -387,13 +387,15 @@ static bool token_exchange(struct web *web, const char *token)
         enc_reset(&vouched->claims);
         enc_raw(&vouched->claims, claims.data, claims.len);
     }
-    if (!vouched_issue(vouched, slice_str(web->jwt.subject))) {
-        return false;
-    }
-    s3_xml_element_str(&call->out, "SubjectFromWebIdentityToken", web->jwt.subject);
-    s3_xml_element(&call->out, "Provider", web->provider_arn);
-    s3_xml_element_str(&call->out, "Audience", web->audience);
-    return true;
+    return vouched_issue(vouched, slice_str(web->jwt.subject));
+}
+
+bool vouched_by_token(struct vouched *vouched, const char *token)
+{
+    struct web web = { .vouched = vouched };
+    const bool ok = token_exchange(&web, token);
+    jwt_done(&web.jwt);
+    return ok;
 }
 
 static bool web_run(struct vouched *vouched)
@@ -401,6 +403,11 @@ static bool web_run(struct vouched *vouched)
     struct web web = { .vouched = vouched };
     const char *token;
     const bool ok = query_text_check(vouched->call, "WebIdentityToken", 4, JWT_BYTES_MAX, NULL, &token) && token_exchange(&web, token);
+    if (ok) {
+        s3_xml_element_str(&vouched->call->out, "SubjectFromWebIdentityToken", web.jwt.subject);
+        s3_xml_element(&vouched->call->out, "Provider", web.provider_arn);
+        s3_xml_element_str(&vouched->call->out, "Audience", web.audience);
+    }
     jwt_done(&web.jwt);
     return ok;
 }

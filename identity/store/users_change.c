@@ -89,7 +89,13 @@ static enum errc record_write(struct users_change *change, struct slice record, 
     if (meta_call_outcome(process, &command, &outcome, change->e) != ERRC_OK) {
         return ERRC_UNAVAILABLE;
     }
-    *ret_stale = outcome == META_STALE;
+    if (outcome == META_STAND_BY && change->target.kind == IDENTITY_REVOCATIONS) { /* each site has its own sessions */
+        command.replica = (struct meta_replica){ .given = true, .is_mirror = true };
+        if (meta_call_outcome(process, &command, &outcome, change->e) != ERRC_OK) {
+            return ERRC_UNAVAILABLE;
+        }
+    }
+    *ret_stale = outcome == META_STALE || outcome == META_NO_STAND_BY;
     if (outcome == META_STAND_BY) {
         return error_set(change->e, ERRC_UNSUPPORTED, ADMIN_STAND_BY);
     }

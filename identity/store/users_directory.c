@@ -223,6 +223,9 @@ static __attribute__((cold)) void use_note(const struct users_directory *directo
                                            const struct identity_login *found, uint64_t wall_ms, const char *service)
 {
     const struct session_token *session = found->principal->session;
+    if (session != NULL && session->use == SESSION_FOR_OWN_KEYS) {
+        session = NULL;
+    }
     const struct identity_term term = session == NULL                 ? identity_term_key(access_key)
                                       : session->kind == SESSION_ROLE ? identity_term_name(IDENTITY_ROLE, session->source)
                                                                       : identity_term_key(session->parent_key);

@@ -87,7 +87,7 @@ static unsigned mirror_propose(struct service_context *process, const struct met
 
 /* ---- identities ---- */
 
-#define REVOCATIONS_RECORD "revocations/" SESSION_REVOCATIONS_NAME
+#define REVOCATIONS_PREFIX "revocations/"
 
 /* One that does not open has no value. Revocations stay at their site, as tokens do: its revisions mean nothing at another. */
 static unsigned identities_read(struct service_context *process, struct site_items *ret, struct error *e)
@@ -99,7 +99,7 @@ static unsigned identities_read(struct service_context *process, struct site_ite
     while (meta_pages_next(process, &pages, e)) {
         for (uint32_t i = 0; i < page->count; i++) {
             const struct meta_identity *row = &page->identities[i];
-            if (slice_equal_str(row->access_key, REVOCATIONS_RECORD)) {
+            if (slice_starts(row->access_key, slice_str(REVOCATIONS_PREFIX))) {
                 continue;
             }
             struct enc text = ENC_INIT;

@@ -225,11 +225,13 @@ static unsigned job_run(struct admin_task *task)
         passed.body = slice_str(body);
     }
     free(job->answer.text);
-    job->runs_here = job->runs_here || (!job->forward.is_sent && !admin_forward_wanted(task->server, job->route));
+    const bool is_relayed = job->forward.relayed != NULL;
+    job->runs_here = job->runs_here || (!job->forward.is_sent && !is_relayed && !admin_forward_wanted(task->server, job->route));
     job->answer = job->runs_here ? admin_verb_run(&task->turn, job->route, passed.query, passed.body)
                                  : admin_forward_step(&task->turn, &job->forward, &passed);
     free(body);
     task->change = *request;
+    task->needs_no_record = is_relayed && job->forward.was_answered; /* the leader has made it */
     return job->answer.status;
 }
 
@@ -251,6 +253,7 @@ static void verb_begin(struct server *server, struct admin_call *call, struct ad
         .task = { .server = server, .call = call, .caller = caller, .run = job_run, .fail = job_refuse, .reply = job_reply },
         .route = admin_route_find(call->request.method, call->request.path)
     };
+    job->forward.relayed = admin_route_is_served(server, job->route) ? NULL : call->http;
     admin_task_start(&job->task);
 }
 
@@ -362,6 +365,20 @@ static void on_request(void *data, struct http_request *http)
     } else {
         admin_call_bare(http, on_unsigned, server);
     }
+}
+
+bool admin_api_console_enter(struct server *server, struct http_request *http, struct slice relayed_body, admin_respond *respond)
+{
+    const struct admin_route *route = admin_route_find(http->method, admin_target_path(http->target));
+    if (route == NULL || admin_route_is_nodes(route)) {
+        return false;
+    }
+    const struct admin_need need = { .action = route->action,
+                                     .is_admin_port = true,
+                                     .is_of_console = true,
+                                     .relayed = respond != NULL ? admin_call_relayed(http, relayed_body, respond) : NULL };
+    admin_gate_enter(server, http, need, verb_begin);
+    return true;
 }
 
 struct http_handler admin_api_handler(struct server *server)

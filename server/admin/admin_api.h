@@ -22,6 +22,8 @@ struct server;
 
 /* What answers the admin port, on the admin loop. */
 struct http_handler admin_api_handler(struct server *server);
+/* A call from the console, on any loop. With `respond`, a gateway has relayed it. False: there is no such route, and nothing was sent. */
+bool admin_api_console_enter(struct server *server, struct http_request *http, struct slice relayed_body, admin_respond *respond);
 /* For the doors on the S3 port: the request as a signature covers it; and whether its Host makes every path a key of a bucket. */
 MUST_CHECK enum s3_error admin_request_view(const struct server *server, const struct http_request *http, struct arena *arena,
                                             struct s3_request *ret, struct s3_error_info *info);

@@ -75,6 +75,12 @@ static void call_free(struct admin_call *call)
 
 void admin_call_reply(struct admin_call *call, unsigned status, const char *content_type, struct slice text)
 {
+    if (call->respond != NULL) {
+        call_record(call, status);
+        call->respond(call->http, status, text);
+        call_free(call);
+        return;
+    }
     const struct http_header type = { slice_str("Content-Type"), slice_str(content_type) };
     const struct http_response response = { .status = status, .headers = &type, .header_count = 1 };
     struct buffer *copy = buffer_new(text.len);
@@ -135,6 +141,14 @@ static struct admin_call *call_make(struct http_request *http, admin_on_call *on
     call->request = (struct admin_request){ .method = http->method,
                                             .path = slice_of(target.data, path_len),
                                             .query = mark != NULL ? slice_skip(target, path_len + 1) : SLICE_EMPTY };
+    return call;
+}
+
+struct admin_call *admin_call_relayed(struct http_request *http, struct slice body, admin_respond *respond)
+{
+    struct admin_call *call = call_make(http, NULL, NULL);
+    call->request.body = body;
+    call->respond = respond;
     return call;
 }
 

@@ -26,12 +26,15 @@ struct admin_call;
 struct gate;
 typedef void admin_on_call(void *data, struct admin_call *call);
 
+typedef void admin_respond(struct http_request *http, unsigned status, struct slice text);
+
 struct admin_call {
     struct http_request *http;
     struct admin_request request; /* the same, as it may be forwarded: path and query as received, the body whole */
     bool is_over_budget;          /* the body was dropped: refuse the call at once */
     struct gate *gate;            /* which the answer leaves. NULL on the open paths, such as /healthz */
     /* admin_call.c's: */
+    admin_respond *respond;
     struct enc body;
     struct list arriving; /* among the bodies that count for the budget */
     size_t counted_bytes;
@@ -44,6 +47,8 @@ struct admin_call {
 void admin_call_read(struct http_request *http, admin_on_call *on_call, void *data);
 /* The same at once and without the body, for whom it is not worth the memory. */
 void admin_call_bare(struct http_request *http, admin_on_call *on_call, void *data);
+/* For a request without a connection (admin_relay.h). It borrows the body, and its answer goes to `respond`. */
+struct admin_call *admin_call_relayed(struct http_request *http, struct slice body, admin_respond *respond);
 /* Exactly once for each call, which is gone afterwards. Copies `text`. */
 void admin_call_reply(struct admin_call *call, unsigned status, const char *content_type, struct slice text);
 /* The same with {"error": text}. */

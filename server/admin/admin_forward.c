@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "metadata/voter/voter.h"
+#include "server/admin/admin_relay.h"
 #include "server/admin/cluster/quorum_view.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_links.h"
@@ -46,9 +47,13 @@ static struct admin_answer reply_take(struct admin_turn *run, struct admin_forwa
     struct admin_answer answer = { 0 };
     if (call->status == ERRC_OK) {
         answer = answer_take(call);
-    } else if (call->status == ERRC_UNAVAILABLE) {
+        forward->was_answered = true;
+        run->server->admin.likely_leader = forward->first_voter + forward->next_voter - 1;
+    } else if (call->status == ERRC_UNAVAILABLE || call->status == ERRC_UNSUPPORTED) {
+        forward->met_older_voter = forward->met_older_voter || call->status == ERRC_UNSUPPORTED;
         admin_repeat(&run->wait, 0); /* with the next voter */
     } else {
+        run->server->admin.likely_leader = forward->first_voter + forward->next_voter;
         char *text = mem_format("the leader did not answer, but may have carried out the request: %s",
                                 call->error.code != ERRC_OK ? call->error.text : errc_text(call->status));
         answer = admin_answer_error(503, text);
@@ -58,6 +63,31 @@ static struct admin_answer reply_take(struct admin_turn *run, struct admin_forwa
     enc_free(&forward->head);
     forward->is_sent = false;
     return answer;
+}
+
+static struct admin_answer no_leader_answer(struct server *server, const struct admin_forward *forward)
+{
+    if (forward->met_older_voter) {
+        return admin_answer_error(501,
+                                  "the leading voter runs a release without the console: finish the upgrade, or use the cairn command");
+    }
+    if (server->voter == NULL) {
+        return admin_answer_error(503, "the metadata has no leader, or the leader is still starting. Next: cairn metadata list");
+    }
+    char *text = quorum_view_waiting_text(server);
+    const struct admin_answer answer = admin_answer_error(503, text);
+    mem_free(text);
+    return answer;
+}
+
+static enum rpc_method head_encode(struct admin_forward *forward, const struct admin_request *request)
+{
+    if (forward->relayed != NULL) {
+        admin_relay_write(forward->relayed, request->body, &forward->head);
+        return RPC_ADMIN_RELAY;
+    }
+    admin_request_encode(&forward->head, request);
+    return RPC_ADMIN_REQUEST;
 }
 
 struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forward *forward, const struct admin_request *request)
@@ -71,24 +101,24 @@ struct admin_answer admin_forward_step(struct admin_turn *run, struct admin_forw
     }
     if (forward->until_ns == 0) {
         forward->until_ns = now_ns + ELECTION_NS;
+        forward->first_voter = server->admin.likely_leader;
     }
-    if (forward->next_voter < voter_links_list(server, voters)) {
-        admin_request_encode(&forward->head, request);
-        forward->call = (struct rpc_call){ .method = RPC_ADMIN_REQUEST,
+    const unsigned voter_count = voter_links_list(server, voters);
+    if (forward->next_voter < voter_count) {
+        const uint16_t method = (uint16_t)head_encode(forward, request);
+        forward->call = (struct rpc_call){ .method = method,
                                            .head = enc_slice(&forward->head),
                                            .deadline_ns = now_ns + ANSWER_TIMEOUT_NS,
                                            .reply_to = server->admin_jobs,
                                            .done = on_reply,
                                            .data = run };
         forward->is_sent = run->is_suspended = true;
-        rpc_call_start(voters[forward->next_voter++].channel, &forward->call);
-    } else if (now_ns < forward->until_ns) {
+        rpc_call_start(voters[(forward->first_voter + forward->next_voter++) % voter_count].channel, &forward->call);
+    } else if (now_ns < forward->until_ns && !forward->met_older_voter) {
         forward->next_voter = 0;
         admin_repeat(&run->wait, PAUSE_MS);
     } else {
-        char *text = quorum_view_waiting_text(server);
-        answer = admin_answer_error(503, text);
-        mem_free(text);
+        answer = no_leader_answer(server, forward);
     }
     return answer;
 }
@@ -137,6 +167,10 @@ void admin_forwarded(struct server *server, struct rpc_call *call)
 {
     if (server->voter != NULL && !voter_leads(server->voter)) {
         rpc_call_finish(call, error_set(&call->error, ERRC_UNAVAILABLE, "this voter is not the leader"));
+        return;
+    }
+    if (call->method == RPC_ADMIN_RELAY) {
+        admin_relay_serve(server, call);
         return;
     }
     struct forwarded *forwarded = mem_zalloc(sizeof(*forwarded));

@@ -11,6 +11,7 @@
 #include "server/admin/admin_verb.h"
 
 struct admin_request;
+struct http_request;
 
 /* Zeroed at first. */
 struct admin_forward {
@@ -19,6 +20,10 @@ struct admin_forward {
     bool is_sent; /* the next step has to look at `call` */
     unsigned next_voter;
     uint64_t until_ns;
+    const struct http_request *relayed; /* set by a gateway: see admin_relay.h */
+    unsigned first_voter;
+    bool met_older_voter;
+    bool was_answered;
 };
 
 /* Is it for another process to answer? */

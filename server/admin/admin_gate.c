@@ -162,6 +162,10 @@ static bool authorize(struct call_gate *entry)
     struct access_ground ground = { .why = "the user is not in root's account ('cairn user create NAME --account root')" };
     const char *action = operator_action_text(admin->need.action);
     caller_fill(entry, caller);
+    if (action == NULL && (admin->need.is_of_console || session_acts_as_key(principal->session))) {
+        refuse(caller, 403, "access denied: the console cannot do this. Use the cairn command with the root keys");
+        return false;
+    }
     if (admin_storage_key_opens(principal, admin_target_path(entry->gate.http->target))) {
         return true;
     }
@@ -199,7 +203,9 @@ static void on_end(struct call_gate *entry)
         refuse(caller, 503, entry->gate.message);
         break;
     case GATE_UNAVAILABLE:
-        refuse(caller, 503, "the access key cannot be looked up in the metadata: try again, or use the root keys");
+        refuse(caller, 503,
+               admin->need.is_of_console ? "the metadata has no leader or cannot be reached: run 'cairn status' with the root keys"
+                                         : "the access key cannot be looked up in the metadata: try again, or use the root keys");
         break;
     case GATE_TOO_LARGE:
         refuse(caller, 413, "the body is too large");
@@ -233,6 +239,7 @@ void admin_gate_enter(struct server *server, struct http_request *http, struct a
         .entry = { .protocol = &protocol,
                    .server = server,
                    .is_admin_port = need.is_admin_port,
+                   .relayed = need.relayed,
                    .secret = need.wants_secret ? admin->caller.secret : NULL },
         .need = need,
         .on_gate = on_gate,

@@ -35,6 +35,8 @@ struct admin_need {
     bool wants_secret;
     bool is_admin_port;
     bool is_open; /* callers who lack the action are answered too, with less */
+    bool is_of_console;
+    struct admin_call *relayed; /* as in struct call_gate */
 };
 
 typedef void admin_on_gate(struct server *server, struct admin_call *call, struct admin_caller *caller);

@@ -178,7 +178,11 @@ static void on_head_verdict(struct gate *gate)
         gate->is_authorized = true;
         principal_unref(gate->principal); /* nobody would release it if the client left during the body */
         gate->principal = NULL;
-        admin_call_read(gate->http, on_hashed_body, entry);
+        if (entry->relayed != NULL) {
+            on_hashed_body(entry, entry->relayed);
+        } else {
+            admin_call_read(gate->http, on_hashed_body, entry);
+        }
     } else {
         gate_end(entry);
     }
@@ -229,6 +233,7 @@ void call_gate_enter(struct call_gate *entry, struct http_request *http)
     ASSERT(signs_body(entry) != (entry->protocol->authorize != NULL));
     ASSERT(entry->protocol->record != NULL);
     proxy_headers_apply(&(struct proxy_trust){ server->options.trusted_proxies, server->options.client_address_header }, http);
+    entry->call = entry->relayed;
     entry->gate = (struct gate){
         .steps = signs_body(entry) ? &of_body : &of_head,
         .http = http,

@@ -44,6 +44,7 @@ struct call_gate {
     const struct call_protocol *protocol;
     struct server *server;
     bool is_admin_port;
+    struct admin_call *relayed; /* NULL: the body has to be read. Only with `authorize` */
     const char *service; /* of the signature's scope */
     char *secret;        /* if set, gets the secret key that signed: AUTH_SECRET_BYTES_MAX + 1 bytes, which the protocol wipes */
 

@@ -6,6 +6,7 @@
 #include "server/config/dir_pattern.h"
 #include "server/config/environment.h"
 #include "server/config/option_kinds.h"
+#include "server/config/public_url.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -22,10 +23,16 @@
 
 /* ---- values that mean one of our options ---- */
 
+static const void *member_of(const struct server_options *options, const struct option_row *row)
+{
+    return (const char *)options + row->member;
+}
+
 static bool is_same(const struct option_row *row, const struct server_options *a, const struct server_options *b)
 {
     if (row->kind == OPTION_ADDRESS) {
-        return strcmp(a->s3_listen.host, b->s3_listen.host) == 0 && a->s3_listen.port == b->s3_listen.port;
+        const struct server_address *first = member_of(a, row), *second = member_of(b, row);
+        return strcmp(first->host, second->host) == 0 && first->port == second->port;
     }
     if (row->kind == OPTION_DOMAIN) {
         bool same = a->domain_count == b->domain_count;
@@ -37,7 +44,8 @@ static bool is_same(const struct option_row *row, const struct server_options *a
     if (row->kind == OPTION_CODE) {
         return a->erasure_k == b->erasure_k && a->erasure_m == b->erasure_m;
     }
-    return strcmp(a->region, b->region) == 0 && strcmp(a->encryption, b->encryption) == 0; /* they differ in one at most */
+    const char *const *first = member_of(a, row), *const *second = member_of(b, row);
+    return strcmp(*first, *second) == 0;
 }
 
 /* `next` is what the options would be with it. Whoever has spoken first wins. */
@@ -157,6 +165,12 @@ static enum errc nothing_take(struct server_options *options, const char *name, 
     return ERRC_OK;
 }
 
+static enum errc setting_ignore(const char *name, const char *why)
+{
+    LOG_WARN(log_event("setting_ignored"), log_text("name", name), log_text("error", why));
+    return ERRC_OK;
+}
+
 static enum errc url_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
     const char *host = strncmp(value, "http://", 7) == 0 ? value + 7 : strncmp(value, "https://", 8) == 0 ? value + 8 : "";
@@ -164,32 +178,39 @@ static enum errc url_take(struct server_options *options, const char *name, cons
     if (len == 0 || strcspn(host, "?#@ \"<>") < len || (host[len] == '/' && host[len + 1] != '\0')) {
         return error_set(e, ERRC_INVALID, "%s: '%s' is not http(s)://HOST[:PORT]", name, value);
     }
-    options->minio.server_url = value;
-    return ERRC_OK;
-}
-
-static void console_log(const char *name)
-{
-    LOG_WARN(log_event("console_to_come"), log_text("name", name), log_text("note", "Cairn has no console yet: nothing listens there"));
+    return public_url_is_origin(value) ? value_take(options, "s3-url", name, value, e)
+                                       : setting_ignore(name, "its host or port is invalid");
 }
 
 static enum errc browser_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
-    (void)options;
-    if (strcasecmp(value, "on") != 0 && strcasecmp(value, "off") != 0) {
-        return error_set(e, ERRC_INVALID, "%s: '%s' is neither on nor off", name, value);
+    if (strcasecmp(value, "on") == 0 || strcasecmp(value, "off") == 0) {
+        return value_take(options, "console", name, strcasecmp(value, "on") == 0 ? "on" : "off", e);
     }
-    if (strcasecmp(value, "on") == 0) {
-        console_log(name);
+    if (options->command == SERVER_GATEWAY) {
+        return setting_ignore(name, "it is neither on nor off");
     }
-    return ERRC_OK;
+    return error_set(e, ERRC_INVALID, "%s: '%s' is neither on nor off", name, value);
 }
 
-static enum errc console_take(struct server_options *options, const char *name, const char *value, struct error *e)
+static enum errc console_url_take(struct server_options *options, const char *name, const char *value, struct error *e)
 {
-    (void)options, (void)value, (void)e;
-    console_log(name);
-    return ERRC_OK;
+    if (public_url_origin(value).len == 0) {
+        return setting_ignore(name, "it is not http(s)://HOST[:PORT][/PATH]");
+    }
+    return value_take(options, "console-url", name, value, e);
+}
+
+static enum errc console_address_take(struct server_options *options, const char *name, const char *value, struct error *e)
+{
+    struct error why = ERROR_INIT;
+    const bool is_first = options->console_listen.host[0] == '\0';
+    char *numeric = address_numeric(value);
+    const enum errc rc = value_take(options, "console-listen", name, numeric, &why);
+    (void)e;
+    mem_free(numeric);
+    options->minio.chose_console_listen = options->minio.chose_console_listen || is_first;
+    return rc == ERRC_OK ? ERRC_OK : setting_ignore(name, why.text);
 }
 
 static enum errc metrics_take(struct server_options *options, const char *name, const char *value, struct error *e)
@@ -277,9 +298,9 @@ static const struct variable variables[] = {
     { "MINIO_REGION", SERVER_FRONT, region_take },
     { "MINIO_REGION_NAME", SERVER_FRONT, region_take },
     { "MINIO_SERVER_URL", SERVER_FRONT, url_take },
-    { "MINIO_BROWSER", SERVER_ALL, browser_take },
-    { "MINIO_BROWSER_REDIRECT_URL", SERVER_ALL, console_take },
-    { "MINIO_CONSOLE_ADDRESS", SERVER_ALL, console_take },
+    { "MINIO_BROWSER", SERVER_FRONT, browser_take },
+    { "MINIO_BROWSER_REDIRECT_URL", SERVER_FRONT, console_url_take },
+    { "MINIO_CONSOLE_ADDRESS", SERVER_ALL, console_address_take },
     { "MINIO_PROMETHEUS_AUTH_TYPE", SERVER_FRONT, metrics_take },
     { "MINIO_STORAGE_CLASS_STANDARD", SERVER_ALL, parity_take },
     { "MINIO_KMS_AUTO_ENCRYPTION", SERVER_FRONT, encryption_take },
@@ -499,8 +520,8 @@ enum errc minio_options_apply(struct server_options *options, struct error *e)
     if (options->command == SERVER_ALL) {
         rc = dirs_take(options, e);
         rc = rc == ERRC_OK ? addresses_take(options, e) : rc;
-        if (options->minio.console_address != NULL) {
-            console_log("--console-address");
+        if (rc == ERRC_OK && options->minio.console_address != NULL) {
+            rc = console_address_take(options, "--console-address", options->minio.console_address, e);
         }
     }
     rc = rc == ERRC_OK ? variables_take(options, e) : rc;

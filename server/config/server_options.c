@@ -8,6 +8,7 @@
 #include "server/config/option_kinds.h"
 #include "server/config/option_path.h"
 #include "server/config/option_rows.h"
+#include "server/config/public_url.h"
 
 #include <string.h>
 #include <strings.h>
@@ -255,6 +256,22 @@ static enum errc options_check(const struct server_options *options, struct erro
     return ERRC_OK;
 }
 
+/* Before MinIO's settings are added, whose mistakes only cause warnings. */
+static enum errc urls_check(const struct server_options *options, struct error *e)
+{
+    if (options->s3_url != NULL && !public_url_is_origin(options->s3_url)) {
+        return error_set(e, ERRC_INVALID, "--s3-url: '%s' is not http(s)://HOST[:PORT]", options->s3_url);
+    }
+    if (options->console_url != NULL && public_url_origin(options->console_url).len == 0) {
+        return error_set(e, ERRC_INVALID, "--console-url: '%s' is not http(s)://HOST[:PORT][/PATH]", options->console_url);
+    }
+    if (public_urls_share_origin(options->console_url, options->s3_url)) {
+        return error_set(e, ERRC_INVALID,
+                         "--console-url and --s3-url must differ in host or port, or an object could read the console's keys");
+    }
+    return ERRC_OK;
+}
+
 /* The line is taken apart twice: for --config and --help, then over what the file said. */
 static enum errc options_read(int argc, char **argv, struct server_options *options, struct error *e)
 {
@@ -270,6 +287,9 @@ static enum errc options_read(int argc, char **argv, struct server_options *opti
         rc = rc == ERRC_OK ? file_apply(options, e) : rc;
     }
     rc = rc == ERRC_OK ? line_apply(argc, argv, options, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = urls_check(options, e);
+    }
     rc = rc == ERRC_OK ? minio_options_apply(options, e) : rc;
     rc = rc == ERRC_OK ? options_check(options, e) : rc;
     rc = rc == ERRC_OK ? defaults_check(options, e) : rc;

@@ -36,7 +36,7 @@ enum server_command {
 /* What only somebody who comes from MinIO says (minio_options.c). */
 struct minio_options {
     const char *address, *console_address, *certs_dir; /* NULL: not given */
-    const char *server_url;                            /* where clients reach S3, for the banner; NULL: not given */
+    bool chose_console_listen;                         /* then an address that is in use does not stop the start */
     bool quiet;                                        /* no banner but for keys that were made, and no log below warnings */
     bool metrics_are_public;                           /* of /minio/v2/metrics/cluster */
     bool names_cluster;                                /* a DIR is a URL: the start is refused, and minio_cluster_print() has more to say */
@@ -64,6 +64,9 @@ struct server_options {
     struct server_address s3_listen;
     struct server_address admin_listen;
     struct server_address website_listen; /* host empty: not given */
+    struct server_address console_listen; /* likewise */
+    const char *console;                  /* "on" or "off" */
+    const char *console_url, *s3_url;     /* where browsers reach them; NULL: not given */
     bool has_erasure;
     uint8_t erasure_k, erasure_m;
     const char *region;

@@ -9,7 +9,7 @@
 #define NAMELESS "_"
 #define NO_CONFIG "XMinioAdminNoSuchConfigTarget"
 
-/* MinIO's keys that are settings here. Without one: they are of its console, which Cairn does not have, and are passed over. */
+/* MinIO's keys that are settings here. The others are ignored: the console's redirect URI follows from its address. */
 static const struct key {
     bool is_ldap;
     const char *theirs, *ours;
@@ -17,11 +17,11 @@ static const struct key {
     { false, "client_id", "client-id" },
     { false, "claim_name", "policy-claim" },
     { false, "role_policy", "policy" },
-    { false, "client_secret", NULL },
-    { false, "display_name", NULL },
+    { false, "client_secret", "client-secret" },
+    { false, "display_name", "display-name" },
     { false, "redirect_uri", NULL },
     { false, "redirect_uri_dynamic", NULL },
-    { false, "scopes", NULL },
+    { false, "scopes", "login-scopes" },
     { false, "comment", NULL },
     { true, "lookup_bind_dn", "bind-dn" },
     { true, "lookup_bind_password", "bind-password" },
@@ -161,6 +161,19 @@ static unsigned address_translate(struct minio_request *request, const json_t *p
     return 200;
 }
 
+/* MinIO separates scopes with commas. */
+static void scopes_translate(struct minio_request *request, json_t *settings)
+{
+    char *scopes = arena_format(&request->arena, "%s", minio_text(settings, "login-scopes"));
+    if (scopes == NULL || *scopes == '\0') {
+        return;
+    }
+    for (char *comma = strchr(scopes, ','); comma != NULL; comma = strchr(comma, ',')) {
+        *comma = ' ';
+    }
+    (void)json_object_set_new(settings, "login-scopes", json_string(scopes));
+}
+
 static unsigned issuer_translate(struct minio_request *request, const json_t *pairs, json_t *settings)
 {
     const char *url = minio_text(pairs, "config_url"), *end = strstr(url, WELL_KNOWN);
@@ -168,6 +181,7 @@ static unsigned issuer_translate(struct minio_request *request, const json_t *pa
         return server_fail(&request->e, 400,
                            "config_url must end in " WELL_KNOWN "; for another URL, use discovery-url with 'cairn idp add'");
     }
+    scopes_translate(request, settings);
     if (end != NULL) {
         (void)json_object_set_new(settings, "url", json_stringn(url, (size_t)(end - url)));
     }

@@ -60,6 +60,7 @@ struct door_call {
 struct door_entry {
     struct call_gate passage;
     struct query_door *door;
+    const struct query_service *service; /* NULL: the call's Version tells */
     struct door_call *at; /* NULL until the body is there */
 };
 
@@ -67,7 +68,8 @@ struct door_entry {
 static bool is_report(const struct query_action *action)
 {
     const struct slice name = slice_str(action->name);
-    return s3_name_starts(name, "List") || s3_name_starts(name, "Simulate") || s3_name_starts(name, "GetAccount");
+    return s3_name_starts(name, "List") || s3_name_starts(name, "Simulate") || s3_name_starts(name, "GetAccount") ||
+           s3_name_starts(name, "Check");
 }
 
 static enum query_lane lane_of(const struct query_call *call)
@@ -162,7 +164,8 @@ static bool name_ends(struct slice name, const char *end)
 static bool is_recorded(struct slice name)
 {
     return !s3_name_starts(name, "x-amz-") && strchr((const char *)name.data, '.') == NULL &&
-           (name_ends(name, "Name") || name_ends(name, "Arn") || name_ends(name, "Id") || name_ends(name, "Status"));
+           (name_ends(name, "Name") || name_ends(name, "Arn") || name_ends(name, "Id") || name_ends(name, "Status") ||
+            slice_equal_str(name, "Bucket") || slice_equal_str(name, "Key"));
 }
 
 /* Who, and of what: names, never a document, a password or a token. */
@@ -338,14 +341,15 @@ static bool is_of_kms(const struct http_request *http)
     return slice_starts(http_header_find(http, KMS_TARGET_HEADER), slice_str(KMS_TARGET_PREFIX));
 }
 
-static struct door_call *call_begin(struct query_door *door, struct admin_call *received)
+static struct door_call *call_begin(const struct door_entry *entry, struct admin_call *received)
 {
+    struct query_door *door = entry->door;
     struct door_call *at = mem_zalloc(sizeof(*at));
     *at = (struct door_call){ .door = door,
                               .received = received,
                               .call = {
                                   .process = &door->server->context, .http = received->http, .now_ms = env_wall_ms(door->server->env) } };
-    at->call.service = is_of_kms(received->http) ? &kms_service : NULL;
+    at->call.service = entry->service;
     arena_init(&at->call.arena, ARENA_BYTES);
     (void)atomic_fetch_add(&door->active, 1);
     return at;
@@ -354,10 +358,10 @@ static struct door_call *call_begin(struct query_door *door, struct admin_call *
 static enum gate_parse on_body(struct call_gate *passage)
 {
     struct door_entry *entry = container_of(passage, struct door_entry, passage);
-    entry->at = call_begin(entry->door, passage->call);
+    entry->at = call_begin(entry, passage->call);
     struct query_call *call = &entry->at->call;
     const struct admin_request *request = &passage->call->request;
-    if (is_of_kms(call->http) ? !kms_call_begin(call, request->body) : !query_form_read(call, request->query, request->body)) {
+    if (call->service == &kms_service ? !kms_call_begin(call, request->body) : !query_form_read(call, request->query, request->body)) {
         return GATE_PARSE_FAILED;
     }
     passage->service = call->service->name;
@@ -367,7 +371,7 @@ static enum gate_parse on_body(struct call_gate *passage)
 static void on_gate_end(struct call_gate *passage)
 {
     const struct door_entry *entry = container_of(passage, struct door_entry, passage);
-    struct door_call *at = entry->at != NULL ? entry->at : call_begin(entry->door, passage->call);
+    struct door_call *at = entry->at != NULL ? entry->at : call_begin(entry, passage->call);
     struct query_call *call = &at->call;
     switch (passage->gate.verdict) {
     case GATE_PASSED:
@@ -411,20 +415,28 @@ static bool is_ours(const struct query_door *door, struct http_request *http)
     return (has_form || has_query || (posts && is_of_kms(http))) && !admin_host_is_bucket(door->server, http);
 }
 
-static void on_request(void *data, struct http_request *http)
+void query_door_enter(struct query_door *door, struct http_request *http, const struct query_service *service)
 {
     static const struct call_protocol protocol = {
         .parse = on_body, .body_bytes_max = BODY_BYTES_MAX, .on_end = on_gate_end, .record = on_record
     };
-    struct query_door *door = data;
-    if (!is_ours(door, http)) {
-        door->behind.on_request(door->behind.data, http);
-        return;
+    if (service == NULL && is_of_kms(http)) {
+        service = &kms_service;
     }
     struct door_entry *entry = arena_alloc(&http->arena, sizeof(*entry));
     ASSERT(entry != NULL);
-    *entry = (struct door_entry){ .passage = { .protocol = &protocol, .server = door->server }, .door = door };
+    *entry = (struct door_entry){ .passage = { .protocol = &protocol, .server = door->server }, .door = door, .service = service };
     call_gate_enter(&entry->passage, http);
+}
+
+static void on_request(void *data, struct http_request *http)
+{
+    struct query_door *door = data;
+    if (is_ours(door, http)) {
+        query_door_enter(door, http, NULL);
+    } else {
+        door->behind.on_request(door->behind.data, http);
+    }
 }
 
 static void on_bad_request(void *data, enum http_bad_kind kind, const char *peer, struct arena *arena, struct http_bad_reply *bad)

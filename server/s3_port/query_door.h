@@ -12,11 +12,14 @@
 #include "common/http/http_request.h"
 
 struct query_door;
+struct query_service;
 struct server;
 
 /* `behind`: who answers everything else. */
 struct query_door *query_door_create(struct server *server, struct http_handler behind);
 struct http_handler query_door_handler(struct query_door *door);
+/* For a request that is known to be a call. service NULL: IAM, STS or KMS. */
+void query_door_enter(struct query_door *door, struct http_request *http, const struct query_service *service);
 /* Both take NULL. The first when no request comes any more and the loops still run: waits for the calls under way. */
 void query_door_drain(struct query_door *door);
 void query_door_destroy(struct query_door *door);

@@ -5,6 +5,7 @@
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/rights_watch.h"
 #include "server/admin/cluster/admin_storage.h"
+#include "server/console/console_port.h"
 #include "server/fsck/disk_logs.h"
 #include "server/fsck/fsck.h"
 #include "server/fsck/salvage.h"
@@ -48,12 +49,20 @@ static void admin_prepare(struct server *server)
     server_identities_on_demand(&server->context);
 }
 
+enum errc server_admin_loop_start(struct server *server, struct error *e)
+{
+    if (server->admin.loop != NULL) {
+        return ERRC_OK;
+    }
+    const enum errc rc = loop_create(server->env, "admin-loop", &server->admin.loop, e);
+    return rc == ERRC_OK ? loop_start(server->admin.loop, e) : rc;
+}
+
 enum errc server_step_admin(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
     admin_prepare(server);
-    enum errc rc = loop_create(server->env, "admin-loop", &server->admin.loop, e);
-    rc = rc == ERRC_OK ? loop_start(server->admin.loop, e) : rc;
+    enum errc rc = server_admin_loop_start(server, e);
     if (rc == ERRC_OK) {
         server->proof.fsck = server->voter != NULL ? fsck_create(server) : NULL;
         server->proof.disk_logs = server->voter != NULL ? disk_logs_create(server) : NULL;
@@ -70,7 +79,8 @@ enum errc server_step_admin(struct server *server, struct error *e)
             .address = options->admin_listen.host,
             .port = options->admin_listen.port,
             .tls = server->tls,
-            .handler = admin_api_handler(server),
+            .handler = server->console != NULL ? console_port_admin_handler(server->console) : admin_api_handler(server),
+            .shares_port = server_console_shares_port(server),
             .connections_max = ADMIN_CONNECTIONS_MAX,
             .idle_deadline_ms = ADMIN_IDLE_MS,
             .body_deadline_ms = ADMIN_STALL_MS,
@@ -98,6 +108,7 @@ void server_admin_drain(struct server *server)
     http_front_drain(server->admin.front, ADMIN_DRAIN_MS, waiter_on_done, &waiter);
     (void)waiter_wait(&waiter);
     http_front_destroy(server->admin.front);
+    server_s3_settle(server);                       /* the console's calls on this port */
     while (atomic_load(&server->admin.verbs) > 0) { /* they have all that they need until they end, though nobody hears how */
         (void)nanosleep(&(struct timespec){ .tv_nsec = DRAIN_STEP_NS }, NULL); /* some wait to hear who asks, which has a deadline */
         wait_run(server->admin_jobs, nothing, NULL);
@@ -114,10 +125,6 @@ void server_proof_end(struct server *server)
 
 void server_admin_end(struct server *server)
 {
-    if (server->admin.loop != NULL) {
-        loop_stop(server->admin.loop);
-        loop_destroy(server->admin.loop);
-    }
     quota_watch_stop(server->admin.quotas);
     name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);

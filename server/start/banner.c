@@ -94,16 +94,28 @@ static void trial_print(const struct server *server, const struct url *s3, const
                  server->options.tls_self_signed ? " --cacert \"$CAIRN_CA\"" : "", server->options.region);
 }
 
+void banner_console_print(const struct server *server)
+{
+    const struct server_options *options = &server->options;
+    if (server->console == NULL) {
+        return;
+    }
+    const struct url url = server->s3.console != NULL ? client_url(server, options->console_listen, server->s3.console)
+                                                      : client_url(server, options->admin_listen, server->admin.front);
+    (void)printf("  web console             %s\n", options->console_url != NULL ? options->console_url : url.text);
+}
+
 static void facts_print(const struct server *server)
 {
     const struct server_options *options = &server->options;
     (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, listening_url(server, options->s3_listen, server->s3.front).text);
-    if (options->minio.server_url != NULL) {
-        (void)printf("  reached at              %s\n", options->minio.server_url);
+    if (options->s3_url != NULL) {
+        (void)printf("  reached at              %s\n", options->s3_url);
     }
     if (server->s3.website != NULL) {
         (void)printf("  websites                %s\n", listening_url(server, options->website_listen, server->s3.website).text);
     }
+    banner_console_print(server);
     (void)printf("  admin, health, metrics  %s\n", listening_url(server, options->admin_listen, server->admin.front).text);
     if (options->tls_self_signed) {
         (void)printf("  certificate             %s\n", http_tls_certificate_path(server->tls));

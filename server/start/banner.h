@@ -8,4 +8,6 @@
 
 void banner_print(const struct server *server);
 
+void banner_console_print(const struct server *server); /* the console's line, if this process serves one */
+
 #endif

@@ -22,6 +22,7 @@
 #include "server/cluster/roles/server_node.h"
 #include "server/cluster/voter_links.h"
 #include "server/compat_mode.h"
+#include "server/start/banner.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
 
@@ -385,6 +386,7 @@ void cluster_banner_print(const struct server *server)
     } else {
         (void)printf("Cairn %s %s '%s' runs%s%s\n", CAIRN_VERSION, server_command_name(server->options.command),
                      identity->name, identity->address[0] != '\0' ? " on " : "", identity->address);
+        banner_console_print(server);
     }
     (void)fflush(stdout);
 }

@@ -9,6 +9,7 @@
 #include "journal/functions/function_caller.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_logs.h"
+#include "server/console/console_port.h"
 #include "server/metrics/trace.h"
 #include "server/metrics/traffic_history.h"
 #include "server/minio/minio_door.h"
@@ -27,10 +28,13 @@
 #define LEFT_MS 2000
 #define LEFT_STEP_MS 10
 
-enum errc server_probe_front(const struct server *server, struct error *e)
+enum errc server_probe_front(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
     enum errc rc = server_address_probe(&options->s3_listen, e);
+    if (rc == ERRC_OK) {
+        rc = server_console_prepare(server, e);
+    }
     return rc == ERRC_OK && options->website_listen.host[0] != '\0' ? server_address_probe(&options->website_listen, e) : rc;
 }
 
@@ -109,6 +113,15 @@ static struct fair_lane *costly_lane_create(const struct server *server)
     return fair_lane_create(server->env, &config);
 }
 
+/* The console makes S3 calls on the admin port's loop too. */
+static struct access_log *access_log_of_loops(const struct server *server)
+{
+    struct loop *loops[SERVER_LOOPS_MAX + 1];
+    memcpy(loops, server->s3.loops, sizeof(server->s3.loops));
+    loops[server->s3.loop_count] = server->admin.loop;
+    return access_log_create(loops, server->s3.loop_count + 1);
+}
+
 enum errc server_step_gateway(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
@@ -120,7 +133,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
     }
     server->s3.config = (struct s3_config){ server->s3.domains, options->domain_count, slice_str(options->region) };
     server->s3.trace = trace_create(server->env);
-    server->s3.access_log = access_log_create(server->s3.loops, server->s3.loop_count);
+    server->s3.access_log = access_log_of_loops(server);
     server->s3.functions = functions_create(server);
     struct gateway_config config = {
         .env = server->env,
@@ -196,6 +209,10 @@ enum errc server_step_loops(struct server *server, struct error *e)
         server->s3.hashing = server->env->vt->executor_create(server->env, "md5", 1);
         md5_feed_help(server->s3.hashing);
     }
+    const enum errc rc = server_admin_loop_start(server, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     return server_loops_start(server, "s3", count, server->s3.loops, &server->s3.loop_count, e);
 }
 
@@ -212,9 +229,12 @@ enum errc server_step_front(struct server *server, struct error *e)
         .address = options->s3_listen.host,
         .port = options->s3_listen.port,
         .tls = server->tls,
-        .handler = query_door_handler(server->s3.query),
+        .handler = server->console != NULL ? console_port_s3_handler(server->console) : query_door_handler(server->s3.query),
     };
     enum errc rc = http_front_start(&front, &server->s3.front, e);
+    if (rc == ERRC_OK) {
+        rc = server_console_start(server, front, e);
+    }
     if (rc != ERRC_OK || options->website_listen.host[0] == '\0') {
         return rc;
     }
@@ -235,21 +255,31 @@ static void requests_await(struct gateway *gateway)
     }
 }
 
-/* Both at once, so that the stop takes DRAIN_MS at most. */
+void server_s3_settle(struct server *server)
+{
+    if (server->s3.gateway != NULL) {
+        requests_await(server->s3.gateway);
+    }
+    query_door_drain(server->s3.query);
+}
+
+/* All at once, so that the stop takes DRAIN_MS at most. */
 void server_s3_drain(struct server *server)
 {
-    struct http_front *fronts[] = { server->s3.front, server->s3.website };
-    struct waiter waiters[2];
+    struct http_front *fronts[] = { server->s3.front, server->s3.website, server->s3.console };
+    enum { FRONT_COUNT = sizeof(fronts) / sizeof(fronts[0]) };
+    struct waiter waiters[FRONT_COUNT];
+    console_port_close(server->console);
     if (server->s3.gateway != NULL) {
         gateway_waits_end(server->s3.gateway);
     }
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < FRONT_COUNT; i++) {
         if (fronts[i] != NULL) {
             waiter_init(&waiters[i]);
             http_front_drain(fronts[i], DRAIN_MS, waiter_on_done, &waiters[i]);
         }
     }
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < FRONT_COUNT; i++) {
         if (fronts[i] != NULL) {
             (void)waiter_wait(&waiters[i]);
         }
@@ -257,16 +287,19 @@ void server_s3_drain(struct server *server)
     if (server->s3.website != NULL) {
         http_front_destroy(server->s3.website);
     }
-    if (server->s3.gateway != NULL) {
-        requests_await(server->s3.gateway);
+    if (server->s3.console != NULL) {
+        http_front_destroy(server->s3.console);
     }
-    query_door_drain(server->s3.query);
+    server_s3_settle(server);
 }
 
 void server_s3_join(struct server *server)
 {
     for (unsigned i = 0; i < server->s3.loop_count; i++) {
         loop_join(server->s3.loops[i]);
+    }
+    if (server->admin.loop != NULL) {
+        loop_join(server->admin.loop);
     }
     if (server->s3.gateway != NULL) {
         watch_await(server, watch_stop_there);
@@ -283,6 +316,9 @@ void server_s3_end(struct server *server)
     for (unsigned i = 0; i < server->s3.loop_count; i++) {
         loop_destroy(server->s3.loops[i]);
     }
+    if (server->admin.loop != NULL) { /* late answers to the console's S3 calls run there */
+        loop_destroy(server->admin.loop);
+    }
 }
 
 void server_s3_free(struct server *server)
@@ -290,6 +326,7 @@ void server_s3_free(struct server *server)
     if (server->s3.costly_lane != NULL) {
         fair_lane_destroy(server->s3.costly_lane);
     }
+    console_port_destroy(server->console);
     query_door_destroy(server->s3.query);
     site_door_destroy(server->s3.site);
     minio_door_destroy(server->s3.minio);

@@ -65,6 +65,9 @@ static char *names_make(const struct server_options *options)
     }
     address_add(&names, &options->s3_listen);
     address_add(&names, &options->admin_listen);
+    if (options->console_listen.host[0] != '\0') {
+        address_add(&names, &options->console_listen);
+    }
     address_add(&names, &options->website_listen);
     domains_add(&names, options->domains, options->domain_count);
     domains_add(&names, options->website_domains, options->website_domain_count);

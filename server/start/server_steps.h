@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 
+struct http_front_options;
 struct loop;
 struct server;
 
@@ -29,16 +30,23 @@ void server_cache_free(struct server *server);
 /* default_make.c: buckets and users that CAIRN_DEFAULT_BUCKETS and CAIRN_DEFAULT_USERS name, where there are none. */
 MUST_CHECK enum errc server_step_defaults(struct server *server, struct error *e);
 void server_admin_auth_prepare(struct server *server); /* from then on admin_authenticate() knows the root keys */
+MUST_CHECK enum errc server_admin_loop_start(struct server *server, struct error *e); /* unless it runs; it ends with those of S3 */
+/* console_start.c. Decides whether and where the console is served, before any port is open. */
+MUST_CHECK enum errc server_console_prepare(struct server *server, struct error *e);
+bool server_console_shares_port(const struct server *server); /* with the admin port */
+/* Once the admin and S3 ports are open. `front` has the settings of the latter. */
+MUST_CHECK enum errc server_console_start(struct server *server, struct http_front_options front, struct error *e);
 MUST_CHECK enum errc server_step_admin(struct server *server, struct error *e);
-/* Can the addresses of S3 and of websites be listened on? */
-MUST_CHECK enum errc server_probe_front(const struct server *server, struct error *e);
+/* Can the addresses of S3, the console and websites be listened on? */
+MUST_CHECK enum errc server_probe_front(struct server *server, struct error *e);
 MUST_CHECK enum errc server_step_front(struct server *server, struct error *e);
 /* The end of the S3 port, in this order: requests under way end; its threads; what may still run answers; and the rest. */
 void server_s3_drain(struct server *server);
+void server_s3_settle(struct server *server); /* waits for requests whose connections are gone */
 void server_s3_join(struct server *server);
 void server_s3_end(struct server *server);
 void server_s3_free(struct server *server);
-/* The end of the admin port: likewise, then fsck and its like, then its thread. */
+/* The end of the admin port: likewise, then fsck and its like, then its watchers. */
 void server_admin_drain(struct server *server);
 void server_proof_end(struct server *server);
 void server_admin_end(struct server *server);

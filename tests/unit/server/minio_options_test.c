@@ -69,7 +69,7 @@ static void variables_mean_our_options(void **state)
     assert_string_equal(options.domains[1], "b.org");
     assert_string_equal(options.region, "eu-1");
     assert_false(options.any_region);
-    assert_string_equal(options.minio.server_url, "https://s3.a.org:9000/");
+    assert_string_equal(options.s3_url, "https://s3.a.org:9000/");
     assert_true(options.minio.metrics_are_public);
     assert_int_equal(options.dir_count, 5);
     assert_string_equal(options.dirs[3], "/a4");

@@ -1,0 +1,44 @@
+/*
+ * console_actions - the calls that only the console needs (docs/internals/console.md, "Actions").
+ *
+ * They pass server/s3_port/query_door.h like those of STS, and follow the conventions of identity/iam/query_call.h, but answer in JSON.
+ */
+#ifndef SERVER_CONSOLE_CONSOLE_ACTIONS_H
+#define SERVER_CONSOLE_CONSOLE_ACTIONS_H
+
+#include "identity/iam/sts_vouched.h"
+
+extern const struct query_service console_service;
+
+/* Makes `json`, which it takes, the answer. */
+bool console_answer(struct query_call *call, json_t *json);
+/* The error of a function that returns an HTTP status. */
+bool console_fail(struct query_call *call, unsigned status, const struct error *e);
+
+typedef bool console_action(struct query_call *call, struct identity_set *set);
+
+/* console_session.c */
+console_action console_sign_in, console_session_renew, console_session_get, console_sign_out;
+/* Makes it a console session that cannot be renewed beyond `ends_ms` (0: the usual limit), and answers with its keys. */
+bool console_session_begin(struct query_call *call, struct identity_set *set, struct session_token *session, uint64_t ends_ms);
+/* The key that signed in. NULL: root or a federated user. */
+const struct identity_key *console_parent_key(struct identity_set *set, const struct session_token *session);
+
+/* console_providers.c */
+console_action console_providers_list, console_ldap_sign_in, console_openid_start, console_openid_sign_in;
+
+/* console_rights.c */
+console_action console_access_check;
+bool console_allows(struct query_call *call, const struct principal *principal, const char *action, struct slice resource);
+bool console_may_operate(struct query_call *call, const struct principal *principal, const char *operator_action);
+
+/* console_link.c */
+console_action console_link_create;
+
+/* console_keys.c */
+console_action console_keys_list, console_key_create, console_key_update, console_key_delete;
+/* Why the user may not do to their own keys what this IAM action does. NULL: they may. */
+const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
+                                 const char *iam_action);
+
+#endif

@@ -1,0 +1,82 @@
+#include "server/console/console_files.h"
+
+#include "common/base/assert.h"
+#include "common/base/gzip.h"
+#include "server/console/console_assets.h"
+
+static const struct console_asset *asset_find(struct slice path)
+{
+    for (size_t i = 0; i < console_asset_count; i++) {
+        if (slice_equal_str(path, console_assets[i].path)) {
+            return &console_assets[i];
+        }
+    }
+    return NULL;
+}
+
+/* A policy cannot name an IPv6 address or a host with an underscore, so it then allows the port on any host. */
+static const char *policy_source(struct arena *arena, const char *url)
+{
+    if (strpbrk(url, "[_") == NULL) {
+        return url;
+    }
+    const char *port = strrchr(url, ':');
+    return arena_format(arena, "%.*s://*%s", (int)strcspn(url, ":"), url, strpbrk(port, "]/") == NULL ? port : "");
+}
+
+static const char *policy_text(struct arena *arena, const char *s3_url)
+{
+    const char *s3 = policy_source(arena, s3_url);
+    return arena_format(arena,
+                        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: %s; media-src %s; "
+                        "frame-src %s; connect-src 'self' %s; form-action %s; base-uri 'none'; frame-ancestors 'none'; "
+                        "require-trusted-types-for 'script'; trusted-types 'none'",
+                        s3, s3, s3, s3, s3);
+}
+
+static bool bytes_append(void *out, struct slice bytes)
+{
+    enc_raw(out, bytes.data, bytes.len);
+    return true;
+}
+
+static void unpacked_send(struct http_request *http, const struct http_response *response, struct slice packed)
+{
+    struct enc bytes = ENC_INIT;
+    const bool is_intact = gzip_unpack(packed, bytes_append, &bytes);
+    ASSERT(is_intact);
+    struct buffer *copy = buffer_new(bytes.len);
+    if (bytes.len > 0) {
+        memcpy(copy->data, bytes.data, bytes.len);
+    }
+    copy->len = bytes.len;
+    http_respond_whole(http, response, (struct http_part){ buffer_slice(copy), copy });
+    buffer_unref(copy);
+    enc_free(&bytes);
+}
+
+bool console_files_serve(struct http_request *http, struct slice path, const char *s3_url)
+{
+    const struct console_asset *asset = asset_find(path);
+    if (asset == NULL) {
+        return false;
+    }
+    const struct slice packed = slice_of(asset->gzip, asset->gzip_bytes), accepted = http_header_find(http, "Accept-Encoding");
+    const struct http_header headers[] = {
+        { slice_str("Content-Type"), slice_str(asset->content_type) },
+        { slice_str("Cache-Control"), slice_str(slice_starts(path, slice_str("assets/")) ? "max-age=31536000, immutable" : "no-store") },
+        { slice_str("Content-Security-Policy"), slice_str(policy_text(&http->arena, s3_url)) },
+        { slice_str("X-Content-Type-Options"), slice_str("nosniff") },
+        { slice_str("Referrer-Policy"), slice_str("no-referrer") },
+        { slice_str("Vary"), slice_str("Accept-Encoding") },
+        { slice_str("Content-Encoding"), slice_str("gzip") }, /* must be the last */
+    };
+    struct http_response response = { .status = 200, .headers = headers, .header_count = sizeof(headers) / sizeof(headers[0]) };
+    if (accepted.len > 0 && memmem(accepted.data, accepted.len, "gzip", strlen("gzip")) != NULL) {
+        http_respond_whole(http, &response, (struct http_part){ packed, NULL });
+    } else {
+        response.header_count--;
+        unpacked_send(http, &response, packed);
+    }
+    return true;
+}
