@@ -59,7 +59,7 @@ export const PAGES: Page[] = [
     title: "Cluster",
     icon: "server",
     group: "Operations",
-    isVisible: () => can("cairn:StatusRead"),
+    isVisible: () => can("cairn:StatusRead") || can("cairn:TraceRead") || can("cairn:AuditSearch"),
     load: () => import("./cluster"),
   },
   {

@@ -1,5 +1,81 @@
-import { PageHeader } from "../../ui";
+import { useMemo } from "preact/hooks";
+import { can } from "../../api";
+import { formatBytes, formatCount, formatPercent, href, plural } from "../../lib";
+import { Badge, PageHeader, Stat } from "../../ui";
+import { Health } from "../cluster/health";
+import { useCluster } from "../cluster/load";
+import { type Cluster, isCluster, isOnline, parseScheme, storageNodes } from "../cluster/model";
+import { ReplaceDisk } from "../cluster/replace-disk";
+import { Capacity } from "./capacity";
+import { FirstSteps } from "./first-steps";
+import { type Space, spaceOf } from "./forecast";
+import { LargestBuckets } from "./largest-buckets";
+import { Traffic } from "./traffic";
+import "./overview.css";
+
+function RedundancyStat({ cluster }: { cluster: Cluster }) {
+  const { parity } = parseScheme(cluster.erasure);
+  const weakened = cluster.stripes - cluster.stripes_by_strength.full;
+  if (weakened > 0)
+    return <Stat label="Redundancy" value="Reduced" tone="warning" hint={`For ${formatPercent(weakened / cluster.stripes)} of the data`} />;
+  if (parity === 0) return <Stat label="Redundancy" value="None" tone="warning" hint={`Scheme ${cluster.erasure} has no parity`} />;
+  return <Stat label="Redundancy" value="Full" hint={`${cluster.erasure} survives ${plural(parity, "lost disk")}`} />;
+}
+
+function Figures({ cluster, space }: { cluster: Cluster; space: Space }) {
+  const online = cluster.disks.filter(isOnline).length;
+  return (
+    <div class="stats overview-figures">
+      <Stat
+        label="Stored"
+        value={formatBytes(cluster.bytes)}
+        hint={`${plural(cluster.objects, "object")} in ${plural(cluster.buckets, "bucket")}`}
+      />
+      <Stat label="Room for new data" value={formatBytes(space.room)} hint="Estimated after parity" />
+      <a href={href(["cluster"])}>
+        <Stat
+          label="Disks online"
+          value={`${formatCount(online)} of ${formatCount(cluster.disks.length)}`}
+          tone={online < cluster.disks.length ? "danger" : undefined}
+          hint={isCluster(cluster) ? `On ${plural(storageNodes(cluster).length, "node")}` : "On one server"}
+        />
+      </a>
+      <a href={href(["cluster", "redundancy"])}>
+        <RedundancyStat cluster={cluster} />
+      </a>
+    </div>
+  );
+}
+
+function Dashboard({ cluster }: { cluster: Cluster }) {
+  const space = useMemo(() => spaceOf(cluster), [cluster]);
+  const isNew = cluster.versions === 0 && cluster.state === "ok" && cluster.site?.role !== "stand-by";
+  return (
+    <>
+      {isNew && <FirstSteps hasBucket={cluster.buckets > 0} />}
+      <Figures cluster={cluster} space={space} />
+      {can("cairn:MetricsRead") && <Traffic />}
+      <div class="overview-storage">
+        <Capacity cluster={cluster} space={space} />
+        {can("cairn:SettingRead") && cluster.versions > 0 && <LargestBuckets />}
+      </div>
+      <ReplaceDisk cluster={cluster} />
+    </>
+  );
+}
 
 export default function OverviewPage() {
-  return <PageHeader title="Overview" />;
+  const load = useCluster();
+  const cluster = load.data;
+  return (
+    <>
+      <PageHeader
+        title="Overview"
+        badges={cluster?.site?.role === "stand-by" && <Badge tone="info">Standby site</Badge>}
+        actions={cluster && <span class="muted small">Cairn {cluster.version}</span>}
+      />
+      <Health load={load} />
+      {cluster && <Dashboard cluster={cluster} />}
+    </>
+  );
 }

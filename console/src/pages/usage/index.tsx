@@ -1,5 +1,167 @@
-import { PageHeader } from "../../ui";
+import { useState } from "preact/hooks";
+import { serverNow } from "../../api";
+import { formatBytes, formatCount, formatPercent, href, navigate, plural, type Route, saveText, useLoad } from "../../lib";
+import {
+  Button,
+  Card,
+  type Column,
+  EmptyState,
+  Icon,
+  Loaded,
+  Menu,
+  Meter,
+  Name,
+  PageHeader,
+  Segmented,
+  Select,
+  Stat,
+  Table,
+} from "../../ui";
+import { UsageChart } from "./chart";
+import { usageCsv } from "./csv";
+import type { Step, UsageRow } from "./history";
+import { DEFAULT_PERIOD, periods } from "./periods";
+import { PriceDialog, parsePrice } from "./price";
+import { formatAmount, type Question, type Report, readUsage } from "./report";
 
-export default function UsagePage() {
-  return <PageHeader title="Usage" />;
+type Amount = Exclude<keyof UsageRow, "name" | "from" | "until">;
+type Priced = { rows: UsageRow[]; price: number | null };
+
+const GROUPINGS = [
+  { value: "bucket", label: "By bucket" },
+  { value: "account", label: "By account" },
+];
+
+function total(rows: UsageRow[], field: Amount): number {
+  return rows.reduce((sum, row) => sum + row[field], 0);
+}
+
+function Totals({ rows, price }: Priced) {
+  const used = total(rows, "gib_months");
+  return (
+    <div class="stats">
+      <Stat label="Size at the end" value={formatBytes(total(rows, "bytes"))} hint={plural(total(rows, "objects"), "object")} />
+      <Stat label="Average size" value={formatBytes(total(rows, "average_bytes"))} hint="Including older versions" />
+      <Stat label="GiB-months" value={formatAmount(used)} hint="One GiB stored for 730 hours" />
+      <Stat
+        label="Cost"
+        value={price === null ? "–" : formatAmount(used * price)}
+        hint={price === null ? "No price is set" : `At ${price} per GiB-month`}
+      />
+    </div>
+  );
+}
+
+function Breakdown({ rows, price, by, linkTo }: Priced & { by: Question["by"]; linkTo: (name: string) => string }) {
+  const all = total(rows, "gib_months");
+  const header = by === "bucket" ? "Bucket" : "Account";
+  const column = (header: string, field: Amount, format: (amount: number) => string): Column<UsageRow> => ({
+    header,
+    align: "right",
+    cell: (row) => format(row[field]),
+    sort: (row) => row[field],
+  });
+  return (
+    <Table
+      label={`${header}s`}
+      rows={rows}
+      rowKey={(row) => row.name}
+      rowHref={(row) => linkTo(row.name)}
+      filter={(row) => row.name}
+      columns={[
+        { header, cell: (row) => <Name value={row.name} />, sort: (row) => row.name },
+        {
+          header: "Share",
+          width: "16%",
+          hideOnPhone: true,
+          cell: (row) => <Meter label={`Share: ${formatPercent(row.gib_months / all)}`} value={row.gib_months} max={all} tone="info" />,
+        },
+        column("Size", "bytes", formatBytes),
+        column("Objects", "objects", formatCount),
+        { ...column("Average", "average_bytes", formatBytes), hideOnPhone: true },
+        { ...column("Peak", "peak_bytes", formatBytes), hideOnPhone: true },
+        column("GiB-months", "gib_months", formatAmount),
+        price !== null && column("Cost", "gib_months", (used) => formatAmount(used * price)),
+      ]}
+    />
+  );
+}
+
+function ExportMenu({ question, report, step, price }: { question: Question; report: Report; step: Step; price: number | null }) {
+  const name = `cairn-usage-by-${question.by}-${question.since}`;
+  const saveSteps = async () => saveText(`${name}-per-${step}.csv`, usageCsv((await readUsage({ ...question, every: step })).usage, price));
+  return (
+    <Menu
+      label="Export CSV"
+      items={[
+        { label: "Totals for the period", onSelect: () => saveText(`${name}.csv`, usageCsv(report.usage, price)) },
+        { label: `One row per ${step}`, onSelect: saveSteps },
+      ]}
+    >
+      <Icon name="download" />
+      Export CSV
+    </Menu>
+  );
+}
+
+function NothingStored() {
+  return (
+    <Card flush>
+      <EmptyState icon="chart" title="Nothing was stored in this period" action={<Button href={href(["files"])}>Go to files</Button>}>
+        Cairn records usage every hour and keeps it for 13 months.
+      </EmptyState>
+    </Card>
+  );
+}
+
+async function readLargestFirst(question: Question, signal: AbortSignal): Promise<Report> {
+  const report = await readUsage(question, signal);
+  report.usage.sort((a, b) => b.gib_months - a.gib_months);
+  return report;
+}
+
+export default function UsagePage({ query }: Route) {
+  const [isPricing, setPricing] = useState(false);
+  const choices = periods(serverNow());
+  const { value: since, until, step } = choices.find(({ value }) => value === query.period) ?? DEFAULT_PERIOD;
+  const question: Question = { by: query.by === "account" ? "account" : "bucket", name: query.name, since, until };
+  const load = useLoad((signal) => readLargestFirst(question, signal), [question.by, question.name, since]);
+  const price = parsePrice(query.price) ?? load.data?.cost_per_gib_month ?? null;
+  const linkWith = (changes: Route["query"]) => href(["usage"], { ...query, ...changes });
+  const show = (report: Report) => (
+    <>
+      <Totals rows={report.usage} price={price} />
+      <UsageChart {...{ question, report, step, price }} />
+      {!query.name && <Breakdown rows={report.usage} price={price} by={question.by} linkTo={(name) => linkWith({ name })} />}
+    </>
+  );
+  return (
+    <>
+      <PageHeader
+        title={query.name || "Usage and cost"}
+        breadcrumbs={query.name ? [{ label: "Usage and cost", href: linkWith({ name: "" }) }, { label: query.name }] : undefined}
+        description={`What ${query.name ? "this" : "each"} ${question.by} has stored, and what that costs.`}
+        actions={
+          load.data?.usage[0] && (
+            <>
+              <Button icon="tag" onClick={() => setPricing(true)}>
+                Try a price
+              </Button>
+              <ExportMenu report={load.data} {...{ question, step, price }} />
+            </>
+          )
+        }
+      />
+      <div class="row">
+        {!query.name && (
+          <Segmented label="Grouping" value={question.by} options={GROUPINGS} onChange={(by) => navigate(linkWith({ by }))} />
+        )}
+        <Select label="Period" hideLabel value={since} options={choices} onChange={(period) => navigate(linkWith({ period }))} />
+      </div>
+      <Loaded load={load}>{(report) => (report.usage.length > 0 ? show(report) : <NothingStored />)}</Loaded>
+      {isPricing && (
+        <PriceDialog initial={query.price ?? ""} onApply={(price) => navigate(linkWith({ price }))} onClose={() => setPricing(false)} />
+      )}
+    </>
+  );
 }

@@ -1,0 +1,122 @@
+// Changes to disks, nodes and repair. A dry run comes first, so that the question can say what will happen.
+import { admin } from "../../api";
+import { formatBytes, plural, visibleText } from "../../lib";
+import { confirm, Details, Notice, toast } from "../../ui";
+import { timeLeft } from "./diagnosis";
+import { change } from "./load";
+import { type ClusterNode, type Disk, diskName, type FailureDomains } from "./model";
+
+export interface Plan {
+  bytes_to_move?: number;
+  bytes_to_rebuild?: number;
+  disks_given_up?: number;
+  unreadable_extents?: number;
+  eta_seconds?: number | null;
+  failure_domains?: FailureDomains | null;
+}
+
+interface Wording {
+  title: string;
+  effect: string;
+  confirmLabel: string;
+  done: string;
+  danger?: boolean;
+}
+
+export function PlanSummary({ plan }: { plan: Plan }) {
+  const bytes = plan.bytes_to_rebuild ?? plan.bytes_to_move ?? 0;
+  const broken = plan.failure_domains?.breaks ?? [];
+  return (
+    <>
+      {bytes > 0 && (
+        <Details
+          items={[
+            plan.disks_given_up !== undefined && ["Marked as failed", plural(plan.disks_given_up, "disk")],
+            [plan.bytes_to_rebuild ? "Data to rebuild" : "Data to move", formatBytes(bytes)],
+            ["Time needed", timeLeft(plan.eta_seconds ?? null)],
+          ]}
+        />
+      )}
+      {broken.length > 0 && <Notice tone="warning">Afterwards, some data will not survive the loss of one {broken.join(" or ")}.</Notice>}
+      {Boolean(plan.unreadable_extents) && <Notice tone="danger">Some data cannot be rebuilt until offline disks return.</Notice>}
+    </>
+  );
+}
+
+async function planAndChange(route: string, body: object, { effect, done, danger = false, ...question }: Wording): Promise<void> {
+  const plan = await admin.post<Plan>(route, { ...body, dry_run: true });
+  const loss = (
+    <div class="stack">
+      <p>{visibleText(effect)}</p>
+      <PlanSummary plan={plan} />
+    </div>
+  );
+  if (await confirm({ ...question, loss, danger, action: () => change(route, body) })) toast(done);
+}
+
+export function rebuildNow(): Promise<void> {
+  const wording = {
+    title: "Rebuild on the other disks now?",
+    effect: "Cairn stops waiting for all offline disks, except those in maintenance. A disk that returns later goes back into service.",
+    confirmLabel: "Rebuild now",
+    done: "The rebuild has started.",
+  };
+  return planAndChange("repair", { action: "run" }, wording);
+}
+
+export async function resumeRepair(): Promise<void> {
+  await change("repair", { action: "resume" });
+  toast("Repair has resumed.");
+}
+
+export function pauseRepair(): Promise<boolean> {
+  return confirm({
+    title: "Pause repair?",
+    loss: "Nothing is rebuilt or moved until someone resumes repair, even after a restart. Further disk failures can then lose data.",
+    confirmLabel: "Pause repair",
+    action: () => change("repair", { action: "pause" }),
+  });
+}
+
+function stateWordings(kind: string, name: string): Record<ClusterNode["state"], Wording> {
+  return {
+    draining: {
+      title: `Drain ${name}?`,
+      effect: `All data moves off this ${kind}, and it receives no new data. Clients are not interrupted, and you can return it to service.`,
+      confirmLabel: `Drain ${kind}`,
+      done: `The ${kind} is draining.`,
+    },
+    maintenance: {
+      title: `Start maintenance of ${name}?`,
+      effect: "You can then stop the node. Its data is not rebuilt elsewhere, so redundancy is lower until it returns.",
+      confirmLabel: "Start maintenance",
+      done: "The node can be stopped now.",
+    },
+    in: {
+      title: `Return ${name} to service?`,
+      effect: `The ${kind} receives its share of the data again.`,
+      confirmLabel: "Return to service",
+      done: `The ${kind} is in service.`,
+    },
+    removed: {
+      title: `Remove ${name}?`,
+      effect: `The ${kind} leaves the cluster for good, and can only join again as a new, empty one. No object depends on it.`,
+      confirmLabel: `Remove ${kind}`,
+      done: `The ${kind} was removed.`,
+      danger: true,
+    },
+  };
+}
+
+export function setNodeState(node: ClusterNode, state: ClusterNode["state"]): Promise<void> {
+  return planAndChange("nodes/state", { node: node.id, state }, stateWordings("node", node.name)[state]);
+}
+
+export function setDiskState(disk: Disk, state: "in" | "draining" | "removed"): Promise<void> {
+  return planAndChange("disks/state", { disk: disk.id, state }, stateWordings("disk", diskName(disk))[state]);
+}
+
+export async function scrub(disk?: Disk): Promise<void> {
+  await change("scrub", { disk: disk?.id });
+  toast("The scrub has started. Damaged shards are repaired automatically.");
+}

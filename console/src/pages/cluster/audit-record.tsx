@@ -1,0 +1,71 @@
+import { can } from "../../api";
+import { formatTime, href, sentence, visibleText } from "../../lib";
+import { Button, CodeBlock, Details, Drawer, Name, Notice } from "../../ui";
+import { HttpStatus, resourceName } from "./parts";
+
+interface Decision {
+  effect: "Allow" | "Deny";
+  action: string;
+  by: string;
+  policy?: string;
+  statement?: number;
+  sid?: string;
+  reason?: string;
+}
+
+/** docs/features/audit.md, "Record format". Empty fields are omitted. */
+export interface AuditRecord {
+  id: string;
+  time: string;
+  node?: string;
+  operation?: string;
+  bucket?: string;
+  key?: string;
+  status?: number;
+  error?: string;
+  principal?: string;
+  access_key?: string;
+  address?: string;
+  decision?: Decision;
+}
+
+const DECIDERS: Record<string, string> = { root: "the rights of root", "bucket-policy": "the bucket policy", acl: "an ACL" };
+
+function explain({ effect, action, by, policy, statement, sid, reason }: Decision): string {
+  const verdict = `${action || "The request"} was ${effect === "Allow" ? "allowed" : "denied"}`;
+  if (reason) return sentence(`${verdict}: ${reason}`);
+  const place = statement ? `statement ${statement}${sid ? ` (${sid})` : ""} of ` : "";
+  return `${verdict} by ${place}${policy ? `the policy ${policy}` : (DECIDERS[by] ?? by)}.`;
+}
+
+function simulatorLink(record: AuditRecord): string | undefined {
+  const user = record.principal === "anonymous" ? "-" : record.principal?.match(/:user\/(?:.*\/)?(.+)$/)?.[1];
+  if (!user || !record.decision || !record.bucket || !can("cairn:IdentityRead")) return undefined;
+  return href(["access", "simulator"], { user, action: record.decision.action, resource: `arn:aws:s3:::${resourceName(record)}` });
+}
+
+export function RecordDrawer({ record, onClose }: { record: AuditRecord; onClose: () => void }) {
+  const { decision } = record;
+  const simulator = simulatorLink(record);
+  return (
+    <Drawer
+      title={record.operation ?? "Request"}
+      description={formatTime(record.time)}
+      onClose={onClose}
+      footer={simulator && <Button href={simulator}>Open in the simulator</Button>}
+    >
+      {decision && <Notice tone={decision.effect === "Allow" ? "ok" : "warning"}>{visibleText(explain(decision))}</Notice>}
+      <Details
+        items={[
+          ["Status", <HttpStatus key="status" status={record.status ?? 0} code={record.error} />],
+          record.bucket !== undefined && ["Resource", <Name key="resource" value={resourceName(record)} wrap />],
+          ["Caller", <Name key="caller" value={record.principal ?? "Not authenticated"} wrap />],
+          ["Access key", record.access_key && visibleText(record.access_key)],
+          ["Address", record.address],
+        ]}
+      />
+      <h3>Complete record</h3>
+      <CodeBlock value={JSON.stringify(record, null, 2).split("\n").map(visibleText).join("\n")} />
+    </Drawer>
+  );
+}

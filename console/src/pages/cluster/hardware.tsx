@@ -1,0 +1,69 @@
+import { useMemo, useState } from "preact/hooks";
+import { href, navigate, type Route } from "../../lib";
+import { Card, EmptyState, Notice, SearchField, Segmented, Switch } from "../../ui";
+import { DiskDrawer, DiskTable, NodeDrawer } from "./details";
+import { Drawing, Legend, type Machine, TILES_MAX } from "./drawing";
+import { type Cluster, type Disk, diskCondition, disksOf, isCluster, nodeOf, storageNodes } from "./model";
+import { Processes } from "./processes";
+
+const VIEWS = [
+  { value: "", label: "Map" },
+  { value: "list", label: "List" },
+];
+
+function machinesOf(cluster: Cluster): Machine[] {
+  return isCluster(cluster) ? storageNodes(cluster).map((node) => ({ node, disks: disksOf(cluster, node) })) : [{ disks: cluster.disks }];
+}
+
+function Matches({ cluster, needle, onlyTrouble, isList }: { cluster: Cluster; needle: string; onlyTrouble: boolean; isList: boolean }) {
+  const matches = (disk: Disk) => {
+    const node = nodeOf(cluster, disk);
+    if (onlyTrouble && diskCondition(disk, node).tone === "ok") return false;
+    return disk.id.startsWith(needle) || [node?.zone, node?.rack, disk.node, disk.path].join(" ").toLowerCase().includes(needle);
+  };
+  const isFiltered = onlyTrouble || needle !== "";
+  const machines = machinesOf(cluster).filter(({ disks }) => !isFiltered || disks.some(matches));
+  if (machines.length === 0) {
+    return (
+      <Card flush>
+        <EmptyState icon="disk" title={isFiltered ? "No disk matches the filter" : "No storage node has joined yet"} />
+      </Card>
+    );
+  }
+  if (isList) return <DiskTable cluster={cluster} disks={cluster.disks.filter(matches)} />;
+  const isDense = cluster.disks.length > TILES_MAX;
+  return (
+    <>
+      {isDense && <Legend />}
+      <Drawing machines={machines} isDense={isDense} />
+    </>
+  );
+}
+
+export function Hardware({ cluster, query }: { cluster: Cluster; query: Route["query"] }) {
+  const [search, setSearch] = useState("");
+  const [onlyTrouble, setOnlyTrouble] = useState(false);
+  const show = (view = query.view) => navigate(href(["cluster"], { view }), { replace: true });
+  const disk = cluster.disks.find(({ id }) => id === query.disk);
+  const node = storageNodes(cluster).find(({ name }) => name === query.node);
+  // Thousands of cells are compared only when something has changed.
+  const matches = useMemo(
+    () => <Matches cluster={cluster} needle={search.trim().toLowerCase()} onlyTrouble={onlyTrouble} isList={query.view === "list"} />,
+    [cluster, search, onlyTrouble, query.view],
+  );
+  return (
+    <>
+      {query.disk && !disk && <Notice>That disk is no longer part of the store.</Notice>}
+      {query.node && !node && <Notice>That node is no longer part of the cluster.</Notice>}
+      <div class="row cluster-toolbar">
+        <Segmented label="View" value={query.view ?? ""} options={VIEWS} onChange={show} />
+        {isCluster(cluster) && <SearchField label="Find a zone, node or disk" value={search} onChange={setSearch} />}
+        {isCluster(cluster) && <Switch label="Needs attention" checked={onlyTrouble} onChange={setOnlyTrouble} />}
+      </div>
+      {matches}
+      {isCluster(cluster) && <Processes cluster={cluster} />}
+      {disk && <DiskDrawer cluster={cluster} disk={disk} onClose={show} />}
+      {node && <NodeDrawer cluster={cluster} node={node} onClose={show} />}
+    </>
+  );
+}

@@ -1,0 +1,42 @@
+import { useEffect, useState } from "preact/hooks";
+import { admin } from "../../api";
+import { type Load, Store, usePoll, useStore } from "../../lib";
+import { type Cluster, type ClusterNode, isCluster, type Status } from "./model";
+
+const POLL_MS = 3000;
+const REST_FACTOR = 5;
+const changeCount = new Store(0);
+export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
+
+/** Makes a change, and has every report on the screen read again. */
+export async function change(route: string, body: object = {}): Promise<void> {
+  await admin.post(route, body);
+  changeCount.set(changeCount.value + 1);
+}
+
+/** While a store is degraded, a report examines every extent. The longer it takes, the less often it is requested. */
+export function useReport<T>(loader: (signal: AbortSignal) => Promise<T>, intervalMs = POLL_MS): Load<T> {
+  const [restMs, setRestMs] = useState(0);
+  const timed = async (signal: AbortSignal) => {
+    const began = performance.now();
+    const report = await loader(signal);
+    setRestMs(Math.min(60_000, REST_FACTOR * (performance.now() - began)));
+    return report;
+  };
+  const load = usePoll(timed, [], Math.max(intervalMs, restMs));
+  const count = useStore(changeCount);
+  const [countAtStart] = useState(count);
+  useEffect(() => {
+    if (count !== countAtStart) load.reload();
+  }, [count]);
+  return load;
+}
+
+export function useCluster(): Load<Cluster> {
+  return useReport(async (signal) => {
+    const status = await admin.get<Status>("status", {}, signal);
+    const nodes = isCluster(status) ? await admin.list<ClusterNode>("nodes", "nodes", {}, signal) : [];
+    status.disks.sort((a, b) => compareNames(a.node ?? "", b.node ?? "") || compareNames(a.path, b.path));
+    return { ...status, nodes: nodes.filter((node) => node.state !== "removed").sort((a, b) => compareNames(a.name, b.name)) };
+  });
+}

@@ -1,0 +1,178 @@
+// What the admin API reports about the store (docs/reference/admin-api.md), and the words for its states.
+import type { Tone } from "../../ui";
+
+export interface Disk {
+  id: string;
+  node: string | null;
+  path: string;
+  state: "online" | "full" | "fenced" | "absent";
+  placement: "in" | "draining" | "out";
+  reason: string;
+  filesystem?: string | null;
+  total_bytes: number;
+  free_bytes: number;
+  used_bytes: number;
+  shards: number;
+  scrub_age_seconds: number | null;
+}
+
+export interface Outage {
+  id: string;
+  given_up: boolean;
+  maintenance: boolean;
+  away_seconds: number;
+  given_up_in_seconds: number | null;
+}
+
+export interface ClusterNode {
+  id: string;
+  name: string;
+  role: "metadata" | "storage-node" | "gateway";
+  state: "in" | "draining" | "maintenance" | "removed";
+  address: string;
+  zone: string;
+  rack: string;
+  version: string | null;
+  heartbeat_age_seconds: number | null;
+}
+
+export interface Advice {
+  id: string;
+  text: string;
+  command: string;
+}
+
+export type Strengths = { full: number; smaller_code: number; unreadable: number } & Record<string, number>;
+
+export interface Status {
+  state: "ok" | "degraded" | "unreadable data";
+  problems: Advice[];
+  notices: Advice[];
+  version: string;
+  erasure: string;
+  buckets: number;
+  objects: number;
+  versions: number;
+  bytes: number;
+  stripes: number;
+  stripes_by_strength: Strengths;
+  metadata_replicas: number;
+  metadata_replicas_behind: number;
+  repair: { queued_extents: number; rebuilt_bytes: number; failed_extents: number; eta_seconds: number | null };
+  repair_paused: boolean;
+  needs_salvage?: boolean;
+  disks: Disk[];
+  disks_away: Outage[];
+  links: object | null;
+  site: { role: string } | null;
+  quota_warnings: { scope: string; name: string; state: string }[];
+  limit_warnings: { name: string; description: string }[];
+  replication_troubled: { bucket: string; error: string | null }[];
+  targets_failing: { name: string; error: string | null }[];
+  services_failing: { kind: string; name: string; error: string }[];
+  lifecycle_asleep: unknown[];
+  lifecycle_day_waits_seconds: number;
+}
+
+/** A single server has no nodes. */
+export interface Cluster extends Status {
+  nodes: ClusterNode[];
+}
+
+export const DOMAINS = ["node", "rack", "zone"] as const;
+export type FailureDomains = { groups: number; breaks: string[] } & Record<(typeof DOMAINS)[number], { exposed_before: number }>;
+
+export interface Rebalance {
+  stopped: boolean;
+  paused: boolean;
+  planning: boolean;
+  shards_to_move: number;
+  bytes_to_move: number;
+  moved_bytes: number;
+  eta_seconds: number | null;
+  failure_domains: FailureDomains | null;
+}
+
+export interface Condition {
+  label: string;
+  tone: Tone;
+}
+
+/** The server gives up on a heartbeat after 3.5 seconds, and reports whole seconds. */
+const SILENT_SECONDS = 3;
+const NEARLY_FULL = 0.85;
+
+export function isCluster(status: Status): boolean {
+  return status.links !== null;
+}
+
+export function parseScheme(erasure: string): { data: number; parity: number } {
+  const [data = 1, parity = 0] = erasure.split("+").map(Number);
+  return { data, parity };
+}
+
+export function sum<T>(items: readonly T[], amount: (item: T) => number): number {
+  return items.reduce((total, item) => total + amount(item), 0);
+}
+
+export function groupBy<T, Key>(items: readonly T[], keyOf: (item: T) => Key): Map<Key, T[]> {
+  const groups = new Map<Key, T[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group) group.push(item);
+    else groups.set(keyOf(item), [item]);
+  }
+  return groups;
+}
+
+export function isOnline(disk: Disk): boolean {
+  return disk.state === "online" || disk.state === "full";
+}
+
+export function isSilent(node: ClusterNode): boolean {
+  return node.heartbeat_age_seconds === null || node.heartbeat_age_seconds >= SILENT_SECONDS;
+}
+
+export function storageNodes(cluster: Cluster): ClusterNode[] {
+  return cluster.nodes.filter((node) => node.role === "storage-node");
+}
+
+export function nodeOf(cluster: Cluster, disk: Disk): ClusterNode | undefined {
+  return cluster.nodes.find((node) => node.name === disk.node && node.role === "storage-node");
+}
+
+export function disksOf(cluster: Cluster, node: ClusterNode): Disk[] {
+  return cluster.disks.filter((disk) => disk.node === node.name);
+}
+
+/** The disks that new and rebuilt shards can go to. */
+export function writableDisks(cluster: Cluster): Disk[] {
+  return cluster.disks.filter((disk) => disk.state === "online" && disk.placement === "in" && nodeOf(cluster, disk)?.state !== "draining");
+}
+
+export function diskName(disk: Disk): string {
+  return disk.node ? `${disk.path} on ${disk.node}` : disk.path;
+}
+
+/** Of the whole file system, because other files take space too. */
+export function diskFill(disk: Disk): number {
+  return isOnline(disk) && disk.total_bytes > 0 ? 1 - disk.free_bytes / disk.total_bytes : 0;
+}
+
+export function diskCondition(disk: Disk, node?: ClusterNode): Condition {
+  if (!isOnline(disk) && node?.state === "maintenance") return { label: "Maintenance", tone: "neutral" };
+  if (!isOnline(disk)) return { label: disk.placement === "out" ? "Failed" : "Offline", tone: "danger" };
+  if (disk.placement === "draining" || node?.state === "draining") return { label: disk.shards > 0 ? "Draining" : "Drained", tone: "info" };
+  if (disk.state === "full") return { label: "Full", tone: "warning" };
+  if (diskFill(disk) >= NEARLY_FULL) return { label: "Nearly full", tone: "warning" };
+  return { label: "Online", tone: "ok" };
+}
+
+export function nodeCondition(node: ClusterNode, disks: Disk[] = []): Condition {
+  const offline = disks.filter((disk) => !isOnline(disk)).length;
+  if (node.state === "maintenance") return { label: "Maintenance", tone: "neutral" };
+  if (isSilent(node) && offline === disks.length) return { label: "Offline", tone: "danger" };
+  if (offline > 0) return { label: `${offline} offline`, tone: "danger" };
+  if (node.state === "draining") return { label: disks.some((disk) => disk.shards > 0) ? "Draining" : "Drained", tone: "info" };
+  return { label: "Online", tone: "ok" };
+}

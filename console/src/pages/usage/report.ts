@@ -1,0 +1,30 @@
+import { admin } from "../../api";
+import type { Step, UsageRow } from "./history";
+
+export type Question = { by: "bucket" | "account"; since: string; until?: string; name?: string; every?: Step };
+
+export interface Report {
+  from: string;
+  until: string;
+  cost_per_gib_month: number | null;
+  usage: UsageRow[];
+  next: string | null;
+}
+
+export async function readUsage(question: Question, signal?: AbortSignal): Promise<Report> {
+  const report = await admin.get<Report>("usage", question, signal);
+  while (report.next !== null) {
+    const page = await admin.get<Report>("usage", { ...question, after: report.next }, signal);
+    report.usage.push(...page.usage);
+    report.next = page.next;
+  }
+  return report;
+}
+
+const money = new Intl.NumberFormat("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+const smallMoney = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
+
+/** A price has no currency. */
+export function formatAmount(amount: number): string {
+  return (amount > 0 && amount < 0.1 ? smallMoney : money).format(amount);
+}
