@@ -20,10 +20,11 @@ class Admin:
     def send(self, route, body=None, **params):
         raw = S3("127.0.0.1", self.port, self.caller.access, self.caller.secret)
         query = urllib.parse.urlencode(params, quote_via=urllib.parse.quote)
+        path = urllib.parse.urljoin("/admin/v1/", route)
         try:
             if body is None:
-                return raw.request("GET", f"/admin/v1/{route}", query)
-            return raw.request("POST", f"/admin/v1/{route}", query, json.dumps(body).encode())
+                return raw.request("GET", path, query)
+            return raw.request("POST", path, query, json.dumps(body).encode())
         finally:
             raw.close()
 

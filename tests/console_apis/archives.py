@@ -56,7 +56,8 @@ def a_folder_comes_back_whole(world):
     for size in (0, 1, 9000, 3 << 20):
         for mode in (None, "AES256", "aws:kms"):
             body = wanted[f"été/{size} {mode}"] = rng.randbytes(size)
-            root.s3.put_object(Bucket="shop", Key=f"photos/été/{size} {mode}", Body=body, **({"ServerSideEncryption": mode} if mode else {}))
+            root.s3.put_object(Bucket="shop", Key=f"photos/été/{size} {mode}", Body=body,
+                               **({"ServerSideEncryption": mode} if mode else {}))
     for key in ("photos/other", "photos/été/deleted"):
         root.s3.put_object(Bucket="shop", Key=key)
     root.s3.delete_object(Bucket="shop", Key="photos/été/deleted")
@@ -182,7 +183,8 @@ def beyond_four_gibibytes(world):
             else:
                 file.write(piece)
         with zipfile.ZipFile(file) as archive:
-            equal((archive.getinfo("d/huge").file_size, archive.read("d/last"), archive.testzip()), (129 * len(part), b"last", None), "ZIP64")
+            equal((archive.getinfo("d/huge").file_size, archive.read("d/last"), archive.testzip()),
+                  (129 * len(part), b"last", None), "ZIP64")
 
 
 if __name__ == "__main__":

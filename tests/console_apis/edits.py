@@ -70,7 +70,8 @@ def one_editor_of_a_policy_wins(world):
 
     def check(holder, **show):
         def save(n, revision):
-            return admin.send("policies", {"name": "p", "policy": policy(allow("s3:*", Sid=f"S{n}")), "if_revision": revision, **holder}).status
+            text = policy(allow("s3:*", Sid=f"S{n}"))
+            return admin.send("policies", {"name": "p", "policy": text, "if_revision": revision, **holder}).status
         equal([save(1, revision) for revision in (7, "none", "none")], [400, 200, 412], "creating it")
         first = admin.call("policies/show", name="p", **show)["revision"]
         equal(race(lambda n: save(n, first)), one_winner, f"a policy of {holder}")
@@ -81,9 +82,10 @@ def one_editor_of_a_policy_wins(world):
     role = {"name": "etl", "if_revision": admin.call("roles/show", name="etl")["revision"]}
     equal(race(lambda n: admin.send("roles/trust", {**role, "trust": trust(acme.keys["arn"], Sid=f"S{n}")}).status), one_winner, "trust")
 
-    key = admin.call("kms/keys", {})
+    key = admin.call("/admin/v1/kms/keys", {})
     edit = {"key": key["id"], "action": "policy", "if_revision": sha256(key["policy"])}
-    equal(race(lambda n: admin.send("kms/keys/change", {**edit, "policy": policy(allow("kms:*", Principal="*", Sid=f"S{n}"))}).status),
+    equal(race(lambda n: admin.send("/admin/v1/kms/keys/change",
+                                    {**edit, "policy": policy(allow("kms:*", Principal="*", Sid=f"S{n}"))}).status),
           one_winner, "a key policy")
 
 

@@ -17,7 +17,8 @@ from tenant_world import allow, equal, has, policy, until, user
 
 def totals(admin):
     traffic = admin.call("traffic", seconds=900)
-    return [sum(point[name] for point in traffic["points"]) * traffic["step_seconds"] for name in ("requests", "client_errors", "received_bytes")]
+    return [sum(point[name] for point in traffic["points"]) * traffic["step_seconds"]
+            for name in ("requests", "client_errors", "received_bytes")]
 
 
 def keys_of(pages):
@@ -47,8 +48,9 @@ def views_of_a_server(world):
     up = world.up(world.dirs(1), "--audit-file", os.path.join(world.base, "audit.json"))
     admin = Admin(up.admin_port, up)
     views_check(admin, [up.s3()])
-    for route, name, value in (("traffic", "seconds", 1), ("traffic", "seconds", 901), ("trace/all", "status", "x"), ("trace/all", "after", 5),
-                               ("audit", "limit", 0), ("audit", "since", "noon"), ("audit", "refused", "yes"), ("audit", "key", b"\xff")):
+    for route, name, value in (("traffic", "seconds", 1), ("traffic", "seconds", 901), ("trace/all", "status", "x"),
+                               ("trace/all", "after", 5), ("audit", "limit", 0), ("audit", "since", "noon"),
+                               ("audit", "refused", "yes"), ("audit", "key", b"\xff")):
         equal(admin.send(route, **{name: value}).status, 400, f"{route} with {name}={value}")
     operator = Admin(up.admin_port, user(up, "operator", "--account", "root", "--policy", "cairn/OnCall"))
     equal([operator.send(route).status for route in ("traffic", "trace/all", "audit")], [200, 200, 403], "an operator on call")
