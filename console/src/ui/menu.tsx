@@ -20,6 +20,7 @@ interface MenuProps {
   label?: string;
   items: (MenuItem | "separator" | false)[];
   variant?: ButtonProps["variant"];
+  tabIndex?: number;
   /** The content of the button. The default is three dots. */
   children?: ComponentChildren;
 }
@@ -62,7 +63,7 @@ function Item({ item, onClose }: { item: MenuItem; onClose: () => void }) {
   );
 }
 
-export function Menu({ label, items, children, variant = children ? "secondary" : "ghost" }: MenuProps) {
+export function Menu({ label, items, children, tabIndex, variant = children ? "secondary" : "ghost" }: MenuProps) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const menu = useRef<HTMLDivElement>(null);
@@ -89,6 +90,7 @@ export function Menu({ label, items, children, variant = children ? "secondary" 
         type="button"
         class={classes("button", `button-${variant}`, !children && "button-icon button-small")}
         aria-label={label}
+        tabIndex={tabIndex}
         aria-haspopup="menu"
         aria-expanded={isOpen}
         popovertarget={id}

@@ -1,0 +1,48 @@
+import { ApiError, buildXml, type Query, s3, s3Xml } from "../../../api";
+import { asError, sentence } from "../../../lib";
+import { type Entry, type Listed, listPage, listVersions } from "../objects";
+
+export interface Refusal {
+  key: string;
+  error: Error;
+}
+
+const BATCH_MAX = 1000;
+const UNFIT_FOR_XML = /[\p{Cc}\ufffe\uffff]/u;
+
+/** Each page is listed before the previous one is handed out, because the version that marks its start is about to be deleted. */
+async function* pagesOf(list: (from?: Query) => Promise<Listed>): AsyncGenerator<Entry[]> {
+  for (let page: Listed | undefined = await list(); page; ) {
+    const following: Listed | undefined = page.next && (await list(page.next));
+    yield page.entries;
+    page = following;
+  }
+}
+
+/** Everything that deleting these files and folders reaches, in batches. */
+export async function* batchesOf(bucket: string, entries: Entry[], withVersions: boolean, signal: AbortSignal): AsyncGenerator<Entry[]> {
+  const files = withVersions ? [] : entries.filter((entry) => !entry.isFolder && !entry.isDeleted).map(({ key, size }) => ({ key, size }));
+  while (files.length > 0) yield files.splice(0, BATCH_MAX);
+  for (const { key, isFolder } of entries) {
+    if (isFolder) yield* pagesOf((from) => listPage(bucket, withVersions, { prefix: key, ...from }, signal));
+    else if (withVersions) yield* pagesOf((from) => listVersions({ bucket, key }, from, signal));
+  }
+}
+
+export async function deleteBatch(bucket: string, batch: Entry[]): Promise<Refusal[]> {
+  const refusals: Refusal[] = [];
+  for (const { key, versionId } of batch.filter(({ key }) => UNFIT_FOR_XML.test(key))) {
+    await s3("DELETE", { bucket, key, query: { versionId } }).catch((error) => refusals.push({ key, error: asError(error) }));
+  }
+  const objects = batch.filter(({ key }) => !UNFIT_FOR_XML.test(key)).map(({ key, versionId }) => ({ Key: key, VersionId: versionId }));
+  if (objects.length === 0) return refusals;
+  const result = await s3Xml("POST", { bucket, query: { delete: "" }, body: buildXml("Delete", { Quiet: true, Object: objects }) });
+  for (const refused of result.all("Error")) {
+    const code = refused.text("Code");
+    refusals.push({
+      key: refused.text("Key"),
+      error: new ApiError(code === "AccessDenied" ? 403 : 500, code, sentence(refused.text("Message"))),
+    });
+  }
+  return refusals;
+}

@@ -1,0 +1,70 @@
+import { useState } from "preact/hooks";
+import { consoleAction, serverNow } from "../../../api";
+import { formatDuration, formatTime } from "../../../lib";
+import { Button, Checkbox, CopyField, Dialog, FormDialog, Notice, Select } from "../../../ui";
+import { baseName, type ObjectId } from "../keys";
+import { headObject } from "../objects";
+import { attachment } from "./download";
+
+const LIFETIMES = [900, 3600, 43_200, 86_400, 259_200, 604_800].map((seconds) => ({
+  value: String(seconds),
+  label: formatDuration(seconds),
+}));
+const CLOCK_TOLERANCE_MS = 60_000;
+
+export function ShareDialog({ object, onClose }: { object: ObjectId; onClose: () => void }) {
+  const [seconds, setSeconds] = useState("86400");
+  const [isInline, setInline] = useState(false);
+  const [link, setLink] = useState<{ url: string; expiresMs: number; isShortened: boolean }>();
+  const title = `Share ${baseName(object.key)}`;
+  const create = async () => {
+    await headObject(object); // A link to a file that the user cannot read would fail only for its recipient.
+    const wantedMs = serverNow() + 1000 * Number(seconds);
+    const { url, expires_ms } = await consoleAction<{ url: string; expires_ms: number }>("CreateShareLink", {
+      Bucket: object.bucket,
+      Key: object.key,
+      VersionId: object.versionId,
+      DurationSeconds: seconds,
+      ContentDisposition: isInline ? "inline" : attachment(object.key),
+    });
+    setLink({ url, expiresMs: expires_ms, isShortened: expires_ms < wantedMs - CLOCK_TOLERANCE_MS });
+  };
+  if (link)
+    return (
+      <Dialog
+        title={title}
+        onClose={onClose}
+        footer={
+          <Button variant="primary" onClick={onClose}>
+            Done
+          </Button>
+        }
+      >
+        <CopyField
+          label="Link"
+          value={link.url}
+          hint={`It works until ${formatTime(link.expiresMs)}, even after you sign out, unless you lose access to the file.`}
+        />
+        {link.isShortened && (
+          <Notice tone="warning">The link expires earlier than you asked, because it cannot outlast your own access.</Notice>
+        )}
+        {/^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link.url).hostname) && (
+          <Notice tone="warning">
+            This address works only on this computer. To share with others, open the console by the server's network name.
+          </Notice>
+        )}
+      </Dialog>
+    );
+  return (
+    <FormDialog
+      title={title}
+      description={`Anyone with the link can read ${object.versionId ? "this" : "the latest"} version of the file without signing in.`}
+      submitLabel="Create link"
+      onSubmit={create}
+      onClose={onClose}
+    >
+      <Select label="Expires after" options={LIFETIMES} value={seconds} onChange={setSeconds} />
+      <Checkbox label="Open in the browser instead of downloading" checked={isInline} onChange={setInline} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,84 @@
+import { useState } from "preact/hooks";
+import { listBuckets, useAllowed } from "../../api";
+import { href, navigate, useLoad } from "../../lib";
+import { Button, Card, EmptyState, Form, Icon, Loaded, Name, PageHeader, Table, TextField, Time } from "../../ui";
+import { arnOf, folderHref } from "./keys";
+import { hasStatus } from "./objects";
+
+function OpenByName({ description }: { description: string }) {
+  const [path, setPath] = useState("");
+  const open = () => {
+    const [bucket = "", ...folders] = path
+      .trim()
+      .replace(/^(s3:\/)?\/|\/$/g, "")
+      .split("/");
+    navigate(folderHref({ bucket, prefix: folders.map((name) => `${name}/`).join("") }));
+  };
+  return (
+    <Card title="Open by name" description={description}>
+      <Form submitLabel="Open" onSubmit={open}>
+        <TextField label="Bucket or folder" placeholder="bucket/folder" required value={path} onChange={setPath} />
+      </Form>
+    </Card>
+  );
+}
+
+function NoBuckets() {
+  const may = useAllowed({ create: ["s3:CreateBucket", arnOf("*")] });
+  const create = may.create && (
+    <Button icon="plus" href={href(["buckets"], { create: "1" })}>
+      Create a bucket
+    </Button>
+  );
+  return (
+    <EmptyState icon="bucket" title="There are no buckets yet" action={create}>
+      Files are kept in buckets.
+    </EmptyState>
+  );
+}
+
+export function BucketChooser() {
+  const buckets = useLoad(listBuckets, []);
+  const isDenied = hasStatus(buckets.error, 403);
+  return (
+    <>
+      <PageHeader title="Files" description="Choose a bucket to browse, upload and share its files." />
+      {!isDenied && (
+        <Loaded load={buckets}>
+          {(rows) => (
+            <Table
+              label="Buckets"
+              rows={rows}
+              rowKey={({ name }) => name}
+              rowHref={({ name }) => href(["files", name])}
+              filter={({ name }) => name}
+              empty={<NoBuckets />}
+              columns={[
+                {
+                  header: "Bucket",
+                  sort: ({ name }) => name,
+                  cell: ({ name }) => (
+                    <>
+                      <Icon name="bucket" />
+                      <Name value={name} />
+                    </>
+                  ),
+                },
+                { header: "Created", align: "right", sort: ({ created }) => created, cell: ({ created }) => <Time value={created} /> },
+              ]}
+            />
+          )}
+        </Loaded>
+      )}
+      {!buckets.loading && (
+        <OpenByName
+          description={
+            isDenied
+              ? "You may not list the buckets. Enter the bucket or folder that you were given."
+              : "Buckets that another account shares with you are not in the list."
+          }
+        />
+      )}
+    </>
+  );
+}

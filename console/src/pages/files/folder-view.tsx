@@ -1,0 +1,87 @@
+import { useState } from "preact/hooks";
+import { href, navigate, type Route, useLoad } from "../../lib";
+import { Badge, Button, type Crumb, Menu, PageHeader } from "../../ui";
+import { downloadFolder } from "./actions/download";
+import { NewFolderDialog } from "./actions/new-folder";
+import { mayUndo, UndoDialog } from "./actions/undo";
+import { type Folder, folderHref, folderName } from "./keys";
+import { FileList } from "./list/file-list";
+import { ObjectDrawer } from "./object/drawer";
+import { readVersioning } from "./objects";
+import { useRights } from "./rights";
+import { DropZone, pickFiles } from "./upload/sources";
+
+const CRUMBS_MAX = 6;
+
+function crumbsOf({ bucket, prefix }: Folder): Crumb[] {
+  const prefixes = ["", ...[...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1))];
+  const above: Crumb[] = prefixes
+    .slice(0, -1)
+    .map((prefix) => ({ label: folderName({ bucket, prefix }), href: folderHref({ bucket, prefix }) }));
+  if (above.length > CRUMBS_MAX) above.splice(1, above.length - CRUMBS_MAX + 1, { label: "…" });
+  return [{ label: "Files", href: href(["files"]) }, ...above, { label: folderName({ bucket, prefix }) }];
+}
+
+export function FolderView({ folder, query }: { folder: Folder; query: Route["query"] }) {
+  const { bucket, prefix } = folder;
+  const [dialog, setDialog] = useState<"new-folder" | "undo">();
+  const rights = useRights(bucket, prefix);
+  const versioning = useLoad((signal) => readVersioning(bucket, signal), []).data;
+  const link = (changed: Route["query"]) =>
+    href(["files", bucket], { ...query, key: undefined, version: undefined, tab: undefined, ...changed });
+  const close = () => setDialog(undefined);
+  const actions = (
+    <>
+      <Menu
+        label="Folder actions"
+        items={[
+          { label: "Download as ZIP", icon: "download", onSelect: () => downloadFolder(folder) },
+          mayUndo() && { label: "Undo changes…", icon: "undo", onSelect: () => setDialog("undo") },
+          { label: "Bucket settings", icon: "settings", onSelect: () => navigate(href(["buckets", bucket])) },
+        ]}
+      >
+        Actions
+      </Menu>
+      {rights.PutObject && (
+        <>
+          <Button icon="folder-plus" onClick={() => setDialog("new-folder")}>
+            New folder
+          </Button>
+          <Menu
+            label="Upload"
+            variant="primary"
+            items={[
+              { label: "Upload files", icon: "file", onSelect: () => pickFiles(folder) },
+              { label: "Upload a folder", icon: "folder", onSelect: () => pickFiles(folder, { webkitdirectory: true }) },
+            ]}
+          >
+            Upload
+          </Menu>
+        </>
+      )}
+    </>
+  );
+  const hasVersions = versioning !== undefined && versioning !== "Off" && rights.ListBucketVersions === true;
+  return (
+    <>
+      <PageHeader
+        title={folderName(folder)}
+        breadcrumbs={crumbsOf(folder)}
+        badges={versioning === "Enabled" && <Badge icon="history">Versioned</Badge>}
+        actions={actions}
+      />
+      <FileList {...{ folder, rights, hasVersions, link }} search={query.search ?? ""} showsDeleted={Boolean(query.deleted)} />
+      <DropZone folder={folder} />
+      {query.key && (
+        <ObjectDrawer
+          key={query.key}
+          object={{ bucket, key: query.key, versionId: query.version }}
+          tab={query.tab}
+          {...{ hasVersions, link }}
+        />
+      )}
+      {dialog === "new-folder" && <NewFolderDialog folder={folder} onClose={close} />}
+      {dialog === "undo" && <UndoDialog folder={folder} versioning={versioning} onClose={close} />}
+    </>
+  );
+}

@@ -1,0 +1,198 @@
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { classes, formatBytes, visibleText } from "../../../lib";
+import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Time } from "../../../ui";
+import { nameBelow } from "../keys";
+import type { Entry } from "../objects";
+import type { Lister } from "./lister";
+import { HEADER_PX, ROW_PX, useVirtualRows } from "./virtual-rows";
+
+/** "all" includes the rows that have not been listed. */
+export type Selection = ReadonlyMap<string, Entry> | "all";
+
+interface TableProps {
+  lister: Lister;
+  prefix: string;
+  selection: Selection;
+  onSelect: (selection: Selection) => void;
+  hrefOf: (entry: Entry) => string;
+  menuOf: (entry: Entry) => (MenuItem | false)[];
+}
+
+const ICONS: [RegExp, IconName][] = [
+  [/\.(png|jpe?g|gif|webp|avif|svg|heic)$/i, "image"],
+  [/\.(mp4|webm|mov|mkv)$/i, "video"],
+  [/\.(parquet|csv|tsv|xlsx)$/i, "table"],
+  [/\.(json|ya?ml|xml|html|js|py|sh)$/i, "code"],
+  [/\.(txt|md|log|pdf|docx)$/i, "file-text"],
+];
+const collator = new Intl.Collator("en", { numeric: true });
+const COLUMNS = {
+  Name: (left: Entry, right: Entry) => collator.compare(left.key, right.key),
+  Size: (left: Entry, right: Entry) => (left.size ?? 0) - (right.size ?? 0),
+  Modified: (left: Entry, right: Entry) => collator.compare(left.modified ?? "", right.modified ?? ""),
+};
+type Order = { column: keyof typeof COLUMNS; sign: number };
+
+function sorted(entries: Entry[], { column, sign }: Order): Entry[] {
+  return [...entries].sort((left, right) => Number(!left.isFolder) - Number(!right.isFolder) || sign * COLUMNS[column](left, right));
+}
+
+function ColumnHeader({ column, order, onOrder }: { column: Order["column"]; order?: Order; onOrder: (order: Order) => void }) {
+  const sign = order?.column === column ? order.sign : 0;
+  return (
+    <th scope="col" class={`files-${column.toLowerCase()}`} aria-sort={(["descending", undefined, "ascending"] as const)[sign + 1]}>
+      {order ? (
+        <button type="button" onClick={() => onOrder({ column, sign: -sign || 1 })}>
+          {column}
+          {sign !== 0 && <Icon name={sign > 0 ? "arrow-up" : "arrow-down"} size={12} />}
+        </button>
+      ) : (
+        column
+      )}
+    </th>
+  );
+}
+
+function Cells({
+  entry,
+  table,
+  tabIndex,
+  onToggle,
+}: {
+  entry: Entry;
+  table: TableProps;
+  tabIndex: number;
+  onToggle: (isRange: boolean) => void;
+}) {
+  const { selection } = table;
+  const name = nameBelow(table.prefix, entry.key);
+  const icon = entry.isFolder ? "folder" : ICONS.find(([pattern]) => pattern.test(name))?.[1];
+  return (
+    <>
+      <td>
+        <label class="files-check">
+          <input
+            type="checkbox"
+            aria-label={`Select ${visibleText(name)}`}
+            tabIndex={tabIndex}
+            disabled={selection === "all"}
+            checked={selection === "all" || selection.has(entry.key)}
+            onClick={(event) => onToggle(event.shiftKey)}
+          />
+        </label>
+      </td>
+      <td>
+        <a class={classes("row-link", entry.isFolder && "files-folder")} href={table.hrefOf(entry)} tabIndex={tabIndex}>
+          <Icon name={icon ?? "file"} size={18} />
+          <Name value={name} />
+        </a>
+      </td>
+      <td class="files-size muted">{entry.isDeleted ? <Badge tone="warning">Deleted</Badge> : formatBytes(entry.size)}</td>
+      <td class="files-modified muted">
+        <Time value={entry.modified} />
+      </td>
+      <td>
+        <Menu label={`Actions for ${visibleText(name)}`} items={table.menuOf(entry)} tabIndex={tabIndex} />
+      </td>
+    </>
+  );
+}
+
+/** Arrow keys move between rows. Only one row takes part in the tab order, so that Tab can leave a list of any length. */
+function useRowFocus(view: ReturnType<typeof useVirtualRows>, count: number) {
+  const [row, setRow] = useState(0);
+  const isDue = useRef(false);
+  const active = row >= view.first && row < view.end ? row : view.topRow;
+  useLayoutEffect(() => {
+    const link = isDue.current && view.scroller.current?.querySelector<HTMLElement>(`[aria-rowindex="${row + 2}"] a`);
+    if (!link) return;
+    isDue.current = false;
+    if (document.activeElement === view.scroller.current) link.focus({ preventScroll: true });
+  });
+  const onKeyDown = (event: KeyboardEvent) => {
+    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: view.pageRows - 1, PageUp: 1 - view.pageRows, Home: -count, End: count }[event.key];
+    if (step === undefined) return;
+    event.preventDefault();
+    const next = Math.max(0, Math.min(count - 1, active + step));
+    view.reveal(next);
+    if (next === row) return;
+    view.scroller.current?.focus({ preventScroll: true }); // It holds the focus until the row has arrived.
+    isDue.current = true;
+    setRow(next);
+  };
+  return { active, setRow, onKeyDown };
+}
+
+export function FileTable(props: TableProps) {
+  const { lister, selection, onSelect } = props;
+  const { listing } = lister;
+  const view = useVirtualRows(listing.count);
+  const focus = useRowFocus(view, listing.count);
+  const lastToggled = useRef(0);
+  const [order, setOrder] = useState<Order>({ column: "Name", sign: 1 });
+  // S3 lists in one order only, so just a folder that fits in one page can be sorted.
+  const whole = useMemo(() => listing.whole && sorted(listing.whole, order), [listing.whole, order]);
+  const rows = (first: number, end: number) => whole?.slice(first, end) ?? listing.rows(first, end);
+  useLayoutEffect(() => lister.show(view.first, view.end), [lister, view.first, view.end]);
+
+  const toggle = (entry: Entry, row: number, isRange: boolean) => {
+    if (selection === "all") return;
+    const range = isRange ? rows(Math.min(row, lastToggled.current), Math.max(row, lastToggled.current) + 1) : [entry];
+    const next = new Map(selection);
+    for (const each of range.every((each) => each !== undefined) ? range : [entry]) {
+      if (selection.has(entry.key)) next.delete(each.key);
+      else next.set(each.key, each);
+    }
+    lastToggled.current = row;
+    onSelect(next);
+  };
+  const isAll = selection === "all" || Boolean(whole?.every(({ key }) => selection.has(key)));
+  const everything = () => (whole ? new Map(whole.map((entry) => [entry.key, entry])) : "all");
+  return (
+    // biome-ignore lint/a11y/noStaticElementInteractions: it handles the keys of the links inside it
+    <div ref={view.scroller} class="files-scroller" tabIndex={-1} onScroll={view.onScroll} onKeyDown={focus.onKeyDown}>
+      <table aria-label="Files" aria-rowcount={listing.isComplete ? listing.count + 1 : -1}>
+        <thead>
+          <tr aria-rowindex={1} style={{ height: `${HEADER_PX}px` }}>
+            <th scope="col">
+              <label class="files-check">
+                <input type="checkbox" checked={isAll} onChange={() => onSelect(isAll ? new Map() : everything())} />
+                <span class="visually-hidden">Select all</span>
+              </label>
+            </th>
+            {(["Name", "Size", "Modified"] as const).map((column) => (
+              <ColumnHeader key={column} column={column} order={whole && order} onOrder={setOrder} />
+            ))}
+            <th scope="col">
+              <span class="visually-hidden">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody style={{ height: `${view.heightPx}px` }}>
+          {rows(view.first, view.end).map((entry, index) => {
+            const row = view.first + index;
+            return (
+              <tr
+                key={entry ? `/${entry.key}` : row}
+                aria-rowindex={row + 2}
+                style={{ top: `${view.topOf(row)}px`, height: `${ROW_PX}px` }}
+                onFocusIn={() => focus.setRow(row)}
+              >
+                {entry ? (
+                  <Cells
+                    entry={entry}
+                    table={props}
+                    tabIndex={row === focus.active ? 0 : -1}
+                    onToggle={(isRange) => toggle(entry, row, isRange)}
+                  />
+                ) : (
+                  <td class="files-pending" />
+                )}
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </div>
+  );
+}

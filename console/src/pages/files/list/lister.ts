@@ -1,0 +1,80 @@
+// Sends the requests that keep a Listing filled around the view, one at a time.
+import { asError, Store } from "../../../lib";
+import { compareKeys, type Folder } from "../keys";
+import { listPage } from "../objects";
+import { Listing, type Page, type Range } from "./listing";
+
+const AHEAD_ROWS = 800;
+const KEPT_ROWS = 5000;
+
+export class Lister {
+  readonly listing = new Listing();
+  readonly state = new Store<{ error?: Error; isBusy?: boolean; wantsAll?: boolean }>({ isBusy: false });
+  private readonly stopper = new AbortController();
+  private view = { first: 0, end: 0 };
+  private isRefreshDue = false;
+
+  constructor(
+    private readonly folder: Folder,
+    private readonly search: string,
+    private readonly showsDeleted: boolean,
+  ) {}
+
+  show(first: number, end: number): void {
+    this.view = { first, end };
+    this.run();
+  }
+
+  refresh(): void {
+    this.isRefreshDue = true;
+    this.update({ error: undefined });
+    this.run();
+  }
+
+  /** S3 cannot seek to a row, so reaching the end takes one request for each thousand rows. */
+  listAll(wantsAll: boolean): void {
+    this.update({ wantsAll });
+    this.run();
+  }
+
+  stop(): void {
+    this.stopper.abort();
+  }
+
+  private update(changed: Lister["state"]["value"] = {}): void {
+    this.state.set({ ...this.state.value, ...changed });
+  }
+
+  private nextRange(): Range | undefined {
+    const { listing, view } = this;
+    if (this.isRefreshDue) listing.markStale();
+    this.isRefreshDue = false;
+    const first = Math.min(view.first, listing.count);
+    listing.keepOnly(first - KEPT_ROWS, view.end + KEPT_ROWS);
+    const near = listing.missing(first, view.end) ?? listing.missing(first - AHEAD_ROWS, view.end + AHEAD_ROWS);
+    return near ?? (this.state.value.wantsAll ? listing.unseen : undefined);
+  }
+
+  private async run(): Promise<void> {
+    if (this.state.value.isBusy || this.state.value.error || !this.nextRange()) return;
+    try {
+      for (let range = this.nextRange(); range; range = this.nextRange()) {
+        this.update({ isBusy: true });
+        this.listing.fill(range, await this.fetchPage(range.after));
+      }
+    } catch (thrown) {
+      this.update({ error: asError(thrown) });
+    }
+    this.update({ isBusy: false, wantsAll: false });
+  }
+
+  private async fetchPage(after: string): Promise<Page> {
+    const { bucket, prefix } = this.folder;
+    const query = { prefix: prefix + this.search, delimiter: "/", [this.showsDeleted ? "key-marker" : "start-after"]: after || undefined };
+    const { entries, next } = await listPage(bucket, this.showsDeleted, query, this.stopper.signal);
+    entries.sort((left, right) => compareKeys(left.key, right.key));
+    // An empty object whose key ends with a slash only stands for the folder itself.
+    const shown = entries.filter((entry) => entry.isFolder || (!entry.isOld && (entry.size || !entry.key.endsWith("/"))));
+    return { entries: shown, last: next && entries.at(-1)?.key };
+  }
+}

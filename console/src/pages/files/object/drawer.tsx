@@ -1,0 +1,126 @@
+import { useLayoutEffect, useState } from "preact/hooks";
+import { can } from "../../../api";
+import { formatBytes, formatTime, navigate, type Route, useLoad } from "../../../lib";
+import { Button, Drawer, EmptyState, ErrorState, Loaded, Notice, Tabs } from "../../../ui";
+import { DeleteDialog } from "../actions/delete-dialog";
+import { downloadObject } from "../actions/download";
+import { ShareDialog } from "../actions/share";
+import { arnOf, baseName, type ObjectId } from "../keys";
+import { changes, hasStatus, headObject, sizeOf } from "../objects";
+import { Preview } from "../preview/preview";
+import { useRights, WhyDenied } from "../rights";
+import { Properties } from "./properties";
+import { Retention } from "./retention";
+import { Shards } from "./shards";
+import { Tags } from "./tags";
+import { Versions } from "./versions";
+
+interface DrawerProps {
+  object: ObjectId;
+  tab?: string;
+  hasVersions: boolean;
+  link: (changed: Route["query"]) => string;
+}
+
+function Unreadable({ object, error, onRetry }: { object: ObjectId; error: Error; onRetry: () => unknown }) {
+  // A response to HEAD has no message.
+  if (hasStatus(error, 400))
+    return (
+      <EmptyState icon="lock" title="This file cannot be opened here">
+        It may be encrypted with a key that only its owner has (SSE-C), or with a disabled key.
+      </EmptyState>
+    );
+  return (
+    <div>
+      <ErrorState error={error} onRetry={onRetry} />
+      <p class="files-denied">
+        <WhyDenied
+          error={error}
+          action={object.versionId ? "s3:GetObjectVersion" : "s3:GetObject"}
+          resource={arnOf(object.bucket, object.key)}
+        />
+      </p>
+    </div>
+  );
+}
+
+export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: DrawerProps) {
+  const { bucket, key, versionId } = object;
+  const [dialog, setDialog] = useState<"share" | "delete">();
+  const loaded = useLoad((signal) => headObject(object, signal), [versionId]);
+  const rights = useRights(bucket, key);
+  useLayoutEffect(() => changes.subscribe(loaded.reload), [loaded.reload]);
+  const head = loaded.error ? undefined : loaded.data;
+  const size = head && sizeOf(head);
+  const close = () => navigate(link({}));
+  const tabOf = (id: string, label: string, isShown: boolean | undefined) =>
+    Boolean(isShown) && { id, label, href: link({ key, version: versionId, tab: id }) };
+  const footer = head && (
+    <>
+      {rights.DeleteObject && !versionId && (
+        <Button variant="ghost" icon="trash" onClick={() => setDialog("delete")}>
+          Delete
+        </Button>
+      )}
+      <span class="grow" />
+      <Button icon="link" onClick={() => setDialog("share")}>
+        Share
+      </Button>
+      <Button variant="primary" icon="download" onClick={() => downloadObject(object)}>
+        Download
+      </Button>
+    </>
+  );
+  const content = () => {
+    if (tab === "versions") return <Versions object={object} rights={rights} hrefOf={(version) => link({ key, version })} />;
+    if (tab === "tags") return <Tags object={object} mayEdit={versionId ? rights.PutObjectVersionTagging : rights.PutObjectTagging} />;
+    if (tab === "shards" && (head || loaded.error)) return <Shards object={object} size={size} />;
+    if (loaded.error) return <Unreadable object={object} error={loaded.error} onRetry={loaded.reload} />;
+    if (tab === "retention" && head) return <Retention {...{ object, head, rights }} onChanged={loaded.reload} />;
+    return (
+      <Loaded load={loaded}>
+        {(head) => (
+          <>
+            <Preview key={head.get("etag")} object={object} head={head} />
+            <Properties object={object} head={head} />
+          </>
+        )}
+      </Loaded>
+    );
+  };
+  return (
+    <>
+      <Drawer
+        wide
+        title={baseName(key)}
+        description={head && `${formatBytes(size)} · ${formatTime(head.get("last-modified"))}`}
+        footer={footer}
+        onClose={close}
+      >
+        <Tabs
+          label="File"
+          current={tab}
+          tabs={[
+            tabOf("overview", "Overview", true),
+            tabOf("versions", "Versions", hasVersions),
+            tabOf("tags", "Tags", versionId ? rights.GetObjectVersionTagging : rights.GetObjectTagging),
+            tabOf("retention", "Retention", rights.GetObjectRetention || rights.GetObjectLegalHold),
+            tabOf("shards", "Shards", can("cairn:ObjectInspect")),
+          ]}
+        />
+        {versionId && (
+          <Notice action={<a href={link({ key, tab })}>Show the current version</a>}>
+            You are looking at one version from this file's history.
+          </Notice>
+        )}
+        <div key={versionId} class="stack">
+          {content()}
+        </div>
+      </Drawer>
+      {dialog === "share" && <ShareDialog object={object} onClose={() => setDialog(undefined)} />}
+      {dialog === "delete" && (
+        <DeleteDialog bucket={bucket} entries={[{ key, size }]} rights={rights} onDeleted={close} onClose={() => setDialog(undefined)} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+// The S3 calls that several parts of the page share.
+import { ApiError, type Query, type S3Target, s3, s3Xml, type XmlElement } from "../../api";
+import { Store } from "../../lib";
+import { decodeKey, type ObjectId } from "./keys";
+
+export interface Entry {
+  key: string;
+  isFolder?: boolean;
+  /** It is a delete marker. */
+  isDeleted?: boolean;
+  /** A newer version exists. */
+  isOld?: boolean;
+  versionId?: string;
+  size?: number;
+  modified?: string;
+}
+
+export interface Listed {
+  entries: Entry[];
+  /** The parameters that ask for the following page. */
+  next?: Query;
+}
+
+/** "Unknown" means that the user may not read the setting. */
+export type Versioning = "Enabled" | "Suspended" | "Off" | "Unknown";
+
+const ENTRY_ELEMENTS = ["Contents", "CommonPrefixes", "Version", "DeleteMarker"];
+
+/** Counts the changes that this tab has made, so that what is on the screen can follow them. */
+export const changes = new Store(0);
+
+export function announceChange(): void {
+  changes.set(changes.value + 1);
+}
+
+export function hasStatus(error: unknown, ...statuses: number[]): error is ApiError {
+  return error instanceof ApiError && statuses.includes(error.status);
+}
+
+export function targetOf({ bucket, key, versionId }: ObjectId, query?: Query): S3Target {
+  return { bucket, key, query: { versionId, ...query } };
+}
+
+function entryOf({ name, children }: XmlElement): Entry {
+  const field = (wanted: string) => children.find((child) => child.name === wanted)?.value;
+  if (name === "CommonPrefixes") return { key: decodeKey(field("Prefix") ?? ""), isFolder: true };
+  const isDeleted = name === "DeleteMarker";
+  return {
+    key: decodeKey(field("Key") ?? ""),
+    isDeleted,
+    isOld: field("IsLatest") === "false",
+    versionId: field("VersionId"),
+    size: isDeleted ? undefined : Number(field("Size")),
+    modified: field("LastModified"),
+  };
+}
+
+export async function listPage(bucket: string, withVersions: boolean, query: Query, signal?: AbortSignal): Promise<Listed> {
+  const kind = withVersions ? { versions: "" } : { "list-type": 2 };
+  const page = await s3Xml("GET", { bucket, query: { ...kind, ...query, "encoding-type": "url" }, signal });
+  const entries = page.children.filter(({ name }) => ENTRY_ELEMENTS.includes(name)).map(entryOf);
+  if (page.text("IsTruncated") !== "true") return { entries };
+  if (!withVersions) return { entries, next: { "continuation-token": page.text("NextContinuationToken") } };
+  return {
+    entries,
+    next: { "key-marker": decodeKey(page.text("NextKeyMarker")), "version-id-marker": page.text("NextVersionIdMarker") || undefined },
+  };
+}
+
+/** The versions of one key, newest first. S3 can only list by prefix, which also finds longer keys. */
+export async function listVersions({ bucket, key }: ObjectId, from?: Query, signal?: AbortSignal): Promise<Listed> {
+  const page = await listPage(bucket, true, { prefix: key, ...from }, signal);
+  const entries = page.entries.filter((entry) => entry.key === key);
+  return { entries, next: entries.length === page.entries.length ? page.next : undefined };
+}
+
+export async function headObject(object: ObjectId, signal?: AbortSignal): Promise<Headers> {
+  return (await s3("HEAD", { ...targetOf(object), headers: { "x-amz-checksum-mode": "ENABLED" }, signal })).headers;
+}
+
+export function sizeOf(head: Headers): number {
+  return Number(head.get("content-length"));
+}
+
+export async function readVersioning(bucket: string, signal?: AbortSignal): Promise<Versioning> {
+  try {
+    return ((await s3Xml("GET", { bucket, query: { versioning: "" }, signal })).text("Status") || "Off") as Versioning;
+  } catch (error) {
+    if (hasStatus(error, 403)) return "Unknown";
+    throw error;
+  }
+}
+
+export async function readTags(object: ObjectId, signal?: AbortSignal): Promise<[string, string][]> {
+  const tagging = await s3Xml("GET", { ...targetOf(object, { tagging: "" }), signal });
+  return tagging.all("TagSet/Tag").map((tag) => [tag.text("Key"), tag.text("Value")]);
+}
