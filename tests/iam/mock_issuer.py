@@ -55,7 +55,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             issuer.wish = dict(urllib.parse.parse_qsl(query))
             return self.say(b"", 302, Location=f"{issuer.wish['redirect_uri']}?code=a%2Bcode&state={issuer.wish['state']}")
         return self.say({"issuer": issuer.url, "jwks_uri": issuer.url + "/keys", "authorization_endpoint": issuer.url + "/authorize",
-                         "token_endpoint": issuer.url + "/token", "device_authorization_endpoint": issuer.url + "/device"})
+                         "token_endpoint": issuer.url + "/token", "device_authorization_endpoint": issuer.url + "/device",
+                         "token_endpoint_auth_methods_supported": issuer.client_methods})
 
     def do_POST(self):
         issuer, form = self.server, dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
@@ -68,7 +69,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if form.get("device_code") == "device" and issuer.asked[-2] == "/device":
             return self.say({"error": "authorization_pending"}, 400)
         is_right = form.get("device_code") == "device" or (form["code"], form["redirect_uri"]) == ("a+code", issuer.wish["redirect_uri"])
-        return self.say({"id_token": issuer.token(aud=form["client_id"])} if is_right else {"error": "invalid_grant"})
+        client, secret = self.client_of(form)
+        if secret != issuer.client_secret:
+            return self.say({"error": "invalid_client"}, 401)
+        token = issuer.token(**{"aud": client, "nonce": issuer.wish.get("nonce"), **issuer.more_claims})
+        return self.say({"id_token": token} if is_right else {"error": "invalid_grant"})
+
+    def client_of(self, form):
+        if "client_secret_basic" not in self.server.client_methods or not self.headers["Authorization"]:
+            return form["client_id"], form.get("client_secret")
+        return map(urllib.parse.unquote_plus, base64.b64decode(self.headers["Authorization"].removeprefix("Basic ")).decode().split(":"))
 
 
 class MockIssuer(http.server.ThreadingHTTPServer):
@@ -86,6 +96,7 @@ class MockIssuer(http.server.ThreadingHTTPServer):
                      "p521": ec.generate_private_key(ec.SECP521R1()), "ed25519": ed25519.Ed25519PrivateKey.generate(),
                      "ed448": ed448.Ed448PrivateKey.generate()}
         self.asked, self.misbehave, self.bearer, self.wish, self.connections = [], None, None, {}, 0
+        self.client_secret, self.client_methods, self.more_claims = None, ["client_secret_basic"], {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def get_request(self):
