@@ -14,3 +14,4 @@ export * from "./states";
 export * from "./table";
 export * from "./text";
 export * from "./toast";
+export * from "./use-dialog";

@@ -1,5 +1,58 @@
-import { PageHeader } from "../../ui";
+import { config, consoleAction, identity, s3Endpoint } from "../../api";
+import { href, sentence, useLoad } from "../../lib";
+import { Button, Card, CopyField, Notice, PageHeader, useDialog } from "../../ui";
+import { CreateKeyDialog } from "./create-key";
+import { KeyTable } from "./key-table";
+import type { AccessKey, KeyCalls } from "./model";
+
+const OWN_KEYS: KeyCalls = {
+  create: ({ name, seconds, policy }) => consoleAction("CreateOwnKey", { KeyName: name, DurationSeconds: seconds, Policy: policy }),
+  setEnabled: (AccessKeyId, isEnabled) => consoleAction("UpdateOwnKey", { AccessKeyId, Status: isEnabled ? "Active" : "Inactive" }),
+  revoke: (AccessKeyId) => consoleAction("DeleteOwnKey", { AccessKeyId }),
+};
 
 export default function KeysPage() {
-  return <PageHeader title="Keys" />;
+  const own = useLoad(() => consoleAction<{ keys: AccessKey[]; max_seconds: number | null }>("ListOwnKeys"), []);
+  const dialog = useDialog();
+  const { own_keys_refusal: refusal, account, kind } = identity();
+  const create = () =>
+    dialog.open(
+      <CreateKeyDialog
+        calls={OWN_KEYS}
+        account={account}
+        maxSeconds={own.data?.max_seconds}
+        onCreated={own.reload}
+        onClose={dialog.close}
+      />,
+    );
+  return (
+    <>
+      <PageHeader
+        title="My access keys"
+        description="Give each application its own key, so that you can revoke one without affecting the others."
+        actions={
+          !refusal && (
+            <Button variant="primary" icon="plus" disabled={!own.data} onClick={create}>
+              Create access key
+            </Button>
+          )
+        }
+      />
+      {refusal && <Notice title="You cannot change your keys">{sentence(refusal)}</Notice>}
+      {kind === "root" && (
+        <Notice>
+          Keys that you create here can use the root account's buckets, but cannot administer the store. The root keys themselves are not
+          listed. For a person, or for another account's bucket, <a href={href(["access", "users"], { create: 1 })}>create a user</a>.
+        </Notice>
+      )}
+      <KeyTable load={{ ...own, data: own.data?.keys }} calls={refusal ? {} : OWN_KEYS} />
+      <Card title="Connect an application" description="An S3 client needs these settings in addition to a key.">
+        <div class="columns">
+          <CopyField label="S3 endpoint" value={s3Endpoint()} />
+          <CopyField label="S3 region" value={config().region} />
+        </div>
+      </Card>
+      {dialog.view}
+    </>
+  );
 }

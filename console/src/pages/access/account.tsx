@@ -1,0 +1,106 @@
+import { admin, can } from "../../api";
+import { formatCount, href, plural, useLoad } from "../../lib";
+import { Button, Card, confirm, Details, Loaded, Menu, Name, PageHeader, Stat, toast } from "../../ui";
+import { AccountQuota } from "./account-quota";
+import type { Account } from "./data/accounts";
+import { directory } from "./data/directory";
+import { ROOT_ACCOUNT } from "./data/model";
+import { mayOperate } from "./data/rights";
+import { EntityTable } from "./entities";
+import { Copyable } from "./parts";
+import { crumbs, showList } from "./sections";
+import { StateBadge } from "./state-badge";
+
+type CountedAccount = Account & Record<"buckets" | "users" | "groups" | "roles", number>;
+
+function AccountMenu({ account: { name, suspended, buckets }, reload }: { account: CountedAccount; reload: () => void }) {
+  const setSuspended = (isSuspended: boolean) => admin.post("accounts/state", { name, suspended: isSuspended }).then(reload);
+  const askToSuspend = () =>
+    confirm({
+      title: `Suspend ${name}?`,
+      loss: "All keys and sessions of the account are refused until you resume it. Only root can use its buckets, even public ones. Its data stays, and its lifecycle rules keep running.",
+      confirmLabel: "Suspend account",
+      action: () => setSuspended(true),
+    });
+  const remove = async () => {
+    await admin.post("users/delete", { name, force: buckets > 0 });
+    toast(`The account ${name} was deleted.`);
+    showList("accounts");
+  };
+  const orphans = buckets > 0 ? `Its ${plural(buckets, "bucket")} will stay without an owner, for root to manage.` : "It has no buckets.";
+  const askToDelete = () =>
+    confirm({
+      title: `Delete ${name}?`,
+      loss: `The account, its owner and the owner's access keys are deleted for good. ${orphans} Any other users, groups, roles and policies in it must be deleted first.`,
+      confirmLabel: "Delete account",
+      typeToConfirm: name,
+      action: remove,
+    });
+  return (
+    <Menu
+      label="More actions"
+      variant="secondary"
+      items={[
+        suspended
+          ? { label: "Resume", icon: "play", onSelect: () => setSuspended(false) }
+          : { label: "Suspend", icon: "pause", onSelect: askToSuspend },
+        { label: "Delete", icon: "trash", danger: true, onSelect: askToDelete },
+      ]}
+    />
+  );
+}
+
+function AccountCards({ account }: { account: CountedAccount }) {
+  const number = account.account;
+  const users = useLoad(async () => (await directory().list("user")).filter((user) => user.account === number), [number]);
+  return (
+    <>
+      <div class="stats">
+        <Stat label="Buckets" value={formatCount(account.buckets)} />
+        <Stat label="Users" value={formatCount(account.users)} />
+        <Stat label="Groups" value={formatCount(account.groups)} />
+        <Stat label="Roles" value={formatCount(account.roles)} />
+      </div>
+      {can("cairn:SettingRead") && <AccountQuota name={account.name} />}
+      <Card
+        flush
+        title="Users"
+        actions={
+          mayOperate() && (
+            <Button small icon="plus" href={href(["access", "users"], { create: 1, account: number })}>
+              Create user
+            </Button>
+          )
+        }
+      >
+        <Loaded load={users}>{(rows) => <EntityTable kind="user" rows={rows} />}</Loaded>
+      </Card>
+      <Card title="Details">
+        <Details
+          items={[
+            ["Number", <Copyable value={number} />],
+            ["Canonical ID", <Copyable value={account.canonical_id} />],
+            ["Display name", <Name wrap value={account.display_name} />],
+            ["Email address", <Name wrap value={account.email || "–"} />],
+          ]}
+        />
+      </Card>
+    </>
+  );
+}
+
+export function AccountView({ name }: { name: string }) {
+  const load = useLoad(() => admin.get<CountedAccount>("accounts/show", { name }), [name]);
+  const account = load.data;
+  return (
+    <>
+      <PageHeader
+        title={account?.name ?? name}
+        breadcrumbs={crumbs("accounts")}
+        badges={account && <StateBadge state={account.suspended ? "suspended" : "ok"} />}
+        actions={account && account.account !== ROOT_ACCOUNT && mayOperate() && <AccountMenu account={account} reload={load.reload} />}
+      />
+      <Loaded load={load}>{(shown) => <AccountCards account={shown} />}</Loaded>
+    </>
+  );
+}

@@ -1,0 +1,83 @@
+import { useState } from "preact/hooks";
+import { ApiError } from "../../api";
+import { navigate, useLoad, useUnsaved } from "../../lib";
+import { Button, Card, Form, JsonField, PageHeader, Segmented, toast, toastError } from "../../ui";
+import { directory } from "./data/directory";
+import { type Holder, NO_REVISION } from "./data/model";
+import { grantText } from "./data/policy-text";
+import { composeGrant, GrantFields, useGrant } from "./grant";
+import { NameField } from "./parts";
+import { policyCrumbs, savedWarnings, wildcardHint } from "./policies";
+import { holderHref, policyHref, sectionHref } from "./sections";
+
+const EDITORS = [
+  { value: "form", label: "One bucket" },
+  { value: "json", label: "JSON" },
+] as const;
+
+async function createPolicy(name: string, text: string, holder?: Holder): Promise<void> {
+  try {
+    const { id, warnings = [] } = await directory().writePolicy({ id: name, holder }, { text, revision: NO_REVISION });
+    savedWarnings.set(warnings);
+    toast("The policy was created.");
+    navigate(holder && warnings.length === 0 ? holderHref(holder) : policyHref({ id, holder }), { replace: true });
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 412)
+      throw new Error("A policy with this name already exists. Choose a different name.");
+    throw error;
+  }
+}
+
+/** With a holder, the new policy is inline. */
+export function NewPolicy({ holder }: { holder?: Holder }) {
+  const entity = useLoad(async () => holder && directory().show(holder), []);
+  const draft = useGrant();
+  const [editor, setEditor] = useState<"form" | "json">("form");
+  const [typedName, setName] = useState<string>();
+  const [typedJson, setJson] = useState<string>();
+  const [formJson, setFormJson] = useState("");
+  const { bucket, level } = draft.grant;
+  const name = typedName ?? (bucket && `${bucket}-${level}`);
+  const json = typedJson ?? formJson;
+  const title = holder ? "Grant access" : "Create policy";
+  useUnsaved(typedJson !== undefined);
+
+  const switchTo = async (next: typeof editor) => {
+    if (next === "json") setFormJson(bucket ? await composeGrant(draft) : grantText({ ...draft.grant, bucket: "BUCKET" }));
+    setEditor(next);
+  };
+  const submit = async () => createPolicy(name, editor === "json" ? json : await composeGrant(draft), holder);
+  return (
+    <>
+      <PageHeader
+        title={title}
+        breadcrumbs={policyCrumbs(holder)}
+        description={
+          holder
+            ? `This adds an inline policy, which belongs to this ${holder.kind} alone.`
+            : "You can then attach it to users, groups and roles."
+        }
+      />
+      <Card>
+        <Form
+          submitLabel={title}
+          onSubmit={submit}
+          actions={<Button href={holder ? holderHref(holder) : sectionHref("policies")}>Cancel</Button>}
+        >
+          <div class="row">
+            <Segmented label="Editor" value={editor} onChange={(next) => switchTo(next).catch(toastError)} options={EDITORS} />
+            {editor === "form" && typedJson !== undefined && (
+              <span class="muted small">This form does not include your changes to the JSON.</span>
+            )}
+          </div>
+          {editor === "form" ? (
+            <GrantFields draft={draft} account={entity.data?.account} />
+          ) : (
+            <JsonField label="Policy document" hint={wildcardHint()} value={json} onChange={setJson} />
+          )}
+          <NameField maxLength={128} value={name} onChange={setName} />
+        </Form>
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,115 @@
+// Creates a user with permissions and a key in one step.
+import { useState } from "preact/hooks";
+import { identity } from "../../api";
+import { asError } from "../../lib";
+import { ErrorNotice, FormDialog, Name, RadioGroup, toastError } from "../../ui";
+import type { KeyPair } from "../keys/model";
+import { SecretDialog } from "../keys/secret-dialog";
+import type { OwnedBucket } from "./data/accounts";
+import { directory } from "./data/directory";
+import { NO_REVISION } from "./data/model";
+import { isOperator, may } from "./data/rights";
+import { composeGrant, GrantFields, useGrant } from "./grant";
+import { AccountField, NameField, Picker, policyOptions, someOf, useAccountName } from "./parts";
+import { showCreated, showList } from "./sections";
+
+const SCOPES = [
+  { value: "bucket", needs: "PutUserPolicy", label: "One bucket or folder", hint: "This is the usual choice for an application." },
+  {
+    value: "policy",
+    needs: "AttachUserPolicy",
+    label: "An existing policy",
+    hint: "For example, readwrite covers all buckets of the account.",
+  },
+  { value: "none", needs: "CreateUser", label: "None yet" },
+] as const;
+
+interface Outcome {
+  pair?: KeyPair;
+  problem?: Error;
+}
+
+/** Once the user exists, a failure must not hide the secret or invite a second attempt. */
+async function createUser(
+  name: string,
+  account: string,
+  permissions: { inline?: { id: string; text: string }; managed?: string },
+): Promise<Outcome> {
+  const { inline, managed } = permissions;
+  const holder = { kind: "user", name } as const;
+  let pair = await directory().createUser(name, account);
+  try {
+    pair ??= await directory().keyCalls(name).create?.({});
+    if (inline) await directory().writePolicy({ id: inline.id, holder }, { text: inline.text, revision: NO_REVISION });
+    if (managed) await directory().setAttached(holder, managed, true);
+    return { pair };
+  } catch (thrown) {
+    return {
+      pair,
+      problem: new Error(`The user was created, but without permissions. Add them on the user's page. ${asError(thrown).message}`),
+    };
+  }
+}
+
+function accountHint(account: string, buckets: OwnedBucket[] = []): string {
+  const owned = buckets.filter((bucket) => bucket.account === account).map(({ name }) => name);
+  return `Choose the account that owns the buckets that the user needs. ${owned.length > 0 ? `This one owns ${someOf(owned)}.` : ""}`;
+}
+
+export function CreateUserDialog(preset: { bucket?: string; account?: string }) {
+  const scopes = SCOPES.filter(({ needs }) => may(needs));
+  const [name, setName] = useState("");
+  const [scope, setScope] = useState(preset.account ? "policy" : (scopes[0]?.value ?? "none"));
+  const [chosenAccount, setAccount] = useState(preset.account ?? identity().account);
+  const [policy, setPolicy] = useState("");
+  const [outcome, setOutcome] = useState<Outcome>({});
+  const draft = useGrant(preset.bucket);
+  const accountName = useAccountName();
+  // A user's policy cannot open a bucket of another account, so the bucket decides where the user is created.
+  const owner = scope === "bucket" && isOperator() ? draft.owner : undefined;
+  const account = owner ?? chosenAccount;
+  const asksForAccount = isOperator() && !owner && (scope !== "bucket" || draft.grant.bucket !== "");
+  const showUser = () => showCreated("users", name);
+
+  const submit = async () => {
+    const inline = scope === "bucket" ? { id: `${draft.grant.bucket}-${draft.grant.level}`, text: await composeGrant(draft) } : undefined;
+    const created = await createUser(name, account, { inline, managed: scope === "policy" ? policy : undefined });
+    if (created.pair) return setOutcome(created);
+    if (created.problem) toastError(created.problem);
+    showUser();
+  };
+
+  if (outcome.pair)
+    return (
+      <SecretDialog title={`The key for ${name}`} pair={outcome.pair} onDone={showUser}>
+        <ErrorNotice error={outcome.problem} />
+      </SecretDialog>
+    );
+  return (
+    <FormDialog
+      title="Create user"
+      description="The user gets an access key, for S3 clients and for this console."
+      submitLabel="Create user"
+      disabled={draft.buckets.loading}
+      onSubmit={submit}
+      onClose={() => showList("users")}
+    >
+      <NameField placeholder="backup" value={name} onChange={setName} />
+      <RadioGroup label="Permissions" value={scope} onChange={setScope} options={scopes} />
+      {scope === "bucket" && <GrantFields draft={draft} account={account} />}
+      {owner && (
+        <p class="muted small">
+          The user joins the account{" "}
+          <strong>
+            <Name wrap value={accountName(owner)} />
+          </strong>
+          , which owns this bucket.
+        </p>
+      )}
+      {asksForAccount && <AccountField value={account} onChange={setAccount} hint={accountHint(account, draft.buckets.data)} />}
+      {scope === "policy" && (
+        <Picker key={account} label="Policy" load={() => policyOptions(account)} value={policy} onChange={setPolicy} />
+      )}
+    </FormDialog>
+  );
+}
