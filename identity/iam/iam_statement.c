@@ -10,7 +10,9 @@ static bool inline_find(const struct identity *holder, const struct access_groun
 {
     for (uint32_t i = 0; holder != NULL && i < holder->inline_count; i++) {
         if (iam_statement_is_of(ground, identity_entry_of(holder)->inlines[i])) {
-            *ret = (struct iam_policy_source){ .type = identity_kind_text(holder->kind), .text = holder->inlines[i].text };
+            *ret = (struct iam_policy_source){ .type = identity_kind_text(holder->kind),
+                                               .text = holder->inlines[i].text,
+                                               .holder = identity_short_name(holder->name) };
             return true;
         }
     }
@@ -87,5 +89,12 @@ void iam_statement_write(struct enc *out, const struct access_ground *ground, st
     s3_xml_element(out, "SourcePolicyId", is_of_bucket ? slice_str("ResourcePolicy") : identity_short_name(ground->policy));
     s3_xml_element_str(out, "SourcePolicyType", source.type);
     positions_write(out, source.text, ground->statement);
+    /* AWS lacks these two elements, and its SDKs skip them. The console needs them to find the statement's text. */
+    if (is_of_bucket || source.text.len > 0) {
+        s3_xml_element_u64(out, "StatementNumber", ground->statement);
+    }
+    if (source.holder.len > 0) {
+        s3_xml_element(out, "SourcePolicyHolder", source.holder);
+    }
     s3_xml_close(out, "member");
 }

@@ -8,6 +8,7 @@
 struct iam_policy_source {
     const char *type;  /* AWS's PolicySourceType */
     struct slice text; /* empty: not known */
+    struct slice holder; /* of an inline policy */
 };
 
 bool iam_statement_is_of(const struct access_ground *ground, const struct policy *policy);

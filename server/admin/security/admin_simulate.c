@@ -82,8 +82,13 @@ static void holder_ask(struct simulation *s, const struct identity *holder)
         const struct identity *policy = identity_set_find(s->set, IDENTITY_POLICY, holder->attached[i]);
         text_ask(s, policy != NULL ? policy->text : SLICE_EMPTY, policy != NULL && policy->is_strict, holder->attached[i], holder);
     }
+    const size_t first_inline = json_array_size(s->says);
     for (uint32_t i = 0; holder != NULL && i < holder->inline_count; i++) {
         text_ask(s, holder->inlines[i].text, holder->inlines[i].is_strict, holder->inlines[i].name, holder);
+    }
+    /* An inline policy may have the same name as an attached one. */
+    for (size_t i = first_inline; i < json_array_size(s->says); i++) {
+        (void)json_object_set_new(json_array_get(s->says, i), "inline", json_true());
     }
 }
 
