@@ -18,6 +18,23 @@ static json_t *admin_actions_json(struct query_call *call, const struct principa
     return actions;
 }
 
+/* Whether IAM or KMS has anything for the Access page to show. */
+static bool may_list_access(struct query_call *call, const struct principal *principal)
+{
+    static const char *const iam_actions[] = { "iam:ListUsers",
+                                               "iam:ListGroups",
+                                               "iam:ListRoles",
+                                               "iam:ListPolicies",
+                                               "iam:ListOpenIDConnectProviders",
+                                               "iam:SimulatePrincipalPolicy" };
+    for (size_t i = 0; i < sizeof(iam_actions) / sizeof(iam_actions[0]); i++) {
+        if (session_acts_as_key(principal->session) && console_allows(call, principal, iam_actions[i], slice_str("*"))) {
+            return true;
+        }
+    }
+    return console_allows(call, principal, "kms:ListKeys", slice_str("*"));
+}
+
 static json_t *text_or_null(struct slice text)
 {
     return text.len > 0 ? identity_text_json(text) : json_null();
@@ -34,12 +51,13 @@ static const char *kind_text(const struct principal *principal)
 static json_t *user_json(struct query_call *call, struct identity_set *set, const struct principal *principal)
 {
     const struct session_token *session = principal->session;
-    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:s?}", "name",
+    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:b,s:s?}", "name",
                      identity_text_json(principal->name.len > 0 ? principal->name : session->name), "kind", kind_text(principal), "arn",
                      identity_text_json(principal->arn), "account", identity_text_json(principal->account.number), "account_name",
                      identity_text_json(principal->account.display_name), "provider", text_or_null(session->provider), "access_key",
                      text_or_null(session->parent_key), "admin_actions", admin_actions_json(call, principal), "may_use_iam",
-                     session_acts_as_key(session), "own_keys_refusal", console_keys_refusal(call, set, principal, "iam:CreateAccessKey"));
+                     session_acts_as_key(session), "may_list_access", may_list_access(call, principal), "own_keys_refusal",
+                     console_keys_refusal(call, set, principal, "iam:CreateAccessKey"));
 }
 
 static void session_write(struct query_call *call, struct identity_set *set, struct slice token, const struct principal *principal)

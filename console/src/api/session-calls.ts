@@ -14,6 +14,7 @@ interface User {
   access_key: string | null;
   admin_actions: string[];
   may_use_iam: boolean;
+  may_list_access: boolean;
   own_keys_refusal: string | null;
 }
 

@@ -1,5 +1,5 @@
 import type { ComponentType } from "preact";
-import { can } from "../api/session";
+import { can, identity } from "../api/session";
 import type { Route } from "../lib";
 import type { IconName } from "../ui";
 
@@ -43,7 +43,7 @@ export const PAGES: Page[] = [
     title: "Access",
     icon: "shield",
     group: "Security",
-    isVisible: () => can("cairn:IdentityRead") || can("cairn:KmsRead") || can("iam:ListUsers"),
+    isVisible: () => can("cairn:IdentityRead") || can("cairn:KmsRead") || identity().may_list_access,
     load: () => import("./access"),
   },
   {

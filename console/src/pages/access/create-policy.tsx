@@ -4,7 +4,7 @@ import { navigate, useLoad, useUnsaved } from "../../lib";
 import { Button, Card, Form, JsonField, PageHeader, Segmented, toast, toastError } from "../../ui";
 import { directory } from "./data/directory";
 import { type Holder, NO_REVISION } from "./data/model";
-import { grantText } from "./data/policy-text";
+import { grantText, OWN_KEYS_POLICY } from "./data/policy-text";
 import { composeGrant, GrantFields, useGrant } from "./grant";
 import { NameField } from "./parts";
 import { policyCrumbs, savedWarnings, wildcardHint } from "./policies";
@@ -12,6 +12,7 @@ import { holderHref, policyHref, sectionHref } from "./sections";
 
 const EDITORS = [
   { value: "form", label: "One bucket" },
+  { value: "keys", label: "Own keys" },
   { value: "json", label: "JSON" },
 ] as const;
 
@@ -32,21 +33,22 @@ async function createPolicy(name: string, text: string, holder?: Holder): Promis
 export function NewPolicy({ holder }: { holder?: Holder }) {
   const entity = useLoad(async () => holder && directory().show(holder), []);
   const draft = useGrant();
-  const [editor, setEditor] = useState<"form" | "json">("form");
+  const [editor, setEditor] = useState<(typeof EDITORS)[number]["value"]>("form");
   const [typedName, setName] = useState<string>();
   const [typedJson, setJson] = useState<string>();
   const [formJson, setFormJson] = useState("");
   const { bucket, level } = draft.grant;
-  const name = typedName ?? (bucket && `${bucket}-${level}`);
+  const name = typedName ?? (editor === "keys" ? OWN_KEYS_POLICY.id : bucket && `${bucket}-${level}`);
   const json = typedJson ?? formJson;
   const title = holder ? "Grant access" : "Create policy";
   useUnsaved(typedJson !== undefined);
 
+  const formText = async () => (editor === "keys" ? OWN_KEYS_POLICY.text : composeGrant(draft));
   const switchTo = async (next: typeof editor) => {
-    if (next === "json") setFormJson(bucket ? await composeGrant(draft) : grantText({ ...draft.grant, bucket: "BUCKET" }));
+    if (next === "json") setFormJson(bucket || editor === "keys" ? await formText() : grantText({ ...draft.grant, bucket: "BUCKET" }));
     setEditor(next);
   };
-  const submit = async () => createPolicy(name, editor === "json" ? json : await composeGrant(draft), holder);
+  const submit = async () => createPolicy(name, editor === "json" ? json : await formText(), holder);
   return (
     <>
       <PageHeader
@@ -66,15 +68,15 @@ export function NewPolicy({ holder }: { holder?: Holder }) {
         >
           <div class="row">
             <Segmented label="Editor" value={editor} onChange={(next) => switchTo(next).catch(toastError)} options={EDITORS} />
-            {editor === "form" && typedJson !== undefined && (
+            {editor !== "json" && typedJson !== undefined && (
               <span class="muted small">This form does not include your changes to the JSON.</span>
             )}
           </div>
-          {editor === "form" ? (
-            <GrantFields draft={draft} account={entity.data?.account} />
-          ) : (
-            <JsonField label="Policy document" hint={wildcardHint()} value={json} onChange={setJson} />
+          {editor === "form" && <GrantFields draft={draft} account={entity.data?.account} />}
+          {editor === "keys" && (
+            <p>This allows cairn:OwnKeyWrite, so that users can create and revoke their own keys under “My access keys”.</p>
           )}
+          {editor === "json" && <JsonField label="Policy document" hint={wildcardHint()} value={json} onChange={setJson} />}
           <NameField maxLength={128} value={name} onChange={setName} />
         </Form>
       </Card>

@@ -2,12 +2,13 @@
 import { useState } from "preact/hooks";
 import { identity } from "../../api";
 import { asError } from "../../lib";
-import { ErrorNotice, FormDialog, Name, RadioGroup, toastError } from "../../ui";
+import { Checkbox, ErrorNotice, FormDialog, Name, RadioGroup, toastError } from "../../ui";
 import type { KeyPair } from "../keys/model";
 import { SecretDialog } from "../keys/secret-dialog";
 import type { OwnedBucket } from "./data/accounts";
 import { directory } from "./data/directory";
 import { NO_REVISION } from "./data/model";
+import { OWN_KEYS_POLICY } from "./data/policy-text";
 import { isOperator, may } from "./data/rights";
 import { composeGrant, GrantFields, useGrant } from "./grant";
 import { AccountField, NameField, Picker, policyOptions, someOf, useAccountName } from "./parts";
@@ -33,20 +34,22 @@ interface Outcome {
 async function createUser(
   name: string,
   account: string,
-  permissions: { inline?: { id: string; text: string }; managed?: string },
+  permissions: { inline: { id: string; text: string }[]; managed?: string },
 ): Promise<Outcome> {
   const { inline, managed } = permissions;
   const holder = { kind: "user", name } as const;
   let pair = await directory().createUser(name, account);
   try {
     pair ??= await directory().keyCalls(name).create?.({});
-    if (inline) await directory().writePolicy({ id: inline.id, holder }, { text: inline.text, revision: NO_REVISION });
+    for (const { id, text } of inline) await directory().writePolicy({ id, holder }, { text, revision: NO_REVISION });
     if (managed) await directory().setAttached(holder, managed, true);
     return { pair };
   } catch (thrown) {
     return {
       pair,
-      problem: new Error(`The user was created, but without permissions. Add them on the user's page. ${asError(thrown).message}`),
+      problem: new Error(
+        `The user was created, but not all permissions were given. Add them on the user's page. ${asError(thrown).message}`,
+      ),
     };
   }
 }
@@ -62,6 +65,7 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
   const [scope, setScope] = useState(preset.account ? "policy" : (scopes[0]?.value ?? "none"));
   const [chosenAccount, setAccount] = useState(preset.account ?? identity().account);
   const [policy, setPolicy] = useState("");
+  const [managesKeys, setManagesKeys] = useState(false);
   const [outcome, setOutcome] = useState<Outcome>({});
   const draft = useGrant(preset.bucket);
   const accountName = useAccountName();
@@ -72,7 +76,8 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
   const showUser = () => showCreated("users", name);
 
   const submit = async () => {
-    const inline = scope === "bucket" ? { id: `${draft.grant.bucket}-${draft.grant.level}`, text: await composeGrant(draft) } : undefined;
+    const inline = scope === "bucket" ? [{ id: `${draft.grant.bucket}-${draft.grant.level}`, text: await composeGrant(draft) }] : [];
+    if (managesKeys) inline.push(OWN_KEYS_POLICY);
     const created = await createUser(name, account, { inline, managed: scope === "policy" ? policy : undefined });
     if (created.pair) return setOutcome(created);
     if (created.problem) toastError(created.problem);
@@ -109,6 +114,9 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
       {asksForAccount && <AccountField value={account} onChange={setAccount} hint={accountHint(account, draft.buckets.data)} />}
       {scope === "policy" && (
         <Picker key={account} label="Policy" load={() => policyOptions(account)} value={policy} onChange={setPolicy} />
+      )}
+      {may("PutUserPolicy") && (
+        <Checkbox label="Let the user create and revoke their own keys" checked={managesKeys} onChange={setManagesKeys} />
       )}
     </FormDialog>
   );

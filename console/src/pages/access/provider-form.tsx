@@ -24,7 +24,10 @@ const ISSUER = {
 const SETTINGS: Record<ProviderType, Record<string, Setting>> = {
   oidc: {
     ...ISSUER,
-    "console-client": { label: "Client ID of this console", hint: "Repeat one of the client IDs to offer this provider on the sign-in page." },
+    "console-client": {
+      label: "Client ID of this console",
+      hint: "Repeat one of the client IDs to offer this provider on the sign-in page.",
+    },
     "client-secret": { label: "Client secret", type: "password", hint: "Leave it empty for a public client." },
     "groups-claim": { label: "Claim with the groups", placeholder: "groups" },
     policy: EVERYONE,

@@ -14,6 +14,8 @@ export function policyText(statements: object[]): string {
   return JSON.stringify({ Version: "2012-10-17", Statement: statements }, null, 2);
 }
 
+export const OWN_KEYS_POLICY = { id: "own-keys", text: policyText([{ Effect: "Allow", Action: "cairn:OwnKeyWrite", Resource: "*" }]) };
+
 /** Matches the keys in the folder and no others, even if its name has characters that a policy reads as wildcards or variables. */
 export function folderPattern(folder: string): string {
   const literal = folder.replace(/[*?$]/g, (character) => `\${${character}}`);
