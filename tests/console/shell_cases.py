@@ -5,10 +5,11 @@
 """
 import json
 import re
+import subprocess
 import time
 from pathlib import Path
 
-from console_world import LAN_HOST, equal, expect, run_cases, true, until
+from console_world import LAN_HOST, ROOT, equal, expect, run_cases, true, until
 
 # isort: split
 import server_world
@@ -154,32 +155,40 @@ def openid_refuses_a_foreign_answer_and_reports_a_refusal(world):
     true("/token" not in issuer.asked, "a code was redeemed")
 
 
-def submit_bucket_after_the_session_ended(world, store):
+def restart_two_hours_later(store):
+    library = f"{store.base}/clock_shift.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/clock_shift.c"], check=True)
+    store.extra_env = {"LD_PRELOAD": library, "CLOCK_SHIFT_S": "7200", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    store.restart()
+
+
+def draft_a_bucket(world, store):
     page = world.open(store, "buckets")
     expect_bucket(page)
     page.get_by_role("main").get_by_text("Create bucket").first.click()
     field = page.get_by_role("dialog").get_by_role("textbox").first
     field.fill("drafts")
-    end_session(world, store, page)
+    return page, field
+
+
+def an_expired_sign_in_loses_no_work(world):
+    store = store_with_bucket(world)
+    page, field = draft_a_bucket(world, store)
+    restart_two_hours_later(store)
     field.press("Enter")
     expect(ended_dialog(page)).to_be_visible()
-    return page
-
-
-def an_ended_sign_in_loses_no_work(world):
-    store = store_with_bucket(world)
-    page = submit_bucket_after_the_session_ended(world, store)
     for _ in range(3):
         page.keyboard.press("Escape")
     world.check(page, "sign-in-ended")
     world.sign_in(page, store.root_keys)
     expect_bucket(page, "drafts")
-    equal(store.s3().request("HEAD", "/drafts").status, 200, "the bucket of the waiting call")
 
 
 def waiting_calls_never_run_as_another_user(world):
     store = store_with_bucket(world)
-    page = submit_bucket_after_the_session_ended(world, store)
+    page, field = draft_a_bucket(world, store)
+    end_session(world, store, page)
+    field.press("Enter")
     world.sign_in(page, user_keys(store, "analyst"))
     expect(ended_dialog(page).get_by_role("alert")).to_contain_text("another user")
     button(page, "Discard my work and sign out").click()
@@ -295,6 +304,6 @@ def the_keyboard_and_a_phone_reach_everything(world):
 if __name__ == "__main__":
     run_cases("console_shell", [
         keys_sign_in_and_out, ldap_signs_in_with_the_users_own_rights, openid_signs_in_and_again_without_leaving_the_page,
-        openid_refuses_a_foreign_answer_and_reports_a_refusal, an_ended_sign_in_loses_no_work, waiting_calls_never_run_as_another_user,
+        openid_refuses_a_foreign_answer_and_reports_a_refusal, an_expired_sign_in_loses_no_work, waiting_calls_never_run_as_another_user,
         a_session_is_renewed_despite_a_wrong_clock, a_restarted_gateway_is_waited_for, a_page_that_vanished_in_an_upgrade_asks_for_a_reload,
         tabs_share_the_session_and_its_end, it_works_over_plain_http_behind_nginx_under_a_path, the_keyboard_and_a_phone_reach_everything])

@@ -10,7 +10,7 @@ export interface Exchange {
 }
 
 const CLOCK_TOLERANCE_MS = 5000;
-let clockOffsetMs = 0;
+export let clockOffsetMs = 0;
 
 /** The time at the server. Signatures and expiry use it, so a wrong clock on the user's computer does no harm. */
 export function serverNow(): number {

@@ -28,9 +28,9 @@ export function identity(): Identity {
   return currentSession().identity;
 }
 
-/** Whether the user has an operator action such as "cairn:StatusRead", or for "iam:..." any use of IAM. See also useAllowed(). */
+/** Whether the user has an operator action such as "cairn:StatusRead". See also useAllowed(). */
 export function can(action: string): boolean {
-  return action.startsWith("iam:") ? identity().may_use_iam : identity().admin_actions.includes(action);
+  return identity().admin_actions.includes(action);
 }
 
 function liveSession(): Session | undefined {
