@@ -40,6 +40,7 @@ export function reconnect(signal?: AbortSignal): Promise<void> {
 
 /** Wrap every import() in this. The tab is never reloaded automatically, because it may hold uploads or unsaved text. */
 export async function loadChunk<T>(load: () => Promise<T>): Promise<T> {
+  await isReachable.until(Boolean);
   try {
     return await load();
   } catch (cause) {
