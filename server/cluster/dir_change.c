@@ -148,6 +148,7 @@ static enum errc dir_format(struct server *server, struct data_dir *dir, struct 
     dir->kind = copy.kind;
     dir->cluster = copy.cluster;
     dir->made = copy.made;
+    dir->device = copy.device;
     dir->lock = copy.lock;
     dir->lock_made = copy.lock_made;
     (void)pthread_mutex_unlock(&server->dirs_lock);

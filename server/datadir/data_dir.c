@@ -264,6 +264,12 @@ enum errc data_dir_prepare(struct env *env, struct data_dir *dir, struct error *
         }
         dir->made = true;
         dir->kind = DATA_DIR_EMPTY;
+        struct env_stat made;
+        rc = env->vt->stat_path(env, dir->path, &made, e);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        dir->device = made.device;
     }
     if (dir->lock == NULL) {
         enum errc rc = dir_lock(env, dir, e);

@@ -53,6 +53,24 @@ static const struct node_disk_status_entry *entry_of(struct server *server, cons
     return away ? NULL : entry_find(reply, id);
 }
 
+/* The device that was noted when the directory was opened: looking again could hang. Storage nodes do not report theirs. */
+static json_t *filesystem_json(struct server *server, struct disk_id id)
+{
+    if (server->cluster != NULL) {
+        return json_null();
+    }
+    uint64_t device = 0;
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        const struct data_dir *dir = &server->dirs.dirs[i];
+        if (dir->kind == DATA_DIR_KNOWN && disk_id_equal(dir->disk, id)) {
+            device = dir->device;
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    return device != 0 ? json_sprintf("%llx", (unsigned long long)device) : json_null();
+}
+
 static json_t *disk_json(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk,
                          const struct node_disk_status_entry *entry)
 {
@@ -77,6 +95,7 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     }
     struct slice reason = entry->reason.len != 0 ? entry->reason : slice_str(waits);
     (void)json_object_set_new(json, "reason", json_stringn((const char *)reason.data, reason.len));
+    (void)json_object_set_new(json, "filesystem", filesystem_json(server, disk->id));
     json_number_set(json, "total_bytes", entry->total_bytes);
     json_number_set(json, "free_bytes", entry->free_bytes);
     json_number_set(json, "used_bytes", entry->used_bytes);
