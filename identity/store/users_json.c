@@ -41,6 +41,17 @@ static const char *user_state(struct identity_set *set, const struct identity *u
     return user->damage != ERRC_OK ? "damaged" : user->disabled ? "disabled" : identity_is_refused(set, user) ? "refused" : "enabled";
 }
 
+/* Whose keys this user holds, if they are those of somebody from an identity provider. */
+static void federated_add(const struct identity *user, json_t *json)
+{
+    struct session_token owner;
+    if (user->text.len > 0 && session_token_decode(user->text, &owner) == ERRC_OK) {
+        (void)json_object_set_new(json, "federated",
+                                  json_pack("{s:o,s:o,s:o}", "provider", identity_text_json(owner.provider), "name",
+                                            identity_text_json(owner.name), "subject", identity_text_json(owner.subject)));
+    }
+}
+
 json_t *identity_user_json(struct identity_set *set, const struct identity *user)
 {
     json_t *json = json_object();
@@ -62,6 +73,7 @@ json_t *identity_user_json(struct identity_set *set, const struct identity *user
     (void)json_object_set_new(json, "arn", identity_text_json(enc_slice(&arn)));
     enc_free(&arn);
     (void)json_object_set_new(json, "user_id", identity_text_json(user->id));
+    federated_add(user, json);
     (void)json_object_set_new(json, "created", identity_time_json(user->created_ms));
     json_t *groups = json_array();
     for (uint32_t i = 0; i < user->group_count; i++) {
