@@ -163,7 +163,7 @@ def mc_manages_providers(world):
     true("restart" not in said, said)
     equal(readable(up, web(up, issuer.token(policy="anns"))), ["ann"], "by the claim")
     mc("openid", "update", "c", "role_policy=bobs")
-    has(mc("openid", "ls", "c") + mc("openid", "info", "c"), ["arn:minio:iam:::role/openid", issuer.url])
+    has(mc("openid", "ls", "c") + mc("openid", "info", "c"), ["arn:minio:iam:::role/openid", issuer.url, "Our login", "openid email"])
     equal(readable(up, web(up, issuer.token(), RoleArn="arn:minio:iam:::role/openid")), ["bob"], "by the role's policy")
     has(mc("openid", "update", "c", "claim_prefix=x", code=1), ["claim_prefix"])
     mc("openid", "disable", "c")

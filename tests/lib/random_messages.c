@@ -1475,6 +1475,17 @@ void random_admin_request(struct admin_request *to)
     to->body = text(300);
 }
 
+void random_admin_relay(struct admin_relay *to)
+{
+    to->method = text(ADMIN_FORWARD_PATH_BYTES_MAX);
+    to->target = text(300);
+    to->body = text(300);
+    to->headers = text(300);
+    to->peer = text(64);
+    to->client_address = text(64);
+    to->client_uses_tls = (uint8_t)below(2);
+}
+
 void random_admin_reply(struct admin_reply *to)
 {
     to->status = 100 + below(500);

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Each way out of trouble for `cairn server`: full disks, lost disks, and a standby that fell behind.
 
     tests/recovery/servers.py [CASE...]
@@ -7,15 +7,19 @@ import itertools
 import random
 import shlex
 import shutil
+import sys
 
 from clusters import RELEASED
 from model import VERSIONING, Model, configure, delete_prefix, tagging
-from stores import MIB, SECRET, Single, ok, run_cases, take_space
+from stores import ACCESS, MIB, SECRET, TESTS, Single, ok, run_cases, take_space
 
 # isort: split
 import past_program
 from counter import equal, true
 from waiting import until
+
+sys.path.append(str(TESTS / "console"))
+from console_client import Console
 
 BEFORE_KEY_SHARES = "fccdcf1"
 
@@ -70,6 +74,8 @@ def a_full_server_reads_deletes_and_restarts(world):
                            "a copy": s3.put("plain", "copy", b"", {"x-amz-copy-source": f"/plain/{existing}"})}.items():
         equal(response.status, 507, what)
     true("full" in server.run("bucket", "clone", "plain", "clone", status=1).stderr, "a clone is refused")
+    console = Console(f"http://{server.admin}/", {"access_key": ACCESS, "secret_key": SECRET}).session()
+    equal([console.admin("status").status, console.outcome("SignOut")], [200, "ok"], "the console")
     ok(s3.delete("locked", s3.list_all("locked")[0]))
     for disk in server.disks:
         (disk / "ballast").unlink()

@@ -72,12 +72,12 @@ def policies_of(up, user):
 def the_start_command(world):
     base = os.path.join(world.base, "data")
     os.makedirs(base)
-    up = start(world, base + "/disk{1...6}", args=["--console-address", ":9001"],
+    up = start(world, base + "/disk{1...6}", args=["--console-address", "127.0.0.1:0"],
                env={"MINIO_DOMAIN": "s3.test", **{f"MINIO_SOMETHING_{i}": "geheim" for i in range(50)}})
-    has(up.out, ["directories             6", "4+2", "oldadmin"], "banner")
+    has(up.out, ["directories             6", "4+2", "oldadmin", "web console"], "banner")
     true("secret key" not in up.out, "keys that were given are shown")
     equal(sorted(os.listdir(base)), [f"disk{i}" for i in range(1, 7)], "directories")
-    has(up.log, ["console_to_come", *(f"name=MINIO_SOMETHING_{i} " for i in range(50))], "log")
+    has(up.log, [f"name=MINIO_SOMETHING_{i} " for i in range(50)], "log")
     true("geheim" not in up.log, "the value of a variable is in the log")
     equal(up.s3().make_bucket("photos").status, 200, "make bucket")
     equal(up.s3().put("photos", "k", b"v").status, 200, "put")

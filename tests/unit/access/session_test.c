@@ -222,6 +222,34 @@ static void no_claim_stands_in_for_a_key_of_the_request(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void sign_outs_expire_and_never_overflow(void **state)
+{
+    (void)state;
+    static uint8_t long_id[SESSION_REVOCATIONS_BYTES_MAX];
+    const struct session_token first = { .sign_in = slice_str("first"), .revision = REVISION },
+                               other = { .sign_in = slice_str("other"), .revision = REVISION };
+    struct enc one = ENC_INIT, later = ENC_INIT, next_day = ENC_INIT, full = ENC_INIT;
+    session_sign_out_add(SLICE_EMPTY, &(struct session_revocation){ REVOCATION_OF_KEY, first.sign_in, REVISION + 1, 0 }, &one);
+    assert_false(session_is_revoked(&other, enc_slice(&one)));
+
+    struct session_revocation entry = { REVOCATION_OF_KEY, other.sign_in, REVISION + 2, SESSION_CONSOLE_SECONDS_MAX * UINT64_C(1000) };
+    session_sign_out_add(enc_slice(&one), &entry, &later);
+    assert_true(session_is_revoked(&first, enc_slice(&later)));
+    entry.made_ms = DAY_MS;
+    session_sign_out_add(enc_slice(&one), &entry, &next_day);
+    assert_false(session_is_revoked(&first, enc_slice(&next_day)));
+
+    entry.name = slice_of(long_id, sizeof(long_id));
+    session_sign_out_add(enc_slice(&later), &entry, &full);
+    assert_true(full.len <= SESSION_REVOCATIONS_BYTES_MAX);
+    assert_true(session_is_revoked(&other, enc_slice(&full)));
+    assert_false(session_is_revoked(&(struct session_token){ .revision = entry.revision }, enc_slice(&full)));
+    enc_free(&one);
+    enc_free(&later);
+    enc_free(&next_day);
+    enc_free(&full);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -231,6 +259,7 @@ int main(void)
         CASE(another_role_or_provider_of_the_name_is_not_its),
         CASE(a_revocation_ends_whom_it_means_and_nobody_later),
         CASE(a_revocation_is_never_forgotten),
+        CASE(sign_outs_expire_and_never_overflow),
         CASE(revocations_that_are_not_known_yet_let_nobody_in),
         CASE(no_claim_stands_in_for_a_key_of_the_request),
     };

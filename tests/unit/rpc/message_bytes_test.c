@@ -63,6 +63,7 @@ static const struct {
     { "node_disk_status_reply", 0x7f857e75 }, { "cluster_join", 0x06d760a1 }, { "cluster_join_reply", 0xc6ed03b9 },
     { "cluster_renew", 0x4ffaeb07 }, { "node_heartbeat", 0xb356e67f }, { "node_heartbeat_reply", 0x4a098679 },
     { "admin_request", 0x165afad3 }, { "admin_reply", 0x90004bfc }, { "node_damage", 0x4f437c85 },
+    { "admin_relay", 0x1bd2b5fa },
 };
 
 static void bytes_check(const char *message, uint32_t crc)

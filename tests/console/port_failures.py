@@ -1,0 +1,51 @@
+#!/usr/bin/python3
+"""The server side of the console while the store is in trouble or half upgraded.
+
+    tests/console/port_failures.py [CASE...]
+"""
+import json
+import shutil
+
+from console_client import Console
+from port import as_root
+
+# isort: split
+import past_program
+from cluster import with_cluster
+from server_world import equal, has, run_cases, until
+
+RELEASED = "34b47c5"
+
+
+def root_signs_in_after_disks_are_lost(world):
+    dirs = world.dirs(4)
+    up = world.up(dirs)
+    for lost, folder in enumerate(dirs[:3], 1):
+        shutil.move(folder, f"{folder}-lost")
+        until("the loss is noticed",
+              lambda lost=lost: sum(disk["state"] != "online" for disk in up.cli("disk", "list")[1]["disks"]) == lost)
+        equal(json.loads(as_root(up).admin("status").body)["state"] == "ok", False, f"the state is ok without {lost} disks")
+
+
+def newer_gateway(cluster):
+    cluster.tool("stop", "gateway1")
+    gateway = cluster.spawn("gateway1")
+    try:
+        cluster.ready("gateway1")
+        root = Console(cluster.shown["consoles"][0], cluster.shown).session()
+        equal(root.s3("PUT", "/lake").status, 200, "S3")
+        has(root.admin("status").body.decode(), "finish the upgrade")
+        root.call("SignOut")
+        equal(root.outcome("GetSession"), "ExpiredToken", "the sign-out")
+    finally:
+        gateway.terminate()
+        equal(gateway.wait(60), 0, "exit status")
+
+
+def an_older_leader_is_named_as_the_cause(_world):
+    with_cluster(newer_gateway, nodes=3, disks=1, gateways=1, binary=past_program.program_of(RELEASED))
+
+
+if __name__ == "__main__":
+    CASES = [root_signs_in_after_disks_are_lost, an_older_leader_is_named_as_the_cause]
+    run_cases("console_port_failures", {case.__name__: case for case in CASES})
