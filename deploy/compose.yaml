@@ -8,7 +8,7 @@ services:
       MINIO_ROOT_PASSWORD: ${MINIO_ROOT_PASSWORD:?choose a password of 8 characters or more}
     ports:
       - "9000:9000"
-      - "9001:9001"
+      - "9001:9001" # the web console
     volumes:
       - data:/data
     healthcheck:
