@@ -13,6 +13,7 @@ interface Question {
   /** For a large loss that cannot be undone: a word that the user must type. */
   typeToConfirm?: string;
   danger?: boolean;
+  wide?: boolean;
   /** Runs while the dialog is open, so that a failure is shown there. */
   action?: () => unknown;
 }
@@ -32,7 +33,7 @@ export function confirm(question: Question): Promise<boolean> {
   });
 }
 
-function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, action, answer }: OpenQuestion) {
+function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, wide, action, answer }: OpenQuestion) {
   const [typed, setTyped] = useState("");
   const [isRunning, setRunning] = useState(false);
   const word = visibleText(typeToConfirm);
@@ -48,7 +49,15 @@ function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = 
   // An action that has started cannot be called back, so Cancel is not offered then.
   const cancel = isRunning ? undefined : () => answer(false);
   return (
-    <FormDialog title={title} submitLabel={confirmLabel} danger={danger} disabled={typed !== word} onSubmit={submit} onClose={cancel}>
+    <FormDialog
+      title={title}
+      submitLabel={confirmLabel}
+      danger={danger}
+      wide={wide}
+      disabled={typed !== word}
+      onSubmit={submit}
+      onClose={cancel}
+    >
       <div>{typeof loss === "string" ? visibleText(loss) : loss}</div>
       {word && <TextField label={`Type “${word}” to confirm`} value={typed} onChange={setTyped} />}
     </FormDialog>

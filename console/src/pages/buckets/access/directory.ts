@@ -1,0 +1,79 @@
+// The users of a bucket's account. An operator reaches them through the admin API, and a tenant through IAM.
+import { admin, can, checkAccess, iam, identity, optional, type XmlElement } from "../../../api";
+import type { Bucket } from "../bucket";
+import type { Grantee } from "../model/policy";
+
+export interface User extends Grantee {
+  name: string;
+  /** Only for a user who was just created. */
+  keys?: { accessKey: string; secretKey: string };
+}
+
+export interface Directory {
+  account: string;
+  mayCreate: boolean;
+  find(name: string): Promise<User | undefined>;
+  create(name: string): Promise<User>;
+  discard(user: User): Promise<unknown>;
+  allows(user: User, action: string, resource: string): Promise<boolean>;
+}
+
+type AdminUser = Record<"name" | "user_id" | "arn" | "access_key" | "secret_key", string>;
+
+async function adminDirectory(owner: string): Promise<Directory> {
+  const { account } = await admin.get<{ account: string }>("accounts/show", { name: owner });
+  const userOf = (row: AdminUser) => ({ name: row.name, id: row.user_id, arn: row.arn });
+  const show = (name: string) => optional(admin.get<AdminUser>("users/show", { name }).then(userOf));
+  return {
+    account,
+    mayCreate: can("cairn:IdentityWrite"),
+    // Users that a tenant has created through IAM are named ACCOUNT/NAME here.
+    find: async (name) => (await show(`${account}/${name}`)) ?? show(name),
+    async create(name) {
+      const row = await admin.post<AdminUser>("users", { name, account: owner });
+      return { ...userOf(row), keys: { accessKey: row.access_key, secretKey: row.secret_key } };
+    },
+    discard: ({ name }) => admin.post("users/delete", { name, force: false }),
+    allows: async ({ name }, action, resource) =>
+      (await admin.post<{ allowed: boolean }>("policies/simulate", { user: name, action, resource })).allowed,
+  };
+}
+
+function iamUser(result: XmlElement): User {
+  return { name: result.text("User/UserName"), id: result.text("User/UserId"), arn: result.text("User/Arn") };
+}
+
+function iamDirectory(mayCreate: boolean): Directory {
+  return {
+    account: identity().account,
+    mayCreate,
+    find: (UserName) => optional(iam("GetUser", { UserName }).then(iamUser)),
+    async create(UserName) {
+      const user = iamUser(await iam("CreateUser", { UserName }));
+      const key = await iam("CreateAccessKey", { UserName }).catch(async (error) => {
+        await iam("DeleteUser", { UserName });
+        throw error;
+      });
+      return { ...user, keys: { accessKey: key.text("AccessKey/AccessKeyId"), secretKey: key.text("AccessKey/SecretAccessKey") } };
+    },
+    async discard({ name, keys }) {
+      await iam("DeleteAccessKey", { UserName: name, AccessKeyId: keys?.accessKey });
+      await iam("DeleteUser", { UserName: name });
+    },
+    async allows({ arn }, action, resource) {
+      const result = await iam("SimulatePrincipalPolicy", {
+        PolicySourceArn: arn,
+        "ActionNames.member.1": action,
+        "ResourceArns.member.1": resource,
+      });
+      return result.text("EvaluationResults/member/EvalDecision") === "allowed";
+    },
+  };
+}
+
+/** Undefined if the user may not look up other users, or if the bucket's account was deleted. */
+export async function openDirectory({ summary }: Bucket): Promise<Directory | undefined> {
+  if (summary && can("cairn:IdentityRead")) return summary.owner === null ? undefined : adminDirectory(summary.owner);
+  const [mayFind, ...creating] = await checkAccess(["GetUser", "CreateUser", "CreateAccessKey"].map((action) => [`iam:${action}`, "*"]));
+  return mayFind ? iamDirectory(creating.every(Boolean)) : undefined;
+}

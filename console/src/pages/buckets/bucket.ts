@@ -1,0 +1,100 @@
+// What every tab knows about its bucket.
+import { useEffect, useRef } from "preact/hooks";
+import { admin, can, checkAccess, optional } from "../../api";
+import { type Load, useLoad } from "../../lib";
+import { changeDocument, hasStatus, readDocument } from "./documents";
+import { xmlFormat } from "./model/formats";
+import { bucketArn } from "./model/policy";
+
+/** A row of the admin API's list of buckets. */
+export interface Summary {
+  name: string;
+  created: string;
+  erasure: string;
+  objects: number;
+  bytes: number;
+  object_lock: boolean;
+  versioning: "unset" | "enabled" | "suspended";
+  owner: string | null;
+  public: boolean;
+}
+
+const SETTINGS = [
+  "BucketVersioning",
+  "BucketObjectLockConfiguration",
+  "EncryptionConfiguration",
+  "BucketTagging",
+  "BucketPolicy",
+  "BucketPublicAccessBlock",
+  "LifecycleConfiguration",
+  "ReplicationConfiguration",
+  "BucketNotification",
+  "BucketCORS",
+] as const;
+const ACTIONS = [
+  ...SETTINGS.flatMap((name) => [`Get${name}`, `Put${name}`] as const),
+  "ListBucket",
+  "DeleteBucket",
+  "GetBucketAcl",
+] as const;
+
+export type BucketAction = (typeof ACTIONS)[number];
+export type Versioning = "Off" | "Enabled" | "Suspended";
+
+export interface Bucket {
+  name: string;
+  may: (action: BucketAction) => boolean;
+  /** Undefined if the user may not read it. */
+  versioning?: Versioning;
+  /** Only operators have it. */
+  summary?: Summary;
+  reload: () => Promise<void>;
+}
+
+export interface TabProps {
+  bucket: Bucket;
+  showsJson: boolean;
+}
+
+const VERSIONING = xmlFormat<{ Status?: Versioning }>("versioning", "VersioningConfiguration");
+
+export async function unlessDenied<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (hasStatus(error, 403)) return undefined;
+    throw error;
+  }
+}
+
+/** Throws NoSuchBucket even for a user who may not read the setting. */
+export async function readVersioning(name: string, signal?: AbortSignal): Promise<Versioning | undefined> {
+  const stored = await unlessDenied(readDocument(name, VERSIONING, signal));
+  return stored && (stored.value.Status ?? "Off");
+}
+
+export function setVersioning(name: string, status: Versioning): Promise<boolean> {
+  return changeDocument(name, VERSIONING, (current) => ({ ...current, Status: status }));
+}
+
+export async function loadBucket(name: string, signal: AbortSignal): Promise<Omit<Bucket, "reload">> {
+  const [versioning, allowed, summary] = await Promise.all([
+    readVersioning(name, signal),
+    checkAccess(
+      ACTIONS.map((action) => [`s3:${action}`, bucketArn(name)]),
+      signal,
+    ),
+    can("cairn:SettingRead") ? optional(admin.get<Summary>("buckets/show", { name }, signal)) : undefined,
+  ]);
+  return { name, versioning, summary, may: (action) => allowed[ACTIONS.indexOf(action)] === true };
+}
+
+/** A load that is repeated after bucket.reload(). It keeps its data meanwhile, so that open dialogs stay. */
+export function useBucketLoad<T>(bucket: Bucket, loader: (signal: AbortSignal) => Promise<T>): Load<T> {
+  const load = useLoad(loader, [bucket.name]);
+  const first = useRef(bucket.may); // Each load of the bucket makes a new function.
+  useEffect(() => {
+    if (bucket.may !== first.current) load.reload();
+  }, [bucket.may, load.reload]);
+  return load;
+}

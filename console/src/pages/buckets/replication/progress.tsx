@@ -1,0 +1,111 @@
+import { admin, can } from "../../../api";
+import { formatBytes, formatCount, formatDuration, plural, sentence } from "../../../lib";
+import { Badge, Button, Card, confirm, Name, Notice, Stat, Time, type Tone, toast } from "../../../ui";
+
+export interface Destination {
+  bucket: string;
+  remote: string;
+  remote_bucket: string;
+  mirror: boolean;
+  state: keyof typeof STATES;
+  pending: number;
+  pending_bytes: number;
+  failed: number;
+  lag_seconds: number;
+  late: boolean;
+  threshold_seconds: number;
+  copied: number;
+  copied_bytes: number;
+  last_copied: string | null;
+  deletes_refused: number;
+  error: string | null;
+}
+
+const STATES = {
+  current: { label: "Up to date", tone: "ok" },
+  copying: { label: "Copying", tone: "info" },
+  walking: { label: "Scanning the bucket", tone: "info" },
+  waiting: { label: "Blocked", tone: "danger" },
+  incomplete: { label: "Some versions failed", tone: "warning" },
+} satisfies Record<string, { label: string; tone: Tone }>;
+
+export async function loadDestinations(bucket: string, signal: AbortSignal): Promise<Destination[]> {
+  return can("cairn:StatusRead") ? admin.list<Destination>("replication", "destinations", { bucket }, signal) : [];
+}
+
+function Actions({ destination: { bucket, remote, failed } }: { destination: Destination }) {
+  const retry = () =>
+    admin.post("replication/resync", { bucket, remote, failed: true }).then(() => toast("The failed versions are being retried."));
+  const resync = async () => {
+    const isStarted = await confirm({
+      title: `Resynchronize with ${remote}?`,
+      loss: "Every matching version is checked, and those that the destination lacks are sent again. This can take long in a large bucket.",
+      confirmLabel: "Resynchronize",
+      danger: false,
+      action: () => admin.post("replication/resync", { bucket, remote }),
+    });
+    if (isStarted) toast("The resynchronization has started.");
+  };
+  return (
+    <>
+      {failed > 0 && (
+        <Button small onClick={retry}>
+          Retry failed
+        </Button>
+      )}
+      <Button small icon="refresh" onClick={resync}>
+        Resynchronize
+      </Button>
+    </>
+  );
+}
+
+export function DestinationCard({ destination }: { destination: Destination }) {
+  const { state, late, failed, error, last_copied: lastCopied, deletes_refused: refused } = destination;
+  const { label, tone } = STATES[state];
+  const name = destination.mirror ? `Standby site ${destination.remote}` : `${destination.remote_bucket} on ${destination.remote}`;
+  return (
+    <Card
+      title={
+        <span class="row">
+          <Name value={name} />
+          <Badge dot tone={tone}>
+            {label}
+          </Badge>
+        </span>
+      }
+      description={
+        lastCopied ? (
+          <>
+            The latest copy was made <Time value={lastCopied} />.
+          </>
+        ) : (
+          "Nothing has been copied yet."
+        )
+      }
+      actions={can("cairn:SiteWrite") && <Actions destination={destination} />}
+    >
+      {error && (state === "waiting" || failed > 0) && (
+        <Notice tone="warning" title="Cairn will keep trying">
+          <Name wrap value={sentence(error)} />
+        </Notice>
+      )}
+      <div class="stats">
+        <Stat
+          label="Lag"
+          value={formatDuration(destination.lag_seconds)}
+          tone={late ? "danger" : undefined}
+          hint={late ? `Above the limit of ${formatDuration(destination.threshold_seconds)}` : "Age of the oldest waiting change"}
+        />
+        <Stat label="Versions waiting" value={formatCount(destination.pending)} hint={formatBytes(destination.pending_bytes)} />
+        <Stat label="Copied" value={formatCount(destination.copied)} hint={formatBytes(destination.copied_bytes)} />
+        <Stat
+          label="Failed"
+          value={formatCount(failed)}
+          tone={failed > 0 ? "danger" : undefined}
+          hint={refused > 0 && `${plural(refused, "delete")} refused`}
+        />
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,145 @@
+import { admin, can } from "../../../api";
+import { formatBytes, formatCount, useLoad } from "../../../lib";
+import { Badge, Meter, Name, Select, TextField } from "../../../ui";
+import { StatusBadge } from "../editing/cells";
+import type { Baseline } from "../editing/draft-dialog";
+import type { Bound, Fields } from "../editing/fields";
+import { SettingCard } from "../editing/setting-card";
+import { numberOf } from "../model/drafts";
+import { bytesOf, type Size, sizeOf, UNITS } from "../model/size";
+
+type Limits = Record<`${"max" | "soft"}_${"bytes" | "objects"}`, number | null>;
+type Quota = Limits & { scope: string; name: string; state: "ok" | "soft" | "full"; bytes: number; objects: number };
+type Draft = ReturnType<typeof toDraft>;
+
+const AMOUNT = { type: "number", min: 0, placeholder: "None" } as const;
+
+async function loadQuotas(name: string, signal?: AbortSignal): Promise<Quota[]> {
+  const quotas = await admin.list<Quota>("quotas/bucket", "quotas", { name }, signal);
+  return quotas.filter((quota) => (quota.max_bytes ?? quota.soft_bytes ?? quota.max_objects ?? quota.soft_objects) !== null);
+}
+
+function ownLimits(quotas: Quota[]): Limits {
+  const {
+    max_bytes = null,
+    soft_bytes = null,
+    max_objects = null,
+    soft_objects = null,
+  } = quotas.find(({ scope }) => scope === "bucket") ?? {};
+  return { max_bytes, soft_bytes, max_objects, soft_objects };
+}
+
+function toDraft(limits: Limits) {
+  return {
+    size: sizeOf(limits.max_bytes),
+    softSize: sizeOf(limits.soft_bytes),
+    objects: String(limits.max_objects ?? ""),
+    softObjects: String(limits.soft_objects ?? ""),
+  };
+}
+
+function fromDraft(draft: Draft): Limits {
+  return {
+    max_bytes: bytesOf(draft.size),
+    soft_bytes: bytesOf(draft.softSize),
+    max_objects: numberOf(draft.objects) ?? null,
+    soft_objects: numberOf(draft.softObjects) ?? null,
+  };
+}
+
+function SizeField({ label, value, onChange }: Bound<Size> & { label: string }) {
+  const units = (
+    <Select
+      label={`Unit of ${label.toLowerCase()}`}
+      hideLabel
+      options={UNITS.map((unit) => ({ value: unit, label: unit }))}
+      value={value.unit}
+      onChange={(unit) => onChange({ ...value, unit })}
+    />
+  );
+  return (
+    <TextField
+      label={label}
+      {...AMOUNT}
+      step="any"
+      suffix={units}
+      value={value.amount}
+      onChange={(amount) => onChange({ ...value, amount })}
+    />
+  );
+}
+
+function quotaFields({ field }: Fields<Draft>) {
+  return (
+    <>
+      <p class="muted">
+        Uploads beyond a limit are refused, and nothing is deleted. The size includes old versions and unfinished uploads. Empty a field to
+        remove its limit.
+      </p>
+      <div class="columns narrow">
+        <SizeField label="Size limit" {...field("size")} />
+        <SizeField label="Warn at size" {...field("softSize")} />
+        <TextField label="Object limit" {...AMOUNT} {...field("objects")} />
+        <TextField label="Warn at objects" {...AMOUNT} {...field("softObjects")} />
+      </div>
+    </>
+  );
+}
+
+function Usage({ quota, unit }: { quota: Quota; unit: "bytes" | "objects" }) {
+  const [used, hard, soft] = [quota[unit], quota[`max_${unit}`], quota[`soft_${unit}`]];
+  const limit = hard ?? soft;
+  if (limit === null) return null;
+  const format = unit === "bytes" ? formatBytes : formatCount;
+  const label = `${unit === "bytes" ? "Size" : "Objects"}${quota.scope === "bucket" ? "" : ` of the ${quota.scope} ${quota.name}`}`;
+  return (
+    <div class="stack tight">
+      <div class="row spread small">
+        <span class="row">
+          <Name value={label} />
+          {hard !== null && used >= hard && <Badge tone="danger">Full</Badge>}
+        </span>
+        <span class="muted">
+          {format(used)}
+          {hard !== null && ` of ${format(hard)}`}
+          {soft !== null && `, warning at ${format(soft)}`}
+        </span>
+      </div>
+      <Meter label={label} value={used} max={limit} />
+    </div>
+  );
+}
+
+export function QuotaCard({ name }: { name: string }) {
+  const quotas = useLoad((signal) => loadQuotas(name, signal), [name]);
+  const save = async (limits: Limits, baseline: Baseline<Limits>) => {
+    baseline.require(ownLimits(await loadQuotas(name)));
+    await admin.post("quotas", { ...limits, scope: "bucket", name });
+    await quotas.reload();
+    return true;
+  };
+  const setting = { load: { ...quotas, data: quotas.data && ownLimits(quotas.data) }, mayWrite: can("cairn:LimitWrite"), save };
+  const meters = quotas.data?.flatMap((quota) =>
+    (["bytes", "objects"] as const).map((unit) => <Usage key={quota.scope + unit} quota={quota} unit={unit} />),
+  );
+  return (
+    <SettingCard
+      title="Quota"
+      description="Limit how much the bucket can hold."
+      setting={setting}
+      mapping={{ toDraft, fromDraft }}
+      fields={quotaFields}
+    >
+      {() =>
+        meters?.length ? (
+          meters
+        ) : (
+          <p class="row">
+            <StatusBadge status="Off" />
+            The bucket can use all free space.
+          </p>
+        )
+      }
+    </SettingCard>
+  );
+}
