@@ -118,7 +118,7 @@ def ldap_signs_in_with_the_users_own_rights(world):
 def add_mock_issuer(world, store):
     issuer = MockIssuer()
     world.cleanup.callback(issuer.shutdown)
-    store.cli("idp", "add", "company", "oidc", issuer.url, f"client-id={CLIENT}", f"console-client={CLIENT}", "policy=readwrite", "display-name=company")
+    store.cli("idp", "add", "company", "oidc", issuer.url, f"client-id={CLIENT}", "policy=readwrite", "display-name=company")
     return issuer
 
 
