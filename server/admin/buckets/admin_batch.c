@@ -284,6 +284,18 @@ static unsigned time_read(struct batch *b)
     return 200;
 }
 
+/* The time left is estimated from it. The query for a bucket's documents does not return its counters. */
+static unsigned total_read(struct batch *b)
+{
+    META_CALL(call);
+    const struct meta_query query = { .type = META_QRY_BUCKET, .bucket = b->head.source.bucket };
+    if (meta_call_query(&b->server->context, &call, &query, b->e) != ERRC_OK) {
+        return 503;
+    }
+    b->head.total = call.op.buckets.count > 0 ? call.op.buckets.buckets[0].objects : 0;
+    return 200;
+}
+
 static unsigned batch_read(struct batch *b)
 {
     struct job_head *head = &b->head;
@@ -309,8 +321,10 @@ static unsigned batch_read(struct batch *b)
     status = status == 200 && head->kind == JOB_REENCRYPT ? encryption_read(b) : status;
     status = status == 200 && json_object_get(b->body, "target") != NULL ? target_read(b) : status;
     status = status == 200 && json_object_get(b->body, "report") != NULL ? place_find(b, "report", &head->report, &bucket) : status;
-    head->total = !head->versions && !head->from_list && head->source.prefix.len == 0 ? b->source.objects : 0;
-    return status;
+    if (status != 200 || head->versions || head->from_list || head->source.prefix.len > 0) {
+        return status;
+    }
+    return total_read(b);
 }
 
 /* ---- its beginning ---- */
