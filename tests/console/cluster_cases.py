@@ -199,6 +199,7 @@ def repair_and_jobs_are_controlled(world):
     for number in range(600):  # At one object a second, the job outlasts the case.
         s3.put("photos", f"small/{number}", b"x")
     job = store.admin("POST", "jobs", {"kind": "verify", "source": {"bucket": "photos"}, "rate": 1})
+    equal(job["total"], 600 + OBJECT_COUNT, "the objects that the job expects")
     expect(page.get_by_role("row", name="verify")).to_contain_text(re.compile(r"About \d+ \w+"))
     world.check(page, "cluster-jobs")
     page.get_by_role("link", name="verify").click()
@@ -273,7 +274,7 @@ def one_bad_disk_is_found_among_4096(world):
     store = world.server(disks=1)
     page = world.open(store, "cluster/audit")
     mock_large_cluster(page, store.admin("GET", "status"))
-    link(page, "Nodes and disks").click()
+    link(page, "Disks").click()
     expect(page.locator("[data-disk]")).to_have_count(4096)
     true(page.evaluate("document.body.scrollHeight / innerHeight") < 4, "the drawing takes only a few screens")
     true(page.locator("main a").count() < 150, "the keyboard stops at nodes, and not at each disk")

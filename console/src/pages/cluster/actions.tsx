@@ -4,7 +4,7 @@ import { formatBytes, plural, visibleText } from "../../lib";
 import { confirm, Details, Notice, toast } from "../../ui";
 import { timeLeft } from "./diagnosis";
 import { change } from "./load";
-import { type ClusterNode, type Disk, diskName, type FailureDomains } from "./model";
+import { type ClusterNode, type Disk, DOMAINS, diskName, type FailureDomains } from "./model";
 
 export interface Plan {
   bytes_to_move?: number;
@@ -23,9 +23,17 @@ interface Wording {
   danger?: boolean;
 }
 
+function SpreadNotice({ domains }: { domains: FailureDomains }) {
+  const exposed = DOMAINS.filter((domain) => domains[domain].exposed_after > domains[domain].exposed_before);
+  if (exposed.length > 0)
+    return <Notice tone="warning">Afterwards, some data will not survive the loss of one {exposed.join(" or ")}.</Notice>;
+  if (domains.breaks.length > 0)
+    return <Notice>Afterwards, more shards of the same data will share one {domains.breaks.join(" or ")}.</Notice>;
+  return null;
+}
+
 export function PlanSummary({ plan }: { plan: Plan }) {
   const bytes = plan.bytes_to_rebuild ?? plan.bytes_to_move ?? 0;
-  const broken = plan.failure_domains?.breaks ?? [];
   return (
     <>
       {bytes > 0 && (
@@ -37,7 +45,7 @@ export function PlanSummary({ plan }: { plan: Plan }) {
           ]}
         />
       )}
-      {broken.length > 0 && <Notice tone="warning">Afterwards, some data will not survive the loss of one {broken.join(" or ")}.</Notice>}
+      {plan.failure_domains && <SpreadNotice domains={plan.failure_domains} />}
       {Boolean(plan.unreadable_extents) && <Notice tone="danger">Some data cannot be rebuilt until offline disks return.</Notice>}
     </>
   );

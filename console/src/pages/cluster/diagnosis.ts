@@ -123,7 +123,8 @@ function adviceFinding(cluster: Cluster, { id, text, command }: Advice): Finding
     const left = timeLeft(cluster.repair.eta_seconds).toLowerCase();
     return { title: "Repair is restoring full redundancy.", detail: `${text} Time left: ${left}.`, steps: [FOLLOW_REPAIR] };
   }
-  const [title = text, ...rest] = text.split(/(?<=\.) /);
+  const lead = id === "data_unreadable" ? "Some objects cannot be read, because too many of their shards are missing. " : "";
+  const [title = text, ...rest] = (lead + text).split(/(?<=\.) /);
   // Resuming would skip the salvage that a restored cluster needs.
   const step = id === "repair_paused" && cluster.needs_salvage ? FOLLOW_REPAIR : STEPS[id];
   return { title, detail: rest.join(" "), steps: step ? [step] : [], command: step ? undefined : command };

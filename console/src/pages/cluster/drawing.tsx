@@ -62,12 +62,7 @@ function openPointedDisk(event: MouseEvent): void {
 function Cells({ node, disks }: Machine) {
   const label = visibleText(`${disks.filter(isOnline).length} of ${plural(disks.length, "disk")} online on ${node?.name ?? "this server"}`);
   return (
-    <a
-      class="cluster-cells"
-      href={href(["cluster"], node ? { node: node.name } : { view: "list" })}
-      aria-label={label}
-      onClick={openPointedDisk}
-    >
+    <a class="cluster-cells" href={href(["cluster"], { node: node?.name })} aria-label={label} onClick={openPointedDisk}>
       {disks.map((disk) => (
         <span
           key={disk.id}

@@ -30,7 +30,7 @@ function Matches({ cluster, needle, onlyTrouble, isList }: { cluster: Cluster; n
       </Card>
     );
   }
-  if (isList) return <DiskTable cluster={cluster} disks={cluster.disks.filter(matches)} />;
+  if (isList && isCluster(cluster)) return <DiskTable cluster={cluster} disks={cluster.disks.filter(matches)} />;
   const isDense = cluster.disks.length > TILES_MAX;
   return (
     <>
@@ -55,13 +55,15 @@ export function Hardware({ cluster, query }: { cluster: Cluster; query: Route["q
     <>
       {query.disk && !disk && <Notice>That disk is no longer part of the store.</Notice>}
       {query.node && !node && <Notice>That node is no longer part of the cluster.</Notice>}
-      <div class="row cluster-toolbar">
-        <Segmented label="View" value={query.view ?? ""} options={VIEWS} onChange={show} />
-        {isCluster(cluster) && <SearchField label="Find a zone, node or disk" value={search} onChange={setSearch} />}
-        {isCluster(cluster) && <Switch label="Needs attention" checked={onlyTrouble} onChange={setOnlyTrouble} />}
-      </div>
+      {isCluster(cluster) && (
+        <div class="row cluster-toolbar">
+          <Segmented label="View" value={query.view ?? ""} options={VIEWS} onChange={show} />
+          <SearchField label="Find a zone, node or disk" value={search} onChange={setSearch} />
+          <Switch label="Needs attention" checked={onlyTrouble} onChange={setOnlyTrouble} />
+        </div>
+      )}
       {matches}
-      {isCluster(cluster) && <Processes cluster={cluster} />}
+      {isCluster(cluster) ? <Processes cluster={cluster} /> : <DiskTable cluster={cluster} disks={cluster.disks} />}
       {disk && <DiskDrawer cluster={cluster} disk={disk} onClose={show} />}
       {node && <NodeDrawer cluster={cluster} node={node} onClose={show} />}
     </>

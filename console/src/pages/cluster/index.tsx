@@ -12,7 +12,7 @@ import { ReplaceDisk } from "./replace-disk";
 import { LiveTrace } from "./trace";
 
 const TABS = [
-  { id: "disks", label: "Nodes and disks", action: "cairn:StatusRead", href: href(["cluster"]) },
+  { id: "disks", label: "Disks", action: "cairn:StatusRead", href: href(["cluster"]) },
   { id: "redundancy", label: "Redundancy", action: "cairn:StatusRead" },
   { id: "jobs", label: "Repair and jobs", action: "cairn:StatusRead" },
   { id: "trace", label: "Live trace", action: "cairn:TraceRead" },

@@ -62,6 +62,11 @@ function jobCondition(job: Job): Condition {
     : CONDITIONS[job.state];
 }
 
+/** The objects under a prefix are not counted in advance. */
+function jobTimeLeft(job: Job): string {
+  return job.total === null ? "No estimate" : timeLeft(job.eta_seconds);
+}
+
 function placeName(place: Place): string {
   return place ? resourceName({ bucket: place.bucket, key: place.prefix ?? "" }) : "–";
 }
@@ -110,7 +115,7 @@ function JobDrawer({ job }: { job: Job }) {
           job.target !== null && ["Target", <Name key="target" value={placeName(job.target)} wrap />],
           job.report !== null && ["Report", <Name key="report" value={placeName(job.report)} wrap />],
           ["Progress", <Progress key="progress" job={job} />],
-          job.state === "running" && ["Time left", timeLeft(job.eta_seconds)],
+          job.state === "running" && ["Time left", jobTimeLeft(job)],
           ["Completed", `${formatCount(job.done)} (${formatBytes(job.bytes)})`],
           ["Failures", failures.join(", ") || "None"],
           ["Started", formatTime(job.began)],
@@ -163,7 +168,7 @@ export function Jobs({ openId }: { openId?: string }) {
                 { header: "Source", cell: (job) => <Name value={placeName(job.source)} /> },
                 { header: "State", cell: (job) => <ConditionBadge {...jobCondition(job)} /> },
                 { header: "Progress", cell: (job) => <Progress job={job} /> },
-                { header: "Time left", cell: (job) => (job.state === "running" ? timeLeft(job.eta_seconds) : "–") },
+                { header: "Time left", cell: (job) => (job.state === "running" ? jobTimeLeft(job) : "–") },
                 { header: "Started", cell: (job) => <Time value={job.began} /> },
               ]}
             />

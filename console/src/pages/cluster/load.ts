@@ -5,6 +5,7 @@ import { type Cluster, type ClusterNode, isCluster, type Status } from "./model"
 
 const POLL_MS = 3000;
 const REST_FACTOR = 5;
+const REST_MAX_MS = 60_000;
 const changeCount = new Store(0);
 export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
 
@@ -16,11 +17,13 @@ export async function change(route: string, body: object = {}): Promise<void> {
 
 /** While a store is degraded, a report examines every extent. The longer it takes, the less often it is requested. */
 export function useReport<T>(loader: (signal: AbortSignal) => Promise<T>, intervalMs = POLL_MS): Load<T> {
-  const [restMs, setRestMs] = useState(0);
+  const [tookMs, setTookMs] = useState([0, 0]);
+  // One slow answer proves nothing: the call may have waited for a restart or a sign-in.
+  const restMs = Math.min(REST_MAX_MS, REST_FACTOR * Math.min(...tookMs));
   const timed = async (signal: AbortSignal) => {
     const began = performance.now();
     const report = await loader(signal);
-    setRestMs(Math.min(60_000, REST_FACTOR * (performance.now() - began)));
+    setTookMs([...tookMs.slice(1), performance.now() - began]);
     return report;
   };
   const load = usePoll(timed, [], Math.max(intervalMs, restMs));

@@ -79,8 +79,10 @@ export interface Cluster extends Status {
   nodes: ClusterNode[];
 }
 
+/** How many placement groups would not survive the loss of one such domain. */
+type Exposure = { exposed_before: number; exposed_after: number };
 export const DOMAINS = ["node", "rack", "zone"] as const;
-export type FailureDomains = { groups: number; breaks: string[] } & Record<(typeof DOMAINS)[number], { exposed_before: number }>;
+export type FailureDomains = { breaks: string[] } & Record<(typeof DOMAINS)[number], Exposure>;
 
 export interface Rebalance {
   stopped: boolean;

@@ -91,7 +91,7 @@ export function MovesCard() {
             items={[
               ["State", <ConditionBadge key="state" {...moveCondition(moves)} />],
               ["Left to move", moves.planning ? null : formatBytes(moves.bytes_to_move)],
-              ["Time left", moveCondition(moves) === RUNNING ? timeLeft(moves.eta_seconds) : null],
+              ["Time left", moves.shards_to_move > 0 && !moves.paused ? timeLeft(moves.eta_seconds) : null],
               ["Moved since startup", formatBytes(moves.moved_bytes)],
             ]}
           />

@@ -13,7 +13,7 @@ import {
   visibleText,
 } from "../../lib";
 import { Badge, Button, Details, Drawer, EmptyState, Loaded, Name, Notice, SearchField, Select, Table } from "../../ui";
-import { callerName, HttpStatus, RowButton, resourceName, SilentNotice, type SilentProcess } from "./parts";
+import { HttpStatus, RowButton, resourceName, SilentNotice, type SilentProcess } from "./parts";
 
 interface Line {
   node: string;
@@ -90,7 +90,7 @@ function LineDrawer({ line, onClose }: { line: Line; onClose: () => void }) {
         items={[
           ["Status", <HttpStatus key="status" status={line.status} code={line.code} />],
           ["Resource", <Name key="resource" value={resourceName(line)} wrap />],
-          ["Caller", <Name key="caller" value={line.principal} wrap />],
+          ["Access key", <Name key="caller" value={line.principal} wrap />],
           ["Address", line.peer],
           ["Duration", formatDuration(line.us / 1e6)],
           ["Received", formatBytes(line.received)],
@@ -122,7 +122,7 @@ function Lines({ trace, onOpen }: { trace: Trace; onOpen: (line: Line) => void }
           { header: "Operation", cell: (line) => line.op || line.method },
           { header: "Resource", cell: (line) => <Name value={resourceName(line)} /> },
           { header: "Status", cell: (line) => <HttpStatus status={line.status} code={line.code} /> },
-          { header: "Caller", cell: (line) => <Name value={callerName(line.principal)} /> },
+          { header: "Access key", cell: (line) => <Name value={line.principal} /> },
           { header: "Duration", align: "right", cell: (line) => formatDuration(line.us / 1e6), sort: (line) => line.us },
         ]}
       />

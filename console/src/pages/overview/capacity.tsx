@@ -73,7 +73,7 @@ export function Capacity({ cluster, space }: { cluster: Cluster; space: Space })
       description={growth.data && forecastSentence(space.room, growth.data.rate, serverNow())}
       actions={
         mayRead && (
-          <Button small variant="ghost" href={href(["usage"])}>
+          <Button small href={href(["usage"])}>
             Show usage
           </Button>
         )

@@ -16,6 +16,16 @@ import "./overview.css";
 function RedundancyStat({ cluster }: { cluster: Cluster }) {
   const { parity } = parseScheme(cluster.erasure);
   const weakened = cluster.stripes - cluster.stripes_by_strength.full;
+  const { unreadable } = cluster.stripes_by_strength;
+  if (unreadable > 0)
+    return (
+      <Stat
+        label="Redundancy"
+        value="Exhausted"
+        tone="danger"
+        hint={`${formatPercent(unreadable / cluster.stripes)} of the data is unreadable`}
+      />
+    );
   if (weakened > 0)
     return <Stat label="Redundancy" value="Reduced" tone="warning" hint={`For ${formatPercent(weakened / cluster.stripes)} of the data`} />;
   if (parity === 0) return <Stat label="Redundancy" value="None" tone="warning" hint={`Scheme ${cluster.erasure} has no parity`} />;

@@ -16,7 +16,7 @@ export function LargestBuckets() {
     <Card
       title="Largest buckets"
       actions={
-        <Button small variant="ghost" href={href(["buckets"])}>
+        <Button small href={href(["buckets"])}>
           Show all
         </Button>
       }

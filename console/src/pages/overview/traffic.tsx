@@ -30,6 +30,7 @@ function Charts({ points, silent }: Samples) {
     color,
     values: points.map((point) => point[field]),
   });
+  const serverErrorColor = points.some((point) => point.server_errors > 0) ? "--danger-solid" : "--chart-6";
   const charts = [
     { label: "Requests", format: perSecond, series: [line("All requests", "requests", "--chart-1")] },
     {
@@ -40,7 +41,7 @@ function Charts({ points, silent }: Samples) {
     {
       label: "Errors",
       format: perSecond,
-      series: [line("Client (4xx)", "client_errors", "--chart-3"), line("Server (5xx)", "server_errors", "--danger-solid")],
+      series: [line("Client (4xx)", "client_errors", "--chart-3"), line("Server (5xx)", "server_errors", serverErrorColor)],
     },
   ];
   return (
@@ -64,7 +65,7 @@ export function Traffic() {
   const actions = (
     <>
       {can("cairn:TraceRead") && (
-        <Button small variant="ghost" href={href(["cluster", "trace"])}>
+        <Button small href={href(["cluster", "trace"])}>
           Trace requests
         </Button>
       )}
