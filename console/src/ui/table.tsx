@@ -67,7 +67,10 @@ function Header<Row>({ column, order, onOrder }: { column: Column<Row>; order: O
 }
 
 function followRowLink(event: MouseEvent): void {
-  if ((event.target as Element).closest("td :is(a, button, input, label, dialog, .menu)") || getSelection()?.toString()) return;
+  const target = event.target as Element;
+  // A button may already have replaced the icon that was clicked, and a menu its items.
+  if (!target.isConnected) return;
+  if (target.closest("td :is(a, button, input, label, dialog, .menu)") || getSelection()?.toString()) return;
   (event.currentTarget as Element).querySelector<HTMLElement>(".row-link")?.click();
 }
 
