@@ -237,7 +237,7 @@ def the_simulator_shows_the_statement_that_decided(world):
         page = world.open(store, f"access/simulator?user=analyst&action=s3:GetObject&resource={arn}/a", keys_of(owner))
         shows(page, '"Sid": "Managed"')
         simulate(page, {"Resource": f"{bucket}/Payroll/{MARKUP}"}, "Statement 2 of the policy of the bucket", '"Sid": "Payroll"')
-        simulate(page, {"Action": "s3:DeleteObject", "Resource": f"{bucket}/a"}, "of the group staff denies this", '"Sid": "Keep"')
+        simulate(page, {"Action": "s3:DeleteObject", "Resource": f"{bucket}/a"}, "of the group “staff” denies this", '"Sid": "Keep"')
         world.check(page, f"{view}-simulator")
         simulate(page, {"Action": "s3:ListBucket", "Resource": bucket}, "allows it", "Denied")
         page.get_by_text("Conditions", exact=True).click()
@@ -254,7 +254,6 @@ def an_account_is_created_limited_suspended_and_deleted(world):
     tenant = take_key(page, store)
     tenant.s3.create_bucket(Bucket="lake")
     equal(put(tenant, "lake"), "ok", "the administrator")
-    page.reload()
     act(page, "Set quota", {"Size in GiB": "1.5", "Number of objects": "4"})
     shows(page, "of 1.5 GiB")
     equal(store.admin("GET", "quotas/account", query="name=research")["quotas"][0]["max_objects"], 4, "the quota")
@@ -308,6 +307,14 @@ def providers_are_managed_with_a_mock_issuer(world):
     equal((stored()["mappings"], stored()["state"]), ([], "disabled"), "the provider")
     act_from_menu(page, "Remove")
 
+    link(page, "Add provider").click()
+    page.get_by_label("LDAP or Active Directory").check()
+    submit(page, {"Name": "company"})
+    finish(page, {"Server URLs": f"ldap://{issuer.name}", "User search base": "ou=people"})  # Nothing connects to it.
+    act(page, "Attach policy", {"Group DN": "CN=Analysts", "Policy": "readonly"})
+    equal((stored()["type"], len(stored()["mappings"])), ("ldap", 1), "a directory")
+    act_from_menu(page, "Remove")
+
     page = world.open(store, "access/providers?create=1", keys_of(new_tenant(store)))
     finish(page, {"Issuer URL": f"https://{issuer.name}/staff", "Client IDs": "one, two"})
     act(page, "Edit settings", {"Client IDs": "two,three"})
@@ -339,14 +346,22 @@ def manage_kms_key(world, store, owner, page, view):
     edit_against_rival(page, "Key policy", allow("kms:*", Principal={"AWS": f"arn:aws:iam::{account_of(owner)}:root"}),
                        lambda text: kms.put_key_policy(KeyId=key, PolicyName="default", Policy=text), lambda: json.loads(*stored("policy")))
     world.check(page, f"{view}-kms-key")
-    for item, state in (("Disable", "disabled"), ("Delete", "pending-deletion")):
-        choose(page, item)
+    choose(page, "Disable")
+    shows(page, "This key protects 2 locked versions")
+    expect(button(page, "Disable key")).to_be_disabled()
+    finish(page, {"Type “finance” to confirm": "finance"})
+    equal(stored("state"), ["disabled"], "the state")
+    choose(page, "Delete")
+    fill(dialog(page), {"Type “finance” to confirm": "finance"})
+    if view == "tenant":
+        shows(page, "cannot be examined while its key is disabled")
+        expect(button(page, "Schedule deletion")).to_be_disabled()
+        field(page, "Continue without the full count").check()
+    else:
         shows(page, "This key protects 2 locked versions")
-        expect(dialog(page).locator("[type=submit]")).to_be_disabled()
-        if item == "Delete":
-            world.check(page, f"{view}-kms-delete")
-        finish(page, {"Type “finance” to confirm": "finance"})
-        equal(stored("state"), [state], item)
+    world.check(page, f"{view}-kms-delete")
+    finish(page)
+    equal(stored("state"), ["pending-deletion"], "the state")
     button(page, "Cancel deletion").click()
     button(page, "Enable").click()
     shows_state(page, "Active")
@@ -382,7 +397,7 @@ def an_operator_who_may_only_read_is_offered_no_change(world):
     link(page, "research").click()
     expect(button(page, "Copy access key")).to_be_visible()
     expect(page.locator("main .card .button:not([aria-label^=Copy])")).to_have_count(0)
-    button(page, "More actions").click()
+    button(page, "Actions").click()
     expect(page.get_by_role("menuitem")).to_have_text(["End sessions"])
 
 
@@ -416,7 +431,7 @@ def users_make_and_revoke_their_own_keys(world):
     choose(page, "Enable", menu)
     shows(page, "The key was enabled")
     restricted = world.open(store, "keys", keys_of(key))
-    shows(restricted, "You cannot change your keys")
+    shows(restricted, "You cannot create keys")
     expect(button(restricted, "Create access key")).to_have_count(0)
     act_from_menu(page, "Revoke", menu=menu)
     equal(put(key, "lake", "inbox/a"), "InvalidAccessKeyId", "a revoked key")

@@ -73,12 +73,12 @@ def act(page, name, fields=None):
     finish(page, fields)
 
 
-def choose(page, item, menu="More actions"):
+def choose(page, item, menu="Actions"):
     button(page, menu).click()
     page.get_by_role("menuitem", name=item, exact=True).click()
 
 
-def act_from_menu(page, item, fields=None, menu="More actions"):
+def act_from_menu(page, item, fields=None, menu="Actions"):
     choose(page, item, menu)
     finish(page, fields)
 

@@ -1,13 +1,13 @@
 import { admin, can } from "../../api";
 import { formatCount, href, plural, useLoad } from "../../lib";
-import { Button, Card, confirm, Details, Loaded, Menu, Name, PageHeader, Stat, toast } from "../../ui";
+import { Button, Card, confirm, Details, Loaded, Name, PageHeader, Stat, toast } from "../../ui";
 import { AccountQuota } from "./account-quota";
 import type { Account } from "./data/accounts";
 import { directory } from "./data/directory";
 import { ROOT_ACCOUNT } from "./data/model";
 import { mayOperate } from "./data/rights";
 import { EntityTable } from "./entities";
-import { Copyable } from "./parts";
+import { ActionsMenu, Copyable } from "./parts";
 import { crumbs, showList } from "./sections";
 import { StateBadge } from "./state-badge";
 
@@ -37,9 +37,7 @@ function AccountMenu({ account: { name, suspended, buckets }, reload }: { accoun
       action: remove,
     });
   return (
-    <Menu
-      label="More actions"
-      variant="secondary"
+    <ActionsMenu
       items={[
         suspended
           ? { label: "Resume", icon: "play", onSelect: () => setSuspended(false) }

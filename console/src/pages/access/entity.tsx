@@ -1,7 +1,7 @@
 // The page of one user, group or role.
 import { admin, identity } from "../../api";
 import { formatDuration, formatTime, href, plural, useLoad } from "../../lib";
-import { Badge, Button, Card, confirm, Details, JsonEditor, Loaded, Menu, Name, Notice, PageHeader, toast, useDialog } from "../../ui";
+import { Badge, Button, Card, confirm, Details, JsonEditor, Loaded, Name, Notice, PageHeader, toast, useDialog } from "../../ui";
 import { CreateKeyDialog } from "../keys/create-key";
 import { KeyTable } from "../keys/key-table";
 import { SESSION_HOURS } from "./create-role";
@@ -10,7 +10,7 @@ import { type Entity, type Holder, NOUN } from "./data/model";
 import { isOperator, may, mayOperate } from "./data/rights";
 import { endSessionsItem } from "./end-sessions";
 import { Memberships } from "./memberships";
-import { AccountLink, Copyable, PickDialog } from "./parts";
+import { AccountLink, ActionsMenu, Copyable, PickDialog } from "./parts";
 import { Boundary, type EntityProps, Permissions } from "./permissions";
 import { crumbs, showList } from "./sections";
 import { StateBadge } from "./state-badge";
@@ -53,9 +53,7 @@ function EntityMenu({ entity, reload }: EntityProps) {
       action: remove,
     });
   return (
-    <Menu
-      label="More actions"
-      variant="secondary"
+    <ActionsMenu
       items={[
         maySwitch && state === "disabled" && { label: "Enable", icon: "play", onSelect: () => setEnabled(true) },
         maySwitch && state !== "disabled" && { label: "Disable", icon: "pause", onSelect: askToDisable },

@@ -8,7 +8,6 @@ import {
   FormDialog,
   JsonEditor,
   Loaded,
-  Menu,
   Name,
   Notice,
   PageHeader,
@@ -20,7 +19,7 @@ import { fullAlias, isDefaultKey, type KeyChange, type KmsKey, keyName, keyStore
 import { type KmsAction, mayKms } from "./data/rights";
 import { AliasField } from "./kms-keys";
 import { RetireDialog } from "./kms-retire";
-import { AccountLink, Copyable } from "./parts";
+import { AccountLink, ActionsMenu, Copyable } from "./parts";
 import { crumbs } from "./sections";
 import { StateBadge } from "./state-badge";
 
@@ -98,9 +97,7 @@ function KeyActions(props: KeyProps) {
           Rotate now
         </Button>
       )}
-      <Menu
-        label="More actions"
-        variant="secondary"
+      <ActionsMenu
         items={[
           may("EnableKeyRotation", "enabled") && {
             label: "Automatic rotation",

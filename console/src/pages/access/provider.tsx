@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
 import { admin } from "../../api";
 import { href, useLoad } from "../../lib";
-import { Button, Card, CodeBlock, confirm, Details, FormDialog, Loaded, Menu, Name, Notice, PageHeader, toast, useDialog } from "../../ui";
+import { Button, Card, CodeBlock, confirm, Details, FormDialog, Loaded, Name, Notice, PageHeader, toast, useDialog } from "../../ui";
 import { PROVIDER_TYPES, providerStore } from "./data/providers";
 import { isOperator, may, mayOperate } from "./data/rights";
 import { endSessionsItem } from "./end-sessions";
-import { Copyable } from "./parts";
+import { ActionsMenu, Copyable } from "./parts";
 import { SettingFields, useSettings, usualSettings } from "./provider-form";
 import { Mappings, type ProviderProps } from "./provider-mappings";
 import { ProviderTest } from "./provider-test";
@@ -71,9 +71,7 @@ function ProviderMenu({ provider: { name, state }, reload }: ProviderProps) {
       action: remove,
     });
   return (
-    <Menu
-      label="More actions"
-      variant="secondary"
+    <ActionsMenu
       items={[
         mayOperate() && state === "disabled" && { label: "Enable", icon: "play", onSelect: () => setEnabled(true) },
         mayOperate() && state === "enabled" && { label: "Disable", icon: "pause", onSelect: askToDisable },

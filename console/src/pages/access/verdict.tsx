@@ -10,10 +10,10 @@ import { NoRows } from "./parts";
 import { policyHref, sectionHref } from "./sections";
 
 function describe({ of, name, policy, inline }: Finding): string {
-  if (of === "bucket") return `the policy of the bucket ${name}`;
+  if (of === "bucket") return `the policy of the bucket “${name}”`;
   if (of === "key") return "the access key's restriction";
-  if (of === "boundary") return `the permissions boundary ${policy}`;
-  return inline ? `the inline policy ${policy} of the ${of} ${name}` : `the policy ${policyName(policy)}`;
+  if (of === "boundary") return `the permissions boundary “${policy}”`;
+  return inline ? `the inline policy “${policy}” of the ${of} “${name}”` : `the policy “${policyName(policy)}”`;
 }
 
 function findingHref(finding: Finding): string {
@@ -62,10 +62,17 @@ function Findings({ findings }: { findings: Finding[] }) {
         rowKey={(row) => findings.indexOf(row)}
         rowHref={findingHref}
         columns={[
-          { header: "Policy", cell: (row) => <Name value={row.policy} /> },
+          {
+            header: "Policy",
+            cell: (row) => (
+              <>
+                <Name value={row.policy} /> {row.inline && <Badge>Inline</Badge>}
+              </>
+            ),
+          },
           { header: "From", cell: (row) => <Name value={source(row)} /> },
           { header: "Result", cell: (row) => <Effect finding={row} /> },
-          { header: "Statement", align: "right", cell: (row) => row.statement ?? "–" },
+          { header: "Statement", align: "right", cell: (row) => row.statement ?? "–", hideOnPhone: true },
         ]}
         empty={<NoRows>No policy applies to this request.</NoRows>}
       />

@@ -1,7 +1,8 @@
 import { useState } from "preact/hooks";
 import { formatDuration } from "../../lib";
 import { FormDialog, JsonField, RadioGroup, Select, TextField } from "../../ui";
-import { composeGrant, GrantFields, useGrant } from "../access/grant";
+import { grantText } from "../access/data/policy-text";
+import { GrantFields, useGrant } from "../access/grant";
 import type { KeyCalls, KeyPair } from "./model";
 import { SecretDialog } from "./secret-dialog";
 
@@ -38,12 +39,13 @@ export function CreateKeyDialog({ calls, account, maxSeconds, onCreated, onClose
   const draft = useGrant();
   const policy = () => {
     if (scope === "all") return undefined;
-    if (scope === "bucket") return composeGrant(draft);
+    // A restriction grants nothing, so it can leave the choice of KMS keys to the user's own policies.
+    if (scope === "bucket") return grantText(draft.grant, "*");
     if (!json.trim()) throw new Error("Enter the policy that restricts the key.");
     return json;
   };
   const create = async () => {
-    setPair(await calls.create?.({ name: name || undefined, seconds: Number(seconds) || undefined, policy: await policy() }));
+    setPair(await calls.create?.({ name: name || undefined, seconds: Number(seconds) || undefined, policy: policy() }));
     onCreated();
   };
   if (pair) return <SecretDialog title="The access key is ready" pair={pair} onDone={onClose} />;
@@ -52,6 +54,7 @@ export function CreateKeyDialog({ calls, account, maxSeconds, onCreated, onClose
       title="Create access key"
       description="A key can never do more than its user."
       submitLabel="Create key"
+      disabled={scope === "bucket" && draft.buckets.loading}
       onSubmit={create}
       onClose={onClose}
     >

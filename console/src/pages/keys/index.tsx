@@ -15,6 +15,8 @@ export default function KeysPage() {
   const own = useLoad(() => consoleAction<{ keys: AccessKey[]; max_seconds: number | null }>("ListOwnKeys"), []);
   const dialog = useDialog();
   const { own_keys_refusal: refusal, account, kind } = identity();
+  // The list is also empty for a user who may not see it. If a provider turns keys off, its users can still revoke those that they have.
+  const showsKeys = !refusal || Boolean(own.data?.keys.length);
   const create = () =>
     dialog.open(
       <CreateKeyDialog
@@ -38,14 +40,14 @@ export default function KeysPage() {
           )
         }
       />
-      {refusal && <Notice title="You cannot change your keys">{sentence(refusal)}</Notice>}
+      {refusal && <Notice title="You cannot create keys">{sentence(refusal)}</Notice>}
       {kind === "root" && (
         <Notice>
           Keys that you create here can use the root account's buckets, but cannot administer the store. The root keys themselves are not
           listed. For a person, or for another account's bucket, <a href={href(["access", "users"], { create: 1 })}>create a user</a>.
         </Notice>
       )}
-      <KeyTable load={{ ...own, data: own.data?.keys }} calls={refusal ? {} : OWN_KEYS} />
+      {showsKeys && <KeyTable load={{ ...own, data: own.data?.keys }} calls={refusal && kind !== "federated" ? {} : OWN_KEYS} />}
       <Card title="Connect an application" description="An S3 client needs these settings in addition to a key.">
         <div class="columns">
           <CopyField label="S3 endpoint" value={s3Endpoint()} />

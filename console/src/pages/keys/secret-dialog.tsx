@@ -30,7 +30,7 @@ export function SecretDialog({ title, pair, onDone, children }: SecretDialogProp
     <>
       <span class="row grow muted small">
         <CopyButton value={text} label="Copy as environment variables" />
-        All four as variables
+        Environment variables
       </span>
       <Button variant="primary" onClick={onDone}>
         Done

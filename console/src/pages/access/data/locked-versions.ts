@@ -4,6 +4,8 @@ import type { KmsKey } from "./kms";
 
 /** Each version of a page takes one request. */
 const PAGE_VERSIONS = 50;
+const UNREADABLE =
+  "A version cannot be examined while its key is disabled or if it uses SSE-C. Enable the key, or ask an operator to count.";
 
 async function* countInStore(key: KmsKey, signal: AbortSignal): AsyncGenerator<number> {
   let after: string | undefined;
@@ -17,7 +19,10 @@ async function* countInStore(key: KmsKey, signal: AbortSignal): AsyncGenerator<n
 async function isLockedWith(key: KmsKey, bucket: string, version: XmlElement, signal: AbortSignal): Promise<boolean> {
   const response = await optional(
     s3("HEAD", { bucket, key: version.text("Key"), query: { versionId: version.text("VersionId") }, signal }),
-  );
+  ).catch((error) => {
+    // The response to HEAD has no body that could name the cause.
+    throw error.status === 400 ? new Error(UNREADABLE) : error;
+  });
   const header = (name: string) => response?.headers.get(`x-amz-${name}`) ?? "";
   if (!header("server-side-encryption-aws-kms-key-id").endsWith(key.id)) return false;
   const isHeld = header("object-lock-legal-hold") === "ON" || header("object-lock-event-hold") === "ON";
