@@ -14,10 +14,12 @@ FILES = tree.files()
 FOLDERS = {"/".join(name.split("/")[:depth]) for name in FILES for depth in range(1, name.count("/") + 1)}
 KNOWN = {*FILES, *FOLDERS, *(os.path.splitext(name)[0] for name in FILES)}  # "gateway/s3/documents/s3_cors" means the .c and the .h
 NAMES = {os.path.basename(name) for name in FILES}
-DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|LICENSE")  # refers to nothing
+DATA = re.compile(r"tests/fuzz/corpus/|tests/golden/[0-9a-f]+/|docs/images/|LICENSE")  # refers to nothing
 SURFACE = "docs/internals/s3-surface.md"
 # A data directory and the admin port have a metadata/ too; docs/index.html is a key in the tests of websites.
 ELSEWHERE = re.compile(r"metadata/[\w/-]+|kms/key/status|docs/\w+(?:\.html)?")
+# The console and its tests name admin routes without their prefix, and some of those begin like a folder.
+ROUTES = set(re.findall(r'"/admin/v1/([^"]+)"', tree.text("server/admin/admin_routes.def")))
 PLACEHOLDER = re.compile(r"NAME|AREA|COMMIT")
 
 GAP = r"[\s*#]+"  # between words, also over the line end of a comment
@@ -69,7 +71,7 @@ def missing(name: str, text: str) -> Iterator[tuple[int, str]]:
     """Places in the text of a file that name what is not there."""
     for match in PATH.finditer(text):
         is_ours = match[1] in FOLDERS or (name.endswith(".md") and place(name, match[1]) in FOLDERS)
-        if is_ours and not ELSEWHERE.fullmatch(match[0]) and not is_there(place(name, match[0]), KNOWN):
+        if is_ours and match[0] not in ROUTES and not ELSEWHERE.fullmatch(match[0]) and not is_there(place(name, match[0]), KNOWN):
             yield match.start(), f"there is no {match[0]}"
     for match in BARE.finditer(text):
         is_library = text[match.start() - 1:match.start()] == "<" or text[:match.start()].endswith("\nthird ")

@@ -14,8 +14,8 @@ RULES = [
 COLUMNS = int(re.search(r"^max_line_length = (\d+)", tree.text(".editorconfig"), re.M).group(1))
 TABLE_ROW = re.compile(r"\s*(?:\w+\(|\{|\"|\()")  # rows of tables may be as wide as they are
 EXEMPT = {"tools/check/check_text.py", "LICENSE"}
-# Bodies of objects and fuzz inputs may hold anything.
-BINARY = ("tests/fuzz/corpus/", "tests/golden/")
+# Bodies of objects, fuzz inputs and screenshots may hold anything.
+BINARY = ("tests/fuzz/corpus/", "tests/golden/", "docs/images/")
 
 
 def main():
