@@ -39,10 +39,24 @@ function NoBuckets() {
 
 export function BucketChooser() {
   const buckets = useLoad(listBuckets, []);
+  const [isAsking, setAsking] = useState(false);
   const isDenied = hasStatus(buckets.error, 403);
   return (
     <>
-      <PageHeader title="Files" description="Choose a bucket to browse, upload and share its files." />
+      <PageHeader
+        title="Files"
+        description="Choose a bucket to browse, upload and share its files."
+        actions={!isDenied && <Button onClick={() => setAsking(!isAsking)}>Open by name</Button>}
+      />
+      {(isDenied || isAsking) && (
+        <OpenByName
+          description={
+            isDenied
+              ? "You may not list the buckets. Enter the bucket or folder that you were given."
+              : "Buckets that another account shares with you are not in the list."
+          }
+        />
+      )}
       {!isDenied && (
         <Loaded load={buckets}>
           {(rows) => (
@@ -69,15 +83,6 @@ export function BucketChooser() {
             />
           )}
         </Loaded>
-      )}
-      {!buckets.loading && (
-        <OpenByName
-          description={
-            isDenied
-              ? "You may not list the buckets. Enter the bucket or folder that you were given."
-              : "Buckets that another account shares with you are not in the list."
-          }
-        />
       )}
     </>
   );

@@ -15,6 +15,7 @@ interface DeleteProps {
   onClose: () => void;
 }
 
+const NAMED_MAX = 5;
 const COUNTED_MAX = 2000;
 const CONSEQUENCES: Record<Versioning, string> = {
   Enabled: "This bucket keeps versions, so you can restore the files under “Show deleted”.",
@@ -88,6 +89,18 @@ export function DeleteDialog({ bucket, entries, rights, onDeleted, onClose }: De
       onSubmit={deleteAll}
       onClose={onClose}
     >
+      {entries.length > 1 && (
+        <p class="muted">
+          <Name
+            value={entries
+              .slice(0, NAMED_MAX)
+              .map(({ key }) => baseName(key))
+              .join(", ")}
+            wrap
+          />
+          {entries.length > NAMED_MAX && " and others"}
+        </p>
+      )}
       <Loaded load={versioning}>
         {(state) => (
           <Loaded load={loss}>

@@ -29,6 +29,12 @@ export async function* batchesOf(bucket: string, entries: Entry[], withVersions:
   }
 }
 
+/** S3 reports a lock with the code of a missing permission. */
+function errorOf(code: string, message: string): Error {
+  if (message.includes("object lock")) return new Error("Retention or a legal hold protects this version.");
+  return new ApiError(code === "AccessDenied" ? 403 : 500, code, sentence(message));
+}
+
 export async function deleteBatch(bucket: string, batch: Entry[]): Promise<Refusal[]> {
   const refusals: Refusal[] = [];
   for (const { key, versionId } of batch.filter(({ key }) => UNFIT_FOR_XML.test(key))) {
@@ -38,10 +44,9 @@ export async function deleteBatch(bucket: string, batch: Entry[]): Promise<Refus
   if (objects.length === 0) return refusals;
   const result = await s3Xml("POST", { bucket, query: { delete: "" }, body: buildXml("Delete", { Quiet: true, Object: objects }) });
   for (const refused of result.all("Error")) {
-    const code = refused.text("Code");
     refusals.push({
       key: refused.text("Key"),
-      error: new ApiError(code === "AccessDenied" ? 403 : 500, code, sentence(refused.text("Message"))),
+      error: errorOf(refused.text("Code"), refused.text("Message")),
     });
   }
   return refusals;

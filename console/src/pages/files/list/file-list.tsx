@@ -60,22 +60,22 @@ function NoFiles({ folder, rights, search }: ListProps) {
   );
 }
 
-function ListFooter({ lister }: { lister: Lister }) {
+function ListFooter({ lister, mayUpload }: { lister: Lister; mayUpload?: boolean }) {
   const { count, isComplete } = lister.listing;
   const { isBusy, wantsAll } = lister.state.value;
   return (
     <div class="files-footer row muted small">
-      <span>
+      <span class="files-count">
         {plural(count, "item")}
         {!isComplete && " so far"}
       </span>
-      {isBusy && <Spinner />}
-      <span class="grow" />
       {!isComplete && (
         <Button small onClick={() => lister.listAll(!wantsAll)}>
           {wantsAll ? "Stop listing" : "List all"}
         </Button>
       )}
+      {isBusy && <Spinner />}
+      {mayUpload && <span class="grow right hide-on-phone">Drop files or folders here to upload them.</span>}
     </div>
   );
 }
@@ -149,7 +149,7 @@ export function FileList(props: ListProps) {
         <>
           <ErrorNotice error={error} />
           <FileTable {...{ lister, prefix, selection, hrefOf, menuOf }} onSelect={setSelection} />
-          <ListFooter lister={lister} />
+          <ListFooter lister={lister} mayUpload={rights.PutObject} />
         </>
       )}
       {toDelete && (

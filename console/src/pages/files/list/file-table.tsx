@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { classes, formatBytes, visibleText } from "../../../lib";
+import { classes, formatBytes, useLatest, visibleText } from "../../../lib";
 import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Time } from "../../../ui";
 import { nameBelow } from "../keys";
 import type { Entry } from "../objects";
@@ -53,17 +53,14 @@ function ColumnHeader({ column, order, onOrder }: { column: Order["column"]; ord
   );
 }
 
-function Cells({
-  entry,
-  table,
-  tabIndex,
-  onToggle,
-}: {
+interface CellsProps {
   entry: Entry;
   table: TableProps;
   tabIndex: number;
   onToggle: (isRange: boolean) => void;
-}) {
+}
+
+function Cells({ entry, table, tabIndex, onToggle }: CellsProps) {
   const { selection } = table;
   const name = nameBelow(table.prefix, entry.key);
   const icon = entry.isFolder ? "folder" : ICONS.find(([pattern]) => pattern.test(name))?.[1];
@@ -96,6 +93,12 @@ function Cells({
       </td>
     </>
   );
+}
+
+/** Scrolling draws only the rows that come into view. */
+function SteadyCells({ entry, table, tabIndex, onToggle }: CellsProps) {
+  const toggle = useLatest(onToggle);
+  return useMemo(() => <Cells {...{ entry, table, tabIndex }} onToggle={toggle} />, [entry, table, tabIndex, toggle]);
 }
 
 /** Arrow keys move between rows. Only one row takes part in the tab order, so that Tab can leave a list of any length. */
@@ -179,7 +182,7 @@ export function FileTable(props: TableProps) {
                 onFocusIn={() => focus.setRow(row)}
               >
                 {entry ? (
-                  <Cells
+                  <SteadyCells
                     entry={entry}
                     table={props}
                     tabIndex={row === focus.active ? 0 : -1}

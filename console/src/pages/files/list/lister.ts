@@ -6,6 +6,7 @@ import { Listing, type Page, type Range } from "./listing";
 
 const AHEAD_ROWS = 800;
 const KEPT_ROWS = 5000;
+const COUNT_REDRAW_MS = 500;
 
 export class Lister {
   readonly listing = new Listing();
@@ -13,6 +14,7 @@ export class Lister {
   private readonly stopper = new AbortController();
   private view = { first: 0, end: 0 };
   private isRefreshDue = false;
+  private updatedMs = 0;
 
   constructor(
     private readonly folder: Folder,
@@ -42,6 +44,7 @@ export class Lister {
   }
 
   private update(changed: Lister["state"]["value"] = {}): void {
+    this.updatedMs = Date.now();
     this.state.set({ ...this.state.value, ...changed });
   }
 
@@ -57,10 +60,12 @@ export class Lister {
 
   private async run(): Promise<void> {
     if (this.state.value.isBusy || this.state.value.error || !this.nextRange()) return;
+    this.update({ isBusy: true });
     try {
       for (let range = this.nextRange(); range; range = this.nextRange()) {
-        this.update({ isBusy: true });
+        const isCounting = this.state.value.wantsAll && range === this.listing.unseen;
         this.listing.fill(range, await this.fetchPage(range.after));
+        if (!isCounting || Date.now() - this.updatedMs > COUNT_REDRAW_MS) this.update();
       }
     } catch (thrown) {
       this.update({ error: asError(thrown) });

@@ -26,13 +26,15 @@ const compressors: Compressors = {
   ZSTD: (input, bytes) => decompress(input, new Uint8Array(bounded(bytes))),
 };
 
+function withoutBigInts(_name: string, value: unknown): unknown {
+  if (typeof value !== "bigint") return value;
+  return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
+}
+
 function cellText(value: unknown): string {
-  if (value instanceof Date) return value.toJSON() ?? "";
+  if (value instanceof Date) return value.toJSON()?.replace("T00:00:00.000Z", "") ?? "";
   if (value instanceof Uint8Array) return `(${value.length} bytes)`;
-  const text =
-    typeof value === "object"
-      ? JSON.stringify(value, (_, inner) => (typeof inner === "bigint" ? String(inner) : inner))
-      : String(value ?? null);
+  const text = typeof value === "object" ? JSON.stringify(value, withoutBigInts) : String(value ?? null);
   return text.length > CELL_CHARACTERS_MAX ? `${text.slice(0, CELL_CHARACTERS_MAX)}…` : text;
 }
 

@@ -7,6 +7,7 @@ import { WhyDenied } from "../rights";
 import { cancel, cancelAll, clearIfFinished, isUnfinished, isWorking, queue, queueChanges, retry, totals, type Upload } from "./queue";
 
 const ROWS_MAX = 20;
+const PATH_CHARACTERS_MAX = 36;
 const RATE_WINDOW_MS = 10_000;
 
 function firstUploads(): Upload[] {
@@ -32,6 +33,11 @@ function confirmCancel(): void {
   confirm({ title: "Stop all uploads?", loss, confirmLabel: "Stop uploads", action: cancelAll });
 }
 
+/** The end of a path tells files apart, so its beginning gives way. */
+function shortPath(key: string): string {
+  return key.length > PATH_CHARACTERS_MAX && key.includes("/") ? `…/${baseName(key)}` : key;
+}
+
 function UploadRow({ upload }: { upload: Upload }) {
   const { object, error, size, sentBytes } = upload;
   const name = visibleText(baseName(object.key));
@@ -40,7 +46,7 @@ function UploadRow({ upload }: { upload: Upload }) {
     <li>
       <div class="row nowrap">
         <span class="grow">
-          <Name value={object.key} />
+          <Name value={shortPath(object.key)} />
         </span>
         <span class="muted">{isConflict ? "Exists" : formatBytes(size)}</span>
         {isConflict && (
