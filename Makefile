@@ -16,7 +16,7 @@ export DESTDIR
 # Not every shell expands the tilde in PREFIX=~/.local.
 install_prefix = $(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
-.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -185,6 +185,10 @@ bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 
 
 bench-scaling: build ## what each role of a cluster costs, with 1, 2 and 3 of it (13 minutes)
 	@tools/bench/scaling.py
+
+bench-console: build ## the console's memory in large uploads, and its frames in a folder of a million objects (ARGS=--help)
+	@tools/install.sh browser
+	@tests/console/bench_console.py $(ARGS)
 
 dist: ## a program for any Linux with glibc 2.34, as tarball, .deb, .rpm and image in build/dist: ARCHITECTURES="amd64 arm64"
 	@tools/install.sh dist image

@@ -1,0 +1,165 @@
+#!/usr/bin/python3
+"""Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames in a huge folder.
+
+Each measurement has a new browser and a new server with one directory. A size of 0 skips it. Writes the section "Console" of the
+summary report, and fails if the tab's peak exceeds 500 MB.
+"""
+import argparse
+import contextlib
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from console_world import ROOT, World, equal, launch, true
+from files_page import BUCKET, button, drop, names, with_bucket
+from server import binary
+
+sys.path.append(str(ROOT / "tools/bench"))
+
+import document  # noqa: E402
+
+TAB_MB_MAX = 500
+STALL_MS = 100
+SAMPLE_MS = 1000
+TEXT_OF = "(selector) => document.querySelector(selector)?.textContent ?? ''"
+# It scrolls in every frame, and every `jumpFrames` frames moves as if the scroll bar had been dragged.
+RECORD_FRAMES = """([stepPx, jumpFrames]) => {
+    const list = document.querySelector(".files-scroller");
+    const gaps = window.gaps = [];
+    let previous = performance.now();
+    const frame = () => {
+        if (window.gaps !== gaps) return;
+        const now = performance.now();
+        gaps.push(now - previous);
+        previous = now;
+        const end = list.scrollHeight - list.clientHeight;
+        if (jumpFrames && gaps.length % jumpFrames === 0) list.scrollTop = end * ((gaps.length * 0.618034) % 1);
+        else list.scrollTop = (list.scrollTop + stepPx) % end;
+        requestAnimationFrame(frame);
+    };
+    requestAnimationFrame(frame);
+}"""
+
+
+def megabytes(pid, file, field):
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        found = re.search(rf"^{field}:\s+(\d+) kB", Path(f"/proc/{pid}/{file}").read_text(), re.M)
+        return int(found[1]) * 1024 / 1e6 if found else 0
+    return 0
+
+
+class Watch:
+    """Follows the memory of a browser with one tab."""
+
+    def __init__(self, world, page):
+        self.page, self.devtools = page, world.browser.new_browser_cdp_session()
+        self.tab_mb = self.browser_mb = 0
+        self.sample()
+        self.before_mb, self.began = self.tab_mb, time.monotonic()
+
+    def sample(self):
+        processes = self.devtools.send("SystemInfo.getProcessInfo")["processInfo"]
+        self.tab_mb = max(megabytes(each["id"], "status", "VmHWM") for each in processes if each["type"] == "renderer")
+        self.browser_mb = max(self.browser_mb, sum(megabytes(each["id"], "smaps_rollup", "Pss") for each in processes))
+        true(self.tab_mb > 0, "the tab's memory can be read")
+
+    def wait(self, is_done):
+        while not is_done():
+            equal(self.page.evaluate(TEXT_OF, "[role=alert]"), "", "the page's error")
+            self.page.wait_for_timeout(SAMPLE_MS)
+            self.sample()
+
+    def row(self, name):
+        self.sample()
+        return [name, time.monotonic() - self.began, self.before_mb, self.tab_mb, self.browser_mb]
+
+
+@contextlib.contextmanager
+def new_world():
+    with contextlib.ExitStack() as cleanup:
+        world = World(launch(cleanup), cleanup)
+        store = world.server(disks=1)
+        with_bucket(store)
+        yield world, store
+        equal(world.problems, [], "page errors")
+
+
+def upload(name, count, size):
+    with new_world() as (world, store):
+        folder = Path(store.base, "source")
+        folder.mkdir()
+        for number in range(count):
+            with open(folder / f"{number:06}.bin", "wb") as file:
+                file.write(os.urandom(min(size, 1 << 20)))
+                file.truncate(size)  # The rest is a hole, which takes no disk space.
+        page = world.open(store, f"files/{BUCKET}")
+        watch = Watch(world, page)
+        drop(page, folder)
+        watch.wait(lambda: f"Uploaded {count:,} file" in page.evaluate(TEXT_OF, ".files-uploads"))
+        stored = store.admin("GET", "buckets/show", query=f"name={BUCKET}")
+        equal((stored["objects"], stored["bytes"]), (count, count * size), "what the server has")
+        return watch.row(name)
+
+
+def frames(watch, name, motion, seconds, is_done=lambda: True):
+    began = time.monotonic()
+    watch.page.evaluate(RECORD_FRAMES, motion)
+    watch.wait(lambda: time.monotonic() - began >= seconds and is_done())
+    gaps = sorted(watch.page.evaluate("() => { const recorded = gaps; gaps = null; return recorded; }"))
+    return [name, time.monotonic() - began, len(gaps), gaps[len(gaps) // 2], gaps[len(gaps) * 99 // 100], gaps[-1],
+            sum(gap > STALL_MS for gap in gaps)]
+
+
+def scroll(count, seconds):
+    with new_world() as (world, store):
+        subprocess.run([binary(), "bench", "put", "--bucket", BUCKET, "--prefix", "huge/", "--size", "10B", "--objects", str(count),
+                        "--concurrency", "64", "--sign", "unsigned", "--keep", "--endpoint", store.url],
+                       env=store.client_environment(), stdout=subprocess.DEVNULL, check=True)
+        page = world.open(store, f"files/{BUCKET}/huge")
+        names(page).first.wait_for()
+        watch = Watch(world, page)
+        rows = [frames(watch, "100 pixels a frame, from the top", [100, 0], seconds)]
+        button(page, "List all").evaluate_all("(buttons) => buttons[0]?.click()")  # Scrolling may have listed a small folder.
+        rows.append(frames(watch, "The same while the whole folder is listed", [100, 0], 1,
+                           lambda: "so far" not in page.evaluate(TEXT_OF, ".files-count")))
+        equal(page.evaluate(TEXT_OF, ".files-count"), f"{count:,} items")
+        rows.append(frames(watch, "The same with a jump every 30 frames", [100, 30], seconds))
+        return watch.row(f"Scrolling through {count:,} objects"), rows
+
+
+def table(headers, rows):
+    lines = [headers, ["---"] * len(headers), *([name, *(f"{number:,.0f}" for number in numbers)] for name, *numbers in rows)]
+    return [*(f"| {' | '.join(cells)} |" for cells in lines), ""] if rows else []
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser.add_argument("--large-mib", type=int, default=5120, help="the size of the large upload")
+    parser.add_argument("--files", type=int, default=10_000, help="the number of files of 16 KiB in the other upload")
+    parser.add_argument("--objects", type=int, default=1_000_000, help="the number of objects in the folder")
+    parser.add_argument("--seconds", type=int, default=20, help="the duration of each kind of scrolling")
+    options = parser.parse_args()
+    memory, scrolling = [], []
+    if options.large_mib:
+        memory.append(upload(f"Upload of {options.large_mib:,} MiB", 1, options.large_mib << 20))
+    if options.files:
+        memory.append(upload(f"Upload of {options.files:,} files of 16 KiB", options.files, 16 << 10))
+    if options.objects:
+        row, scrolling = scroll(options.objects, options.seconds)
+        memory.append(row)
+    lines = ["## Console", "", document.source("make bench-console", ROOT), "",
+             "The tab's memory is the peak resident size of its process, including code that it shares. The browser's is the highest sum",
+             "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU.", "",
+             *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal: {TAB_MB_MAX})", "Whole browser, MB"], memory),
+             *table(["Scrolling", "Seconds", "Frames", "Median, ms", "p99, ms", "Longest, ms", f"Over {STALL_MS} ms"], scrolling)]
+    print("\n".join(lines))
+    document.replace(lines)
+    if any(peak_mb > TAB_MB_MAX for *_, peak_mb, _ in memory):
+        sys.exit(f"The tab used more than {TAB_MB_MAX} MB.")
+
+
+if __name__ == "__main__":
+    main()
