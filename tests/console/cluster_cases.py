@@ -100,7 +100,8 @@ def a_deleted_disk_is_found_and_replaced(world):
     true(lost["id"] not in [disk["id"] for disk in disks(store)], "the old disk is retired")
     equal([disk["filesystem"] for disk in disks(store)], [f"{os.stat(store.base).st_dev:x}"] * 6, "the disks' file systems")
 
-    for path in [path for path in store.disks if path != lost["path"]][-3:]:
+    mirrors = [mirror["path"] for mirror in store.admin("GET", "status")["mirrors"]]
+    for path in sorted(store.disks, key=mirrors.count)[:3]:  # The metadata must survive to report the loss.
         delete_directory(path)
     expect(health.get_by_role("heading")).to_contain_text("cannot be read")
     expect(link(health, "Replace disk")).to_have_count(0)

@@ -56,6 +56,7 @@ def store_with_history(world, hours_ago):
                          env={"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(-3600 * hours_ago[0])})
     for hours, next_hours in zip(hours_ago, [*hours_ago[1:], 0], strict=True):
         when = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=hours)
+        store.cli("lifecycle", "confirm-day")
         s3 = store.s3()
         for rank, bucket in enumerate(BUCKETS):
             s3.request("PUT", f"/{bucket}", when=when)

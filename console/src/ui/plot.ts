@@ -39,7 +39,7 @@ export function createPlot(host: HTMLElement, { colors, height, isBinary, format
   const options: uPlot.Options = {
     width: host.clientWidth,
     height,
-    padding: [8, 16, 0, 0],
+    padding: [8, 24, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {

@@ -155,7 +155,7 @@ function featureFindings(cluster: Cluster): Finding[] {
     ...cluster.services_failing.map(({ kind, name, error }) => note(`The ${kind} ${name} is failing.`, error)),
     cluster.lifecycle_asleep.length > 0 && note("Some lifecycle rules have yet to be enabled.", null, "cairn lifecycle list"),
     cluster.lifecycle_day_waits_seconds > 0 &&
-      note("The clock has jumped.", "Lifecycle rules wait until you confirm the date", "cairn lifecycle confirm-day"),
+      note("The clock has jumped.", "Lifecycle rules and usage records wait until you confirm the date", "cairn lifecycle confirm-day"),
   ];
   return findings.filter((finding) => finding !== false);
 }

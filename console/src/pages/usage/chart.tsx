@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { formatBytes, formatCompact, useLoad } from "../../lib";
 import { Card, Loaded, Segmented, TimeChart } from "../../ui";
 import { type Step, timeline, totalsAt, type UsageRow } from "./history";
-import { formatAmount, type Question, type Report, readUsage } from "./report";
+import { type Question, type Report, readUsage } from "./report";
 
 interface ChartProps {
   question: Question;
@@ -13,7 +13,8 @@ interface ChartProps {
 }
 
 const LINES_MAX = 6;
-const FORMATS = { bytes: formatBytes, objects: formatCompact, gib_months: formatAmount };
+const SAMPLED = { hour: "The last sample of each hour.", day: "The last sample of each day. Days start at midnight UTC." };
+const FORMATS = { bytes: formatBytes, objects: formatCompact, gib_months: formatCompact };
 
 function runningTotal(values: number[]): number[] {
   let total = 0;
@@ -41,7 +42,7 @@ export function UsageChart({ question, report, step, price }: ChartProps) {
     { value: "gib_months", label: price === null ? "GiB-months" : "Cost" },
   ] as const;
   const draw = (rows: UsageRow[]) => {
-    const times = timeline(rows, step, report.until);
+    const times = timeline([report], step, report.until);
     const series = names.map((label) => {
       const values = totalsAt(
         times,
@@ -56,7 +57,7 @@ export function UsageChart({ question, report, step, price }: ChartProps) {
   return (
     <Card
       title={isPartial ? `The ${LINES_MAX} largest ${question.by}s over time` : "Over time"}
-      description={measure === "gib_months" ? "Accumulated since the start of the period." : `At the end of each ${step} (UTC).`}
+      description={measure === "gib_months" ? "Accumulated since the start of the period." : SAMPLED[step]}
       actions={<Segmented label="Measure" value={measure} options={measures} onChange={setMeasure} />}
     >
       <Loaded load={history}>{draw}</Loaded>

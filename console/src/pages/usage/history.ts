@@ -14,12 +14,12 @@ export const STEP_SECONDS = { hour: 3600, day: 86_400 };
 export type Step = keyof typeof STEP_SECONDS;
 
 /** The first row of a report may begin in the middle of a day. */
-function stepStart(row: UsageRow, step: Step): number {
+function stepStart(row: { from: string }, step: Step): number {
   return Math.floor(Date.parse(row.from) / 1000 / STEP_SECONDS[step]) * STEP_SECONDS[step];
 }
 
-/** The start of each step, in seconds, from the first one with data to the end of the report. */
-export function timeline(rows: UsageRow[], step: Step, until: string): number[] {
+/** The start of each step, in seconds, from the earliest row to the end of the report. */
+export function timeline(rows: { from: string }[], step: Step, until: string): number[] {
   const first = rows.reduce((earliest, row) => Math.min(earliest, stepStart(row, step)), Number.POSITIVE_INFINITY);
   const times = [];
   for (let time = first; time < Date.parse(until) / 1000; time += STEP_SECONDS[step]) times.push(time);

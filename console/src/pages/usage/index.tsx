@@ -1,6 +1,6 @@
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { serverNow } from "../../api";
-import { formatBytes, formatCount, formatPercent, href, navigate, plural, type Route, saveText, useLoad } from "../../lib";
+import { formatBytes, formatCount, formatPercent, formatTime, href, navigate, plural, type Route, saveText, useLoad } from "../../lib";
 import {
   Button,
   Card,
@@ -11,6 +11,7 @@ import {
   Menu,
   Meter,
   Name,
+  Notice,
   PageHeader,
   Segmented,
   Select,
@@ -19,7 +20,7 @@ import {
 } from "../../ui";
 import { UsageChart } from "./chart";
 import { usageCsv } from "./csv";
-import type { Step, UsageRow } from "./history";
+import { STEP_SECONDS, type Step, type UsageRow } from "./history";
 import { DEFAULT_PERIOD, periods } from "./periods";
 import { PriceDialog, parsePrice } from "./price";
 import { formatAmount, type Question, type Report, readUsage } from "./report";
@@ -104,6 +105,18 @@ function ExportMenu({ question, report, step, price }: { question: Question; rep
   );
 }
 
+/** Usage follows the clock of lifecycle rules, which waits after a jump. */
+function StaleNotice({ until }: { until: string }) {
+  const isStale = useMemo(() => serverNow() - Date.parse(until) > STEP_SECONDS.hour * 1000, [until]);
+  if (!isStale) return null;
+  return (
+    <Notice tone="warning" title={`This report ends on ${formatTime(until)}`}>
+      The server's clock has jumped, or the server was off for a long time. If its date is right, run{" "}
+      <code>cairn lifecycle confirm-day</code>.
+    </Notice>
+  );
+}
+
 function NothingStored() {
   return (
     <Card flush>
@@ -130,6 +143,7 @@ export default function UsagePage({ query }: Route) {
   const linkWith = (changes: Route["query"]) => href(["usage"], { ...query, ...changes });
   const show = (report: Report) => (
     <>
+      {!until && <StaleNotice until={report.until} />}
       <Totals rows={report.usage} price={price} />
       <UsageChart {...{ question, report, step, price }} />
       {!query.name && <Breakdown rows={report.usage} price={price} by={question.by} linkTo={(name) => linkWith({ name })} />}

@@ -22,9 +22,8 @@ export async function readUsage(question: Question, signal?: AbortSignal): Promi
 }
 
 const money = new Intl.NumberFormat("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
-const smallMoney = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 
 /** A price has no currency. */
 export function formatAmount(amount: number): string {
-  return (amount > 0 && amount < 0.1 ? smallMoney : money).format(amount);
+  return amount > 0 && amount < 0.01 ? "<0.01" : money.format(amount);
 }
