@@ -127,16 +127,23 @@ static bool may(struct iam_call *call, const char *name, struct slice resource, 
     return access_allows(&request, &ground) || query_deny(call->query, action, said, ground.why);
 }
 
-bool iam_authorize(struct iam_call *call, const struct identity *identity, struct slice said)
+void iam_entity_context_add(struct query_call *query, struct identity_set *set, const struct identity *identity)
 {
-    const struct identity *boundary = identity_set_find(call->set, IDENTITY_POLICY, identity->boundary);
-    if (boundary != NULL && query_text(call->query, "PermissionsBoundary") == NULL) {
-        query_context_add(call->query, "iam:PermissionsBoundary", SLICE_EMPTY, iam_arn(call, boundary));
+    const struct identity *boundary = identity_set_find(set, IDENTITY_POLICY, identity->boundary);
+    if (boundary != NULL && query_text(query, "PermissionsBoundary") == NULL) {
+        struct enc arn = ENC_INIT;
+        identity_arn(boundary, &arn);
+        query_context_add(query, "iam:PermissionsBoundary", SLICE_EMPTY, query_keep(query, &arn));
     }
     for (struct slice rest = identity->tags, name, value; text_pair_next(&rest, &name, &value);) {
-        query_context_add(call->query, "aws:ResourceTag/", name, value);
-        query_context_add(call->query, "iam:ResourceTag/", name, value);
+        query_context_add(query, "aws:ResourceTag/", name, value);
+        query_context_add(query, "iam:ResourceTag/", name, value);
     }
+}
+
+bool iam_authorize(struct iam_call *call, const struct identity *identity, struct slice said)
+{
+    iam_entity_context_add(call->query, call->set, identity);
     return may(call, call->action->query.name, iam_arn(call, identity), said);
 }
 

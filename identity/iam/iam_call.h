@@ -63,6 +63,8 @@ struct slice iam_callers_bound(const struct iam_call *call);
 
 /* The one of the caller's account that the parameter names: by its name, a policy or provider by its ARN. NoSuchEntity. */
 const struct identity *iam_find(struct iam_call *call, enum identity_kind kind, const char *parameter);
+/* Adds the entity's tags and boundary to the call's condition keys. */
+void iam_entity_context_add(struct query_call *query, struct identity_set *set, const struct identity *identity);
 /* This action on that entity, with its tags and boundary as condition keys. `said`: what a refusal calls it. */
 bool iam_authorize(struct iam_call *call, const struct identity *identity, struct slice said);
 /* Makes `target` a new one of the action's kind with the tags sent, if the caller may. `draft` has its name, and its path or subject. */

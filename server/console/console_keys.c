@@ -1,4 +1,5 @@
 /* Users manage their own access keys. The admin API's functions do the work, restricted to the caller's record. */
+#include "identity/iam/iam_call.h"
 #include "identity/store/root_keys.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/security/admin_identities.h"
@@ -13,6 +14,23 @@ struct key_change {
     struct query_call *call;
 };
 
+/* Uses the same condition keys as IAM, and removes them afterwards because the call may ask about other resources. */
+static bool iam_would_allow(struct query_call *call, struct identity_set *set, const struct principal *principal, const char *action)
+{
+    const struct session_token *session = principal->session;
+    const struct identity *user = session_acts_as_key(session) ? identity_set_find(set, IDENTITY_USER, session->source) : NULL;
+    if (user == NULL) {
+        return false;
+    }
+    const size_t context_bytes = call->context.len;
+    query_context_add(call, "aws:ResourceAccount", SLICE_EMPTY, user->account);
+    iam_entity_context_add(call, set, user);
+    const bool is_allowed = console_allows(call, principal, action, principal->arn);
+    call->context.len = context_bytes;
+    call->values = NULL;
+    return is_allowed;
+}
+
 const char *console_keys_refusal(struct query_call *call, struct identity_set *set, const struct principal *principal,
                                  const char *iam_action)
 {
@@ -24,7 +42,7 @@ const char *console_keys_refusal(struct query_call *call, struct identity_set *s
         return "Access keys are turned off for users of your identity provider.";
     }
     if (console_may_operate(call, principal, operator_action_text(MAY_IDENTITY_WRITE)) ||
-        (session_acts_as_key(session) && console_allows(call, principal, iam_action, principal->arn))) {
+        iam_would_allow(call, set, principal, iam_action)) {
         return NULL;
     }
     if (principal->limits[PRINCIPAL_KEY_POLICY].applies || (key != NULL && key->expires_ms != 0)) {

@@ -265,6 +265,17 @@ def federated_keys_follow_groups_and_revocations(world):
     equal([reads(up, session.call("CreateOwnKey")), reads(up, key)], [["ann"], []], "a new key, and the revoked one")
 
 
+def own_keys_obey_the_conditions_of_iam(world):
+    up = world.up(world.dirs(1))
+    frozen = {"StringEquals": {"aws:ResourceTag/keys": "frozen", "aws:ResourceAccount": "000000000000"}}
+    analyst = as_user(up, "analyst", allow("iam:*AccessKey*"), allow("iam:*AccessKey*", Effect="Deny", Condition=frozen))
+    key = analyst.call("CreateOwnKey")
+    root = Caller(up.port, {"access_key": up.access, "secret_key": up.secret})
+    root.iam.tag_user(UserName="analyst", Tags=[{"Key": "keys", "Value": "frozen"}])
+    equal(analyst.iam("CreateAccessKey").status, 403, "through IAM")
+    equal([analyst.outcome("CreateOwnKey"), analyst.outcome("DeleteOwnKey", AccessKeyId=key["access_key"])], ["AccessDenied"] * 2)
+
+
 def served(url):
     return [fetch(url + path).status for path in ("", "metrics", "admin/v1/status")]
 
@@ -384,7 +395,7 @@ CASES = [a_session_reaches_every_api, objects_never_become_documents, a_session_
          renewals_end_after_twelve_hours_and_links_go_on, a_link_opens_one_object_while_its_user_may, users_manage_their_own_keys,
          ldap_users_sign_in_and_make_keys, openid_checks_the_code_the_secret_and_the_nonce, federated_keys_follow_groups_and_revocations,
          the_console_can_have_its_own_port, only_native_options_stop_the_start, the_nginx_example_works, sessions_work_at_a_standby,
-         the_leader_checks_what_a_gateway_relays]
+         the_leader_checks_what_a_gateway_relays, own_keys_obey_the_conditions_of_iam]
 
 if __name__ == "__main__":
     run_cases("console_port", {case.__name__: case for case in CASES})
