@@ -139,8 +139,10 @@ static bool role_run(struct query_call *call, struct identity_set *set)
         return query_fail(call, 403, "AccessDenied", "Cannot call AssumeRole with these session credentials");
     }
     if (before != NULL) {
-        session = (struct session_token){ .parent_key = before->parent_key, .provider = before->provider,
-                                          .provider_id = before->provider_id, .subject = before->subject };
+        session = (struct session_token){ .parent_key = before->use == SESSION_FOR_OWN_KEYS ? call->access_key : before->parent_key,
+                                          .provider = before->provider,
+                                          .provider_id = before->provider_id,
+                                          .subject = before->subject };
     }
     if (!query_text_check(call, "ExternalId", 0, EXTERNAL_ID_CHARACTERS_MAX, STS_NAME_OTHERS ":/", &external_id) ||
         !tags_read(call, before, &session) || !source_identity_read(call, before, &session)) {

@@ -21,7 +21,7 @@ from console_client import ROOT, Console, fetch
 import botocore.auth
 from cluster import with_cluster
 from federation_world import PEOPLE, Slapd, lake, policy_make, readable, written
-from iam_world import Caller, allow, outcome, policy, verb
+from iam_world import Caller, allow, outcome, policy, trust, verb
 from mock_issuer import CLIENT, MockIssuer, text_of
 from ports import free_ports
 from proxies import Nginx
@@ -276,6 +276,23 @@ def own_keys_obey_the_conditions_of_iam(world):
     equal([analyst.outcome("CreateOwnKey"), analyst.outcome("DeleteOwnKey", AccessKeyId=key["access_key"])], ["AccessDenied"] * 2)
 
 
+def federated_key(up):
+    policy_make(up, "staff", allow(["s3:*", "sts:AssumeRole", "cairn:OwnKeyWrite"]))
+    verb(up, "idp", "add", "company", "oidc", MockIssuer().url, f"client-id={CLIENT}", "display-name=Staff", "policy=staff")
+    return Console(url_of(up), openid_attempt(up)).call("CreateOwnKey")
+
+
+def a_role_belongs_to_the_federated_key_that_assumed_it(world):
+    up, _ = lake(world)
+    key, root = federated_key(up), Caller(up.port, {"access_key": up.access, "secret_key": up.secret})
+    role = root.iam.create_role(RoleName="backup", AssumeRolePolicyDocument=trust("000000000000"))["Role"]
+    root.iam.put_role_policy(RoleName="backup", PolicyName="read", PolicyDocument=policy(allow("s3:GetObject")))
+    assumed = Caller(up.port, key).sts.assume_role(RoleArn=role["Arn"], RoleSessionName="nightly")["Credentials"]
+    equal(readable(up, assumed), ["ann", "bob"], "at first")
+    verb(up, "session", "revoke", "--key", key["access_key"])
+    equal(readable(up, assumed), [], "after the key's sessions were revoked")
+
+
 def served(url):
     return [fetch(url + path).status for path in ("", "metrics", "admin/v1/status")]
 
@@ -395,7 +412,8 @@ CASES = [a_session_reaches_every_api, objects_never_become_documents, a_session_
          renewals_end_after_twelve_hours_and_links_go_on, a_link_opens_one_object_while_its_user_may, users_manage_their_own_keys,
          ldap_users_sign_in_and_make_keys, openid_checks_the_code_the_secret_and_the_nonce, federated_keys_follow_groups_and_revocations,
          the_console_can_have_its_own_port, only_native_options_stop_the_start, the_nginx_example_works, sessions_work_at_a_standby,
-         the_leader_checks_what_a_gateway_relays, own_keys_obey_the_conditions_of_iam]
+         the_leader_checks_what_a_gateway_relays, own_keys_obey_the_conditions_of_iam,
+         a_role_belongs_to_the_federated_key_that_assumed_it]
 
 if __name__ == "__main__":
     run_cases("console_port", {case.__name__: case for case in CASES})
