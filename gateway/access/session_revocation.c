@@ -80,10 +80,16 @@ static bool is_meant(const struct session_token *session, const struct session_r
     return true;
 }
 
+/* Federated keys are mirrored to other sites, where their revision means nothing, so their time counts too. */
+static bool is_older(const struct session_token *session, const struct session_revocation *line)
+{
+    return session->revision < line->revision || (session->use == SESSION_FOR_OWN_KEYS && session->issued_ms < line->made_ms);
+}
+
 bool session_is_revoked(const struct session_token *session, struct slice text)
 {
     for (struct session_revocation line; session_revocation_next(&text, &line);) {
-        if (session->revision < line.revision && is_meant(session, &line)) {
+        if (is_older(session, &line) && is_meant(session, &line)) {
             return true;
         }
     }

@@ -293,6 +293,19 @@ def a_role_belongs_to_the_federated_key_that_assumed_it(world):
     equal(readable(up, assumed), [], "after the key's sessions were revoked")
 
 
+def another_site_can_revoke_federated_keys(world):
+    primary, standby = world.up(world.dirs(1)), world.up(world.dirs(1, first=2))
+    for number in range(20):  # The primary's revision gets ahead of the standby's.
+        policy_make(primary, "changing", allow("s3:*", f"arn:aws:s3:::bucket{number}"))
+    mirrored = Console(url_of(standby), federated_key(primary))
+    verb(primary, "remote", "add", "far", f"http://127.0.0.1:{standby.port}", f"access-key={standby.access}",
+         f"secret-key={standby.secret}")
+    verb(primary, "site", "add", "far")
+    until("the key is mirrored", lambda: mirrored.s3("GET", "/").status == 200)
+    verb(standby, "session", "revoke", "--provider", "company")
+    equal(mirrored.s3("GET", "/").status, 403, "after the revocation")
+
+
 def served(url):
     return [fetch(url + path).status for path in ("", "metrics", "admin/v1/status")]
 
@@ -413,7 +426,7 @@ CASES = [a_session_reaches_every_api, objects_never_become_documents, a_session_
          ldap_users_sign_in_and_make_keys, openid_checks_the_code_the_secret_and_the_nonce, federated_keys_follow_groups_and_revocations,
          the_console_can_have_its_own_port, only_native_options_stop_the_start, the_nginx_example_works, sessions_work_at_a_standby,
          the_leader_checks_what_a_gateway_relays, own_keys_obey_the_conditions_of_iam,
-         a_role_belongs_to_the_federated_key_that_assumed_it]
+         a_role_belongs_to_the_federated_key_that_assumed_it, another_site_can_revoke_federated_keys]
 
 if __name__ == "__main__":
     run_cases("console_port", {case.__name__: case for case in CASES})
