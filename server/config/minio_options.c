@@ -198,6 +198,12 @@ static enum errc console_url_take(struct server_options *options, const char *na
     if (public_url_origin(value).len == 0) {
         return setting_ignore(name, "it is not http(s)://HOST[:PORT][/PATH]");
     }
+    /* MinIO's proxy guide puts the console under a path of the S3 host. MINIO_SERVER_URL has been read by now. */
+    if (options->console_url == NULL && options->s3_url == NULL && !public_url_is_origin(value) && strcmp(options->console, "on") == 0) {
+        LOG_WARN(log_event("console_disabled"),
+                 log_text("note", "the console's URL has a path, so it may share its origin with S3: set MINIO_SERVER_URL or --s3-url"));
+        options->console = "off";
+    }
     return value_take(options, "console-url", name, value, e);
 }
 

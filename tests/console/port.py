@@ -339,7 +339,8 @@ def only_native_options_stop_the_start(world):
             has(up.log, ["name=--console-address", "name=MINIO_BROWSER_REDIRECT_URL"])
             equal([served(url_of(up)), up.stop()], [[200, 200, 403], 0], "the console stays on the admin port")
     one_origin = {"MINIO_SERVER_URL": "https://s3.test", "MINIO_BROWSER_REDIRECT_URL": "https://s3.test/ui"}
-    for args, env in ((["--console", "off"], {}), ([], {"MINIO_BROWSER": "off"}), ([], one_origin)):
+    only_a_path = {"MINIO_BROWSER_REDIRECT_URL": "https://s3.test/minio/ui"}
+    for args, env in ((["--console", "off"], {}), ([], {"MINIO_BROWSER": "off"}), ([], one_origin), ([], only_a_path)):
         up = world.up(dirs, *args, env=env)
         equal([up.http("/")[0], up.http("/api/info")[0], fetch(f"http://127.0.0.1:{up.port}/", headers=BROWSER).status], [404, 404, 403])
         equal(["web console" in up.out, up.stop()], [False, 0], "the banner, and the exit status")
