@@ -2,7 +2,12 @@
 
 #include "common/base/assert.h"
 #include "common/base/gzip.h"
+#include "common/base/mem.h"
 #include "server/console/console_assets.h"
+
+#include <pthread.h>
+
+static struct enc *unpacked_assets; /* in the order of console_assets; kept until the process ends */
 
 static const struct console_asset *asset_find(struct slice path)
 {
@@ -40,19 +45,22 @@ static bool bytes_append(void *out, struct slice bytes)
     return true;
 }
 
-static void unpacked_send(struct http_request *http, const struct http_response *response, struct slice packed)
+static void assets_unpack(void)
 {
-    struct enc bytes = ENC_INIT;
-    const bool is_intact = gzip_unpack(packed, bytes_append, &bytes);
-    ASSERT(is_intact);
-    struct buffer *copy = buffer_new(bytes.len);
-    if (bytes.len > 0) {
-        memcpy(copy->data, bytes.data, bytes.len);
+    unpacked_assets = mem_zalloc(console_asset_count * sizeof(*unpacked_assets));
+    for (size_t i = 0; i < console_asset_count; i++) {
+        const bool is_intact =
+            gzip_unpack(slice_of(console_assets[i].gzip, console_assets[i].gzip_bytes), bytes_append, &unpacked_assets[i]);
+        ASSERT(is_intact);
     }
-    copy->len = bytes.len;
-    http_respond_whole(http, response, (struct http_part){ buffer_slice(copy), copy });
-    buffer_unref(copy);
-    enc_free(&bytes);
+}
+
+/* Anyone can ask for these, so all requests share one copy. */
+static struct slice asset_unpacked(const struct console_asset *asset)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, assets_unpack);
+    return enc_slice(&unpacked_assets[asset - console_assets]);
 }
 
 bool console_files_serve(struct http_request *http, struct slice path, const char *s3_url)
@@ -76,7 +84,7 @@ bool console_files_serve(struct http_request *http, struct slice path, const cha
         http_respond_whole(http, &response, (struct http_part){ packed, NULL });
     } else {
         response.header_count--;
-        unpacked_send(http, &response, packed);
+        http_respond_whole(http, &response, (struct http_part){ asset_unpacked(asset), NULL });
     }
     return true;
 }
