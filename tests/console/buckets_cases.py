@@ -226,9 +226,11 @@ def lifecycle_is_previewed_before_it_is_saved(world):
     shows(page, "The rule was disabled")
     equal(read(store, "lifecycle").values("Status"), ["Disabled", "Enabled"], "the states")
     world.check(page, "buckets-lifecycle")
+    press(page, "Preview")
+    expect(stat(page, "Deleted permanently")).to_have_text("2")
+    finish(page, "Close")
 
     write(store, "versioning", VERSIONED)
-    page.reload()
     follow(page, "JSON")
     rule = {"ID": "due", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Date": "2020-01-01T00:00:00Z"}}
     page.get_by_label("All rules").fill(json.dumps({"Rules": [rule]}))
@@ -261,6 +263,10 @@ def conflicting_edits_lose_no_work(world):
     page.keyboard.press("Escape")
     shows(page, "Discard your changes?")
     finish(page, "Cancel", dialogs_left=1)
+    press(page, "JSON")
+    field(page, "JSON").fill(field(page, "JSON").input_value().replace("3600", "60"))
+    press(page, "Form")
+    expect(field(page, "Browsers may cache this for")).to_have_value("60")
     page.route(lambda url: "?cors" in url, race_first_write)
     finish(page, "Save rule")
     equal(read(store, "cors").values("ID"), ["shop", "app"], "a rule that was added between the read and the write")
@@ -277,13 +283,17 @@ def conflicting_edits_lose_no_work(world):
     shows(page, "<img src=x")
     world.check(page, "buckets-cors")
 
+    # This mocks the response of a half-upgraded cluster, which cannot check revisions.
+    page.route(lambda url: "?cors" in url,
+               lambda route: route.fulfill(status=501) if "x-cairn-if-revision" in route.request.headers else route.continue_())
     follow(page, "JSON")
     page.get_by_label("All rules").fill("")
     put_rules(("late", "*"))
     press(page, "Save")
     press(page, "Save my version")
     finish(page, "Delete document")
-    until("the document is deleted", lambda: read(store, "cors").status == 404)
+    expect(page.get_by_label("Their version")).to_have_count(0)
+    equal(read(store, "cors").status, 404, "the deleted document")
 
 
 def replication_shows_its_lag(world):
@@ -298,11 +308,11 @@ def replication_shows_its_lag(world):
     fill(page, {"Name": "backup", "URL": other.url, "Access key": other.access, "Secret key": "mistyped-secret"})
     world.check(page, "buckets-remote")
     finish(page, "Add remote", dialogs_left=1)
-    fill(page, {"Destination bucket": "copy"})
+    fill(page, {"Destination bucket": "copy", "KMS key at the destination": "alias/aws/s3"})
     world.check(page, "buckets-replication-rule")
     finish(page, "Save rule")
-    store.s3().put("photos", "a", b"content")
-    shows(page, "Blocked")
+    store.s3().put("photos", "a", b"content", {"x-amz-server-side-encryption": "aws:kms"})
+    shows(page, "The remote rejects its keys")
     expect(stat(page, "Versions waiting")).to_have_text("1")
     expect(stat(page, "Lag")).not_to_have_text("0 seconds")
     world.check(page, "buckets-replication")
@@ -485,6 +495,15 @@ def each_user_sees_what_they_may_do(world):
     choose(page, "loader", "Remove write access")
     finish(page, "Remove access")
     shows(page, "The grant was removed.")
+
+    store.cli("bucket", "allow", "photos", "--user", "gallery", "--read", "--endpoint", store.url)
+    shared = json.loads(read(store, "policy").body)
+    shared["Statement"].append({"Effect": "Allow", "Principal": {"AWS": store.admin("GET", "users/show", query="name=tenant")["arn"]},
+                                "Action": "s3:*", "Resource": "arn:aws:s3:::photos"})
+    write(store, "policy", json.dumps(shared))
+    world.go(page, "buckets/photos/access")
+    shows(page, "Only the account that owns this bucket")
+    expect(page.get_by_role("button", name="Give an application access")).to_have_count(0)
 
     limited = world.open(store, "buckets", keys=keys)
     limited.get_by_label("Bucket name").fill("lake")

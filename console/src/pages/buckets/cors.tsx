@@ -12,7 +12,7 @@ const METHODS = ["GET", "HEAD", "PUT", "POST", "DELETE"].map((value) => ({ value
 const KIND: RuleKind<Cors, CorsRule, CorsDraft> = {
   tab: "cors",
   title: "CORS rules",
-  description: "Let scripts on other websites call this bucket. Their requests still need permission. The first matching rule applies.",
+  description: "Let scripts on other websites call this bucket. Their requests still need permission.",
   loss: "Browsers will block the requests of websites that no other rule allows.",
   writeAction: "PutBucketCORS",
   format: CORS,

@@ -19,8 +19,14 @@ export function hasStatus(error: unknown, status: number): boolean {
   return error instanceof ApiError && error.status === status;
 }
 
+/** S3 answers 405 when another account asks for a bucket's policy, even if the policy allows that. */
+function explainForeignBucket(error: unknown): never {
+  if (!hasStatus(error, 405)) throw error;
+  throw new ApiError(403, "AccessDenied", "Only the account that owns this bucket can see and change its policy.");
+}
+
 export async function readDocument<T>(bucket: string, format: Format<T>, signal?: AbortSignal): Promise<Stored<T>> {
-  const response = await optional(s3("GET", { bucket, query: { [format.subresource]: "" }, signal }));
+  const response = await optional(s3("GET", { bucket, query: { [format.subresource]: "" }, signal })).catch(explainForeignBucket);
   const minimum = response?.headers.get(TRANSITION_MINIMUM);
   return {
     value: response ? format.parse(await response.text()) : ({} as T),

@@ -86,6 +86,7 @@ export function DraftDialog<Value, Draft>(props: DraftDialogProps<Value, Draft>)
   return (
     <FormDialog
       title={title}
+      wide={theirs !== undefined}
       submitLabel={theirs ? "Save my version" : submitLabel}
       actions={switcher}
       onSubmit={submit}
@@ -93,17 +94,21 @@ export function DraftDialog<Value, Draft>(props: DraftDialogProps<Value, Draft>)
       onCancel={onClose}
     >
       {!fits && json !== undefined && <Notice>This has settings that the form does not cover, so it is shown as JSON.</Notice>}
-      {json === undefined ? children(bindDraft(draft, setDraft)) : <JsonField label="JSON" value={json} onChange={setJson} />}
-      {theirs && (
-        <div class="stack tight" key={toJson(theirs)} ref={reveal}>
-          <h3>Their version</h3>
-          <CodeBlock value={toJson(theirs)} />
+      <div class="columns">
+        <div class="stack">
+          {json === undefined ? children(bindDraft(draft, setDraft)) : <JsonField label="JSON" value={json} onChange={setJson} />}
         </div>
-      )}
+        {theirs && (
+          <div class="stack tight" key={toJson(theirs)} ref={reveal}>
+            <h3>Their version</h3>
+            <CodeBlock value={toJson(theirs)} />
+          </div>
+        )}
+      </div>
     </FormDialog>
   );
 }
 
 function reveal(element: HTMLElement | null): void {
-  element?.scrollIntoView({ block: "nearest" });
+  element?.scrollIntoView({ block: "start" });
 }

@@ -34,6 +34,8 @@ interface RulesCardProps<Document, Rule, Draft> extends TabProps {
   fields: (fields: Fields<Draft>) => ComponentChildren;
   actions?: (document: Document) => ComponentChildren;
   review?: Review<Document>;
+  /** Disabling and deleting a rule are reviewed too, because any save would start rules that are dormant. */
+  reviewsEveryChange?: boolean;
   submitLabel?: string;
   onSaved?: () => void;
 }
@@ -63,7 +65,7 @@ function positionOf<Rule>(rules: Rule[], shown: Rule): number {
 }
 
 export function RulesCard<Document, Rule extends AnyRule, Draft>(props: RulesCardProps<Document, Rule, Draft>) {
-  const { bucket, showsJson, kind, columns, empty, fields, actions, review, submitLabel, onSaved } = props;
+  const { bucket, showsJson, kind, columns, empty, fields, actions, review, reviewsEveryChange, submitLabel, onSaved } = props;
   const load = useDocument(bucket.name, kind.format);
   const [editing, setEditing] = useState<{ initial: Rule; isNew?: boolean }>();
   const mayWrite = bucket.may(kind.writeAction);
@@ -81,10 +83,12 @@ export function RulesCard<Document, Rule extends AnyRule, Draft>(props: RulesCar
   const toggle = async (rule: Rule) => {
     const enables = rule.Status !== "Enabled";
     const edit = (all: Rule[]) => all.with(positionOf(all, rule), { ...rule, Status: statusOf(enables) });
-    if (await change(edit, enables ? review : undefined)) toast(`The rule was ${enables ? "enabled" : "disabled"}.`);
+    if (await change(edit, enables || reviewsEveryChange ? review : undefined)) toast(`The rule was ${enables ? "enabled" : "disabled"}.`);
   };
   const remove = async (rule: Rule) => {
-    const action = () => change((all) => all.toSpliced(positionOf(all, rule), 1));
+    const edit = (all: Rule[]) => all.toSpliced(positionOf(all, rule), 1);
+    if (reviewsEveryChange && rules.length > 1) return change(edit, review);
+    const action = () => change(edit);
     if (await confirm({ title: `Delete ${nameOf(rule)}?`, loss: kind.loss, confirmLabel: "Delete rule", action }))
       toast("The rule was deleted.");
   };

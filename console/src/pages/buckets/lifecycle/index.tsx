@@ -72,14 +72,16 @@ export function LifecycleTab(props: TabProps) {
   const { bucket } = props;
   const { data: progress, error, reload } = usePoll((signal) => loadProgress(bucket.name, signal), [bucket.name]);
   const [previewed, setPreviewed] = useState<Lifecycle>();
+  const isDormant = Boolean(progress && (progress.state !== "acting" || progress.transitions_asleep));
   return (
     <>
       <ErrorNotice error={error} />
-      {progress && (progress.state !== "acting" || progress.transitions_asleep) && <NotRunning bucket={bucket} onStarted={reload} />}
+      {isDormant && <NotRunning bucket={bucket} onStarted={reload} />}
       <RulesCard
         {...props}
         kind={KIND}
         submitLabel="Review"
+        reviewsEveryChange={isDormant}
         review={(next) => reviewLifecycle(bucket, next)}
         onSaved={reload}
         fields={(fields) => <LifecycleFields bucket={bucket} {...fields} />}

@@ -1,6 +1,6 @@
 import { can } from "../../../api";
 import { confirm, Notice, Table } from "../../../ui";
-import type { Bucket } from "../bucket";
+import { type Bucket, readVersioning } from "../bucket";
 import { Lines, Scope } from "../editing/cells";
 import { describeActions, LIFECYCLE, type Lifecycle } from "../model/lifecycle";
 import { Preview, previewPage } from "./preview";
@@ -28,6 +28,7 @@ function Outline({ rules }: { rules: Lifecycle }) {
 export async function reviewLifecycle(bucket: Bucket, rules: Lifecycle): Promise<boolean> {
   const mayPreview = can("cairn:ObjectInspect");
   if (mayPreview) await previewPage(bucket.name, rules, { days: 0 }); // Invalid rules are reported in the form, where they can be corrected.
+  const versioning = await readVersioning(bucket.name); // It decides what is called restorable, so it must be fresh.
   return confirm({
     title: "Review before saving",
     confirmLabel: "Save and apply",
@@ -37,7 +38,7 @@ export async function reviewLifecycle(bucket: Bucket, rules: Lifecycle): Promise
         <Notice tone="warning">
           The rules also apply to existing objects. What is already due is deleted or moved within a minute of saving.
         </Notice>
-        {mayPreview ? <Preview bucket={bucket} rules={rules} /> : <Outline rules={rules} />}
+        {mayPreview ? <Preview bucket={{ ...bucket, versioning }} rules={rules} /> : <Outline rules={rules} />}
       </div>
     ),
   });

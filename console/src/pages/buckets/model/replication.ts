@@ -9,7 +9,7 @@ export interface ReplicationRule {
   Status: Status;
   Prefix?: string;
   Filter?: Filter;
-  Destination: { Bucket: string };
+  Destination: { Bucket: string; EncryptionConfiguration?: { ReplicaKmsKeyID?: string } };
   ExistingObjectReplication?: Toggle;
   DeleteMarkerReplication?: Toggle;
   DeleteReplication?: Toggle;
@@ -36,6 +36,7 @@ function toDraft(rule: ReplicationRule) {
     tags: [...(conditionsOf(rule).Tags ?? [])],
     remote,
     bucket,
+    kmsKey: rule.Destination.EncryptionConfiguration?.ReplicaKmsKeyID ?? "",
     existing: isOn(rule.ExistingObjectReplication),
     markers: hasImpliedMarkers || isOn(rule.DeleteMarkerReplication),
     deletes: isOn(rule.DeleteReplication),
@@ -50,11 +51,17 @@ function fromDraft(draft: ReplicationDraft): ReplicationRule {
     Priority: Number(draft.priority),
     Status: draft.status,
     Filter: filterOf(draft.prefix, draft.tags),
-    Destination: { Bucket: `arn:cairn:replication::${draft.remote}:${draft.bucket}` },
+    Destination: {
+      Bucket: `arn:cairn:replication::${draft.remote}:${draft.bucket}`,
+      EncryptionConfiguration: onlyIf(draft.kmsKey, { ReplicaKmsKeyID: draft.kmsKey }),
+    },
     ExistingObjectReplication: onlyIf(draft.existing, on),
     DeleteMarkerReplication: { Status: statusOf(draft.markers) },
     DeleteReplication: onlyIf(draft.deletes, on),
-    SourceSelectionCriteria: onlyIf(draft.twoWay, { ReplicaModifications: on }),
+    SourceSelectionCriteria: onlyIf(draft.twoWay || draft.kmsKey, {
+      ReplicaModifications: onlyIf(draft.twoWay, on),
+      SseKmsEncryptedObjects: onlyIf(draft.kmsKey, on),
+    }),
   };
 }
 

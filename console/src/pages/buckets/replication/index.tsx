@@ -37,7 +37,7 @@ const REMOTES: ServiceKind = {
 const KIND: RuleKind<Replication, ReplicationRule, ReplicationDraft> = {
   tab: "replication",
   title: "Replication rules",
-  description: "Copy objects to another store in the background. The rules run with the permissions of whoever saved them last.",
+  description: "Copy objects to another store, with the permissions of whoever saved the rules last.",
   loss: "Matching objects will no longer be copied, including those that are still waiting. Copies at the destination are kept.",
   writeAction: "PutReplicationConfiguration",
   format: REPLICATION,
@@ -101,6 +101,12 @@ export function ReplicationTab(props: TabProps) {
           <Checkbox key={key} label={label} hint={hint} {...flag(key)} />
         ))}
       </Group>
+      <TextField
+        label="KMS key at the destination"
+        placeholder="Optional"
+        hint="Without one, objects that are encrypted with a KMS key cannot be copied."
+        {...field("kmsKey")}
+      />
       <TextField
         label="Priority"
         type="number"

@@ -18,6 +18,7 @@ export interface Destination {
   copied_bytes: number;
   last_copied: string | null;
   deletes_refused: number;
+  reason: string | null;
   error: string | null;
 }
 
@@ -28,6 +29,16 @@ const STATES = {
   waiting: { label: "Blocked", tone: "danger" },
   incomplete: { label: "Some versions failed", tone: "warning" },
 } satisfies Record<string, { label: string; tone: Tone }>;
+
+const ADVICE: Record<string, string> = {
+  away: "The remote cannot be reached. Check its URL, and that it is running.",
+  busy: "The remote is overloaded.",
+  source: "This bucket cannot be read at the moment. Check the store's health.",
+  full: "The destination is full. Free some space there, or raise its quota.",
+  keys: "The remote rejects its keys. Replace the remote's settings, or check both clocks.",
+  bucket: "Create the destination bucket on the remote, and enable its versioning.",
+  denied: "A permission is missing.",
+};
 
 export async function loadDestinations(bucket: string, signal: AbortSignal): Promise<Destination[]> {
   return can("cairn:StatusRead") ? admin.list<Destination>("replication", "destinations", { bucket }, signal) : [];
@@ -86,8 +97,8 @@ export function DestinationCard({ destination }: { destination: Destination }) {
       actions={can("cairn:SiteWrite") && <Actions destination={destination} />}
     >
       {error && (state === "waiting" || failed > 0) && (
-        <Notice tone="warning" title="Cairn will keep trying">
-          <Name wrap value={sentence(error)} />
+        <Notice tone="warning" title={ADVICE[destination.reason ?? ""] ?? "Something could not be copied."}>
+          <Name wrap value={sentence(error)} /> Cairn keeps trying.
         </Notice>
       )}
       <div class="stats">
