@@ -10,12 +10,12 @@ from mock_issuer import CLIENT, MockIssuer
 
 
 def open_as_root(world, route):
-    store = world.server()
+    store = world.server(disks=1)
     return store, root_of(store), world.open(store, route)
 
 
 def open_as_tenant(world, route):
-    store = world.server()
+    store = world.server(disks=1)
     tenant = new_tenant(store)
     return store, tenant, world.open(store, route, keys_of(tenant))
 
@@ -43,7 +43,8 @@ def an_application_gets_a_key_in_the_buckets_account(world):
     page.keyboard.press("Escape")
     world.check(page, "access-secret")
     backup = take_key(page, store)
-    equal([put(backup, "lake", "in*/a"), put(backup, "lake", "inbox/a"), put(backup, "photos")], ["ok", "AccessDenied", "AccessDenied"], "writes")
+    equal([put(backup, "lake", "in*/a"), put(backup, "lake", "inbox/a"), put(backup, "photos")],
+          ["ok", "AccessDenied", "AccessDenied"], "writes")
     equal([outcome(backup.s3.list_objects_v2, Bucket="lake", Prefix=prefix) for prefix in ("in*/", "")], ["ok", "AccessDenied"], "listings")
 
     link(page, "Grant access").click()
@@ -65,6 +66,14 @@ def an_application_gets_a_key_in_the_buckets_account(world):
     choose(page, "Enable")
     shows_state(page, "Active")
     equal(put(backup, "lake", "in*/a"), "ok", "an enabled user")
+
+    button(page, "Create access key").click()
+    page.get_by_label("Only one bucket or folder").check()
+    submit(page, {"Expires": "In 1 day", "Bucket": "lake", "Access level": "Read only"})
+    reader = take_key(page, store)
+    equal((outcome(reader.s3.get_object, Bucket="lake", Key="in*/a"), put(reader, "lake", "in*/a")), ("ok", "AccessDenied"), "a reader")
+    choose(page, "Show restriction", f"Actions for {reader.access}")
+    shows(page, "arn:aws:s3:::lake/*")
 
 
 def manage_identities(world, store, owner, page, view):
@@ -219,7 +228,7 @@ def simulate(page, fields, *texts):
 
 
 def the_simulator_shows_the_statement_that_decided(world):
-    store = world.server()
+    store = world.server(disks=1)
     for view, owner in (("access", root_of(store)), ("tenant", new_tenant(store))):
         bucket, iam = f"{view}-lake", owner.iam
         arn = f"arn:aws:s3:::{bucket}"
@@ -232,7 +241,8 @@ def the_simulator_shows_the_statement_that_decided(world):
         iam.attach_user_policy(UserName="analyst", PolicyArn=managed)
         iam.create_group(GroupName="staff")
         iam.add_user_to_group(GroupName="staff", UserName="analyst")
-        iam.put_group_policy(GroupName="staff", PolicyName="own", PolicyDocument=policy(allow("s3:GetBucketAcl"), deny("s3:Delete*", Sid="Keep")))
+        iam.put_group_policy(GroupName="staff", PolicyName="own",
+                             PolicyDocument=policy(allow("s3:GetBucketAcl"), deny("s3:Delete*", Sid="Keep")))
 
         page = world.open(store, f"access/simulator?user=analyst&action=s3:GetObject&resource={arn}/a", keys_of(owner))
         shows(page, '"Sid": "Managed"')
@@ -272,9 +282,14 @@ def an_account_is_created_limited_suspended_and_deleted(world):
     equal([row["name"] for row in store.admin("GET", "accounts")["accounts"]], ["root"], "accounts")
 
 
-def providers_are_managed_with_a_mock_issuer(world):
+def start_issuer(world):
     issuer = world.cleanup.enter_context(MockIssuer())
     world.cleanup.callback(issuer.shutdown)
+    return issuer
+
+
+def providers_are_managed_with_a_mock_issuer(world):
+    issuer = start_issuer(world)
     store, root, page = open_as_root(world, "access/providers?create=1")
 
     def stored():
@@ -299,8 +314,8 @@ def providers_are_managed_with_a_mock_issuer(world):
     finish(page, {"Name": "job", "Who may assume the role": "A workload with an OpenID Connect token", "Identity provider": "company",
                   "Subject": "nightly"})
     role = {"RoleArn": store.admin("GET", "roles/show", query="name=job")["arn"], "RoleSessionName": "job"}
-    equal([outcome(root.sts.assume_role_with_web_identity, **role, WebIdentityToken=issuer.token(sub=subject)) for subject in ("nightly", "other")],
-          ["ok", "AccessDenied"], "the role trusts one subject")
+    equal([outcome(root.sts.assume_role_with_web_identity, **role, WebIdentityToken=issuer.token(sub=subject))
+           for subject in ("nightly", "other")], ["ok", "AccessDenied"], "the role trusts one subject")
     world.go(page, "access/providers/company")
     act(page, "Detach readonly")
     act_from_menu(page, "Disable")
@@ -384,7 +399,7 @@ def a_tenant_sees_locked_versions_before_a_kms_key_goes(world):
 
 
 def an_operator_who_may_only_read_is_offered_no_change(world):
-    store = world.server()
+    store = world.server(disks=1)
     new_tenant(store)
     new_user(store, "n" * 64, account="research", policy="readwrite")
     page = world.open(store, "access", keys_of(new_user(store, "on-call", account="root", policy="cairn/OnCall")))
@@ -439,10 +454,28 @@ def users_make_and_revoke_their_own_keys(world):
     shows(page, "You signed in with this key")
 
 
+def a_user_of_a_mock_issuer_makes_a_key_that_expires(world):
+    store = world.server(disks=1)
+    root_of(store).s3.create_bucket(Bucket="lake")
+    store.admin("POST", "policies", {"name": "own-keys", "policy": policy(allow("cairn:OwnKeyWrite"))})
+    store.admin("POST", "idps", {"name": "company", "type": "oidc", "settings": {
+        "url": start_issuer(world).url, "client-id": CLIENT, "console-client": CLIENT, "policy": "readwrite,own-keys", "key-days": "10"}})
+    page = world.visit(f"{store.console_url}#/keys")
+    button(page, "Continue with company").click()
+    button(page, "Create access key").click()
+    submit(page, {"Expires": "In 10 days, the longest allowed"})
+    key = take_key(page, store)
+    equal(put(key, "lake"), "ok", "the key")
+    shows(page, "in 10 days")
+    act_from_menu(page, "Revoke", menu=f"Actions for {key.access}")
+    equal(put(key, "lake"), "InvalidAccessKeyId", "a revoked key")
+
+
 if __name__ == "__main__":
     run_cases("console_access", [
         an_application_gets_a_key_in_the_buckets_account, an_operator_manages_identities, a_tenant_manages_identities,
         two_operators_edit_one_policy, two_administrators_of_a_tenant_edit_one_policy, the_simulator_shows_the_statement_that_decided,
         an_account_is_created_limited_suspended_and_deleted, providers_are_managed_with_a_mock_issuer,
         an_operator_sees_locked_versions_before_a_kms_key_goes, a_tenant_sees_locked_versions_before_a_kms_key_goes,
-        an_operator_who_may_only_read_is_offered_no_change, users_make_and_revoke_their_own_keys])
+        an_operator_who_may_only_read_is_offered_no_change, users_make_and_revoke_their_own_keys,
+        a_user_of_a_mock_issuer_makes_a_key_that_expires])

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { useLoad } from "../../lib";
-import { CopyButton, FormDialog, Icon, Loaded, Menu, type MenuItem, Name, type Option, Select, TextField } from "../../ui";
+import { CopyButton, FormDialog, Loaded, Menu, type MenuItem, Name, type Option, Select, TextField } from "../../ui";
 import { listAccounts } from "./data/accounts";
 import { directory } from "./data/directory";
 import { type Policy, policyName, shortName } from "./data/model";
@@ -110,7 +110,6 @@ export function ActionsMenu({ items }: { items: (MenuItem | false)[] }) {
   return (
     <Menu variant="secondary" items={items}>
       Actions
-      <Icon name="chevron-down" />
     </Menu>
   );
 }
