@@ -387,8 +387,11 @@ static unsigned document_take(struct service_context *process, struct slice buck
     if (status == 200 && call.op.buckets.count == 0) {
         status = refuse(e, "the bucket", bucket, "does not exist");
     } else if (status == 200) {
-        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
-            call.op.buckets.buckets[0].id, { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY }, value == NULL } };
+        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
+                                              .document_put = {
+                                                  .bucket_id = call.op.buckets.buckets[0].id,
+                                                  .document = { name.data[0], slice_skip(name, 1), value != NULL ? *value : SLICE_EMPTY },
+                                                  .remove = value == NULL } };
         status = mirror_propose(process, &command, e);
     }
     return status;
