@@ -150,6 +150,7 @@ static void answer_send(struct request *r, struct transform_run *run)
         return;
     }
     run->writing = true;
+    request_meter_progress(r);
     http_body_write(r->http, &(struct http_part){ slice_of(run->unsent.bytes.data, bytes), run->unsent.buffer }, 1, on_written, r);
     run->unsent.bytes = slice_skip(run->unsent.bytes, bytes);
     if (run->unsent.bytes.len == 0) {

@@ -48,8 +48,6 @@ void gateway_account(struct gateway *gateway, const struct gateway_access *acces
     }
     count(&counters->latency_us_sum, access->duration_us);
     count(&counters->latency[latency_bucket(access->duration_us)], 1);
-    count(&gateway->received_bytes, access->received_bytes);
-    count(&gateway->sent_bytes, access->sent_bytes);
     (void)atomic_fetch_sub(&gateway->active, 1);
 }
 

@@ -5,6 +5,8 @@
 #include "gateway/request/handler_request.h"
 #include "gateway/request/object/upload_target.h"
 
+#define PROGRESS_BYTES_MIN (64U << 10) /* all loops share the totals, so small requests write them only once */
+
 struct meter_load {
     struct enc filters;
     char marker[META_DOCUMENT_NAME_MAX];
@@ -159,10 +161,27 @@ static enum metered_kind kind_of(const struct request *r)
                                                : METERED_OTHER;
 }
 
+static void totals_add(struct request *r, uint64_t sent_bytes)
+{
+    (void)atomic_fetch_add_explicit(&r->gateway->received_bytes, r->body.seen_bytes - r->meter.received_bytes, memory_order_relaxed);
+    (void)atomic_fetch_add_explicit(&r->gateway->sent_bytes, sent_bytes - r->meter.sent_bytes, memory_order_relaxed);
+    r->meter.received_bytes = r->body.seen_bytes;
+    r->meter.sent_bytes = sent_bytes;
+}
+
+void request_meter_progress(struct request *r)
+{
+    const uint64_t sent_bytes = http_sent_bytes(r->http);
+    if (r->body.seen_bytes + sent_bytes >= r->meter.received_bytes + r->meter.sent_bytes + PROGRESS_BYTES_MIN) {
+        totals_add(r, sent_bytes);
+    }
+}
+
 /* By name: so those count too that were refused before the bucket was looked up. */
 void request_meter_count(struct request *r, uint64_t sent_bytes)
 {
     struct bucket_meters *meters = r->gateway->meters;
+    totals_add(r, sent_bytes);
     if (!bucket_meters_any(meters) || r->s3.bucket.len == 0) {
         return;
     }

@@ -16,12 +16,15 @@ struct meter_load;
 struct request_meter {
     struct slice tags;       /* of its object */
     struct meter_load *load; /* NULL: nothing had to be fetched */
+    uint64_t received_bytes, sent_bytes; /* already in the gateway's totals */
 };
 
 /* r->bucket is known, and r->access has what was found of the object; `next` runs now or later. */
 void request_meter_prepare(struct request *r, void (*next)(struct request *r));
 /* Of the object that it writes, as meta_attributes has them; borrowed until the request ends. */
 void request_meter_tags(struct request *r, struct slice tags);
+/* Adds the bytes of a transfer so far to the gateway's totals, so that a long one does not appear as a spike at its end. */
+void request_meter_progress(struct request *r);
 void request_meter_count(struct request *r, uint64_t sent_bytes);
 
 #endif

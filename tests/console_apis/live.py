@@ -4,10 +4,12 @@
     tests/console_apis/live.py [CASE...]
 """
 import gzip
+import http.client
 import json
 import os
 import random
 import signal
+import socket
 from pathlib import Path
 
 from api_world import Admin, run_cases
@@ -15,10 +17,9 @@ from cluster import BINARY, with_cluster
 from tenant_world import allow, equal, has, policy, until, user
 
 
-def totals(admin):
+def totals(admin, names=("requests", "client_errors", "received_bytes")):
     traffic = admin.call("traffic", seconds=900)
-    return [sum(point[name] for point in traffic["points"]) * traffic["step_seconds"]
-            for name in ("requests", "client_errors", "received_bytes")]
+    return [sum(point[name] for point in traffic["points"]) * traffic["step_seconds"] for name in names]
 
 
 def keys_of(pages):
@@ -60,6 +61,24 @@ def views_of_a_server(world):
     up = world.up(world.dirs(1))
     page = Admin(up.admin_port, up).call("audit")
     equal((page["searched"], page["unaudited"], page["next"]), (0, ["server"], None), "without an audit file")
+
+
+def bytes_count_during_a_transfer(world):
+    up, half = world.up(world.dirs(1)), bytes(32 << 20)
+    admin, s3 = Admin(up.admin_port, up), up.s3()
+    s3.make_bucket("shop")
+    connection = http.client.HTTPConnection("127.0.0.1", up.port, timeout=120)
+    connection.request("PUT", s3.presign("PUT", "/shop/large", 600), half, {"Content-Length": 2 * len(half)})
+    until("a part of the upload is counted", lambda: totals(admin, ["received_bytes"]) > [0])
+    connection.send(half)
+    equal(connection.getresponse().read(), b"", "the response to the upload")
+    connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 << 10)
+    connection.request("GET", s3.presign("GET", "/shop/large", 600))
+    response = connection.getresponse()
+    response.read(len(half))
+    until("a part of the download is counted", lambda: totals(admin, ["sent_bytes"]) > [0])
+    equal((totals(admin, ["requests"]), len(response.read())), ([2], len(half)), "finished requests, and the rest of the download")
+    until("every byte is counted once", lambda: totals(admin, ["received_bytes", "sent_bytes"]) == [2 * len(half)] * 2)
 
 
 def a_search_crosses_pieces_and_rotations(world):
@@ -114,4 +133,4 @@ def views_of_a_cluster(world):
 
 
 if __name__ == "__main__":
-    run_cases("live", [views_of_a_server, a_search_crosses_pieces_and_rotations, views_of_a_cluster])
+    run_cases("live", [views_of_a_server, bytes_count_during_a_transfer, a_search_crosses_pieces_and_rotations, views_of_a_cluster])

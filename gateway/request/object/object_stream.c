@@ -81,6 +81,7 @@ static void stream_write(struct object_stream *stream, const struct http_part *p
 {
     const bool is_first = !stream->started;
     stream->started = stream->writing = true;
+    request_meter_progress(stream->request);
     if (stream->section != NULL) {
         section_write(stream, parts, count, is_first);
         return;

@@ -358,6 +358,7 @@ static enum s3_error payload_take(struct request *r, struct slice payload)
                        NULL);
     }
     body->seen_bytes += payload.len;
+    request_meter_progress(r);
     if (body->md5_feed == NULL && !body->is_opaque) {
         md5_stream_update(&body->md5_stream, payload);
     }
