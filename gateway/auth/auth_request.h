@@ -30,6 +30,7 @@
 
 struct auth_identity {
     const char *service; /* set by the caller: what the request is signed for (static), or NULL */
+    uint64_t as_of_ms;   /* likewise: the time at which a session must not have expired; 0: now */
     char secret[AUTH_SECRET_BYTES_MAX];
     size_t secret_len;
     struct principal *principal; /* whose key it is */

@@ -244,9 +244,10 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     struct identity_login found;
     const char *service = ret_identity->service;
     const uint64_t wall_ms = env_wall_ms(directory->config.env);
+    const uint64_t as_of_ms = ret_identity->as_of_ms != 0 ? ret_identity->as_of_ms : wall_ms;
     (void)pthread_mutex_lock(&directory->lock);
     const uint64_t misses = identity_set_misses(set);
-    const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, wall_ms, &found)
+    const enum login_outcome outcome = token != NULL ? identity_login_session(set, access_key, *token, as_of_ms, &found)
                                                      : identity_login_key(set, access_key, wall_ms, &found);
     if (outcome == LOGIN_OK) {
         identity_fill(found.secret_key, found.principal, ret_identity);

@@ -9,21 +9,31 @@ import os
 import random
 import re
 import socket
+import subprocess
+import sys
 import zipfile
+from pathlib import Path
 
 from api_world import Admin, run_cases
+from iam_world import Caller
 from s3http import quote
 from tenant_world import allow, deny, equal, has, link, member, policy, root_of, true, two_tenants, unsigned, until, versioned
+
+TESTS = Path(__file__).resolve().parents[1]
+sys.path.append(str(TESTS / "console"))
+
+from console_client import Console  # noqa: E402
 
 REPORT = "CAIRN-ERRORS.txt"
 LARGE = bytes(range(256)) * (128 << 10)  # 32 MiB: more than the sockets can buffer
 
 
 def begin(caller, prefix=""):
+    query = f"cairn-archive=&prefix={quote(prefix)}" + (f"&X-Amz-Security-Token={quote(caller.token)}" if caller.token else "")
     connection = http.client.HTTPConnection("127.0.0.1", caller.port, timeout=120)
     connection.connect()
     connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 << 10)
-    connection.request("GET", link(caller).presign("GET", "/shop", 600, query=f"cairn-archive=&prefix={quote(prefix)}"))
+    connection.request("GET", link(caller).presign("GET", "/shop", 600, query=query))
     return connection.getresponse()
 
 
@@ -46,6 +56,12 @@ def is_cut(response):
     except ConnectionResetError:
         return True
     return False
+
+
+def await_renewal(up):
+    admin = Admin(up.admin_port, up)
+    steps = len(admin.call("traffic", seconds=900)["points"])
+    until("the rights are due for renewal by the server's clock", lambda: len(admin.call("traffic", seconds=900)["points"]) >= steps + 2)
 
 
 def a_folder_comes_back_whole(world):
@@ -126,14 +142,35 @@ def changes_during_a_download(world):
     acme.s3.delete_object(Bucket="shop", Key="b")
     acme.iam.put_user_policy(UserName="narrowed", PolicyName="less", PolicyDocument=policy(deny("s3:GetObject")))
     acme.iam.put_user_policy(UserName="revoked", PolicyName="less", PolicyDocument=policy(deny("s3:*")))
-    admin = Admin(up.admin_port, up)
-    steps = len(admin.call("traffic", seconds=900)["points"])
-    until("the rights are due for renewal by the server's clock", lambda: len(admin.call("traffic", seconds=900)["points"]) >= steps + 2)
+    await_renewal(up)
     equal(refusals(entries(narrowed)), {"b": "NoSuchKey", "c": "AccessDenied"}, "the report")
     true(is_cut(revoked), "the download of a caller without rights")
     interrupted = begin(acme)
     equal(up.stop(), 0, "exit status")
     true(is_cut(interrupted), "a download during a stop")
+
+
+def a_download_lasts_as_long_as_its_sign_in(world):
+    library, later = Path(world.base, "clock_shift.so"), Path(world.base, "later")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, TESTS / "chaos/clock_shift.c"], check=True)
+    for hours in (2, 13):
+        up = world.up([world.dir(f"after{hours}")],
+                      env={"LD_PRELOAD": str(library), "CLOCK_SHIFT_S": str(hours * 3600), "CLOCK_SHIFT_FILE": str(later)})
+        root = root_of(up)
+        root.s3.create_bucket(Bucket="shop")
+        for key, body in (("a", LARGE), ("b", b"b")):
+            root.s3.put_object(Bucket="shop", Key=key, Body=body)
+        console = Console(f"http://127.0.0.1:{up.admin_port}/", {"access_key": up.access, "secret_key": up.secret})
+        sessions = [console.session(), console.session()]
+        from_sts = begin(root.session(root.sts.get_session_token()))
+        signed_in, signed_out = (begin(Caller(up.port, {**one.keys, "SessionToken": one.keys["session_token"]})) for one in sessions)
+        sessions[1].call("SignOut")
+        await_renewal(up)
+        later.touch()
+        equal([(response.status, is_cut(response)) for response in (from_sts, signed_out)], [(200, True)] * 2, "the other downloads")
+        true(is_cut(signed_in) if hours > 12 else list(entries(signed_in)) == ["shop/a", "shop/b"], f"the download after {hours} hours")
+        equal(up.stop(), 0, "exit status")
+        later.unlink()
 
 
 def a_rate_slows_it_down(world):
@@ -190,4 +227,4 @@ def beyond_four_gibibytes(world):
 if __name__ == "__main__":
     run_cases("archives", [a_folder_comes_back_whole, names_stay_inside_the_folder, each_object_is_authorized,
                            a_listing_url_does_not_open_an_archive, changes_during_a_download, a_rate_slows_it_down, damage_is_never_hidden,
-                           beyond_four_gibibytes])
+                           a_download_lasts_as_long_as_its_sign_in, beyond_four_gibibytes])

@@ -1,6 +1,7 @@
 #include "gateway/request/access/access_renewal.h"
 
 #include "common/base/mem.h"
+#include "gateway/access/session_token.h"
 #include "gateway/request/gateway_state.h"
 
 #define PERIOD_NS   UINT64_C(1000000000)
@@ -28,11 +29,23 @@ static void on_refreshed(void *data, enum errc status)
     (void)status; /* the next try finds out */
 }
 
+/*
+ * The console renews its keys every hour, but cannot hand the new ones to a download. So the request lasts as long as its keys could have
+ * been renewed. A sign-out or a revocation still ends it.
+ */
+static uint64_t session_as_of_ms(const struct request *r)
+{
+    const struct session_token *session = r->auth.principal->session;
+    const uint64_t wall_ms = env_wall_ms(request_config(r)->env);
+    const bool is_renewable = session != NULL && session->use == SESSION_FOR_CONSOLE && wall_ms < session->ends_ms;
+    return is_renewable && wall_ms >= session->expires_ms ? session->expires_ms - 1 : wall_ms;
+}
+
 /* With KEPT, *ret_principal is a reference to what the request's key stands for now. */
 static enum renewal_verdict caller_find(struct request *r, struct principal **ret_principal)
 {
     const struct auth_identities *identities = &request_config(r)->identities;
-    struct auth_identity identity = { .refusal = S3_ERROR_NONE };
+    struct auth_identity identity = { .as_of_ms = session_as_of_ms(r), .refusal = S3_ERROR_NONE };
     struct slice token = SLICE_EMPTY;
     if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS) {
         *ret_principal = principal_anonymous();
