@@ -184,12 +184,20 @@ static void on_renewed(struct request *r, enum renewal_verdict verdict)
     }
 }
 
+/* A path may have been bound since the request began. The gateway renews its list every second. */
+static bool knows_transforms(const struct request *r)
+{
+    return leased_cache_state(&r->gateway->transforms.cache, env_now_ns(request_config(r)->env)) != LEASED_EXPIRED;
+}
+
 static void object_next(struct archive *archive)
 {
     if (archive->counted_bytes > DIRECTORY_EXEMPT_BYTES && atomic_load(&directories_bytes) > DIRECTORIES_BYTES_MAX) {
         archive_cut(archive, "the archives that are being downloaded have too many objects together");
     } else if (access_renewal_is_due(&archive->renewal)) {
         access_renewal_start(&archive->renewal);
+    } else if (!knows_transforms(archive->request)) {
+        archive_pause(archive);
     } else {
         archive->entry_at = archive->request->out.len;
         inner_get_start(archive->request, current_key(archive), archive->caller);
