@@ -151,7 +151,7 @@ static struct meta_command rules_command(unsigned edition, struct meta_subscript
     event_filter_encode(bytes, &(struct event_filter){ .count = 1, .rules = &rule });
     *subscription = (struct meta_subscription){ slice_str("t"), enc_slice(bytes) };
     return (struct meta_command){ .type = META_CMD_NOTIFICATION_PUT,
-                                  .notification_put = { w->c.bucket, slice_str("<x/>"), true, 1, subscription } };
+                                  .notification_put = { w->c.bucket, slice_str("<x/>"), true, 1, subscription, SLICE_EMPTY } };
 }
 
 static void written(struct meta_op *op)

@@ -65,8 +65,9 @@ static void fill(struct cluster_sim *c, unsigned objects)
 {
     static const char *const prefixes[] = { "keep", "late", "tmp" };
     const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { c->bucket, { .enabled = true } } };
-    const struct meta_command document = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
-        c->bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str(rules) }, false } };
+    const struct meta_command document = { .type = META_CMD_DOCUMENT_PUT,
+                                           .document_put = {
+                                               c->bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str(rules) }, false, SLICE_EMPTY } };
     struct meta_result result;
     cluster_sim_keep_versions(c);
     cluster_sim_command(c, &lock, &result);

@@ -95,8 +95,9 @@ static void metrics_of_an_access_point(void **state)
     struct enc metrics = ENC_INIT;
     expect("PUT", "/bucket", NULL, NULL, 200, NULL);
     expect("PUT", "/bucket?metrics&id=a", NULL, text, 501, "<Code>NotImplemented</Code>");
-    world_command(&(struct meta_command){ .type = META_CMD_DOCUMENT_PUT,
-                                          .document_put = { bucket_id(), { META_DOC_METRICS, slice_str("a"), slice_str(text) }, false } });
+    world_command(&(struct meta_command){
+        .type = META_CMD_DOCUMENT_PUT,
+        .document_put = { bucket_id(), { META_DOC_METRICS, slice_str("a"), slice_str(text) }, false, SLICE_EMPTY } });
     expect("GET", "/bucket?metrics&id=a", NULL, NULL, 200, text);
     expect("GET", "/bucket?metrics", NULL, NULL, 200, "<AccessPointArn>");
     expect("PUT", "/bucket/k", NULL, "x", 200, NULL);

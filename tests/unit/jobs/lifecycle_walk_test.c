@@ -238,8 +238,9 @@ static void world_open(struct world *w, uint64_t seed)
     w->bucket = fixture_bucket(&w->f, "bucket", META_VERSIONING_ENABLED);
     const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { w->bucket, { .enabled = true } } };
     assert_int_equal(fixture_apply(&w->f, &lock).outcome, META_OK);
-    const struct meta_command rules = { .type = META_CMD_DOCUMENT_PUT, .document_put = {
-        w->bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false } };
+    const struct meta_command rules = { .type = META_CMD_DOCUMENT_PUT,
+                                        .document_put = {
+                                            w->bucket, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false, SLICE_EMPTY } };
     assert_int_equal(fixture_apply(&w->f, &rules).outcome, META_OK);
     w->generation = fixture_bucket_get(&w->f, w->bucket).revision;
     w->days = 1 + below(w, 5);

@@ -11,14 +11,14 @@
 static struct meta_result put(struct fixture *f, uint64_t bucket, uint8_t kind, const char *name, const char *value)
 {
     const struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT,
-                                      .document_put = { bucket, { kind, slice_str(name), slice_str(value) }, false } };
+                                      .document_put = { bucket, { kind, slice_str(name), slice_str(value) }, false, SLICE_EMPTY } };
     return fixture_apply(f, &cmd);
 }
 
 static struct meta_result drop(struct fixture *f, uint64_t bucket, uint8_t kind, const char *name)
 {
     const struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT,
-                                      .document_put = { bucket, { kind, slice_str(name), SLICE_EMPTY }, true } };
+                                      .document_put = { bucket, { kind, slice_str(name), SLICE_EMPTY }, true, SLICE_EMPTY } };
     return fixture_apply(f, &cmd);
 }
 

@@ -137,8 +137,9 @@ static void transitions_of_level_4_sleep_until_they_are_begun(void **state)
     fixture_open(&f);
     fixture_level(&f, 4);
     uint64_t b = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
-    const struct meta_command rules = { .type = META_CMD_DOCUMENT_PUT,
-                                        .document_put = { b, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false } };
+    const struct meta_command rules = {
+        .type = META_CMD_DOCUMENT_PUT, .document_put = { b, { META_DOC_LIFECYCLE, SLICE_EMPTY, slice_str("rules") }, false, SLICE_EMPTY }
+    };
     const struct meta_command begin = { .type = META_CMD_JOB_PUT,
                                         .job_put = { META_JOB_BEGIN, { META_JOB_LIFECYCLE, b, 0, SLICE_EMPTY } } };
     assert_int_equal(fixture_apply(&f, &rules).outcome, META_OK);
@@ -155,7 +156,8 @@ static void transitions_of_level_4_sleep_until_they_are_begun(void **state)
 static void inventory_put(struct fixture *f, uint64_t bucket, const char *name, bool remove)
 {
     const struct meta_command cmd = { .type = META_CMD_DOCUMENT_PUT,
-                                      .document_put = { bucket, { META_DOC_INVENTORY, slice_str(name), slice_str("text") }, remove } };
+                                      .document_put = {
+                                          bucket, { META_DOC_INVENTORY, slice_str(name), slice_str("text") }, remove, SLICE_EMPTY } };
     assert_int_equal(fixture_apply(f, &cmd).outcome, META_OK);
 }
 

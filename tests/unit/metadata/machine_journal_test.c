@@ -68,7 +68,8 @@ static void what_is_refused_or_repeated_leaves_no_change(void **state)
     (void)fixture_apply(&f, &(struct meta_command){ .type = META_CMD_QUOTA_PUT, .quota_put.quota = quota });
     assert_int_equal(fixture_put(&f, b, "more", "12345").outcome, META_QUOTA);
     assert_int_equal(changes(&f, b, "r").count, 1);
-    const struct meta_command mark = { .type = META_CMD_DOCUMENT_PUT, .document_put = { b, { .kind = META_DOC_JOURNAL }, true } };
+    const struct meta_command mark = { .type = META_CMD_DOCUMENT_PUT,
+                                       .document_put = { b, { .kind = META_DOC_JOURNAL }, true, SLICE_EMPTY } };
     assert_int_equal(fixture_apply(&f, &mark).outcome, META_INVALID);
     fixture_close(&f);
 }

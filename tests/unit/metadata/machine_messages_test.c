@@ -81,7 +81,7 @@ static void level_two_commands(void **state)
         { .type = META_CMD_BUCKET_DELETE, .bucket_delete = { text("b"), 7 } },
         { .type = META_CMD_BUCKET_VERSIONING, .bucket_versioning = { text("b"), 2, 7 } },
         { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { 7, { true, META_LOCK_GOVERNANCE, 0, 3, 0, 0 } } },
-        { .type = META_CMD_DOCUMENT_PUT, .document_put = { 7, { META_DOC_METRICS, text("id"), text("value") }, true } },
+        { .type = META_CMD_DOCUMENT_PUT, .document_put = { 7, { META_DOC_METRICS, text("id"), text("value") }, true, SLICE_EMPTY } },
         { .type = META_CMD_VERSION_SET, .version_set = { 7, text("k"), true, { 1, 2, false }, 15, true, attributes } },
         { .type = META_CMD_OBJECT_PUT, .object_put = { .bucket_id = 7, .key = text("k"), .row = row(), .attributes = attributes } },
         { .type = META_CMD_OBJECT_ADOPT, .object_put = { .bucket_id = 7, .key = text("k"), .row = row(), .attributes = attributes } },
