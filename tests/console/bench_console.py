@@ -19,7 +19,7 @@ from server import binary
 
 sys.path.append(str(ROOT / "tools/bench"))
 
-import document  # noqa: E402
+import document
 
 TAB_MB_MAX = 500
 STALL_MS = 100
@@ -62,7 +62,8 @@ class Watch:
 
     def sample(self):
         processes = self.devtools.send("SystemInfo.getProcessInfo")["processInfo"]
-        self.tab_mb = max(megabytes(each["id"], "status", "VmHWM") for each in processes if each["type"] == "renderer")
+        peaks = [megabytes(each["id"], "status", "VmHWM") for each in processes if each["type"] == "renderer"]
+        self.tab_mb = max(self.tab_mb, *peaks)  # The kernel's mark can be reset while Chromium runs.
         self.browser_mb = max(self.browser_mb, sum(megabytes(each["id"], "smaps_rollup", "Pss") for each in processes))
         true(self.tab_mb > 0, "the tab's memory can be read")
 

@@ -21,6 +21,12 @@ MOCK_MILLION = """() => {
         return new Response(`<Page><IsTruncated>${first < 999000}</IsTruncated>${Array.from({length: 1000}, row).join("")}</Page>`);
     };
 }"""
+SCROLL_ROWS = """async (list, count) => {
+    for (let row = 0; row < count; row += 4) {
+        list.scrollTop += 4 * list.querySelector("tbody tr").offsetHeight;
+        await new Promise(requestAnimationFrame);
+    }
+}"""
 
 
 def downloaded(page, start):
@@ -174,6 +180,12 @@ def every_row_of_a_mock_million_can_be_reached(world):
     page.mouse.wheel(0, 100)
     until("the wheel moves the rows pixel for pixel", lambda: abs(middle.bounding_box()["y"] - before + 100) <= 1)
     true(names(page).count() < 50, "only the rows near the view are drawn")
+
+    page.locator(".files-scroller").evaluate(SCROLL_ROWS, 400)
+    devtools = page.context.new_cdp_session(page)
+    devtools.send("HeapProfiler.collectGarbage")
+    nodes = devtools.send("Memory.getDOMCounters")["nodes"]
+    true(nodes < 4000, f"rows that left the view are freed: {nodes} nodes remain, and a row has 20")
 
 
 def versions_and_deleted_files_are_restored(world):

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { classes, formatBytes, useLatest, visibleText } from "../../../lib";
+import { classes, formatBytes, visibleText } from "../../../lib";
 import { Badge, Icon, type IconName, Menu, type MenuItem, Name, Time } from "../../../ui";
 import { nameBelow } from "../keys";
 import type { Entry } from "../objects";
@@ -60,6 +60,7 @@ interface CellsProps {
   onToggle: (isRange: boolean) => void;
 }
 
+/** Do not memoize this. Reused nodes link each render to the next, which keeps every row that was ever drawn in memory. */
 function Cells({ entry, table, tabIndex, onToggle }: CellsProps) {
   const { selection } = table;
   const name = nameBelow(table.prefix, entry.key);
@@ -93,12 +94,6 @@ function Cells({ entry, table, tabIndex, onToggle }: CellsProps) {
       </td>
     </>
   );
-}
-
-/** Scrolling draws only the rows that come into view. */
-function SteadyCells({ entry, table, tabIndex, onToggle }: CellsProps) {
-  const toggle = useLatest(onToggle);
-  return useMemo(() => <Cells {...{ entry, table, tabIndex }} onToggle={toggle} />, [entry, table, tabIndex, toggle]);
 }
 
 /** Arrow keys move between rows. Only one row takes part in the tab order, so that Tab can leave a list of any length. */
@@ -182,7 +177,7 @@ export function FileTable(props: TableProps) {
                 onFocusIn={() => focus.setRow(row)}
               >
                 {entry ? (
-                  <SteadyCells
+                  <Cells
                     entry={entry}
                     table={props}
                     tabIndex={row === focus.active ? 0 : -1}

@@ -6,7 +6,9 @@ import { HEIGHT_PX_MAX, rescale } from "./scroll-scale";
 
 export const ROW_PX = 44;
 export const HEADER_PX = 36;
-const SPARE_ROWS = 8;
+const SPARE_ROWS = 4;
+/** The drawn rows change in steps, so that most frames need no drawing. */
+const STEP_ROWS = 4;
 /** Only the scroll bar moves this far between two frames. */
 const JUMP_PX = 4000;
 const REST_MS = 200;
@@ -23,7 +25,7 @@ export function useVirtualRows(count: number) {
 
   const draw = (offset: number, top: number) => {
     Object.assign(at, { offset, top });
-    setTopRow(Math.max(0, Math.floor(offset / ROW_PX)));
+    setTopRow(Math.max(0, Math.floor(offset / ROW_PX / STEP_ROWS) * STEP_ROWS));
     setShift(Math.round(offset - top));
   };
   const moveTo = useLatest((wanted: number) => {
@@ -58,7 +60,7 @@ export function useVirtualRows(count: number) {
     topRow,
     pageRows,
     first: Math.max(0, Math.min(topRow, count) - SPARE_ROWS),
-    end: Math.min(count, topRow + pageRows + SPARE_ROWS),
+    end: Math.min(count, topRow + pageRows + STEP_ROWS + SPARE_ROWS),
     topOf: (row: number) => row * ROW_PX - shift,
     reveal: (row: number) => moveTo(Math.min(row * ROW_PX, Math.max(at.offset, (row + 1) * ROW_PX - viewPx))),
   };
