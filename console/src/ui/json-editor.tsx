@@ -1,26 +1,12 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError } from "../api/errors";
-import { asError, sentence, useLoad, useUnsaved } from "../lib";
+import { jsonProblem, prettyJson, useLoad, useUnsaved } from "../lib";
 import { Button } from "./button";
 import { TextArea } from "./fields";
 import { Form } from "./form";
 import { Loaded, Notice } from "./states";
 import { toast } from "./toast";
-
-/** Text that is not JSON is returned as it is. */
-export function prettyJson(text: string): string {
-  return jsonProblem(text) ? text : JSON.stringify(JSON.parse(text), null, 2);
-}
-
-export function jsonProblem(text: string): string | undefined {
-  try {
-    JSON.parse(text);
-    return undefined;
-  } catch (thrown) {
-    return `This is not valid JSON. ${sentence(asError(thrown).message)}`;
-  }
-}
 
 interface JsonFieldProps {
   label: string;

@@ -1,5 +1,7 @@
 // A bucket's documents as JSON, in the shape that the AWS CLI uses, so that examples from elsewhere can be pasted.
+
 import { buildXml, parseXml, type XmlElement, type XmlValue } from "../../../api/xml";
+import { jsonProblem } from "../../../lib/json";
 
 /** A document that does not exist is {}. */
 export interface Format<T> {
@@ -21,6 +23,8 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 export function parseObject<T>(text: string): T {
+  const problem = text.trim() && jsonProblem(text);
+  if (problem) throw new Error(problem);
   const value: unknown = JSON.parse(text.trim() || "{}");
   if (!isObject(value)) throw new Error("The text must be a JSON object, in curly brackets.");
   return value as T;
