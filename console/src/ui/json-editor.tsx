@@ -74,7 +74,10 @@ function Editor({ initial, read, write, readOnly, onSaved, ...field }: JsonEdito
       throw thrown;
     }
     // The server may normalize the document, and a new policy may forbid reading it back.
-    adopt(prettyJson((await read().catch(() => ({ text }))).text));
+    const saved = prettyJson((await read().catch(() => ({ text }))).text);
+    setBaseText(saved);
+    setText((latest) => (latest === text ? saved : latest)); // The user may have gone on typing.
+    setConflict(false);
     toast("Your changes were saved.");
     onSaved?.();
   };
