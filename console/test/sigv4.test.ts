@@ -53,3 +53,7 @@ property(
   },
   1,
 );
+
+test("a bucket's name cannot reach an object", () => {
+  assert.throws(() => objectPath("photos/report.pdf"), /slash/);
+});

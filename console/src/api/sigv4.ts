@@ -51,6 +51,8 @@ export function encodeQuery(query: Query): string {
 
 /** Browsers resolve "." and ".." in a path, and proxies merge slashes. Both would reach another object, so such slashes are encoded. */
 export function objectPath(bucket = "", key = ""): string {
+  // The name can come from a link. With a slash, a request for the bucket would reach one of its objects.
+  if (bucket.includes("/")) throw new Error("A bucket's name cannot contain a slash.");
   const segments = (key ? [bucket, ...key.split("/")] : [bucket]).map(uriEncode);
   const isFragile = segments.some((segment) => segment === "." || segment === "..") || segments.slice(0, -1).includes("");
   return `/${segments.join(isFragile ? "%2F" : "/")}`;
