@@ -35,19 +35,11 @@ export function confirm(question: Question): Promise<boolean> {
 
 function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, wide, action, answer }: OpenQuestion) {
   const [typed, setTyped] = useState("");
-  const [isRunning, setRunning] = useState(false);
   const word = visibleText(typeToConfirm);
   const submit = async () => {
-    setRunning(true);
-    try {
-      await action?.();
-    } finally {
-      setRunning(false);
-    }
+    await action?.();
     answer(true);
   };
-  // An action that has started cannot be called back, so Cancel is not offered then.
-  const cancel = isRunning ? undefined : () => answer(false);
   return (
     <FormDialog
       title={title}
@@ -56,7 +48,8 @@ function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = 
       wide={wide}
       disabled={typed !== word}
       onSubmit={submit}
-      onClose={cancel}
+      mustFinish
+      onClose={() => answer(false)}
     >
       <div>{typeof loss === "string" ? visibleText(loss) : loss}</div>
       {word && <TextField label={`Type “${word}” to confirm`} value={typed} onChange={setTyped} />}

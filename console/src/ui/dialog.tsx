@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../lib";
 import { Button } from "./button";
 import { Form, type FormProps } from "./form";
@@ -84,11 +84,26 @@ export function Drawer({ children, ...props }: DialogProps) {
   );
 }
 
+interface FormDialogProps extends Omit<DialogProps, "footer">, FormProps {
+  /** It cannot be dismissed while onSubmit runs. Use it if the result, such as a secret key, must not be missed. */
+  mustFinish?: boolean;
+}
+
 /** It does not close by itself: onSubmit closes it, or shows the next step. */
-export function FormDialog({ title, description, onClose, wide, ...form }: Omit<DialogProps, "footer"> & FormProps) {
+export function FormDialog({ title, description, onClose, wide, mustFinish = false, onSubmit, ...form }: FormDialogProps) {
+  const [isHeld, setHeld] = useState(false);
+  const close = isHeld ? undefined : onClose;
+  const submit = async () => {
+    setHeld(mustFinish);
+    try {
+      await onSubmit();
+    } finally {
+      setHeld(false);
+    }
+  };
   return (
-    <Modal kind="dialog" {...{ title, description, onClose, wide }}>
-      <Form onCancel={onClose} {...form} />
+    <Modal kind="dialog" onClose={close} {...{ title, description, wide }}>
+      <Form onCancel={close} onSubmit={submit} {...form} />
     </Modal>
   );
 }

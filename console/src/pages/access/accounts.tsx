@@ -20,6 +20,7 @@ function CreateAccountDialog() {
   if (pair) return <SecretDialog title={`The administrator's key for ${name}`} pair={pair} onDone={() => showCreated("accounts", name)} />;
   return (
     <FormDialog
+      mustFinish
       title="Create account"
       description="It gets an administrator of the same name, who manages its buckets and users."
       submitLabel="Create account"

@@ -92,6 +92,7 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
     );
   return (
     <FormDialog
+      mustFinish
       title="Create user"
       description="The user gets an access key, for S3 clients and for this console."
       submitLabel="Create user"

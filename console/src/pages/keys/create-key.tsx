@@ -51,6 +51,7 @@ export function CreateKeyDialog({ calls, account, maxSeconds, onCreated, onClose
   if (pair) return <SecretDialog title="The access key is ready" pair={pair} onDone={onClose} />;
   return (
     <FormDialog
+      mustFinish
       title="Create access key"
       description="A key can never do more than its user."
       submitLabel="Create key"

@@ -80,7 +80,6 @@ export function GiveAccess({ onSaved, ...props }: Props & { onSaved: () => void 
   const [name, setName] = useState("");
   const [rights, setRights] = useState(RIGHTS);
   const [user, setUser] = useState<User>();
-  const [isRunning, setRunning] = useState(false);
   const isNew = source === "new";
   const grant = async () => {
     const found = await directory.find(name);
@@ -89,17 +88,14 @@ export function GiveAccess({ onSaved, ...props }: Props & { onSaved: () => void 
     setUser(await (found ? allowUser(bucket, directory, found, rights) : allowNewUser(bucket, directory, name, rights)));
     onSaved();
   };
-  const submit = () => {
-    setRunning(true);
-    return grant().finally(() => setRunning(false));
-  };
   if (user) return <Granted {...props} user={user} rights={rights} />;
   return (
     <FormDialog
+      mustFinish
       title="Give an application access"
       submitLabel={isNew ? "Create keys" : "Give access"}
-      onSubmit={submit}
-      onClose={isRunning ? undefined : onClose}
+      onSubmit={grant}
+      onClose={onClose}
     >
       {directory.mayCreate && (
         <div class="row">
