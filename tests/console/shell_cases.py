@@ -254,6 +254,19 @@ def tabs_share_the_session_and_its_end(world):
     expect_sign_in_page(first)
 
 
+def a_question_does_not_outlive_its_page(world):
+    store = store_with_bucket(world)
+    store.s3().make_bucket("records")
+    page = world.open(store, "buckets/records")
+    world.go(page, "buckets/photos")
+    expect_bucket(page)
+    button(page, "Enable versioning").click()
+    expect(page.get_by_role("dialog")).to_be_visible()
+    page.go_back()
+    expect(page).to_have_title("records · Cairn")
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
 def it_works_over_plain_http_behind_nginx_under_a_path(world):
     store = store_with_bucket(world)
     add_mock_issuer(world, store)
@@ -306,4 +319,5 @@ if __name__ == "__main__":
         keys_sign_in_and_out, ldap_signs_in_with_the_users_own_rights, openid_signs_in_and_again_without_leaving_the_page,
         openid_refuses_a_foreign_answer_and_reports_a_refusal, an_expired_sign_in_loses_no_work, waiting_calls_never_run_as_another_user,
         a_session_is_renewed_despite_a_wrong_clock, a_restarted_gateway_is_waited_for, a_page_that_vanished_in_an_upgrade_asks_for_a_reload,
-        tabs_share_the_session_and_its_end, it_works_over_plain_http_behind_nginx_under_a_path, the_keyboard_and_a_phone_reach_everything])
+        tabs_share_the_session_and_its_end, it_works_over_plain_http_behind_nginx_under_a_path, the_keyboard_and_a_phone_reach_everything,
+        a_question_does_not_outlive_its_page])

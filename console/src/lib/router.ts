@@ -9,6 +9,11 @@ export function useRoute(): Route {
   return parseRoute(useStore(currentHash));
 }
 
+/** Returns the function that stops listening. */
+export function onNavigation(listener: () => void): () => void {
+  return currentHash.subscribe(listener);
+}
+
 /** `target` comes from href(). Unlike a link, this does not ask about unsaved changes. */
 export function navigate(target: string, { replace = false } = {}): void {
   if (replace) history.replaceState(null, "", target);

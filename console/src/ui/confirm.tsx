@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
-import { Store, useStore, visibleText } from "../lib";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { onNavigation, Store, useStore, visibleText } from "../lib";
 import { FormDialog } from "./dialog";
 import { TextField } from "./fields";
 
@@ -36,8 +36,16 @@ export function confirm(question: Question): Promise<boolean> {
 function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, wide, action, answer }: OpenQuestion) {
   const [typed, setTyped] = useState("");
   const word = visibleText(typeToConfirm);
+  const hasStarted = useRef(false);
+  // After the Back button, the question would seem to be about another bucket or user.
+  useLayoutEffect(() => onNavigation(() => hasStarted.current || answer(false)), [answer]);
   const submit = async () => {
-    await action?.();
+    hasStarted.current = true;
+    try {
+      await action?.();
+    } finally {
+      hasStarted.current = false;
+    }
     answer(true);
   };
   return (
