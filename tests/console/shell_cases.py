@@ -267,6 +267,22 @@ def a_question_does_not_outlive_its_page(world):
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
+def signing_out_asks_first_and_leaves_no_secret_in_another_tab(world):
+    store = store_with_bucket(world)
+    first = world.open(store, "keys")
+    first.on("dialog", lambda prompt: prompt.dismiss())
+    button(first, "Create access key").click()
+    button(first, "Create key").click()
+    expect(first.get_by_text("The secret is shown only once")).to_be_visible()
+    second = first.context.new_page()
+    second.goto(store.console_url + "#/buckets/photos/cors?view=json")
+    second.get_by_label("All rules").fill("{}")
+    choose_in_account_menu(second, "Sign out")
+    button(second.get_by_role("dialog", name="Sign out now?"), "Sign out").click()
+    expect_sign_in_page(second)
+    expect_sign_in_page(first)
+
+
 def it_works_over_plain_http_behind_nginx_under_a_path(world):
     store = store_with_bucket(world)
     add_mock_issuer(world, store)
@@ -320,4 +336,4 @@ if __name__ == "__main__":
         openid_refuses_a_foreign_answer_and_reports_a_refusal, an_expired_sign_in_loses_no_work, waiting_calls_never_run_as_another_user,
         a_session_is_renewed_despite_a_wrong_clock, a_restarted_gateway_is_waited_for, a_page_that_vanished_in_an_upgrade_asks_for_a_reload,
         tabs_share_the_session_and_its_end, it_works_over_plain_http_behind_nginx_under_a_path, the_keyboard_and_a_phone_reach_everything,
-        a_question_does_not_outlive_its_page])
+        a_question_does_not_outlive_its_page, signing_out_asks_first_and_leaves_no_secret_in_another_tab])

@@ -1,5 +1,7 @@
 // The life of a sign-in: its storage, its renewal, its end, and its handover to other tabs.
+
 import { basePath, delay, stored } from "../lib/browser";
+import { reloadWithoutAsking } from "../lib/router";
 import { Store } from "../lib/store";
 import { ApiError } from "./errors";
 import { serverNow } from "./http";
@@ -62,11 +64,11 @@ export function beginSession(next: Session): void {
   adopt(next);
 }
 
-/** Reloading drops everything that the pages hold in memory. */
+/** Reloading drops everything that the pages hold in memory. A tab that asked first would go on showing it to the next person. */
 function forgetSession(): void {
   markEnded();
   history.replaceState(null, "", basePath());
-  location.reload();
+  reloadWithoutAsking();
 }
 
 function isRefusal(error: unknown): boolean {

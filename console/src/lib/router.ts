@@ -4,6 +4,7 @@ import { Store, useStore } from "./store";
 
 const currentHash = new Store("");
 let unsavedCount = 0;
+const workChecks = new Set([() => unsavedCount > 0]);
 
 export function useRoute(): Route {
   return parseRoute(useStore(currentHash));
@@ -30,6 +31,20 @@ export function useUnsaved(isUnsaved: boolean): void {
   }, [isUnsaved]);
 }
 
+/** For work that goes on across pages, but ends with the tab or the sign-in. */
+export function guardWork(isUnfinished: () => boolean): void {
+  workChecks.add(isUnfinished);
+}
+
+export function hasUnfinishedWork(): boolean {
+  return [...workChecks].some((isUnfinished) => isUnfinished());
+}
+
+export function reloadWithoutAsking(): void {
+  workChecks.clear();
+  location.reload();
+}
+
 export function startRouter(mayDiscard: () => Promise<boolean>): void {
   currentHash.set(location.hash);
   addEventListener("hashchange", async () => {
@@ -37,6 +52,6 @@ export function startRouter(mayDiscard: () => Promise<boolean>): void {
     else history.pushState(null, "", currentHash.value || "#/");
   });
   addEventListener("beforeunload", (event) => {
-    if (unsavedCount > 0) event.preventDefault();
+    if (hasUnfinishedWork()) event.preventDefault();
   });
 }

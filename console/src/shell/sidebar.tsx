@@ -1,10 +1,10 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { identity, signOut } from "../api/session";
-import { classes, href, useStore } from "../lib";
+import { classes, hasUnfinishedWork, href, useStore } from "../lib";
 import { themeChoice } from "../lib/theme";
 import type { Page } from "../pages/registry";
-import { Button, Icon, Menu, Name } from "../ui";
+import { Button, confirm, Icon, Menu, Name } from "../ui";
 import { Logo } from "./logo";
 
 const THEMES = [
@@ -13,12 +13,22 @@ const THEMES = [
   { choice: "dark", label: "Dark theme", icon: "moon" },
 ] as const;
 
+function askAndSignOut(): Promise<unknown> {
+  if (!hasUnfinishedWork()) return signOut();
+  return confirm({
+    title: "Sign out now?",
+    loss: "Unsaved changes and unfinished uploads will be lost, in all tabs of this console.",
+    confirmLabel: "Sign out",
+    action: signOut,
+  });
+}
+
 function AccountMenu() {
   const chosen = useStore(themeChoice);
   const themes = THEMES.map(({ choice, ...item }) => ({ ...item, checked: choice === chosen, onSelect: () => themeChoice.set(choice) }));
   return (
     <div class="account">
-      <Menu variant="ghost" items={[...themes, "separator", { label: "Sign out", icon: "sign-out", onSelect: signOut }]}>
+      <Menu variant="ghost" items={[...themes, "separator", { label: "Sign out", icon: "sign-out", onSelect: askAndSignOut }]}>
         <span class="visually-hidden">Your account: </span>
         <span class="avatar">
           <Icon name="user" />

@@ -1,6 +1,6 @@
 // The uploads of this tab. They live outside the components, so they go on while the user visits other pages. A finished upload
 // leaves only its count, and the panel is redrawn on a timer and not for each event.
-import { asError, Store } from "../../../lib";
+import { asError, guardWork, Store } from "../../../lib";
 import { toast } from "../../../ui";
 import { baseName } from "../keys";
 import { announceChange, hasStatus } from "../objects";
@@ -121,4 +121,4 @@ export function clearIfFinished(): void {
   relisted.doneCount = 0;
 }
 
-addEventListener("beforeunload", (event) => isUnfinished() && event.preventDefault());
+guardWork(isUnfinished);
