@@ -434,6 +434,22 @@ def grants_match_those_of_the_command(world):
     true("backup" not in [user["name"] for user in store.admin("GET", "users")["users"]], "the unused user is deleted")
 
 
+def a_new_application_can_use_the_buckets_kms_key(world):
+    store = world.server(disks=1)
+    owner = new_user(store, "research", policy="aws/AdministratorAccess")
+    client(store, owner).make_bucket("photos")
+    store.admin("POST", "kms/keys", {"alias": "photos", "account": "research"})
+    write(store, "encryption", "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+          "<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>alias/photos</KMSMasterKeyID>"
+          "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
+    for name, keys in (("backup", store.root_keys), ("gallery", owner)):
+        page = world.open(store, "buckets/photos/access", keys=keys)
+        ask_for_keys(page, name)
+        application = client(store, shown_keys(page))
+        application.put("photos", name, b"encrypted")
+        equal(application.request("GET", f"/photos/{name}").body, b"encrypted", f"the object of {name}")
+
+
 def a_folder_is_made_public(world):
     store = with_bucket(world)
     keys = ("web*/a", "web-private/a")
@@ -526,4 +542,4 @@ if __name__ == "__main__":
     run_cases("console_buckets", [
         buckets_are_created_and_deleted, settings_take_effect, lifecycle_is_previewed_before_it_is_saved, conflicting_edits_lose_no_work,
         replication_shows_its_lag, events_reach_a_new_target, grants_match_those_of_the_command, a_folder_is_made_public,
-        each_user_sees_what_they_may_do])
+        each_user_sees_what_they_may_do, a_new_application_can_use_the_buckets_kms_key])

@@ -1,11 +1,10 @@
 // The form for the usual policy: access to one bucket or folder.
+
 import { useState } from "preact/hooks";
-import { ApiError, s3Xml } from "../../api";
 import { href, useLoad } from "../../lib";
-import { Loading, Notice, Select, TextField, toast } from "../../ui";
+import { Loading, Notice, Select, TextField } from "../../ui";
 import { listOwnedBuckets } from "./data/accounts";
-import { fullAlias, keyStore } from "./data/kms";
-import { ROOT_ACCOUNT } from "./data/model";
+import { bucketKeyArn } from "./data/bucket-key";
 import { type Grant, grantText } from "./data/policy-text";
 
 const LEVELS = [
@@ -23,35 +22,10 @@ export function useGrant(bucket = "") {
 
 export type GrantDraft = ReturnType<typeof useGrant>;
 
-async function bucketKeyName(bucket: string): Promise<string> {
-  try {
-    return (await s3Xml("GET", { bucket, query: { encryption: "" } })).text("Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID");
-  } catch (error) {
-    if (error instanceof ApiError && [403, 404].includes(error.status)) return "";
-    throw error;
-  }
-}
-
-/** A policy must name a key by its ARN, but a bucket may name it by an alias of its own account or of root's. */
-async function bucketKeyArn({ grant, owner }: GrantDraft): Promise<string | undefined> {
-  const name = await bucketKeyName(grant.bucket);
-  if (!name || name.endsWith("aws/s3")) return undefined;
-  if (name.includes(":key/")) return name;
-  const alias = fullAlias(name.slice(name.lastIndexOf(":") + 1));
-  const keys = (
-    await keyStore()
-      .list()
-      .catch(() => [])
-  ).filter((key) => key.id === name || key.aliases.includes(alias));
-  const key = keys.find(({ account }) => account === owner) ?? keys.find(({ account }) => account === ROOT_ACCOUNT);
-  if (!key) toast(`The bucket uses the KMS key ${name}, which you cannot look up. Its use must be allowed separately.`, "danger");
-  return key?.arn;
-}
-
 /** Includes the bucket's KMS key, without which no object could be read or written. */
 export async function composeGrant(draft: GrantDraft): Promise<string> {
   if (!draft.grant.bucket) throw new Error("Choose a bucket.");
-  return grantText(draft.grant, await bucketKeyArn(draft));
+  return grantText(draft.grant, await bucketKeyArn(draft.grant.bucket, draft.owner));
 }
 
 function BucketField({ draft: { grant, buckets, change } }: { draft: GrantDraft }) {

@@ -1,31 +1,42 @@
 import type { ComponentChildren } from "preact";
 import { config, s3Endpoint } from "../../api";
 import { useUnsaved } from "../../lib";
-import { Button, CopyButton, Dialog, SecretOnce } from "../../ui";
+import { Button, CopyButton, CopyField, Dialog, SecretOnce } from "../../ui";
 import type { KeyPair } from "./model";
 
 interface SecretDialogProps {
   title: string;
   pair: KeyPair;
+  bucket?: string;
   onDone: () => void;
   children?: ComponentChildren;
 }
 
+export function ConnectionFields({ bucket }: { bucket?: string }) {
+  return (
+    <>
+      <CopyField label="Endpoint" value={s3Endpoint()} hint="If the application asks, choose path-style addressing." />
+      <div class="columns narrow">
+        {bucket && <CopyField label="Bucket" value={bucket} />}
+        <CopyField label="Region" value={config().region} />
+      </div>
+    </>
+  );
+}
+
 /** Everything that an S3 client needs. Escape does not close it, because the secret would be lost. */
-export function SecretDialog({ title, pair, onDone, children }: SecretDialogProps) {
+export function SecretDialog({ title, pair, bucket, onDone, children }: SecretDialogProps) {
   useUnsaved(true);
   const fields = [
-    { label: "Access key", variable: "AWS_ACCESS_KEY_ID", value: pair.access_key },
-    { label: "Secret key", variable: "AWS_SECRET_ACCESS_KEY", value: pair.secret_key, secret: true },
-    {
-      label: "Endpoint",
-      variable: "AWS_ENDPOINT_URL",
-      value: s3Endpoint(),
-      hint: "If the application asks, choose path-style addressing.",
-    },
-    { label: "Region", variable: "AWS_REGION", value: config().region },
+    { label: "Access key", value: pair.access_key },
+    { label: "Secret key", value: pair.secret_key, secret: true },
   ];
-  const text = fields.map(({ variable, value }) => `${variable}=${value}\n`).join("");
+  const text = [
+    `AWS_ACCESS_KEY_ID=${pair.access_key}\n`,
+    `AWS_SECRET_ACCESS_KEY=${pair.secret_key}\n`,
+    `AWS_ENDPOINT_URL=${s3Endpoint()}\n`,
+    `AWS_REGION=${config().region}\n`,
+  ].join("");
   const footer = (
     <>
       <span class="row grow muted small">
@@ -41,6 +52,7 @@ export function SecretDialog({ title, pair, onDone, children }: SecretDialogProp
     <Dialog title={title} footer={footer}>
       {children}
       <SecretOnce fields={fields} file={{ name: `${pair.access_key}.env`, text }} />
+      <ConnectionFields bucket={bucket} />
     </Dialog>
   );
 }

@@ -22,6 +22,11 @@ export function folderPattern(folder: string): string {
   return literal === "" || literal.endsWith("/") ? `${literal}*` : `${literal}/*`;
 }
 
+export function keyUseStatement(kmsKey: string): object {
+  const Condition = { StringLike: { "kms:ViaService": "s3.*" } };
+  return { Sid: "Encryption", Effect: "Allow", Action: ["kms:GenerateDataKey", "kms:Decrypt"], Resource: kmsKey, Condition };
+}
+
 /** `kmsKey` is the ARN of the key that encrypts the bucket's objects. */
 export function grantText({ bucket, folder, level }: Grant, kmsKey?: string): string {
   const arn = `arn:aws:s3:::${bucket}`;
@@ -38,7 +43,7 @@ export function grantText({ bucket, folder, level }: Grant, kmsKey?: string): st
       arn,
       folder ? { "s3:prefix": pattern } : undefined,
     );
-  if (kmsKey) allow("Encryption", ["kms:GenerateDataKey", "kms:Decrypt"], kmsKey, { "kms:ViaService": "s3.*" });
+  if (kmsKey) statements.push(keyUseStatement(kmsKey));
   return policyText(statements);
 }
 

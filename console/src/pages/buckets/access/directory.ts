@@ -1,12 +1,14 @@
 // The users of a bucket's account. An operator reaches them through the admin API, and a tenant through IAM.
+
 import { admin, can, checkAccess, iam, identity, optional, type XmlElement } from "../../../api";
+import type { KeyPair } from "../../keys/model";
 import type { Bucket } from "../bucket";
 import type { Grantee } from "../model/policy";
 
 export interface User extends Grantee {
   name: string;
   /** Only for a user who was just created. */
-  keys?: { accessKey: string; secretKey: string };
+  keys?: KeyPair;
 }
 
 export interface Directory {
@@ -15,6 +17,7 @@ export interface Directory {
   find(name: string): Promise<User | undefined>;
   create(name: string): Promise<User>;
   discard(user: User): Promise<unknown>;
+  addPolicy(user: User, name: string, text: string): Promise<unknown>;
   allows(user: User, action: string, resource: string): Promise<boolean>;
 }
 
@@ -31,9 +34,10 @@ async function adminDirectory(owner: string): Promise<Directory> {
     find: async (name) => (await show(`${account}/${name}`)) ?? show(name),
     async create(name) {
       const row = await admin.post<AdminUser>("users", { name, account: owner });
-      return { ...userOf(row), keys: { accessKey: row.access_key, secretKey: row.secret_key } };
+      return { ...userOf(row), keys: { access_key: row.access_key, secret_key: row.secret_key } };
     },
     discard: ({ name }) => admin.post("users/delete", { name, force: false }),
+    addPolicy: (user, name, policy) => admin.post("policies", { user: user.name, name, policy }),
     allows: async ({ name }, action, resource) =>
       (await admin.post<{ allowed: boolean }>("policies/simulate", { user: name, action, resource })).allowed,
   };
@@ -54,12 +58,13 @@ function iamDirectory(mayCreate: boolean): Directory {
         await iam("DeleteUser", { UserName });
         throw error;
       });
-      return { ...user, keys: { accessKey: key.text("AccessKey/AccessKeyId"), secretKey: key.text("AccessKey/SecretAccessKey") } };
+      return { ...user, keys: { access_key: key.text("AccessKey/AccessKeyId"), secret_key: key.text("AccessKey/SecretAccessKey") } };
     },
     async discard({ name, keys }) {
-      await iam("DeleteAccessKey", { UserName: name, AccessKeyId: keys?.accessKey });
+      await iam("DeleteAccessKey", { UserName: name, AccessKeyId: keys?.access_key });
       await iam("DeleteUser", { UserName: name });
     },
+    addPolicy: ({ name }, PolicyName, PolicyDocument) => iam("PutUserPolicy", { UserName: name, PolicyName, PolicyDocument }),
     async allows({ arn }, action, resource) {
       const result = await iam("SimulatePrincipalPolicy", {
         PolicySourceArn: arn,

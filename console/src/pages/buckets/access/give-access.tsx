@@ -1,13 +1,11 @@
 import { useState } from "preact/hooks";
-import { config, s3Endpoint } from "../../../api";
-import { useLoad, useUnsaved } from "../../../lib";
-import { Button, CopyField, Dialog, FormDialog, Name, Notice, type Option, SecretOnce, Segmented, TextField } from "../../../ui";
-import { readDocument } from "../documents";
+import { useLoad } from "../../../lib";
+import { Button, Dialog, FormDialog, Name, Notice, type Option, Segmented, TextField } from "../../../ui";
+import { ConnectionFields, SecretDialog } from "../../keys/secret-dialog";
 import { Choices } from "../editing/fields";
 import { RIGHTS, type Right, userName } from "../model/policy";
-import { defaultKmsKey, ENCRYPTION } from "../settings/encryption";
 import type { Directory, User } from "./directory";
-import { allowNewUser, allowUser, checkEffect } from "./grants";
+import { allowBucketKey, allowNewUser, allowUser, checkEffect } from "./grants";
 
 interface Props {
   bucket: string;
@@ -24,52 +22,42 @@ const RIGHT_OPTIONS: Option<Right>[] = [
   { value: "write", label: "Write", hint: "Upload and delete objects, but not delete old versions or change settings." },
 ];
 
-function environmentFile({ accessKey, secretKey }: NonNullable<User["keys"]>): string {
-  return `AWS_ENDPOINT_URL=${s3Endpoint()}\nAWS_REGION=${config().region}\nAWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
+interface Outcome {
+  user: User;
+  keyWarning?: string;
 }
 
-/** The checks run after the keys are on the screen, so that a failure cannot lose them. Escape does not close it, for the same reason. */
-function Granted({ bucket, directory, user, rights, onClose }: Props & { user: User; rights: Right[] }) {
+/** The check runs after the keys are on the screen, so that it cannot hold them up. */
+function Granted({ bucket, directory, user, keyWarning, rights, onClose }: Props & Outcome & { rights: Right[] }) {
   const warning = useLoad(() => checkEffect(bucket, directory, user, rights, true), []).data;
-  const kmsKey = defaultKmsKey(useLoad((signal) => readDocument(bucket, ENCRYPTION, signal), []).data?.value);
-  const { keys } = user;
-  const name = userName(user.arn);
-  useUnsaved(keys !== undefined);
+  const title = `${userName(user.arn)} was given access`;
+  const warnings = [warning, keyWarning].map(
+    (text) =>
+      text && (
+        <Notice key={text} tone="warning">
+          <Name wrap value={text} />
+        </Notice>
+      ),
+  );
+  if (user.keys)
+    return (
+      <SecretDialog title={title} pair={user.keys} bucket={bucket} onDone={onClose}>
+        {warnings}
+      </SecretDialog>
+    );
   return (
     <Dialog
-      title={`${name} was given access`}
-      description={keys ? "Enter these settings in the application." : "The user's existing keys work with these settings."}
-      onClose={keys ? undefined : onClose}
+      title={title}
+      description="The user's existing keys work with these settings."
+      onClose={onClose}
       footer={
         <Button variant="primary" onClick={onClose}>
           Done
         </Button>
       }
     >
-      {keys && (
-        <SecretOnce
-          file={{ name: `${name}.env`, text: environmentFile(keys) }}
-          fields={[
-            { label: "Access key", value: keys.accessKey },
-            { label: "Secret key", value: keys.secretKey, secret: true },
-          ]}
-        />
-      )}
-      <CopyField label="Endpoint" value={s3Endpoint()} hint="Choose path-style addressing if the application asks." />
-      <div class="columns narrow">
-        <CopyField label="Bucket" value={bucket} />
-        <CopyField label="Region" value={config().region} />
-      </div>
-      {warning && (
-        <Notice tone="warning">
-          <Name wrap value={warning} />
-        </Notice>
-      )}
-      {kmsKey && (
-        <Notice tone="warning">
-          The user also needs kms:Decrypt and kms:GenerateDataKey on the bucket's key, <Name wrap value={kmsKey} />.
-        </Notice>
-      )}
+      {warnings}
+      <ConnectionFields bucket={bucket} />
     </Dialog>
   );
 }
@@ -79,16 +67,17 @@ export function GiveAccess({ onSaved, ...props }: Props & { onSaved: () => void 
   const [source, setSource] = useState(directory.mayCreate ? "new" : "existing");
   const [name, setName] = useState("");
   const [rights, setRights] = useState(RIGHTS);
-  const [user, setUser] = useState<User>();
+  const [outcome, setOutcome] = useState<Outcome>();
   const isNew = source === "new";
   const grant = async () => {
     const found = await directory.find(name);
     if (found && isNew) throw new Error("A user with this name already exists. Enter another name, or choose “Existing user”.");
     if (!found && !isNew) throw new Error("There is no user with this name.");
-    setUser(await (found ? allowUser(bucket, directory, found, rights) : allowNewUser(bucket, directory, name, rights)));
+    const user = await (found ? allowUser(bucket, directory, found, rights) : allowNewUser(bucket, directory, name, rights));
+    setOutcome({ user, keyWarning: await allowBucketKey(bucket, directory, user) });
     onSaved();
   };
-  if (user) return <Granted {...props} user={user} rights={rights} />;
+  if (outcome) return <Granted {...props} {...outcome} rights={rights} />;
   return (
     <FormDialog
       mustFinish

@@ -1,5 +1,8 @@
 // The steps of `cairn bucket allow` and `cairn bucket deny`.
+
 import { asError } from "../../../lib";
+import { bucketKeyArn } from "../../access/data/bucket-key";
+import { keyUseStatement, policyText } from "../../access/data/policy-text";
 import { changeDocument } from "../documents";
 import {
   allowsPrincipal,
@@ -74,6 +77,21 @@ export async function allowNewUser(bucket: string, directory: Directory, name: s
       throw new Error(`${asError(error).message} The user ${name} was already created. Delete it before you try again.`);
     });
     throw error;
+  }
+}
+
+/** A bucket policy cannot grant the use of a KMS key. Returns a sentence if something is left to do, and never throws. */
+export async function allowBucketKey(bucket: string, directory: Directory, user: User): Promise<string | undefined> {
+  const need = "kms:Decrypt and kms:GenerateDataKey";
+  try {
+    const key = await bucketKeyArn(bucket, directory.account);
+    if (!key) return undefined;
+    // For an existing user, the key could also open objects in other buckets.
+    if (!user.keys) return `The user also needs ${need} on the bucket's key, ${key}.`;
+    await directory.addPolicy(user, `${bucket}-kms-key`, policyText([keyUseStatement(key)]));
+    return undefined;
+  } catch (error) {
+    return `If the bucket has a KMS key, the user needs ${need} on it, which could not be granted. ${asError(error).message}`;
   }
 }
 

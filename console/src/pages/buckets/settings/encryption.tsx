@@ -17,7 +17,7 @@ interface Encryption {
 }
 type Draft = ReturnType<typeof toDraft>;
 
-export const ENCRYPTION = xmlFormat<Encryption>("encryption", "ServerSideEncryptionConfiguration", {
+const ENCRYPTION = xmlFormat<Encryption>("encryption", "ServerSideEncryptionConfiguration", {
   Rule: "Rules[]",
   EncryptionType: "EncryptionType[]",
 });
@@ -32,7 +32,7 @@ const MODES = [
   { value: "aws:kms:dsse", label: "Both keys (DSSE-KMS)" },
 ];
 
-export function defaultKmsKey(encryption: Encryption | undefined): string | undefined {
+function defaultKmsKey(encryption: Encryption | undefined): string | undefined {
   return encryption?.Rules?.[0]?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID;
 }
 
