@@ -1,6 +1,7 @@
 import { can } from "../../api";
-import { formatTime, href, sentence, visibleText } from "../../lib";
+import { formatTime, href, sentence, useLoad, visibleText } from "../../lib";
 import { Button, CodeBlock, Details, Drawer, Name, Notice } from "../../ui";
+import { findAdminUser } from "../access/data/admin-directory";
 import { HttpStatus, resourceName } from "./parts";
 
 interface Decision {
@@ -38,15 +39,22 @@ function explain({ effect, action, by, policy, statement, sid, reason }: Decisio
   return `${verdict} by ${place}${policy ? `the policy ${policy}` : (DECIDERS[by] ?? by)}.`;
 }
 
-function simulatorLink(record: AuditRecord): string | undefined {
-  const user = record.principal === "anonymous" ? "-" : record.principal?.match(/:user\/(?:.*\/)?(.+)$/)?.[1];
-  if (!user || !record.decision || !record.bucket || !can("cairn:IdentityRead")) return undefined;
-  return href(["access", "simulator"], { user, action: record.decision.action, resource: `arn:aws:s3:::${resourceName(record)}` });
+async function simulatorUser(principal = ""): Promise<string | undefined> {
+  if (principal === "anonymous") return "-";
+  const [, account, name] = principal.match(/:(\d+):user\/(?:.*\/)?(.+)$/) ?? [];
+  const user = account && name ? await findAdminUser(account, name) : undefined;
+  return user?.arn === principal ? user.name : undefined;
+}
+
+async function simulatorLink(record: AuditRecord): Promise<string | undefined> {
+  if (!record.decision || !record.bucket || !can("cairn:IdentityRead")) return undefined;
+  const user = await simulatorUser(record.principal);
+  return user && href(["access", "simulator"], { user, action: record.decision.action, resource: `arn:aws:s3:::${resourceName(record)}` });
 }
 
 export function RecordDrawer({ record, onClose }: { record: AuditRecord; onClose: () => void }) {
   const { decision } = record;
-  const simulator = simulatorLink(record);
+  const simulator = useLoad(() => simulatorLink(record), [record]).data;
   return (
     <Drawer
       title={record.operation ?? "Request"}

@@ -1,5 +1,5 @@
 // The identities of all accounts, through the admin API.
-import { ApiError, admin } from "../../../api";
+import { ApiError, admin, optional } from "../../../api";
 import type { KeyCalls, KeyPair } from "../../keys/model";
 import type { Directory, Entity, Holder, Kind } from "./model";
 import { mayOperate } from "./rights";
@@ -36,6 +36,14 @@ function entityFrom(kind: Kind, row: Row): Entity {
 
 async function list(kind: Kind): Promise<Entity[]> {
   return (await admin.list<Row>(`${kind}s`, `${kind}s`)).map((row) => entityFrom(kind, row));
+}
+
+export type AdminUser = Record<"name" | "user_id" | "arn", string>;
+
+/** Users that a tenant has created through IAM are named ACCOUNT/NAME here. Any other may be in another account, so check its ARN. */
+export async function findAdminUser(account: string, name: string): Promise<AdminUser | undefined> {
+  const show = (name: string) => optional(admin.get<AdminUser>("users/show", { name }));
+  return (await show(`${account}/${name}`)) ?? show(name);
 }
 
 const naming = (holder?: Holder) => holder && { [holder.kind]: holder.name };

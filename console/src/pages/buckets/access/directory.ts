@@ -1,6 +1,7 @@
 // The users of a bucket's account. An operator reaches them through the admin API, and a tenant through IAM.
 
 import { admin, can, checkAccess, iam, identity, optional, type XmlElement } from "../../../api";
+import { type AdminUser, findAdminUser } from "../../access/data/admin-directory";
 import type { KeyPair } from "../../keys/model";
 import type { Bucket } from "../bucket";
 import type { Grantee } from "../model/policy";
@@ -21,19 +22,15 @@ export interface Directory {
   allows(user: User, action: string, resource: string): Promise<boolean>;
 }
 
-type AdminUser = Record<"name" | "user_id" | "arn" | "access_key" | "secret_key", string>;
-
 async function adminDirectory(owner: string): Promise<Directory> {
   const { account } = await admin.get<{ account: string }>("accounts/show", { name: owner });
   const userOf = (row: AdminUser) => ({ name: row.name, id: row.user_id, arn: row.arn });
-  const show = (name: string) => optional(admin.get<AdminUser>("users/show", { name }).then(userOf));
   return {
     account,
     mayCreate: can("cairn:IdentityWrite"),
-    // Users that a tenant has created through IAM are named ACCOUNT/NAME here.
-    find: async (name) => (await show(`${account}/${name}`)) ?? show(name),
+    find: (name) => findAdminUser(account, name).then((row) => row && userOf(row)),
     async create(name) {
-      const row = await admin.post<AdminUser>("users", { name, account: owner });
+      const row = await admin.post<AdminUser & KeyPair>("users", { name, account: owner });
       return { ...userOf(row), keys: { access_key: row.access_key, secret_key: row.secret_key } };
     },
     discard: ({ name }) => admin.post("users/delete", { name, force: false }),
