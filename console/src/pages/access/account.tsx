@@ -1,7 +1,7 @@
 import { admin, can } from "../../api";
 import { formatCount, href, plural, useLoad } from "../../lib";
 import { Button, Card, confirm, Details, Loaded, Name, PageHeader, Stat, toast } from "../../ui";
-import { AccountQuota } from "./account-quota";
+import { QuotaCard } from "../buckets/settings/quota";
 import type { Account } from "./data/accounts";
 import { directory } from "./data/directory";
 import { ROOT_ACCOUNT } from "./data/model";
@@ -59,7 +59,7 @@ function AccountCards({ account }: { account: CountedAccount }) {
         <Stat label="Groups" value={formatCount(account.groups)} />
         <Stat label="Roles" value={formatCount(account.roles)} />
       </div>
-      {can("cairn:SettingRead") && <AccountQuota name={account.name} />}
+      {can("cairn:SettingRead") && <QuotaCard scope="account" name={account.name} />}
       <Card
         flush
         title="Users"

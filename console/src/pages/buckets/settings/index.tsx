@@ -47,7 +47,7 @@ export function SettingsTab({ bucket }: TabProps) {
         {bucket.versioning && <VersioningCard bucket={bucket} status={bucket.versioning} />}
         {bucket.may("GetBucketObjectLockConfiguration") && <LockCard bucket={bucket} />}
         {bucket.may("GetEncryptionConfiguration") && <EncryptionCard bucket={bucket} />}
-        {can("cairn:SettingRead") && <QuotaCard name={bucket.name} />}
+        {can("cairn:SettingRead") && <QuotaCard scope="bucket" name={bucket.name} />}
         {bucket.may("GetBucketTagging") && <TagsCard bucket={bucket} />}
         <Card title="Connection" description="An S3 client needs these, the bucket's name and its keys.">
           <div class="columns narrow">

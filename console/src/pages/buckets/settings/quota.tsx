@@ -10,22 +10,23 @@ import { bytesOf, type Size, sizeOf, UNITS } from "../model/size";
 
 type Limits = Record<`${"max" | "soft"}_${"bytes" | "objects"}`, number | null>;
 type Quota = Limits & { scope: string; name: string; state: "ok" | "soft" | "full"; bytes: number; objects: number };
+type Holder = { scope: "bucket" | "account"; name: string };
 type Draft = ReturnType<typeof toDraft>;
 
 const AMOUNT = { type: "number", min: 0, placeholder: "None" } as const;
 
-async function loadQuotas(name: string, signal?: AbortSignal): Promise<Quota[]> {
-  const quotas = await admin.list<Quota>("quotas/bucket", "quotas", { name }, signal);
+async function loadQuotas({ scope, name }: Holder, signal?: AbortSignal): Promise<Quota[]> {
+  const quotas = await admin.list<Quota>(`quotas/${scope}`, "quotas", { name }, signal);
   return quotas.filter((quota) => (quota.max_bytes ?? quota.soft_bytes ?? quota.max_objects ?? quota.soft_objects) !== null);
 }
 
-function ownLimits(quotas: Quota[]): Limits {
+function ownLimits(holder: Holder, quotas: Quota[]): Limits {
   const {
     max_bytes = null,
     soft_bytes = null,
     max_objects = null,
     soft_objects = null,
-  } = quotas.find(({ scope }) => scope === "bucket") ?? {};
+  } = quotas.find(({ scope }) => scope === holder.scope) ?? {};
   return { max_bytes, soft_bytes, max_objects, soft_objects };
 }
 
@@ -86,12 +87,12 @@ function quotaFields({ field }: Fields<Draft>) {
   );
 }
 
-function Usage({ quota, unit }: { quota: Quota; unit: "bytes" | "objects" }) {
+function Usage({ holder, quota, unit }: { holder: Holder; quota: Quota; unit: "bytes" | "objects" }) {
   const [used, hard, soft] = [quota[unit], quota[`max_${unit}`], quota[`soft_${unit}`]];
   const limit = hard ?? soft;
   if (limit === null) return null;
   const format = unit === "bytes" ? formatBytes : formatCount;
-  const label = `${unit === "bytes" ? "Size" : "Objects"}${quota.scope === "bucket" ? "" : ` of the ${quota.scope} ${quota.name}`}`;
+  const label = `${unit === "bytes" ? "Size" : "Objects"}${quota.scope === holder.scope ? "" : ` of the ${quota.scope} ${quota.name}`}`;
   return (
     <div class="stack tight">
       <div class="row spread small">
@@ -110,22 +111,23 @@ function Usage({ quota, unit }: { quota: Quota; unit: "bytes" | "objects" }) {
   );
 }
 
-export function QuotaCard({ name }: { name: string }) {
-  const quotas = useLoad((signal) => loadQuotas(name, signal), [name]);
+export function QuotaCard(holder: Holder) {
+  const { scope, name } = holder;
+  const quotas = useLoad((signal) => loadQuotas(holder, signal), [scope, name]);
   const save = async (limits: Limits, baseline: Baseline<Limits>) => {
-    baseline.require(ownLimits(await loadQuotas(name)));
-    await admin.post("quotas", { ...limits, scope: "bucket", name });
+    baseline.require(ownLimits(holder, await loadQuotas(holder)));
+    await admin.post("quotas", { ...limits, scope, name });
     await quotas.reload();
     return true;
   };
-  const setting = { load: { ...quotas, data: quotas.data && ownLimits(quotas.data) }, mayWrite: can("cairn:LimitWrite"), save };
+  const setting = { load: { ...quotas, data: quotas.data && ownLimits(holder, quotas.data) }, mayWrite: can("cairn:LimitWrite"), save };
   const meters = quotas.data?.flatMap((quota) =>
-    (["bytes", "objects"] as const).map((unit) => <Usage key={quota.scope + unit} quota={quota} unit={unit} />),
+    (["bytes", "objects"] as const).map((unit) => <Usage key={quota.scope + unit} holder={holder} quota={quota} unit={unit} />),
   );
   return (
     <SettingCard
       title="Quota"
-      description="Limit how much the bucket can hold."
+      description={`Limit how much the ${scope} can hold.`}
       setting={setting}
       mapping={{ toDraft, fromDraft }}
       fields={quotaFields}
@@ -136,7 +138,7 @@ export function QuotaCard({ name }: { name: string }) {
         ) : (
           <p class="row">
             <StatusBadge status="Off" />
-            The bucket can use all free space.
+            The {scope} can use all free space.
           </p>
         )
       }
