@@ -1,17 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { errorFromResponse } from "../src/api/errors";
-import { buildXml, parseXml, type XmlValue, xmlToValue } from "../src/api/xml";
+import { buildXml, parseXml, type XmlValue } from "../src/api/xml";
+import { xmlFormat } from "../src/pages/buckets/model/formats";
 import { property, type Random } from "./property";
 
 function tree(random: Random, depth: number): XmlValue {
   if (random.below(depth) === 0) return random.text();
-  return { Key: tree(random, depth - 1), Empty: "", Rule: random.several(() => tree(random, depth - 1)) };
+  return { Key: tree(random, depth - 1), Empty: "", Item: random.several(() => tree(random, depth - 1)) };
 }
 
 property("a document reads back as it was built", (random) => {
-  const value = tree(random, 4);
-  assert.deepEqual(xmlToValue(parseXml(buildXml("Root", value)), ["Rule"]), value);
+  const value = { Key: tree(random, 4) };
+  assert.deepEqual(xmlFormat("", "Root", { Item: "Item[]" }).parse(buildXml("Root", value)), value);
 });
 
 property("a document that was cut short is refused", (random) => {
@@ -21,7 +22,10 @@ property("a document that was cut short is refused", (random) => {
 
 test("declarations, attributes, entities and CDATA are understood", () => {
   const root = parseXml('<?xml version="1.0"?>\n <A xmlns="a>b"><!-- c --><B/><B>&amp;lt;&#x0D;&quot;<![CDATA[<&amp;]]></B></A>');
-  assert.deepEqual(xmlToValue(root), { B: ["", '&lt;\r"<&amp;'] });
+  assert.deepEqual(
+    root.all("B").map(({ value }) => value),
+    ["", '&lt;\r"<&amp;'],
+  );
 });
 
 test("the errors of every API become sentences", () => {

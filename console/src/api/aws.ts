@@ -1,20 +1,15 @@
-// IAM, STS and KMS.
+// IAM and KMS.
 import { request } from "./request";
 import { formCall, isReadingAction } from "./signed";
 import type { Query } from "./sigv4";
 import { parseXml, type XmlElement } from "./xml";
 
-function queryClient(api: "iam" | "sts", version: string) {
-  return async (action: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement> => {
-    const response = await request(formCall(api, action, { ...parameters, Version: version }, signal));
-    const root = parseXml(await response.text());
-    return root.one(`${action}Result`) ?? root;
-  };
+/** Returns the action's Result element. */
+export async function iam(action: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement> {
+  const response = await request(formCall("iam", action, { ...parameters, Version: "2010-05-08" }, signal));
+  const root = parseXml(await response.text());
+  return root.one(`${action}Result`) ?? root;
 }
-
-/** Both return the action's Result element. */
-export const iam = queryClient("iam", "2010-05-08");
-export const sts = queryClient("sts", "2011-06-15");
 
 /** The members of all pages, as in iamList("ListUsers", "Users"). */
 export async function iamList(action: string, list: string, parameters: Query = {}, signal?: AbortSignal): Promise<XmlElement[]> {

@@ -12,6 +12,10 @@ export class ApiError extends Error {
   }
 }
 
+export function hasStatus(error: unknown, ...statuses: number[]): error is ApiError {
+  return error instanceof ApiError && statuses.includes(error.status);
+}
+
 const DENIED = "You do not have permission to do this.";
 
 /** For the codes whose standard message does not help a person. Other messages come from the server, which knows the cause. */

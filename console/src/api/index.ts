@@ -3,7 +3,7 @@ export * from "./admin";
 export * from "./aws";
 export { config, s3Endpoint } from "./config";
 export { isReachable, loadChunk, reconnect } from "./connection";
-export { ApiError, optional } from "./errors";
+export { ApiError, hasStatus, optional } from "./errors";
 export { serverNow } from "./http";
 export * from "./s3";
 export { can, currentSession, type Identity, identity } from "./session";

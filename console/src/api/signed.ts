@@ -5,7 +5,7 @@ import { encodeQuery, type Keys, type Query, sha256Hex, signHeaders, UNSIGNED_PA
 
 /** A proxy may change the host and add a path, so neither is part of the signature. */
 const SIGNED_HOST = "console.invalid";
-const ENDPOINTS = { s3: "s3", iam: "aws", sts: "aws", kms: "aws", admin: "admin", console: "console" };
+const ENDPOINTS = { s3: "s3", iam: "aws", kms: "aws", admin: "admin", console: "console" };
 
 export interface Call extends Exchange {
   api: keyof typeof ENDPOINTS;

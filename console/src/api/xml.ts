@@ -70,15 +70,3 @@ export function buildXml(name: string, value: XmlValue): string {
   const children = Object.entries(value).map(([child, content]) => buildXml(child, content));
   return `<${name}>${children.join("")}</${name}>`;
 }
-
-/** The reverse of buildXml(). An element becomes an array if it is repeated or named in `lists`. */
-export function xmlToValue(element: XmlElement, lists: readonly string[] = []): XmlValue {
-  if (element.children.length === 0) return element.value;
-  const names = [...new Set(element.children.map(({ name }) => name))];
-  return Object.fromEntries(
-    names.map((name) => {
-      const values = element.all(name).map((child) => xmlToValue(child, lists));
-      return [name, values.length > 1 || lists.includes(name) ? values : values[0]];
-    }),
-  );
-}

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { ApiError } from "../../api";
+import { hasStatus } from "../../api";
 import { navigate, useLoad, useUnsaved } from "../../lib";
 import { Button, Card, Form, JsonField, PageHeader, Segmented, toast, toastError } from "../../ui";
 import { directory } from "./data/directory";
@@ -23,8 +23,7 @@ async function createPolicy(name: string, text: string, holder?: Holder): Promis
     toast("The policy was created.");
     navigate(holder && warnings.length === 0 ? holderHref(holder) : policyHref({ id, holder }), { replace: true });
   } catch (error) {
-    if (error instanceof ApiError && error.status === 412)
-      throw new Error("A policy with this name already exists. Choose a different name.");
+    if (hasStatus(error, 412)) throw new Error("A policy with this name already exists. Choose a different name.");
     throw error;
   }
 }

@@ -1,8 +1,8 @@
 // What every tab knows about its bucket.
 import { useEffect, useRef } from "preact/hooks";
-import { admin, can, checkAccess, optional } from "../../api";
+import { admin, can, checkAccess, hasStatus, optional } from "../../api";
 import { type Load, useLoad } from "../../lib";
-import { changeDocument, hasStatus, readDocument } from "./documents";
+import { changeDocument, readDocument } from "./documents";
 import { xmlFormat } from "./model/formats";
 import { bucketArn } from "./model/policy";
 

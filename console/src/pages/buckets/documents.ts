@@ -1,5 +1,5 @@
 // Reading and changing a bucket's documents without overwriting someone else's change.
-import { ApiError, optional, s3 } from "../../api";
+import { ApiError, hasStatus, optional, s3 } from "../../api";
 import { type Load, useLoad } from "../../lib";
 import { isSame } from "./model/drafts";
 import type { Format } from "./model/formats";
@@ -14,10 +14,6 @@ export interface Stored<T> {
 const TRANSITION_MINIMUM = "x-amz-transition-default-minimum-object-size";
 const WITHOUT_REVISION = ["versioning", "object-lock"];
 const ATTEMPTS_MAX = 4;
-
-export function hasStatus(error: unknown, status: number): boolean {
-  return error instanceof ApiError && error.status === status;
-}
 
 /** S3 answers 405 when another account asks for a bucket's policy, even if the policy allows that. */
 function explainForeignBucket(error: unknown): never {

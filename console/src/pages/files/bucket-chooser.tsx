@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
-import { listBuckets, useAllowed } from "../../api";
+import { hasStatus, listBuckets, useAllowed } from "../../api";
 import { href, navigate, useLoad } from "../../lib";
 import { Button, Card, EmptyState, Form, Icon, Loaded, Name, PageHeader, Table, TextField, Time } from "../../ui";
 import { arnOf, folderHref } from "./keys";
-import { hasStatus } from "./objects";
 
 function OpenByName({ description }: { description: string }) {
   const [path, setPath] = useState("");

@@ -1,5 +1,5 @@
 // The S3 calls that several parts of the page share.
-import { ApiError, type Query, type S3Target, s3, s3Xml, type XmlElement } from "../../api";
+import { hasStatus, type Query, type S3Target, s3, s3Xml, type XmlElement } from "../../api";
 import { Store } from "../../lib";
 import { decodeKey, type ObjectId } from "./keys";
 
@@ -31,10 +31,6 @@ export const changes = new Store(0);
 
 export function announceChange(): void {
   changes.set(changes.value + 1);
-}
-
-export function hasStatus(error: unknown, ...statuses: number[]): error is ApiError {
-  return error instanceof ApiError && statuses.includes(error.status);
 }
 
 export function targetOf({ bucket, key, versionId }: ObjectId, query?: Query): S3Target {

@@ -1,8 +1,7 @@
 // What the user may do here, and the way to find out why not.
-import { type Check, can, identity, useAllowed } from "../../api";
+import { type Check, can, hasStatus, identity, useAllowed } from "../../api";
 import { href } from "../../lib";
 import { arnOf } from "./keys";
-import { hasStatus } from "./objects";
 
 const BUCKET_ACTIONS = ["ListBucketVersions"] as const;
 const OBJECT_ACTIONS = [

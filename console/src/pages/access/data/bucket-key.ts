@@ -1,5 +1,5 @@
 // Finds the KMS key that a bucket's users need.
-import { ApiError, s3Xml } from "../../../api";
+import { hasStatus, s3Xml } from "../../../api";
 import { toast } from "../../../ui";
 import { fullAlias, keyStore } from "./kms";
 import { ROOT_ACCOUNT } from "./model";
@@ -8,7 +8,7 @@ async function bucketKeyName(bucket: string): Promise<string> {
   try {
     return (await s3Xml("GET", { bucket, query: { encryption: "" } })).text("Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID");
   } catch (error) {
-    if (error instanceof ApiError && [403, 404].includes(error.status)) return "";
+    if (hasStatus(error, 403, 404)) return "";
     throw error;
   }
 }

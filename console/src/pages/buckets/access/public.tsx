@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
-import { objectPath, s3Endpoint, s3Xml } from "../../../api";
+import { hasStatus, objectPath, s3Endpoint, s3Xml } from "../../../api";
 import { asError, useLoad } from "../../../lib";
 import { Button, Card, confirm, ErrorNotice, FormDialog, Name, Notice, RadioGroup, Table, TextField, toast } from "../../../ui";
 import type { Bucket } from "../bucket";
-import { hasStatus } from "../documents";
 import { Lines } from "../editing/cells";
 import { isSame } from "../model/drafts";
 import { allowsPrincipal, describeStatement, publicStatement, type Statement } from "../model/policy";

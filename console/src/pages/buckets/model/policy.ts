@@ -1,4 +1,5 @@
 // The statements that the forms write. Grants must match those of tools/cli/objects/grant_commands.c.
+import { folderPattern } from "../../access/data/policy-text";
 import { isSame } from "./drafts";
 import { type Format, parseObject } from "./formats";
 
@@ -118,8 +119,7 @@ export function withoutRights(statements: Statement[], user: Grantee, rights: Ri
 
 /** Wildcards in the prefix are escaped, or they would publish more than was asked for. */
 export function publicStatement(bucket: string, prefix: string): Statement {
-  const literal = prefix.replace(/[*?$]/g, (character) => `\${${character}}`);
-  return { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: `${bucketArn(bucket)}/${literal}*` };
+  return { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: `${bucketArn(bucket)}/${folderPattern(prefix)}` };
 }
 
 export function describeStatement(statement: Statement): { actions: string; resources: string[] } {

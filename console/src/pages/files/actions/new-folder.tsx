@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
-import { s3 } from "../../../api";
+import { hasStatus, s3 } from "../../../api";
 import { navigate } from "../../../lib";
 import { FormDialog, TextField } from "../../../ui";
 import { type Folder, folderHref, keyProblem } from "../keys";
-import { hasStatus } from "../objects";
 
 export function NewFolderDialog({ folder: { bucket, prefix }, onClose }: { folder: Folder; onClose: () => void }) {
   const [name, setName] = useState("");

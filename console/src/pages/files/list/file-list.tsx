@@ -1,4 +1,5 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { hasStatus } from "../../../api";
 import { formatCount, navigate, plural, type Route, useDebounced, useStore } from "../../../lib";
 import { Button, EmptyState, ErrorNotice, ErrorState, Loading, type MenuItem, SearchField, Spinner, Switch } from "../../../ui";
 import { DeleteDialog } from "../actions/delete-dialog";
@@ -6,7 +7,7 @@ import { DOWNLOADS_MAX, downloadEntries } from "../actions/download";
 import { restoreDeleted } from "../actions/restore";
 import { ShareDialog } from "../actions/share";
 import { arnOf, type Folder, folderHref } from "../keys";
-import { changes, type Entry, hasStatus } from "../objects";
+import { changes, type Entry } from "../objects";
 import { type Rights, WhyDenied } from "../rights";
 import { pickFiles } from "../upload/sources";
 import { FileTable, type Selection } from "./file-table";

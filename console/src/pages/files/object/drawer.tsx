@@ -1,12 +1,12 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { can } from "../../../api";
+import { can, hasStatus } from "../../../api";
 import { formatBytes, formatTime, navigate, type Route, useLoad } from "../../../lib";
 import { Button, Drawer, EmptyState, ErrorState, Loaded, Notice, Tabs } from "../../../ui";
 import { DeleteDialog } from "../actions/delete-dialog";
 import { downloadObject } from "../actions/download";
 import { ShareDialog } from "../actions/share";
 import { arnOf, baseName, type ObjectId } from "../keys";
-import { changes, hasStatus, headObject, sizeOf } from "../objects";
+import { changes, headObject, sizeOf } from "../objects";
 import { Preview } from "../preview/preview";
 import { useRights, WhyDenied } from "../rights";
 import { Properties } from "./properties";

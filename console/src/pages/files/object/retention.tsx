@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
-import { buildXml, optional, s3, serverNow } from "../../../api";
+import { buildXml, hasStatus, optional, s3, serverNow } from "../../../api";
 import { formatTime, href, useLoad } from "../../../lib";
 import { Badge, Button, Card, confirm, EmptyState, FormDialog, Loaded, Notice, RadioGroup, TextField } from "../../../ui";
 import type { ObjectId } from "../keys";
 import { localTimeValue, TIME_ZONE_HINT } from "../local-time";
-import { hasStatus, targetOf } from "../objects";
+import { targetOf } from "../objects";
 import type { Rights } from "../rights";
 
 interface RetentionProps {

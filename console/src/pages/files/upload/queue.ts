@@ -1,9 +1,10 @@
 // The uploads of this tab. They live outside the components, so they go on while the user visits other pages. A finished upload
 // leaves only its count, and the panel is redrawn on a timer and not for each event.
+import { hasStatus } from "../../../api";
 import { asError, guardWork, Store } from "../../../lib";
 import { toast } from "../../../ui";
 import { baseName } from "../keys";
-import { announceChange, hasStatus } from "../objects";
+import { announceChange } from "../objects";
 import { CONNECTIONS_MAX, sendFile, type Transfer, withRetries } from "./transfer";
 
 export interface Upload extends Transfer {

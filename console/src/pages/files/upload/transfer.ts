@@ -1,8 +1,8 @@
 // Sends one file. Bodies are slices of the File, which the browser streams from the disk.
-import { ApiError, isReachable, type S3Options, s3 } from "../../../api";
+import { ApiError, hasStatus, isReachable, type S3Options, s3 } from "../../../api";
 import { delay, Store } from "../../../lib";
 import { keyProblem, type ObjectId } from "../keys";
-import { hasStatus, headObject, sizeOf } from "../objects";
+import { headObject, sizeOf } from "../objects";
 import { checksumOf, unreadable } from "./checksum";
 import { Multipart } from "./multipart";
 import { PART_BYTES, partsOf } from "./parts";
