@@ -6,7 +6,7 @@ export interface Grant {
   level: "read-write" | "read" | "upload";
 }
 
-const READ = ["s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging", "s3:GetObjectAttributes"];
+const READ = ["s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging", "s3:GetObjectVersionTagging", "s3:GetObjectAttributes"];
 const UPLOAD = ["s3:PutObject", "s3:PutObjectTagging", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
 const OBJECT_ACTIONS = { read: READ, upload: UPLOAD, "read-write": [...READ, ...UPLOAD, "s3:DeleteObject", "s3:DeleteObjectTagging"] };
 

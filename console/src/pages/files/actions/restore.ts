@@ -23,8 +23,9 @@ function sourceOf({ bucket, key, versionId = "" }: ObjectId) {
 
 async function copyInParts(version: ObjectId, head: Headers): Promise<void> {
   const headers = { ...pick(head, STORAGE_HEADERS), ...pick(head, METADATA_HEADERS) };
-  if (head.has("x-amz-tagging-count"))
-    headers["x-amz-tagging"] = (await readTags(version)).map((tag) => tag.map(uriEncode).join("=")).join("&");
+  // HEAD hides the count of tags from a user who may not read them. A policy may depend on them, so that must fail the restore.
+  const tags = await readTags(version);
+  if (tags.length > 0) headers["x-amz-tagging"] = tags.map((tag) => tag.map(uriEncode).join("=")).join("&");
   const multipart = await Multipart.create(version, headers);
   try {
     for (const { number, start, end } of partsOf(sizeOf(head), COPY_PART_BYTES)) {

@@ -19,7 +19,7 @@ async function confirmRestore(version: ObjectId, { modified }: Entry): Promise<b
   const fate = isKept
     ? "All other versions are kept."
     : "If versioning is suspended, this replaces any version that was written while it was off.";
-  const loss = `A copy of the version of ${formatTime(modified)} becomes the current one. ${fate}`;
+  const loss = `A copy of the version of ${formatTime(modified)} becomes the current one. Its ACL, retention and legal hold are not copied. ${fate}`;
   return confirm({
     title: "Restore this version?",
     loss,
