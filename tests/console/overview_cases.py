@@ -39,6 +39,7 @@ def an_empty_store_leads_to_its_first_bucket(world):
         s3.get("photos", "missing")
         return page.get_by_role("listitem").filter(has_text=re.compile(r"^(All requests|In|Client \(4xx\))[0.]*[1-9]")).count() == 3
     until("the charts show requests, throughput and errors", traffic_is_shown)
+    page.get_by_role("button", name="Hide these steps").click()
     expect(page.get_by_text("Get started")).to_have_count(0)
 
     policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "cairn:StatusRead", "Resource": "*"}]}

@@ -59,10 +59,10 @@ function Figures({ cluster, space }: { cluster: Cluster; space: Space }) {
 
 function Dashboard({ cluster }: { cluster: Cluster }) {
   const space = useMemo(() => spaceOf(cluster), [cluster]);
-  const isNew = cluster.versions === 0 && cluster.state === "ok" && cluster.site?.role !== "stand-by";
+  const isReady = cluster.state === "ok" && cluster.site?.role !== "stand-by";
   return (
     <>
-      {isNew && <FirstSteps hasBucket={cluster.buckets > 0} />}
+      {isReady && <FirstSteps hasBucket={cluster.buckets > 0} hasFiles={cluster.versions > 0} />}
       <Figures cluster={cluster} space={space} />
       {can("cairn:MetricsRead") && <Traffic />}
       <div class="overview-storage">
