@@ -46,6 +46,7 @@ def an_application_gets_a_key_in_the_buckets_account(world):
     equal([put(backup, "lake", "in*/a"), put(backup, "lake", "inbox/a"), put(backup, "photos")],
           ["ok", "AccessDenied", "AccessDenied"], "writes")
     equal([outcome(backup.s3.list_objects_v2, Bucket="lake", Prefix=prefix) for prefix in ("in*/", "")], ["ok", "AccessDenied"], "listings")
+    expect(link(page, "lake-in-read-write")).to_be_visible()
 
     link(page, "Grant access").click()
     fill(page, {"Bucket": "photos"})

@@ -8,7 +8,7 @@ import { SecretDialog } from "../keys/secret-dialog";
 import type { OwnedBucket } from "./data/accounts";
 import { directory } from "./data/directory";
 import { NO_REVISION } from "./data/model";
-import { OWN_KEYS_POLICY } from "./data/policy-text";
+import { grantName, OWN_KEYS_POLICY } from "./data/policy-text";
 import { isOperator, may } from "./data/rights";
 import { composeGrant, GrantFields, useGrant } from "./grant";
 import { AccountField, NameField, Picker, policyOptions, someOf, useAccountName } from "./parts";
@@ -76,7 +76,7 @@ export function CreateUserDialog(preset: { bucket?: string; account?: string }) 
   const showUser = () => showCreated("users", name);
 
   const submit = async () => {
-    const inline = scope === "bucket" ? [{ id: `${draft.grant.bucket}-${draft.grant.level}`, text: await composeGrant(draft) }] : [];
+    const inline = scope === "bucket" ? [{ id: grantName(draft.grant), text: await composeGrant(draft) }] : [];
     if (managesKeys) inline.push(OWN_KEYS_POLICY);
     const created = await createUser(name, account, { inline, managed: scope === "policy" ? policy : undefined });
     if (created.pair) return setOutcome(created);

@@ -63,3 +63,11 @@ export function parseContext(text: string): Map<string, string[]> {
   }
   return context;
 }
+
+const NAMED_FOLDER_MAX = 40;
+
+/** Includes the folder, so that the name does not suggest the whole bucket, and a second folder gets another name. */
+export function grantName({ bucket, folder, level }: Grant): string {
+  const words = folder.slice(0, NAMED_FOLDER_MAX).match(/\w+/g) ?? [];
+  return [bucket, ...words, level].join("-");
+}
