@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { classes, formatCount, visibleText } from "../lib";
 import { Icon } from "./icon";
 import { Name } from "./text";
@@ -71,15 +71,9 @@ interface TabsProps<Id> {
 }
 
 export function Tabs<Id extends string>({ label, current, tabs, onChange }: TabsProps<Id>) {
-  const strip = useRef<HTMLElement>(null);
   const shown = tabs.filter((tab) => tab !== false);
-  const position = shown.findIndex((tab) => tab.id === current);
-  useLayoutEffect(() => {
-    const tab = strip.current?.children[position];
-    if (tab instanceof HTMLElement) strip.current?.scrollTo({ left: tab.offsetLeft - 80 });
-  }, [position]);
   return (
-    <nav ref={strip} class="tabs" aria-label={label}>
+    <nav class="tabs" aria-label={label}>
       {shown.map(({ id, label, href, count }) => {
         const content = (
           <>
