@@ -93,7 +93,7 @@ export function SignInPage({ failure }: { failure: Error | undefined }) {
         <ErrorNotice error={failure} />
         <Methods onOpenId={goToProvider} />
       </Card>
-      <p class="muted small">On a new server, sign in with the root keys.</p>
+      <p class="muted small">On a new server, use the keys that it printed at its first start, or the root keys that you gave it.</p>
     </main>
   );
 }

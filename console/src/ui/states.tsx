@@ -47,7 +47,7 @@ export function ErrorState({ error, onRetry }: { error: Error; onRetry?: () => u
     <div role="alert">
       <EmptyState
         icon={isDenied ? "lock" : "warning"}
-        title={isDenied ? "You do not have access to this" : "This could not be loaded"}
+        title={isDenied ? "Access denied" : "This could not be loaded"}
         action={
           onRetry && (
             <Button icon="refresh" onClick={() => onRetry()}>

@@ -61,7 +61,7 @@ export function timeLeft(seconds: number | null): string {
 
 export function offlineCause(disk: Disk, node?: ClusterNode): string {
   if (node && isSilent(node)) return "Its node is not responding.";
-  if (/No such file or directory/i.test(disk.reason)) return "Its files are gone: the directory was deleted, or the disk is not mounted.";
+  if (/No such file or directory/i.test(disk.reason)) return "Its directory was deleted, or the disk is not mounted.";
   if (disk.reason.startsWith("an empty directory")) return "An empty directory is in its place: the disk is new, or it is not mounted.";
   return disk.reason ? sentence(`it reported: ${disk.reason}`) : "Its directory is missing, empty or unreadable.";
 }
@@ -187,7 +187,7 @@ export function diagnose(cluster: Cluster): Diagnosis {
   const cause = main.title.replace(/^./, (letter) => letter.toLowerCase());
   if (cluster.state === "ok")
     return { tone: "warning", main: { ...main, title: `All data has full redundancy, but ${cause}` }, problems, notices };
-  const detail = `${main.detail ?? ""} No data has been lost.`.trim();
+  const detail = `No data has been lost. ${main.detail ?? ""}`.trim();
   const isLossRuledOut = !cluster.problems.some(({ id }) => id === "disks_in_doubt") && !cluster.needs_salvage;
   return {
     tone: "warning",

@@ -50,7 +50,8 @@ export function ShareDialog({ object, onClose }: { object: ObjectId; onClose: ()
         )}
         {/^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link.url).hostname) && (
           <Notice tone="warning">
-            This address works only on this computer. To share with others, open the console by the server's network name.
+            This address works only on this computer. To share with others, give the server a network address with <code>--s3-listen</code>,
+            and open the console by its network name or set <code>--s3-url</code>.
           </Notice>
         )}
       </Dialog>

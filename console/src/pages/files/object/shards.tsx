@@ -63,9 +63,10 @@ function Verdict({ extents, weakest }: { extents: Extent[]; weakest: Extent }) {
     spare > 0
       ? `The file can survive the loss of ${plural(spare, lost > 0 ? "more disk" : "disk")}.`
       : "The file can be read, but needs every disk that it has now.";
+  const where = extents.length > 1 ? ` in ${plural(extents.filter((extent) => lostOf(extent) > 0).length, "piece")}` : "";
   if (lost > 0)
     return (
-      <Notice tone="warning" title={`${plural(lost, "shard")} cannot be read`} action={action}>
+      <Notice tone="warning" title={`${plural(lost, "shard")}${where} cannot be read`} action={action}>
         {margin}
       </Notice>
     );
