@@ -42,6 +42,28 @@ def delete_selection(page, is_typed=False):
     button(dialog(page, "Delete"), "Delete").click()
 
 
+def read_link(url):
+    return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).read()
+
+
+def a_new_user_makes_a_bucket_uploads_and_shares(world):
+    page = world.open(world.server(disks=1))
+    link(page, "Create your first bucket").click()
+    page.get_by_label("Bucket name").fill(BUCKET)
+    button(dialog(page, "Create a bucket"), "Create bucket").click()
+    link(page, "Upload files").click()
+    pick(page, {"name": "notes.txt", "mimeType": "text/plain", "buffer": b"hello"})
+    expect(uploads(page)).to_contain_text("Uploaded 1 file")
+    choose(page, "Actions for notes.txt", "Share")
+    button(page, "Create link").click()
+    equal(read_link(page.get_by_label("Link", exact=True).input_value()), b"hello")
+    button(page, "Done").click()
+
+    link(page, "Overview").click()
+    expect(link(page, "Get an access key")).to_be_visible()
+    expect(uploads(page)).to_be_hidden()
+
+
 def files_are_found_downloaded_shared_and_deleted(world):
     store = world.server()
     files = {"budget.csv": b"a,b", "notes.txt": b"hello", "logo.png": bytes(48000), "trips/a.jpg": b"a", "trips/old/b.jpg": b"b"}
@@ -66,7 +88,7 @@ def files_are_found_downloaded_shared_and_deleted(world):
     button(page, "Create link").click()
     url = page.get_by_label("Link", exact=True).input_value()
     true("X-Amz-Expires=604800" in url, url)
-    equal(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).read(), b"hello")
+    equal(read_link(url), b"hello")
     world.check(page, "files-share")
     button(page, "Done").click()
 
@@ -74,7 +96,7 @@ def files_are_found_downloaded_shared_and_deleted(world):
     page.get_by_label("Select notes.txt").click(modifiers=["Shift"])
     button(page, "Delete").click()
     question = dialog(page, "Delete 3 items?")
-    expect(question).to_contain_text("4 objects (10 B) will be deleted. This bucket does not keep versions")
+    expect(question).to_contain_text("4 files (10 B) will be deleted. This bucket does not keep versions")
     expect(button(question, "Delete")).to_be_disabled()
     world.check(page, "files-delete")
     button(question, "Cancel").click()
@@ -338,8 +360,11 @@ def a_user_with_one_folder_sees_what_is_allowed(world):
     expect(page.get_by_text("This needs the permission s3:ListBucket.")).to_be_visible()
     world.check(page, "files-denied")
     expect(button(page, "Upload")).to_be_hidden()
-    page.get_by_label("Search by prefix").fill("team")
-    link(page, "Open that folder").click()
+    page.get_by_label("Bucket or folder").fill(f"{BUCKET}/team")
+    button(page, "Open").click()
+    expect(names(page)).to_have_text(["report"])
+    world.go(page, "files")
+    button(page, "Open").click()
     button(page, "Actions for report").click()
     expect(page.get_by_role("menuitem")).to_have_text(["Share", "Download"])
 
@@ -353,6 +378,7 @@ def a_user_with_one_folder_sees_what_is_allowed(world):
 
 if __name__ == "__main__":
     run_cases("console_files", [
+        a_new_user_makes_a_bucket_uploads_and_shares,
         files_are_found_downloaded_shared_and_deleted, hostile_names_stay_text, a_folder_of_several_pages_is_searched_and_emptied,
         every_row_of_a_mock_million_can_be_reached, versions_and_deleted_files_are_restored, a_folder_is_returned_to_a_moment,
         tags_and_locks_are_set, shards_are_drawn_on_their_disks, a_cluster_takes_an_upload_and_names_its_nodes,

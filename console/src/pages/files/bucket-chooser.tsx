@@ -1,26 +1,9 @@
 import { useState } from "preact/hooks";
 import { hasStatus, listBuckets, useAllowed } from "../../api";
-import { href, navigate, useLoad } from "../../lib";
-import { Button, Card, EmptyState, Form, Icon, Loaded, Name, PageHeader, Table, TextField, Time } from "../../ui";
-import { arnOf, folderHref } from "./keys";
-
-function OpenByName({ description }: { description: string }) {
-  const [path, setPath] = useState("");
-  const open = () => {
-    const [bucket = "", ...folders] = path
-      .trim()
-      .replace(/^(s3:\/)?\/|\/$/g, "")
-      .split("/");
-    navigate(folderHref({ bucket, prefix: folders.map((name) => `${name}/`).join("") }));
-  };
-  return (
-    <Card title="Open by name" description={description}>
-      <Form submitLabel="Open" onSubmit={open}>
-        <TextField label="Bucket or folder" placeholder="bucket/folder" required value={path} onChange={setPath} />
-      </Form>
-    </Card>
-  );
-}
+import { href, useLoad } from "../../lib";
+import { Button, Card, EmptyState, Icon, Loaded, Name, PageHeader, Table, Time } from "../../ui";
+import { arnOf } from "./keys";
+import { OpenByName } from "./open-by-name";
 
 function NoBuckets() {
   const may = useAllowed({ create: ["s3:CreateBucket", arnOf("*")] });
@@ -48,13 +31,16 @@ export function BucketChooser() {
         actions={!isDenied && <Button onClick={() => setAsking(!isAsking)}>Open by name</Button>}
       />
       {(isDenied || isAsking) && (
-        <OpenByName
+        <Card
+          title="Open by name"
           description={
             isDenied
               ? "You may not list the buckets. Enter the bucket or folder that you were given."
               : "Buckets that another account shares with you are not in the list."
           }
-        />
+        >
+          <OpenByName />
+        </Card>
       )}
       {!isDenied && (
         <Loaded load={buckets}>

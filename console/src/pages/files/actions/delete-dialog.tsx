@@ -18,7 +18,7 @@ interface DeleteProps {
 const NAMED_MAX = 5;
 const COUNTED_MAX = 2000;
 const CONSEQUENCES: Record<Versioning, string> = {
-  Enabled: "This bucket keeps versions, so you can restore the files under “Show deleted”.",
+  Enabled: "This bucket keeps versions, so you can undo this under “Show deleted”.",
   Suspended: "Versioning is suspended. Files that were written while it was off cannot be restored.",
   Off: "This bucket does not keep versions, so this cannot be undone.",
   Unknown: "Unless this bucket keeps versions, this cannot be undone.",
@@ -48,7 +48,7 @@ export function DeleteDialog({ bucket, entries, rights, onDeleted, onClose }: De
   const [typed, setTyped] = useState("");
   const [isRunning, setRunning] = useState(false);
   const [tally, setTally] = useState<{ deleted: number; refused: number; example?: Refusal }>();
-  const noun = withVersions ? "version" : "object";
+  const noun = withVersions ? "version" : "file";
   const versioning = useLoad((signal) => readVersioning(bucket, signal), []);
   const loss = useLoad((signal) => describeLoss(batchesOf(bucket, entries, withVersions, signal), noun), [withVersions]);
   useUnsaved(isRunning);

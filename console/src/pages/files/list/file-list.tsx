@@ -6,8 +6,9 @@ import { DeleteDialog } from "../actions/delete-dialog";
 import { DOWNLOADS_MAX, downloadEntries } from "../actions/download";
 import { restoreDeleted } from "../actions/restore";
 import { ShareDialog } from "../actions/share";
-import { arnOf, type Folder, folderHref } from "../keys";
+import { arnOf, type Folder } from "../keys";
 import { changes, type Entry } from "../objects";
+import { OpenByName } from "../open-by-name";
 import { type Rights, WhyDenied } from "../rights";
 import { pickFiles } from "../upload/sources";
 import { FileTable, type Selection } from "./file-table";
@@ -22,15 +23,16 @@ interface ListProps {
   link: (changed: Route["query"]) => string;
 }
 
-function ListError({ error, folder, search, showsDeleted, onRetry }: ListProps & { error: Error; onRetry: () => void }) {
+function ListError({ error, folder, showsDeleted, onRetry }: ListProps & { error: Error; onRetry: () => void }) {
   return (
-    <div>
+    <div class="files-error">
       <ErrorState error={error} onRetry={onRetry} />
       {hasStatus(error, 403) && (
-        <div class="files-denied stack tight">
+        <div class="files-denied stack">
           <WhyDenied error={error} action={showsDeleted ? "s3:ListBucketVersions" : "s3:ListBucket"} resource={arnOf(folder.bucket)} />
-          <span class="muted">If you have access to only one folder, type its name in the search field.</span>
-          {search && <a href={folderHref({ ...folder, prefix: folder.prefix + search.replace(/\/?$/, "/") })}>Open that folder</a>}
+          {!showsDeleted && (
+            <OpenByName start={`${folder.bucket}/${folder.prefix}`} hint="If you have access to only one folder, add its name." />
+          )}
         </div>
       )}
     </div>
@@ -108,7 +110,12 @@ export function FileList(props: ListProps) {
       Boolean(rights.GetObject) && { label: "Download", icon: "download", onSelect: () => downloadEntries(bucket, entries) },
     entries.every((entry) => entry.isDeleted) &&
       Boolean(rights.PutObject) && { label: "Restore", icon: "undo", onSelect: () => restoreDeleted(bucket, entries).finally(deselect) },
-    Boolean(rights.DeleteObject) && { label: "Delete", icon: "trash", danger: true, onSelect: () => setToDelete(entries) },
+    Boolean(entries.every((entry) => entry.isDeleted) ? rights.DeleteObjectVersion : rights.DeleteObject) && {
+      label: "Delete",
+      icon: "trash",
+      danger: true,
+      onSelect: () => setToDelete(entries),
+    },
   ];
   const menuOf = (entry: Entry): (MenuItem | false)[] => [
     !entry.isFolder && !entry.isDeleted && Boolean(rights.GetObject) && { label: "Share", icon: "link", onSelect: () => setToShare(entry) },

@@ -1,5 +1,5 @@
-import { useRef, useState } from "preact/hooks";
-import { formatBytes, formatCount, formatDuration, formatRate, plural, useStore, visibleText } from "../../../lib";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { formatBytes, formatCount, formatDuration, formatRate, onNavigation, plural, useStore, visibleText } from "../../../lib";
 import { Button, confirm, Icon, Meter, Name, Notice, Spinner } from "../../../ui";
 import { arnOf, baseName } from "../keys";
 import { readVersioning } from "../objects";
@@ -118,6 +118,7 @@ function Decisions() {
 export function UploadPanel() {
   useStore(queueChanges);
   const [isOpen, setOpen] = useState(true);
+  useLayoutEffect(() => onNavigation(clearIfFinished), []);
   if (totals.count === 0 && !isWorking()) return null;
   const shown = firstUploads();
   const hiddenCount = totals.count - totals.doneCount - shown.length;
