@@ -72,7 +72,7 @@ def a_deleted_disk_is_found_and_replaced(world):
     expect(health).to_contain_text("The store is healthy.")
     delete_directory(lost["path"])
     expect(health.get_by_role("heading")).to_have_text(f"The store is degraded: the disk {lost['path']} is offline.")
-    expect(health).to_contain_text("the directory was deleted")
+    expect(health).to_contain_text("Its directory was deleted")
     expect(button(health, "Rebuild now")).to_have_count(0)
     world.check(page, "overview-degraded")
 
@@ -119,7 +119,7 @@ def rebuild_and_replace(world, store, page):
     lost = until("a disk reports shards", lambda: next((disk for disk in disks(store) if disk["shards"]), None))
     delete_directory(lost["path"])
     expect(health.get_by_role("heading")).to_have_text(f"The store is degraded: the disk {lost['path']} on {lost['node']} is offline.")
-    expect(health).to_contain_text("the directory was deleted")
+    expect(health).to_contain_text("Its directory was deleted")
     page.get_by_role("link", name="Disks online").click()
     expect(page.get_by_role("row", name="voter1")).to_contain_text("Online")
     world.check(page, "cluster-zones")

@@ -187,7 +187,7 @@ export function diagnose(cluster: Cluster): Diagnosis {
   const cause = main.title.replace(/^./, (letter) => letter.toLowerCase());
   if (cluster.state === "ok")
     return { tone: "warning", main: { ...main, title: `All data has full redundancy, but ${cause}` }, problems, notices };
-  const detail = `No data has been lost. ${main.detail ?? ""}`.trim();
+  const detail = `${main.detail ?? ""} No data has been lost.`.trim();
   const isLossRuledOut = !cluster.problems.some(({ id }) => id === "disks_in_doubt") && !cluster.needs_salvage;
   return {
     tone: "warning",
