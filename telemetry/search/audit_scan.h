@@ -13,7 +13,7 @@
 
 #include <stdint.h>
 
-#define AUDIT_SCAN_BYTES      (4U << 20)
+#define AUDIT_SCAN_BYTES      (1U << 20)
 #define AUDIT_SCAN_TIME_BYTES 32
 
 struct audit_scan {

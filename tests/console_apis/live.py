@@ -92,7 +92,7 @@ def a_search_crosses_pieces_and_rotations(world):
     path.write_text("".join(lines[200:]))
     up = world.up(world.dirs(1), "--audit-file", str(path))
     admin = Admin(up.admin_port, up)
-    equal([page["records"] for page in admin.pages("audit", key="none")], [[]] * 4, "bounded pages")
+    equal([page["records"] for page in admin.pages("audit", key="none")], [[]] * 8, "bounded pages")
     equal([len(page["records"]) for page in admin.pages("audit", since="2026-01-20", limit=500)], [100], "older records are not read")
     equal(len(keys_of(admin.pages("audit", limit=500))), 2000, "pages that are limited by their size")
     first = admin.call("audit", bucket="a")
