@@ -1,4 +1,4 @@
-// Notices that the server is away, that it is back, and that it has been upgraded.
+// Notices that the server is offline, that it is back, and that it has been upgraded.
 import { delay } from "../lib/browser";
 import { Store } from "../lib/store";
 import { exchange } from "./http";

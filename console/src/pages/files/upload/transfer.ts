@@ -40,7 +40,7 @@ function isTransient(error: unknown): boolean {
   return [0, 429, 500, 503].includes(error.status) || ["BadDigest", "RequestTimeout", "ConditionalRequestConflict"].includes(error.code);
 }
 
-/** The time for which the server is away does not use up attempts. */
+/** The time for which the server is offline does not use up attempts. */
 export async function withRetries<T>(call: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     await isReachable.until(Boolean, signal);
