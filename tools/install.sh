@@ -27,8 +27,11 @@ as_root() {
     if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+# apt-get fails while another one runs, so runs in several checkouts take turns. The time-out is for other users of dpkg, such as
+# unattended upgrades; it does not apply to `apt-get update`.
 apt_get() {
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o Dpkg::Use-Pty=0 "$@"
+    as_root flock --close "$apt_dir" env DEBIAN_FRONTEND=noninteractive \
+        apt-get -q -y -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=300 "$@"
 }
 
 # Lines of one section, without comments.

@@ -68,6 +68,17 @@ def another_system_is_told_the_way(folder):
         true(done.returncode != 0 and re.match(r".*Debian 12.*Fedora Linux 42.*'make dist'", done.stdout), done.stdout)
 
 
+def installations_take_turns(folder):
+    """Mocks: a dpkg-query that knows no package, a sudo that changes nothing, and an apt-get that tries to take the script's lock."""
+    (folder / "dpkg-query").symlink_to("/bin/false")
+    (folder / "sudo").symlink_to("/usr/bin/env")
+    (folder / "apt-get").write_text('#!/bin/sh\nflock --nonblock "$CAIRN_APT_DIR" echo apt: free || echo apt: locked\n')
+    (folder / "apt-get").chmod(0o755)
+    environment = os.environ | {"CAIRN_APT_DIR": str(folder), "PATH": f"{folder}:{os.environ['PATH']}"}
+    output = run(ROOT / "tools/install.sh", "fuzz", env=environment)
+    equal(re.findall(r"^apt: (\w+)", output, re.MULTILINE), ["locked", "locked"], "during apt-get update and install")
+
+
 def warnings_stop_only_developers(folder):
     for number, (options, stops) in enumerate((([], False), (["-DCAIRN_WERROR=ON"], True), (["-DCMAKE_BUILD_TYPE=Debug"], True))):
         run("cmake", "-G", "Ninja", "-S", ROOT, "-B", folder / str(number), *options)
@@ -109,7 +120,8 @@ def an_unportable_link_is_refused(folder):
 
 
 CASES = (installs_and_uninstalls, only_a_real_installation_runs_apt, another_system_is_told_the_way, warnings_stop_only_developers,
-         version_lists_the_libraries, a_variable_names_the_certificates, sources_must_match_their_pins, an_unportable_link_is_refused)
+         version_lists_the_libraries, a_variable_names_the_certificates, sources_must_match_their_pins, an_unportable_link_is_refused,
+         installations_take_turns)
 
 
 def main():
