@@ -1,5 +1,5 @@
 import { config, s3Endpoint } from "./config";
-import { errorFromResponse } from "./errors";
+import { errorFromResponse, hasStatus } from "./errors";
 import { type Exchange, serverNow } from "./http";
 import { request } from "./request";
 import { currentSession } from "./session";
@@ -11,6 +11,8 @@ export interface S3Target {
   key?: string;
   query?: Query;
 }
+
+export type Tag = { Key: string; Value: string };
 
 export type S3Options = S3Target & Omit<Exchange, "method">;
 
@@ -47,4 +49,17 @@ export async function listBuckets(signal?: AbortSignal): Promise<{ name: string;
     token = page.text("ContinuationToken");
   } while (token);
   return buckets.map((bucket) => ({ name: bucket.text("Name"), created: bucket.text("CreationDate") }));
+}
+
+/** "Unknown" means that the user may not read the setting. */
+export type Versioning = "Enabled" | "Suspended" | "Off" | "Unknown";
+
+/** Throws NoSuchBucket even for a user who may not read the setting. */
+export async function readVersioning(bucket: string, signal?: AbortSignal): Promise<Versioning> {
+  try {
+    return ((await s3Xml("GET", { bucket, query: { versioning: "" }, signal })).text("Status") || "Off") as Versioning;
+  } catch (error) {
+    if (hasStatus(error, 403)) return "Unknown";
+    throw error;
+  }
 }

@@ -76,6 +76,14 @@ export function formatTime(moment: Moment | null | undefined): string {
   return formatMoment(moment, dateAndTime.format);
 }
 
+/** The value of a datetime-local field, which `new Date()` reads back. It is empty if the moment is invalid. */
+export function localTimeValue(moment: Moment): string {
+  const time = new Date(moment);
+  return new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toJSON()?.slice(0, 19) ?? "";
+}
+
+export const TIME_ZONE_HINT = `In your time zone, ${dateOnly.resolvedOptions().timeZone}.`;
+
 /** "5 minutes ago" or "in 3 days", and the date beyond a month. */
 export function formatRelative(moment: Moment | null | undefined, nowMs = Date.now()): string {
   return formatMoment(moment, (ms) => {

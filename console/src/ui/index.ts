@@ -12,6 +12,7 @@ export * from "./layout";
 export * from "./menu";
 export * from "./states";
 export * from "./table";
+export * from "./tag-fields";
 export * from "./text";
 export * from "./toast";
 export * from "./use-dialog";

@@ -1,8 +1,8 @@
 // What every tab knows about its bucket.
 import { useEffect, useRef } from "preact/hooks";
-import { admin, can, checkAccess, hasStatus, optional } from "../../api";
+import { admin, can, checkAccess, hasStatus, optional, readVersioning, type Versioning } from "../../api";
 import { type Load, useLoad } from "../../lib";
-import { changeDocument, readDocument } from "./documents";
+import { changeDocument } from "./documents";
 import { xmlFormat } from "./model/formats";
 import { bucketArn } from "./model/policy";
 
@@ -39,13 +39,11 @@ const ACTIONS = [
 ] as const;
 
 export type BucketAction = (typeof ACTIONS)[number];
-export type Versioning = "Off" | "Enabled" | "Suspended";
 
 export interface Bucket {
   name: string;
   may: (action: BucketAction) => boolean;
-  /** Undefined if the user may not read it. */
-  versioning?: Versioning;
+  versioning: Versioning;
   /** Only operators have it. */
   summary?: Summary;
   reload: () => Promise<void>;
@@ -67,13 +65,7 @@ export async function unlessDenied<T>(call: Promise<T>): Promise<T | undefined> 
   }
 }
 
-/** Throws NoSuchBucket even for a user who may not read the setting. */
-export async function readVersioning(name: string, signal?: AbortSignal): Promise<Versioning | undefined> {
-  const stored = await unlessDenied(readDocument(name, VERSIONING, signal));
-  return stored && (stored.value.Status ?? "Off");
-}
-
-export function setVersioning(name: string, status: Versioning): Promise<boolean> {
+export function setVersioning(name: string, status: "Enabled" | "Suspended"): Promise<boolean> {
   return changeDocument(name, VERSIONING, (current) => ({ ...current, Status: status }));
 }
 

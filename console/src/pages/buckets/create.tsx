@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { buildXml, config, hasStatus, s3 } from "../../api";
+import { buildXml, config, hasStatus, readVersioning, s3 } from "../../api";
 import { asError, href, navigate } from "../../lib";
 import { Checkbox, FormDialog, TextField, toast, toastError } from "../../ui";
-import { readVersioning, setVersioning } from "./bucket";
+import { setVersioning } from "./bucket";
 import { onlyIf } from "./model/drafts";
 
 /** In us-east-1, CreateBucket succeeds for a bucket that the caller already owns, and resets its ACL. */

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { formatTime, href, navigate, plural, type Route, visibleText } from "../../lib";
+import { formatTime, href, localTimeValue, navigate, plural, type Route, visibleText } from "../../lib";
 import {
   Button,
   Card,
@@ -24,8 +24,7 @@ type Filters = Route["query"];
 
 /** The address holds UTC, so that a link means the same everywhere. The fields show local time. */
 function toLocal(utc = ""): string {
-  const time = new Date(utc);
-  return new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toJSON()?.slice(0, 16) ?? "";
+  return localTimeValue(utc).slice(0, 16);
 }
 
 function toUtc(local = ""): string {

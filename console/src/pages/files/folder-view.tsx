@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { readVersioning } from "../../api";
 import { href, navigate, type Route, useLoad } from "../../lib";
 import { Badge, Button, type Crumb, Menu, PageHeader } from "../../ui";
 import { downloadFolder } from "./actions/download";
@@ -7,7 +8,6 @@ import { mayUndo, UndoDialog } from "./actions/undo";
 import { type Folder, folderHref, folderName } from "./keys";
 import { FileList } from "./list/file-list";
 import { ObjectDrawer } from "./object/drawer";
-import { readVersioning } from "./objects";
 import { useRights } from "./rights";
 import { DropZone, pickFiles } from "./upload/sources";
 

@@ -1,5 +1,5 @@
 // The S3 calls that several parts of the page share.
-import { hasStatus, type Query, type S3Target, s3, s3Xml, type XmlElement } from "../../api";
+import { type Query, type S3Target, s3, s3Xml, type Tag, type XmlElement } from "../../api";
 import { Store } from "../../lib";
 import { decodeKey, type ObjectId } from "./keys";
 
@@ -20,9 +20,6 @@ export interface Listed {
   /** The parameters that ask for the following page. */
   next?: Query;
 }
-
-/** "Unknown" means that the user may not read the setting. */
-export type Versioning = "Enabled" | "Suspended" | "Off" | "Unknown";
 
 const ENTRY_ELEMENTS = ["Contents", "CommonPrefixes", "Version", "DeleteMarker"];
 
@@ -78,16 +75,7 @@ export function sizeOf(head: Headers): number {
   return Number(head.get("content-length"));
 }
 
-export async function readVersioning(bucket: string, signal?: AbortSignal): Promise<Versioning> {
-  try {
-    return ((await s3Xml("GET", { bucket, query: { versioning: "" }, signal })).text("Status") || "Off") as Versioning;
-  } catch (error) {
-    if (hasStatus(error, 403)) return "Unknown";
-    throw error;
-  }
-}
-
-export async function readTags(object: ObjectId, signal?: AbortSignal): Promise<[string, string][]> {
+export async function readTags(object: ObjectId, signal?: AbortSignal): Promise<Tag[]> {
   const tagging = await s3Xml("GET", { ...targetOf(object, { tagging: "" }), signal });
-  return tagging.all("TagSet/Tag").map((tag) => [tag.text("Key"), tag.text("Value")]);
+  return tagging.all("TagSet/Tag").map((tag) => ({ Key: tag.text("Key"), Value: tag.text("Value") }));
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
-import { Button, Checkbox, type Option, TextField } from "../../../ui";
-import type { Tag } from "../model/drafts";
+import type { Tag } from "../../../api";
+import { Checkbox, type Option, TagFields, TextField } from "../../../ui";
 
 export interface Bound<T> {
   value: T;
@@ -58,38 +58,6 @@ export function Choices<T extends string>({
         {value.length === 0 && <p class="small toned tone-danger">Choose at least one.</p>}
       </div>
     </Group>
-  );
-}
-
-export function TagFields({ value: tags, onChange, addLabel }: Bound<Tag[]> & { addLabel: string }) {
-  return (
-    <div class="stack tight">
-      {tags.map((tag, index) => (
-        <div key={index} class="buckets-tag">
-          <TextField
-            label={`Key of tag ${index + 1}`}
-            hideLabel
-            placeholder="Key"
-            required
-            value={tag.Key}
-            onChange={(Key) => onChange(tags.with(index, { ...tag, Key }))}
-          />
-          <TextField
-            label={`Value of tag ${index + 1}`}
-            hideLabel
-            placeholder="Value"
-            value={tag.Value}
-            onChange={(Value) => onChange(tags.with(index, { ...tag, Value }))}
-          />
-          <Button variant="ghost" icon="close" label={`Remove tag ${index + 1}`} onClick={() => onChange(tags.toSpliced(index, 1))} />
-        </div>
-      ))}
-      <div class="row">
-        <Button small icon="plus" onClick={() => onChange([...tags, { Key: "", Value: "" }])}>
-          {addLabel}
-        </Button>
-      </div>
-    </div>
   );
 }
 

@@ -1,6 +1,6 @@
-import { can } from "../../../api";
+import { can, readVersioning } from "../../../api";
 import { confirm, Notice, Table } from "../../../ui";
-import { type Bucket, readVersioning } from "../bucket";
+import type { Bucket } from "../bucket";
 import { Lines, Scope } from "../editing/cells";
 import { describeActions, LIFECYCLE, type Lifecycle } from "../model/lifecycle";
 import { Preview, previewPage } from "./preview";

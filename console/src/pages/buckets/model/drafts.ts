@@ -1,14 +1,10 @@
+import type { Tag } from "../../../api";
 import { isObject } from "./formats";
 
 /** Converts between a stored value and the contents of its form's fields. */
 export interface Mapping<Value, Draft> {
   toDraft(value: Value): Draft;
   fromDraft(draft: Draft): Value;
-}
-
-export interface Tag {
-  Key: string;
-  Value: string;
 }
 
 export interface Conditions {

@@ -44,7 +44,7 @@ export function SettingsTab({ bucket }: TabProps) {
       )}
       {bucket.summary && <Figures summary={bucket.summary} />}
       <div class="columns buckets-settings">
-        {bucket.versioning && <VersioningCard bucket={bucket} status={bucket.versioning} />}
+        {bucket.versioning !== "Unknown" && <VersioningCard bucket={bucket} status={bucket.versioning} />}
         {bucket.may("GetBucketObjectLockConfiguration") && <LockCard bucket={bucket} />}
         {bucket.may("GetEncryptionConfiguration") && <EncryptionCard bucket={bucket} />}
         {can("cairn:SettingRead") && <QuotaCard scope="bucket" name={bucket.name} />}

@@ -1,8 +1,8 @@
-import { Badge, Name } from "../../../ui";
+import type { Tag } from "../../../api";
+import { Badge, Name, TagFields } from "../../../ui";
 import type { Bucket } from "../bucket";
-import { TagFields } from "../editing/fields";
 import { SettingCard, useSetting } from "../editing/setting-card";
-import { type Mapping, onlyIf, type Tag } from "../model/drafts";
+import { type Mapping, onlyIf } from "../model/drafts";
 import { xmlFormat } from "../model/formats";
 
 type Tagging = { TagSet?: { Tags?: Tag[] } };

@@ -1,6 +1,7 @@
+import type { Versioning } from "../../../api";
 import { href } from "../../../lib";
 import { Button, Card, confirm, Notice, toast } from "../../../ui";
-import { type Bucket, setVersioning, type Versioning } from "../bucket";
+import { type Bucket, setVersioning } from "../bucket";
 import { StatusBadge } from "../editing/cells";
 
 const QUESTIONS = {
@@ -32,7 +33,7 @@ function VersioningButton({ bucket }: { bucket: Bucket }) {
 }
 
 export function VersioningNeeded({ bucket, feature }: { bucket: Bucket; feature: string }) {
-  if (!bucket.versioning || bucket.versioning === "Enabled") return null;
+  if (bucket.versioning === "Unknown" || bucket.versioning === "Enabled") return null;
   return (
     <Notice tone="warning" action={<VersioningButton bucket={bucket} />}>
       {feature} needs versioning, which is {bucket.versioning.toLowerCase()} in this bucket.
@@ -40,7 +41,7 @@ export function VersioningNeeded({ bucket, feature }: { bucket: Bucket; feature:
   );
 }
 
-export function VersioningCard({ bucket, status }: { bucket: Bucket; status: Versioning }) {
+export function VersioningCard({ bucket, status }: { bucket: Bucket; status: Exclude<Versioning, "Unknown"> }) {
   return (
     <Card
       title="Versioning"

@@ -1,8 +1,9 @@
 import { useLayoutEffect, useState } from "preact/hooks";
+import { readVersioning, type Versioning } from "../../../api";
 import { formatBytes, plural, useLoad, useUnsaved, visibleText } from "../../../lib";
 import { Checkbox, FormDialog, Loaded, Name, Notice, TextField, toast } from "../../../ui";
 import { arnOf, baseName } from "../keys";
-import { announceChange, type Entry, readVersioning, type Versioning } from "../objects";
+import { announceChange, type Entry } from "../objects";
 import { type Rights, WhyDenied } from "../rights";
 import { batchesOf, deleteBatch, type Refusal } from "./delete";
 

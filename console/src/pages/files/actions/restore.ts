@@ -25,7 +25,7 @@ async function copyInParts(version: ObjectId, head: Headers): Promise<void> {
   const headers = { ...pick(head, STORAGE_HEADERS), ...pick(head, METADATA_HEADERS) };
   // HEAD hides the count of tags from a user who may not read them. A policy may depend on them, so that must fail the restore.
   const tags = await readTags(version);
-  if (tags.length > 0) headers["x-amz-tagging"] = tags.map((tag) => tag.map(uriEncode).join("=")).join("&");
+  if (tags.length > 0) headers["x-amz-tagging"] = tags.map(({ Key, Value }) => `${uriEncode(Key)}=${uriEncode(Value)}`).join("&");
   const multipart = await Multipart.create(version, headers);
   try {
     for (const { number, start, end } of partsOf(sizeOf(head), COPY_PART_BYTES)) {

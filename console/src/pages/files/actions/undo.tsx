@@ -1,11 +1,10 @@
 // Returns a folder to an earlier moment with the server's undo job. A dry run of the same job is the preview.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { admin, can, hasStatus, serverNow } from "../../../api";
-import { delay, formatTime, href, plural, sentence } from "../../../lib";
+import { admin, can, hasStatus, serverNow, type Versioning } from "../../../api";
+import { delay, formatTime, href, localTimeValue, plural, sentence, TIME_ZONE_HINT } from "../../../lib";
 import { Badge, Button, Dialog, FormDialog, Name, Notice, Table, TextField, toast, toastError } from "../../../ui";
 import { decodeKey, type Folder, folderName, nameBelow } from "../keys";
-import { localTimeValue, TIME_ZONE_HINT } from "../local-time";
-import { announceChange, headObject, type Versioning } from "../objects";
+import { announceChange, headObject } from "../objects";
 
 interface Job {
   id: number;

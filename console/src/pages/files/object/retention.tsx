@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
 import { buildXml, hasStatus, optional, s3, serverNow } from "../../../api";
-import { formatTime, href, useLoad } from "../../../lib";
+import { formatTime, href, localTimeValue, TIME_ZONE_HINT, useLoad } from "../../../lib";
 import { Badge, Button, Card, confirm, EmptyState, FormDialog, Loaded, Notice, RadioGroup, TextField } from "../../../ui";
 import type { ObjectId } from "../keys";
-import { localTimeValue, TIME_ZONE_HINT } from "../local-time";
 import { targetOf } from "../objects";
 import type { Rights } from "../rights";
 

@@ -1,17 +1,16 @@
 import { useState } from "preact/hooks";
-import { buildXml, s3 } from "../../../api";
+import { buildXml, s3, type Tag } from "../../../api";
 import { useLoad, useUnsaved } from "../../../lib";
-import { Button, Details, EmptyState, FormDialog, Loaded, Name, TextField, toast } from "../../../ui";
+import { Button, Details, EmptyState, FormDialog, Loaded, Name, TagFields, toast } from "../../../ui";
 import type { ObjectId } from "../keys";
 import { readTags, targetOf } from "../objects";
 
-type Tag = [string, string];
 const TAGS_MAX = 10;
 
 function TagsDialog({ object, stored, onClose }: { object: ObjectId; stored: Tag[]; onClose: () => void }) {
   const [known, setKnown] = useState(stored);
   const [draft, setDraft] = useState<Tag[]>();
-  const tags: Tag[] = draft ?? (stored.length > 0 ? stored : [["", ""]]);
+  const tags: Tag[] = draft ?? (stored.length > 0 ? stored : [{ Key: "", Value: "" }]);
   useUnsaved(draft !== undefined);
   const save = async () => {
     // S3 has no conditional write of tags, so this narrows the race but does not close it.
@@ -19,9 +18,9 @@ function TagsDialog({ object, stored, onClose }: { object: ObjectId; stored: Tag
     setKnown(current);
     if (JSON.stringify(current) !== JSON.stringify(known))
       throw new Error(
-        `Someone else has changed the tags to: ${current.map((tag) => tag.join("=")).join(", ") || "none"}. Save again to replace them.`,
+        `Someone else has changed the tags to: ${current.map(({ Key, Value }) => `${Key}=${Value}`).join(", ") || "none"}. Save again to replace them.`,
       );
-    const body = buildXml("Tagging", { TagSet: { Tag: tags.filter(([key]) => key).map(([Key, Value]) => ({ Key, Value })) } });
+    const body = buildXml("Tagging", { TagSet: { Tag: tags.filter(({ Key }) => Key) } });
     await s3("PUT", { ...targetOf(object, { tagging: "" }), body });
     toast("The tags were saved.");
     onClose();
@@ -34,32 +33,7 @@ function TagsDialog({ object, stored, onClose }: { object: ObjectId; stored: Tag
       onSubmit={save}
       onClose={onClose}
     >
-      {tags.map(([key, value], index) => (
-        <div key={index} class="files-tag">
-          <TextField
-            label={`Key ${index + 1}`}
-            hideLabel
-            placeholder="Key"
-            required={value !== ""}
-            value={key}
-            onChange={(text) => setDraft(tags.with(index, [text, value]))}
-            error={key !== "" && tags.findIndex(([other]) => other === key) < index && "This key is already used."}
-          />
-          <TextField
-            label={`Value ${index + 1}`}
-            hideLabel
-            placeholder="Value"
-            value={value}
-            onChange={(text) => setDraft(tags.with(index, [key, text]))}
-          />
-          <Button variant="ghost" icon="trash" label={`Remove tag ${index + 1}`} onClick={() => setDraft(tags.toSpliced(index, 1))} />
-        </div>
-      ))}
-      <div>
-        <Button small icon="plus" disabled={tags.length >= TAGS_MAX} onClick={() => setDraft([...tags, ["", ""]])}>
-          Add a tag
-        </Button>
-      </div>
+      <TagFields skipsBlank addLabel="Add tag" max={TAGS_MAX} value={tags} onChange={setDraft} />
     </FormDialog>
   );
 }
@@ -86,7 +60,7 @@ export function Tags({ object, mayEdit }: { object: ObjectId; mayEdit?: boolean 
             </EmptyState>
           ) : (
             <>
-              <Details items={tags.map(([key, value]) => [key, <Name key={key} value={value} wrap />])} />
+              <Details items={tags.map(({ Key, Value }) => [Key, <Name key={Key} value={Value} wrap />])} />
               <div>{edit}</div>
             </>
           )}

@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
-import { s3 } from "../../../api";
+import { readVersioning, s3 } from "../../../api";
 import { formatBytes, formatTime, useLoad } from "../../../lib";
 import { Badge, Button, confirm, EmptyState, Loaded, Menu, Name, Table, toast } from "../../../ui";
 import { downloadObject } from "../actions/download";
 import { restoreVersion } from "../actions/restore";
 import type { ObjectId } from "../keys";
-import { announceChange, type Entry, type Listed, listVersions, readVersioning, targetOf } from "../objects";
+import { announceChange, type Entry, type Listed, listVersions, targetOf } from "../objects";
 import type { Rights } from "../rights";
 
 interface VersionsProps {

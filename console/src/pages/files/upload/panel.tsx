@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { readVersioning } from "../../../api";
 import { formatBytes, formatCount, formatDuration, formatRate, onNavigation, plural, useStore, visibleText } from "../../../lib";
 import { Button, confirm, Icon, Meter, Name, Notice, Spinner } from "../../../ui";
 import { arnOf, baseName } from "../keys";
-import { readVersioning } from "../objects";
 import { WhyDenied } from "../rights";
 import { cancel, cancelAll, clearIfFinished, isUnfinished, isWorking, queue, queueChanges, retry, totals, type Upload } from "./queue";
 
