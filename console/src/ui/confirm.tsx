@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { onNavigation, Store, useStore, visibleText } from "../lib";
+import { onNavigation, Store, useStore, useUnsaved, visibleText } from "../lib";
 import { FormDialog } from "./dialog";
 import { TextField } from "./fields";
 
@@ -31,6 +31,16 @@ export function confirm(question: Question): Promise<boolean> {
     };
     open.set({ ...question, answer });
   });
+}
+
+function mayDiscard(): Promise<boolean> {
+  return confirm({ title: "Discard your changes?", loss: "What you entered has not been saved.", confirmLabel: "Discard changes" });
+}
+
+/** Returns an onClose for a dialog that asks before input is lost. Leaving the page asks too. */
+export function useGuardedClose(isChanged: boolean, onClose: () => void): () => void {
+  useUnsaved(isChanged);
+  return async () => (!isChanged || (await mayDiscard())) && onClose();
 }
 
 function Confirmation({ title, loss, confirmLabel, typeToConfirm = "", danger = true, wide, action, answer }: OpenQuestion) {

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { identity } from "../../api";
 import { plural } from "../../lib";
-import { FormDialog, JsonField, Select, TextField } from "../../ui";
+import { FormDialog, JsonField, Select, TextField, useGuardedClose } from "../../ui";
 import { directory } from "./data/directory";
 import { policyText } from "./data/policy-text";
 import { issuerOf, providerStore } from "./data/providers";
@@ -53,6 +53,8 @@ export function CreateRoleDialog() {
     if (next === "json" && !form.json) setForm({ ...form, json: trust });
     setTrusted(next);
   };
+  const close = () => showList("roles");
+  const dismiss = useGuardedClose(form.json !== "", close);
   const create = async () =>
     showCreated("roles", await directory().createRole({ name, description, account, trust, hours: Number(form.hours) }));
   return (
@@ -61,7 +63,8 @@ export function CreateRoleDialog() {
       description="You add its permissions next."
       submitLabel="Create role"
       onSubmit={create}
-      onClose={() => showList("roles")}
+      onClose={dismiss}
+      onCancel={close}
     >
       <div class="columns narrow">
         <NameField placeholder="nightly-import" {...field("name")} />

@@ -1,5 +1,5 @@
 // The settings of an identity provider: fields for the usual ones, and JSON for the rest.
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { basePath } from "../../lib";
 import { CopyField, JsonField, TextArea, TextField } from "../../ui";
 import type { ProviderType, Settings } from "./data/providers";
@@ -61,7 +61,9 @@ export function useSettings(type: ProviderType, initial: Settings) {
     const names = Object.keys({ ...stored, ...edited }).filter((name) => (edited[name] ?? "") !== (stored[name] ?? ""));
     return Object.fromEntries(names.map((name) => [name, edited[name] ?? ""]));
   };
-  return { type, initial, usual, setUsual, others, setOthers, changesFrom };
+  const text = JSON.stringify([usual, others]);
+  const isChanged = text !== useRef(text).current;
+  return { isChanged, type, initial, usual, setUsual, others, setOthers, changesFrom };
 }
 
 export function SettingFields({ draft: { type, initial, usual, setUsual, others, setOthers } }: { draft: ReturnType<typeof useSettings> }) {

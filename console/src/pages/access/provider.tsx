@@ -1,7 +1,21 @@
 import type { ComponentChildren } from "preact";
 import { admin } from "../../api";
 import { href, useLoad } from "../../lib";
-import { Button, Card, CodeBlock, confirm, Details, FormDialog, Loaded, Name, Notice, PageHeader, toast, useDialog } from "../../ui";
+import {
+  Button,
+  Card,
+  CodeBlock,
+  confirm,
+  Details,
+  FormDialog,
+  Loaded,
+  Name,
+  Notice,
+  PageHeader,
+  toast,
+  useDialog,
+  useGuardedClose,
+} from "../../ui";
 import { PROVIDER_TYPES, providerStore } from "./data/providers";
 import { isOperator, may, mayOperate } from "./data/rights";
 import { endSessionsItem } from "./end-sessions";
@@ -14,9 +28,17 @@ import { StateBadge } from "./state-badge";
 
 function EditDialog({ provider, reload, onClose }: ProviderProps & { onClose: () => void }) {
   const draft = useSettings(provider.type, provider.settings);
+  const dismiss = useGuardedClose(draft.isChanged, onClose);
   const save = () => providerStore().change(provider, draft.changesFrom(provider.settings)).then(reload).then(onClose);
   return (
-    <FormDialog wide title="Edit settings" description="Changes apply from the next sign-in." onSubmit={save} onClose={onClose}>
+    <FormDialog
+      wide
+      title="Edit settings"
+      description="Changes apply from the next sign-in."
+      onSubmit={save}
+      onClose={dismiss}
+      onCancel={onClose}
+    >
       <SettingFields draft={draft} />
     </FormDialog>
   );

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { useLoad } from "../../lib";
-import { EmptyState, FormDialog, Loaded, Name, RadioGroup, Table } from "../../ui";
+import { EmptyState, FormDialog, Loaded, Name, RadioGroup, Table, useGuardedClose } from "../../ui";
 import { PROVIDER_TYPES, type ProviderType, providerStore } from "./data/providers";
 import { isOperator, may } from "./data/rights";
 import { NameField } from "./parts";
@@ -19,9 +19,10 @@ const close = () => showList("providers");
 function SettingsStep({ name, type }: { name: string; type: ProviderType }) {
   // By default, whoever signs a certificate could choose its policy through the CN.
   const draft = useSettings(type, type === "certificate" ? { "name-is-policy": "no" } : {});
+  const dismiss = useGuardedClose(draft.isChanged, close);
   const add = async () => showCreated("providers", await providerStore().add(name, type, draft.changesFrom({})));
   return (
-    <FormDialog wide title={PROVIDER_TYPES[type]} submitLabel="Add provider" onSubmit={add} onClose={close}>
+    <FormDialog wide title={PROVIDER_TYPES[type]} submitLabel="Add provider" onSubmit={add} onClose={dismiss} onCancel={close}>
       <SettingFields draft={draft} />
     </FormDialog>
   );

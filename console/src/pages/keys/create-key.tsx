@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { formatDuration } from "../../lib";
-import { FormDialog, JsonField, RadioGroup, Select, TextField } from "../../ui";
+import { FormDialog, JsonField, RadioGroup, Select, TextField, useGuardedClose } from "../../ui";
 import { grantText } from "../access/data/policy-text";
 import { GrantFields, useGrant } from "../access/grant";
 import type { KeyCalls, KeyPair } from "./model";
@@ -37,6 +37,7 @@ export function CreateKeyDialog({ calls, account, maxSeconds, onCreated, onClose
   const [json, setJson] = useState("");
   const [pair, setPair] = useState<KeyPair>();
   const draft = useGrant();
+  const dismiss = useGuardedClose(json.trim() !== "", onClose);
   const policy = () => {
     if (scope === "all") return undefined;
     // A restriction grants nothing, so it can leave the choice of KMS keys to the user's own policies.
@@ -57,7 +58,7 @@ export function CreateKeyDialog({ calls, account, maxSeconds, onCreated, onClose
       submitLabel="Create key"
       disabled={scope === "bucket" && draft.buckets.loading}
       onSubmit={create}
-      onClose={onClose}
+      onClose={dismiss}
     >
       {calls.createsPlainKeys ? (
         <p>The key will have all of the user's permissions, and will work until it is disabled or revoked.</p>

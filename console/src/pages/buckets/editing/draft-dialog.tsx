@@ -1,7 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { useUnsaved } from "../../../lib";
-import { Button, CodeBlock, confirm, FormDialog, JsonField, Notice, toast } from "../../../ui";
+import { Button, CodeBlock, FormDialog, JsonField, Notice, toast, useGuardedClose } from "../../../ui";
 import { fitsForm, isSame, type Mapping } from "../model/drafts";
 import { parseObject } from "../model/formats";
 import { bindDraft, type Fields } from "./fields";
@@ -49,10 +48,6 @@ function useBaseline<Value>(initial: Value | undefined) {
   return { baseline, theirs };
 }
 
-function mayDiscard(): Promise<boolean> {
-  return confirm({ title: "Discard your changes?", loss: "What you entered has not been saved.", confirmLabel: "Discard changes" });
-}
-
 /** Edits a rule or a setting in a form, or as JSON if the form would lose a part of it. */
 export function DraftDialog<Value, Draft>(props: DraftDialogProps<Value, Draft>) {
   const { title, submitLabel, isNew, offersJson, mapping, save, onClose, children } = props;
@@ -63,14 +58,13 @@ export function DraftDialog<Value, Draft>(props: DraftDialogProps<Value, Draft>)
   const { baseline, theirs } = useBaseline(isNew ? undefined : initial);
   const text = json ?? toJson(mapping.fromDraft(draft));
   const isChanged = text !== useRef(text).current;
-  useUnsaved(isChanged);
+  const dismiss = useGuardedClose(isChanged, onClose);
 
   const submit = async () => {
     if (!(await save(parseObject(text), baseline))) return;
     onClose();
     toast("Your changes were saved.");
   };
-  const dismiss = async () => (!isChanged || (await mayDiscard())) && onClose();
   const switchView = async () => {
     if (json === undefined) return setJson(text);
     const value = parseObject<Value>(json);

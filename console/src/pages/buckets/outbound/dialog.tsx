@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
 import { admin } from "../../../api";
-import { useUnsaved } from "../../../lib";
-import { FormDialog, Notice, Select, TextArea, TextField, toast } from "../../../ui";
+import { FormDialog, Notice, Select, TextArea, TextField, toast, useGuardedClose } from "../../../ui";
 import { bindDraft } from "../editing/fields";
 import { wordsOf } from "../model/drafts";
 import type { Service, Services } from "./services";
@@ -34,7 +33,7 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
   const { draft, field } = bindDraft(...useState(initial));
   const values = bindDraft(...useState<Record<string, string>>({}));
   const protocol = protocols.find(({ value }) => value === draft.kind) ?? protocols[0];
-  useUnsaved(draft !== initial);
+  const dismiss = useGuardedClose(draft !== initial || Object.values(values.draft).some(Boolean), onClose);
 
   const submit = async () => {
     if (!replaced && services.data?.some(({ name }) => name === draft.name)) throw new Error(`A ${noun} with this name already exists.`);
@@ -59,7 +58,8 @@ export function ServiceDialog({ services, replaced, onSaved, onClose }: ServiceD
       description={description}
       submitLabel={replaced ? "Replace settings" : `Add ${noun}`}
       onSubmit={submit}
-      onClose={onClose}
+      onClose={dismiss}
+      onCancel={onClose}
     >
       {replaced ? (
         <Notice tone="warning">

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { buildXml, s3, type Tag } from "../../../api";
-import { useLoad, useUnsaved } from "../../../lib";
-import { Button, Details, EmptyState, FormDialog, Loaded, Name, TagFields, toast } from "../../../ui";
+import { useLoad } from "../../../lib";
+import { Button, Details, EmptyState, FormDialog, Loaded, Name, TagFields, toast, useGuardedClose } from "../../../ui";
 import type { ObjectId } from "../keys";
 import { readTags, targetOf } from "../objects";
 
@@ -11,7 +11,7 @@ function TagsDialog({ object, stored, onClose }: { object: ObjectId; stored: Tag
   const [known, setKnown] = useState(stored);
   const [draft, setDraft] = useState<Tag[]>();
   const tags: Tag[] = draft ?? (stored.length > 0 ? stored : [{ Key: "", Value: "" }]);
-  useUnsaved(draft !== undefined);
+  const dismiss = useGuardedClose(draft !== undefined, onClose);
   const save = async () => {
     // S3 has no conditional write of tags, so this narrows the race but does not close it.
     const current = await readTags(object);
@@ -31,7 +31,8 @@ function TagsDialog({ object, stored, onClose }: { object: ObjectId; stored: Tag
       description={`A file can have up to ${TAGS_MAX} tags.`}
       submitLabel="Save tags"
       onSubmit={save}
-      onClose={onClose}
+      onClose={dismiss}
+      onCancel={onClose}
     >
       <TagFields skipsBlank addLabel="Add tag" max={TAGS_MAX} value={tags} onChange={setDraft} />
     </FormDialog>
