@@ -1,7 +1,7 @@
 // The life of a sign-in: its storage, its renewal, its end, and its handover to other tabs.
 
 import { basePath, delay, stored } from "../lib/browser";
-import { reloadWithoutAsking } from "../lib/router";
+import { hasUnfinishedWork, reloadWithoutAsking } from "../lib/router";
 import { Store } from "../lib/store";
 import { ApiError } from "./errors";
 import { serverNow } from "./http";
@@ -10,9 +10,10 @@ import type { Keys } from "./sigv4";
 
 export type { Identity };
 
-type TabMessage = { kind: "ask" } | { kind: "session"; session: Session } | { kind: "signed-out" };
+type TabMessage = { kind: "ask" } | { kind: "session"; session: Session } | { kind: "signed-out" | "ask-work" | "has-work" };
 
 const HANDOVER_WAIT_MS = 200;
+const WORK_WAIT_MS = 400;
 const RENEWAL_CHECK_MS = 30_000;
 
 /** A session that has ended stays here, so that its page stays on the screen behind the dialog that asks to sign in again. */
@@ -20,6 +21,7 @@ export const session = new Store<(Session & { hasEnded?: boolean }) | undefined>
 const saved = stored<Session>("sessionStorage", "session");
 const otherTabs = new BroadcastChannel(`cairn:${basePath()}`);
 let isRenewing = false;
+let hasWorkElsewhere = false;
 
 export function currentSession(): Session {
   if (!session.value) throw new Error("You are not signed in.");
@@ -78,6 +80,15 @@ function isRefusal(error: unknown): boolean {
 /** Set when the keys could not be revoked, for the sign-in page to say so. */
 export const wasNotRevoked = stored<true>("sessionStorage", "not-revoked");
 
+/** Signing out reloads every tab. One that does not answer in time counts as idle. */
+export async function wouldSignOutLoseWork(): Promise<boolean> {
+  if (hasUnfinishedWork()) return true;
+  hasWorkElsewhere = false;
+  tell({ kind: "ask-work" });
+  await delay(WORK_WAIT_MS);
+  return hasWorkElsewhere;
+}
+
 export async function signOut(): Promise<void> {
   await revokeSession(currentSession().keys).catch((error) => isRefusal(error) || wasNotRevoked.write(true));
   tell({ kind: "signed-out" });
@@ -111,6 +122,8 @@ export async function areKeysObsolete(keys: Keys, error: ApiError): Promise<bool
 function onTabMessage({ data }: MessageEvent<TabMessage>): void {
   const live = liveSession();
   if (data.kind === "ask" && live && live.expiresMs > serverNow()) tell({ kind: "session", session: live });
+  if (data.kind === "ask-work" && hasUnfinishedWork()) tell({ kind: "has-work" });
+  if (data.kind === "has-work") hasWorkElsewhere = true;
   if (data.kind === "signed-out" && session.value) forgetSession();
   if (data.kind !== "session" || isAnotherUser(data.session)) return;
   const isNews = live ? data.session.expiresMs > live.expiresMs : data.session.keys.token !== session.value?.keys.token;

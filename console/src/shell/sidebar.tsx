@@ -1,7 +1,7 @@
 import { Fragment } from "preact";
 import { useState } from "preact/hooks";
-import { identity, signOut } from "../api/session";
-import { classes, hasUnfinishedWork, href, useStore } from "../lib";
+import { identity, signOut, wouldSignOutLoseWork } from "../api/session";
+import { classes, href, useStore } from "../lib";
 import { themeChoice } from "../lib/theme";
 import type { Page } from "../pages/registry";
 import { Button, confirm, Icon, Menu, Name } from "../ui";
@@ -13,8 +13,8 @@ const THEMES = [
   { choice: "dark", label: "Dark theme", icon: "moon" },
 ] as const;
 
-function askAndSignOut(): Promise<unknown> {
-  if (!hasUnfinishedWork()) return signOut();
+async function askAndSignOut(): Promise<unknown> {
+  if (!(await wouldSignOutLoseWork())) return signOut();
   return confirm({
     title: "Sign out now?",
     loss: "Unsaved changes and unfinished uploads will be lost, in all tabs of this console.",
