@@ -2,7 +2,7 @@
 import { ApiError, hasStatus, isReachable, type S3Options, s3 } from "../../../api";
 import { delay, Store } from "../../../lib";
 import { keyProblem, type ObjectId } from "../keys";
-import { headObject, sizeOf } from "../objects";
+import { headObject, listPage, sizeOf } from "../objects";
 import { checksumOf, unreadable } from "./checksum";
 import { Multipart } from "./multipart";
 import { PART_BYTES, partsOf } from "./parts";
@@ -93,6 +93,13 @@ function existing({ object }: Transfer, signal: AbortSignal): Promise<Headers | 
   return headObject(object, signal).catch(() => undefined);
 }
 
+/** It tries a listing first, because the 404 of a HEAD would count as an error in the metrics for every new file. */
+async function isTaken(transfer: Transfer, signal: AbortSignal): Promise<boolean> {
+  const { bucket, key } = transfer.object;
+  const page = await listPage(bucket, false, { prefix: key, delimiter: "/", "max-keys": 1 }, signal).catch(() => undefined);
+  return page ? page.entries[0]?.key === key : Boolean(await existing(transfer, signal));
+}
+
 async function sendWhole(transfer: Transfer, file: Blob, signal: AbortSignal): Promise<void> {
   try {
     await sendBody(transfer, file, { ...transfer.object, headers: { ...typeOf(file), ...condition(transfer) } }, signal);
@@ -135,6 +142,6 @@ export async function sendFile(transfer: Transfer, signal: AbortSignal): Promise
   if (problem) throw new Error(problem);
   const file = transfer.file ?? unreadable();
   const shouldAsk = !transfer.mayReplace && !transfer.multipart && !transfer.unconfirmed && file.size > UNASKED_BYTES_MAX;
-  if (shouldAsk && (await existing(transfer, signal))) throw new ApiError(412, "PreconditionFailed", "This file already exists.");
+  if (shouldAsk && (await isTaken(transfer, signal))) throw new ApiError(412, "PreconditionFailed", "This file already exists.");
   await (file.size > PART_BYTES ? sendInParts : sendWhole)(transfer, file, signal);
 }
