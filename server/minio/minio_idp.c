@@ -161,7 +161,7 @@ static unsigned address_translate(struct minio_request *request, const json_t *p
     return 200;
 }
 
-/* MinIO separates scopes with commas. */
+/* MinIO separates scopes with commas. Without the scope openid, a provider sends no ID token, so nobody could log in. */
 static void scopes_translate(struct minio_request *request, json_t *settings)
 {
     char *scopes = arena_format(&request->arena, "%s", minio_text(settings, "login-scopes"));
@@ -171,7 +171,9 @@ static void scopes_translate(struct minio_request *request, json_t *settings)
     for (char *comma = strchr(scopes, ','); comma != NULL; comma = strchr(comma, ',')) {
         *comma = ' ';
     }
-    (void)json_object_set_new(settings, "login-scopes", json_string(scopes));
+    const char *padded = arena_format(&request->arena, " %s ", scopes);
+    const bool has_openid = padded != NULL && strstr(padded, " openid ") != NULL;
+    (void)json_object_set_new(settings, "login-scopes", json_sprintf("%s%s", has_openid ? "" : "openid ", scopes));
 }
 
 static unsigned issuer_translate(struct minio_request *request, const json_t *pairs, json_t *settings)

@@ -165,6 +165,8 @@ def mc_manages_providers(world):
     mc("openid", "update", "c", "role_policy=bobs")
     has(mc("openid", "ls", "c") + mc("openid", "info", "c"), ["arn:minio:iam:::role/openid", issuer.url, "Our login", "openid email"])
     equal(readable(up, web(up, issuer.token(), RoleArn="arn:minio:iam:::role/openid")), ["bob"], "by the role's policy")
+    mc("openid", "update", "c", "scopes=groups,openid_extra")
+    has(mc("openid", "info", "c"), ["openid groups openid_extra"])
     has(mc("openid", "update", "c", "claim_prefix=x", code=1), ["claim_prefix"])
     mc("openid", "disable", "c")
     equal(web(up, issuer.token())["Code"], "InvalidIdentityToken", "disabled")
