@@ -14,6 +14,7 @@ from pathlib import Path
 
 from api_world import Admin, run_cases
 from cluster import BINARY, with_cluster
+from process import freeze
 from tenant_world import allow, equal, has, policy, until, user
 
 
@@ -114,7 +115,7 @@ def cluster_check(cluster):
     admin.call("groups", {"name": "analysts"})
     until("a follower's record is found", lambda: admin.call("audit", operation="/groups")["records"])
     gateway = next(row for row in processes if row["role"] == "gateway")
-    os.kill(gateway["pid"], signal.SIGSTOP)
+    freeze(gateway["pid"])
     try:
         traffic = admin.call("traffic")
     finally:

@@ -29,6 +29,7 @@ from iam_world import (
     verb,
 )
 from server_world import ROOT, equal, has, run_cases, true
+from process import freeze
 from waiting import until
 
 DAY_S = 86400
@@ -281,13 +282,13 @@ def a_service_that_hangs_holds_up_nothing_else(world):
         return calls
     with concurrent.futures.ThreadPoolExecutor(40) as pool:
         before = metric(up, 'cairn_key_service_calls_total{service="far"}')
-        far.process.send_signal(signal.SIGSTOP)
+        freeze(far.process.pid)
         reads = begun(pool, 8, lambda: get(root, "a"))
         far.process.send_signal(signal.SIGCONT)
         equal([read.result() for read in reads], ["ok"] * 8, "readers of one object")
         equal(metric(up, 'cairn_key_service_calls_total{service="far"}') - before, 1, "their calls")
 
-        far.process.send_signal(signal.SIGSTOP)
+        freeze(far.process.pid)
         seals = begun(pool, 24, lambda: complaint(kms_of(root).encrypt, KeyId="alias/inner", Plaintext=b"x"))
         equal([get(root, "built-in"), outcome(kms_of(root).list_keys)], ["ok", "ok"], "others")
         true(not any(seal.done() for seal in seals), "while those still wait")

@@ -36,6 +36,7 @@ from ports import free_port
 from quotas import text, user, verb
 from s3http import S3, md5_base64
 from server_world import ROOT, equal, has, run_cases, true
+from process import freeze
 from waiting import PATIENCE_SECONDS, until
 
 MIB = 1 << 20
@@ -527,7 +528,7 @@ def every_gateway_goes_by_a_path_at_once(_world):
         s3, pid = cluster.s3(1), cluster.process("gateway2")["pid"]
         equal(get(s3, "upper").body, b"STORED", "at the second gateway")
         with ThreadPoolExecutor(1) as pool:
-            os.kill(pid, signal.SIGSTOP)
+            freeze(pid)
             try:
                 cluster.cli("transform", "bind", "upper", "bucket")
                 waiting = pool.submit(s3.get, "bucket", "key")

@@ -24,6 +24,7 @@ from stores import DAY_S, MIB, TESTS, Cluster, new_address, ok, run_cases, take_
 import past_program
 from counter import equal, true
 from server import read_metric
+from process import freeze
 from waiting import until
 
 sys.path.append(str(TESTS / "encryption"))
@@ -469,7 +470,7 @@ def a_disk_that_joins_during_a_salvage_is_not_forgotten(world):
     until("the keys are restored", lambda: not cluster.ask("status")["kms_keys_pending"])
     (late.data / "identity").unlink()
     token = cluster.ask("token", "create", "--role", late.role)["token"]
-    cluster.nodes[0].child.send_signal(signal.SIGSTOP)  # the salvage waits for its list
+    freeze(cluster.nodes[0].child.pid)  # the salvage waits for its list
     with ThreadPoolExecutor(1) as pool:
         salvage = pool.submit(cluster.run, "metadata", "salvage", "--partial", status=None)
         until("the salvage has begun", lambda: "/metadata/salvage" in cluster.voters[0].log())

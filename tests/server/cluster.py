@@ -24,6 +24,7 @@ from server_world import S3, equal, has, run_cases, true
 import scratch
 from ports import cluster_environment, exclusive, free_ports
 from server import read_metric
+from process import freeze
 from waiting import PATIENCE_SECONDS, until
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -836,7 +837,7 @@ def hanging(cluster):
     try:
         true(cluster.ready("gateway1"), "the gateway is not ready")
         check(cluster, "a")
-        os.kill(node, signal.SIGSTOP)
+        freeze(node)
         s3 = cluster.s3()
         headers = s3.sign("PUT", "/bucket/cut", "", {"content-length": str(64 << 20)}, "UNSIGNED-PAYLOAD")
         s3.connect().sendall(s3.head("PUT", "/bucket/cut", headers) + bytes(4 << 20))

@@ -23,6 +23,7 @@ from server_world import ROOT, S3, binary, equal, has, listing, run_cases, true 
 from conda import programs
 from minio_sealed import seal, unseal
 from ports import free_ports
+from process import freeze
 from waiting import PATIENCE_SECONDS, until
 
 PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
@@ -460,7 +461,7 @@ def health_without_metadata(world, host, port):
     equal(len(voters), 3, "voters")
     try:
         for pid in voters:
-            os.kill(pid, signal.SIGSTOP)
+            freeze(pid)
         cluster, live = ask("cluster"), ask("live")
         answered = select.select([cluster.sock, live.sock], [], [], PATIENCE_SECONDS)[0]
         true(live.sock in answered, "the liveness check waits for the voters as long as the check of the cluster does")

@@ -14,6 +14,7 @@ from cluster import with_cluster
 from server import read_metric
 from server_world import equal, has, run_cases, true
 from voters import leader_of, voters_of
+from process import freeze
 from waiting import until
 
 PROCESSES = {"voters": 3, "nodes": 2, "disks": 1, "gateways": 2}
@@ -54,7 +55,7 @@ def spread(cluster):
     follower = next(voter for voter in voters_of(cluster) if voter["name"] != leader_of(cluster)["name"])
     reader, gateway = cluster.s3(0), cluster.process("gateway1")["admin"]
     begun, before = time.monotonic(), read_metric(gateway, "cairn_metadata_follower_failures_total")
-    os.kill(follower["pid"], signal.SIGSTOP)
+    freeze(follower["pid"])
     try:
         equal(cluster.s3(1).put("bucket", "k", b"new").status, 200, "put")
         for _ in range(ROUNDS):

@@ -14,6 +14,7 @@ import time
 from cluster import await_checks, check, fill, pattern, with_cluster
 from server import read_metric
 from server_world import equal, has, run_cases, true
+from process import freeze
 from waiting import until
 import latency
 
@@ -153,7 +154,7 @@ def stopped_at_work(cluster):
     name = next((name for name, w in workers(cluster).items() if w["role"] == "storage-node" and w["extents_under_way"] > 0), None)
     if name is None:
         return None
-    os.kill(cluster.process(name)["pid"], signal.SIGSTOP)
+    freeze(cluster.process(name)["pid"])
     time.sleep(0.2)  # for a report that is on its way
     if workers(cluster)[name]["extents_under_way"] > 0:
         return name

@@ -24,6 +24,7 @@ import time
 from server_world import binary, equal, has, run_cases, true
 from cluster import BINARY, fill as cluster_fill, with_cluster
 from ports import free_ports
+from process import freeze
 from waiting import until
 
 BODY = os.urandom(300000)
@@ -433,7 +434,7 @@ def trace_shows_requests(world):
     equal([(x["bucket"], x["status"]) for x in missing.stop()], [("bucket", 404)], "filtered lines")
     # A reader that stands still costs nothing, and is told what it missed.
     slow = Trace(admin, env_of(up), clients=[s3])
-    slow.process.send_signal(signal.SIGSTOP)
+    freeze(slow.process.pid)
     for i in range(6000):
         if i == 3000:
             time.sleep(11)  # longer than lines are kept for a reader that asks no more

@@ -53,6 +53,18 @@ def kill_group(leader):
     until(f"process group {leader.pid} is gone after kill -9", lambda: group_threads(leader.pid) == 0)
 
 
+def freeze(pid):
+    """Sends SIGSTOP and waits until it has acted. The other threads go on until the one that takes the signal gets a processor."""
+    def has_stopped(path):
+        try:
+            with open(path, encoding="ascii", errors="replace") as f:
+                return f.read().rpartition(")")[2].split()[0] in "TtZX"
+        except (FileNotFoundError, ProcessLookupError):
+            return True
+    os.kill(pid, signal.SIGSTOP)
+    until(f"every thread of process {pid} has stopped", lambda: all(map(has_stopped, glob.glob(f"/proc/{pid}/task/*/stat"))))
+
+
 def fill_tree(root, seed, sizes):
     """A folder tree of files with the given sizes; repeatable bytes. The files are a minute old: S3 tells times in whole
     seconds, so a file uploaded in the second that it was written in looks newer than its copy, and is uploaded again."""
