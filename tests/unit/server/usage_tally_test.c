@@ -55,7 +55,7 @@ static void a_label_is_always_utf8(void **state)
     metric_text_label(&text, slice_str("/mnt/\xc3\xa4\"\\\n"));
     metric_text_label(&text, slice_str("/mnt/\xe4"));
     enc_u8(&text, '\0');
-    assert_string_equal(text.data, "/mnt/\xc3\xa4\\\"\\\\\\n/mnt/?");
+    assert_string_equal((const char *)text.data, "/mnt/\xc3\xa4\\\"\\\\\\n/mnt/?");
     enc_free(&text);
 }
 
