@@ -119,8 +119,9 @@ def run(sides, options, folder):
         while time.monotonic() < start + options.seconds:
             fault(sides, source)
             time.sleep(source.uniform(0, 1))
-        until("the load has done enough", lambda: all(side.written and side.changes for side in sides)
-              and len(kept_versions(sides)) > 2 * options.seconds)
+        until("both sides have written and changed versions", lambda: all(side.written and side.changes for side in sides))
+        for count in range(0, 2 * options.seconds + 1, 10):  # In steps, so that a stalled load fails and a slow machine does not.
+            until(f"the load has kept {count} versions", lambda: len(kept_versions(sides)) > count)
     finally:
         stop.set()
         for one in load:
