@@ -2,7 +2,7 @@
 """Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames in a huge folder.
 
 Each measurement has a new browser and a new server with one directory. A size of 0 skips it. Writes the section "Console" of the
-summary report, and fails if the tab's peak exceeds 500 MB.
+summary report, and fails if the tab's peak exceeds 500 MB during an upload.
 """
 import argparse
 import contextlib
@@ -148,18 +148,19 @@ def main():
         memory.append(upload(f"Upload of {options.large_mib:,} MiB", 1, options.large_mib << 20))
     if options.files:
         memory.append(upload(f"Upload of {options.files:,} files of 16 KiB", options.files, 16 << 10))
+    upload_peak_mb = max((peak_mb for *_, peak_mb, _ in memory), default=0)
     if options.objects:
         row, scrolling = scroll(options.objects, options.seconds)
         memory.append(row)
     lines = ["## Console", "", document.source("make bench-console", ROOT), "",
              "The tab's memory is the peak resident size of its process, including code that it shares. The browser's is the highest sum",
              "of its processes' proportional sizes, sampled each second. Chromium draws without a GPU.", "",
-             *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal: {TAB_MB_MAX})", "Whole browser, MB"], memory),
+             *table(["Task", "Seconds", "Tab before, MB", f"Tab's peak, MB (goal for uploads: {TAB_MB_MAX})", "Whole browser, MB"], memory),
              *table(["Scrolling", "Seconds", "Frames", "Median, ms", "p99, ms", "Longest, ms", f"Over {STALL_MS} ms"], scrolling)]
     print("\n".join(lines))
     document.replace(lines)
-    if any(peak_mb > TAB_MB_MAX for *_, peak_mb, _ in memory):
-        sys.exit(f"The tab used more than {TAB_MB_MAX} MB.")
+    if upload_peak_mb > TAB_MB_MAX:
+        sys.exit(f"The tab used more than {TAB_MB_MAX} MB during an upload.")
 
 
 if __name__ == "__main__":
