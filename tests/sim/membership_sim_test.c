@@ -320,7 +320,7 @@ static void any_majority_elects_a_leader(void **state)
     (void)state;
     for (unsigned voters = 1; voters < HOSTS_MAX; voters++) {
         for (unsigned victim = 0; victim <= voters; victim++) {
-            for (unsigned i = 0; i < MEMBER_REMOVE * FAULT_COUNT * MOMENTS; i++) {
+            for (unsigned i = 0; i < (unsigned)MEMBER_REMOVE * FAULT_COUNT * MOMENTS; i++) {
                 const struct plan plan = { .voters = voters,
                                            .victim = victim,
                                            .moment = i % MOMENTS,

@@ -139,6 +139,7 @@ static enum errc list_remove(struct removal *removal, struct s3_session *session
     size_t key_capacity = 0, version_capacity = 0;
     enum errc rc = ERRC_OK;
     for (uint64_t i = 0; i < removal->listed_count && rc == ERRC_OK; i++) {
+        // NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): the list is created before the first key is counted
         if (getdelim(&key, &key_capacity, '\0', removal->list) < 0 || getdelim(&version_id, &version_capacity, '\0', removal->list) < 0) {
             rc = error_set_sys(e, errno, LIST_PROBLEM);
         } else {
