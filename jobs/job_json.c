@@ -89,7 +89,7 @@ json_t *job_json(uint64_t number, const struct job_head *head, uint64_t now_ms)
     struct enc report = ENC_INIT;
     job_report_prefix(&report, number, head);
     json_t *json = json_pack("{s:I,s:s,s:s,s:o,s:s,s:b,s:o,s:o,s:o,s:o,s:o}", "id", (json_int_t)number,
-                             "kind", job_kind_of(head->kind)->name, "state", state, "why", text_json(head->why),
+                             "kind", job_kind_name(head->kind), "state", state, "why", text_json(head->why),
                              "owner", head->scheduled ? "bucket" : "root", "dry_run", head->dry_run,
                              "source", place_json(&head->source, head->source.prefix),
                              "target", place_json(&head->target, head->target.prefix),

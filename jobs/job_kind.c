@@ -9,7 +9,7 @@
 #include "jobs/reencrypt_job.h"
 #include "jobs/verify_job.h"
 
-const struct job_kind *job_kind_of(enum job_kind_number number)
+static const struct job_kind *own_kind(enum job_kind_number number)
 {
     static const struct job_kind *const kinds[JOB_KIND_END] = {
         [JOB_LIFECYCLE] = &lifecycle_job,
@@ -28,4 +28,22 @@ const struct job_kind *job_kind_of(enum job_kind_number number)
     };
     ASSERT(number < JOB_KIND_END && kinds[number] != NULL);
     return kinds[number];
+}
+
+const struct job_kind *job_kind_of(const struct job_guests *guests, enum job_kind_number number)
+{
+    switch (number) {
+    case JOB_MIGRATE: return guests->migrate;
+    case JOB_MIGRATE_VERIFY: return guests->migrate_verify;
+    default: return own_kind(number);
+    }
+}
+
+const char *job_kind_name(enum job_kind_number number)
+{
+    switch (number) {
+    case JOB_MIGRATE: return "migrate";
+    case JOB_MIGRATE_VERIFY: return "migrate-verify";
+    default: return own_kind(number)->name;
+    }
 }

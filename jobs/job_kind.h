@@ -44,11 +44,19 @@ struct job_kind {
     void (*open)(struct job_run *run);   /* all but `row` may be NULL */
     void (*row)(struct job_run *run, const struct job_row *row);
     void (*upload)(struct job_run *run, const struct meta_upload *upload); /* with wants_uploads, behind the range's versions */
+    void (*page)(struct job_run *run); /* in place of `row`, for a kind that finds its own rows (job_feed.h) */
     void (*page_end)(struct job_run *run, bool is_last);
     void (*close)(struct job_run *run);  /* also of a job that has failed or was canceled: head.state says it */
     void (*end)(struct job_run *run);    /* frees what `state` holds; begins nothing */
 };
-const struct job_kind *job_kind_of(enum job_kind_number number);
+
+/* The kinds that are implemented above this folder. */
+struct job_guests {
+    const struct job_kind *migrate, *migrate_verify;
+    void *data;
+};
+const struct job_kind *job_kind_of(const struct job_guests *guests, enum job_kind_number number);
+const char *job_kind_name(enum job_kind_number number);
 
 struct job_metrics { /* of one process, since its start */
     _Atomic uint64_t seen[JOB_KIND_END], bytes[JOB_KIND_END], results[JOB_KIND_END][ROW_RESULT_COUNT];
@@ -68,6 +76,7 @@ struct job_shop {
     struct data_store *store;
     struct account_source accounts;
     struct job_directory directory;
+    struct job_guests guests;
     const struct block_cipher *cipher;   /* of version ids */
     const char *name;
     bool splits;                         /* there may be other workers */

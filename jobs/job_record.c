@@ -103,11 +103,24 @@ static FIELDS(job_head,
     PART(job_head, counts, job_counts),
     BYTES(job_head, samples, JOB_SAMPLES_BYTES_MAX));
 
+static FIELDS(job_outlook,
+    FLAGS,
+    FLAG(job_outlook, is_counted),
+    UINT(job_outlook, rows),
+    UINT(job_outlook, bytes),
+    BYTES(job_outlook, counted_key, KEY_BYTES_MAX),
+    UINT(job_outlook, passed_bytes),
+    UINT(job_outlook, moving_bytes),
+    BYTES(job_outlook, waiting, ERROR_TEXT_BYTES));
+
 static FIELDS(job_range,
     PART(job_range, lease, job_lease),
     FLAGS,
     FLAG(job_range, done),
     FLAG(job_range, at_uploads),
+    FLAG(job_range, has_outlook),
+    WHEN(job_range, has_outlook, 1, 1),
+    PART(job_range, outlook, job_outlook),
     BYTES(job_range, first, KEY_BYTES_MAX),
     BYTES(job_range, last, KEY_BYTES_MAX),
     BYTES(job_range, key, KEY_BYTES_MAX),
@@ -201,6 +214,24 @@ void job_rows_sum(const struct job_rows *job, struct job_counts *ret_counts, str
             enc_raw(samples, range->samples.data, range->samples.len);
         }
     }
+}
+
+struct job_head job_rows_head(const struct job_rows *job, struct enc *samples)
+{
+    struct job_head head = job->head;
+    job_rows_sum(job, &head.counts, samples);
+    head.samples = enc_slice(samples);
+    if (job->range_count == 0 || !job->ranges[0].has_outlook) {
+        return head;
+    }
+    const struct job_outlook *outlook = &job->ranges[0].outlook; /* such a job has one range */
+    head.passed_bytes = outlook->passed_bytes + outlook->moving_bytes;
+    head.waiting = head.state == JOB_RUNNING ? outlook->waiting : SLICE_EMPTY;
+    if (outlook->is_counted) {
+        head.total = outlook->rows;
+        head.total_bytes = outlook->bytes;
+    }
+    return head;
 }
 
 /* ---- lists ---- */

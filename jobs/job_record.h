@@ -30,13 +30,15 @@ enum job_kind_number {
     JOB_INVENTORY,
     JOB_USAGE,
     JOB_REENCRYPT, /* from level 10 on */
+    JOB_MIGRATE,   /* this and the next one from level 11 on */
+    JOB_MIGRATE_VERIFY,
     JOB_KIND_END,
 };
 
 /* Likewise. From JOB_DONE on nothing more is worked on; the job has ended when its head has ended_ms. */
 enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, JOB_CANCELED };
 
-/* What came of one row; likewise. From NO_KEY on they are of level 10, DENIED of 11. A row that is AS_IS is counted as DONE, too. */
+/* What came of one row; likewise. From NO_KEY on they are of level 10, from DENIED on of 11. AS_IS is counted as DONE, too. */
 /*    name          word            is a failure */
 #define JOB_RESULTS(X)                     \
     X(DONE,         "done",         false) \
@@ -54,7 +56,10 @@ enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, J
     X(PLAIN,        "plain",        true)  \
     X(CUSTOMER_KEY, "customer_key", false) \
     X(AS_IS,        "as_is",        false) \
-    X(DENIED,       "denied",       true)
+    X(DENIED,       "denied",       true)  \
+    X(UNSUPPORTED,  "unsupported",  true)  \
+    X(DIFFERS,      "differs",      true)  \
+    X(EXTRA,        "extra",        true)
 enum job_result {
 #define X(name, word, fails) ROW_##name,
     JOB_RESULTS(X)
@@ -105,6 +110,20 @@ struct job_head {
     struct slice author;      /* gateway/access/author.h */
     struct job_counts counts; /* once it has ended; until then its ranges have them */
     struct slice samples;   /* likewise: the first lines of its report that tell of failures, or of a dry run */
+
+    /* Not stored: job_rows_head() takes them from a range's outlook. */
+    uint64_t total_bytes, passed_bytes;
+    struct slice waiting;
+};
+
+/* What a job that reads another store knows about its remaining work. From level 11 on. */
+struct job_outlook {
+    bool is_counted;
+    uint64_t rows, bytes; /* at the source, up to and including counted_key */
+    struct slice counted_key;
+    uint64_t passed_bytes; /* of the rows that were seen, whatever their result */
+    uint64_t moving_bytes; /* read for rows that are not counted yet */
+    struct slice waiting;  /* why it makes no progress; empty: it does */
 };
 
 /* The keys behind `key` up to `last`. Of a list, a key is the number of a piece: 8 bytes, big-endian. */
@@ -122,6 +141,8 @@ struct job_range {
     struct job_counts counts;
     struct slice samples;
     struct slice tally;             /* the kind's own counts: `uint` each */
+    bool has_outlook;
+    struct job_outlook outlook;
 };
 
 /* Ids of rows. Index 0 is the head. */
@@ -164,6 +185,8 @@ bool job_rows_next(const struct meta_jobs_reply *page, uint32_t *at, struct job_
 struct meta_query job_rows_query(uint64_t after_job, uint32_t limit);
 /* Of all ranges together. Samples are appended. */
 void job_rows_sum(const struct job_rows *job, struct job_counts *ret_counts, struct enc *samples);
+/* The head with the progress of all ranges, for job_json(). It borrows `samples`. */
+struct job_head job_rows_head(const struct job_rows *job, struct enc *samples);
 
 struct job_entry { /* of a list */
     struct slice key;

@@ -471,7 +471,7 @@ struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsign
     arena_init(&run->job.arena, ARENA_BYTES);
     rows_copy(run, rows);
     run->job.head = run->rows.head;
-    run->kind = job_kind_of(run->job.head.kind);
+    run->kind = job_kind_of(&shop->guests, run->job.head.kind);
     run->job.state = mem_zalloc(run->kind->state_bytes + 1);
     run->lease.generation = run->rows.rows[index].generation;
     run->taken_ns = now_ns(run);

@@ -18,6 +18,7 @@
 #include "service/row_lease.h"
 
 #define JOB_FENCES_MAX 3
+#define RUNS_MAX       2 /* of one worker */
 
 struct object_seal;
 

@@ -5,7 +5,6 @@
 #include "jobs/job_run.h"
 
 #define LOOK_MS 1000
-#define RUNS_MAX 2
 #define PAGE_ROWS 256
 #define WATCHES_MAX 512
 
@@ -162,6 +161,7 @@ struct job_worker *job_worker_start(const struct job_worker_config *config)
                                       .splits = !config->alone,
                                       .pace = JOB_PACE_INIT,
                                       .accounts = config->accounts,
+                                      .guests = config->guests,
                                       .directory = config->directory };
     worker->timer.task.run = timer_run;
     timer_start(config->executor, &worker->timer, 0);

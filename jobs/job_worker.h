@@ -19,6 +19,7 @@ struct job_worker_config {
     bool alone;                        /* there is no other worker: ranges are not split */
     struct account_source accounts;    /* whose rights count for the keys of what the store writes; zero: no key of a KMS is used */
     struct job_directory directory;    /* needed by batch jobs that have an author or use a KMS key */
+    struct job_guests guests;
 };
 
 struct job_worker *job_worker_start(const struct job_worker_config *config);

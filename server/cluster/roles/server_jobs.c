@@ -184,7 +184,7 @@ static void kinds_write(struct enc *text, const char *name, const char *help, co
     metric_text_family(text, name, "counter", help);
     for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
         if (atomic_load(&values[kind]) > 0) {
-            enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_of(kind)->name, (unsigned long long)atomic_load(&values[kind]));
+            enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_name(kind), (unsigned long long)atomic_load(&values[kind]));
         }
     }
 }
@@ -202,7 +202,7 @@ static void worker_write(const struct job_metrics *metrics, struct enc *text)
         for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
             uint64_t count = atomic_load(&metrics->results[kind][result]);
             if (count > 0) {
-                enc_format(text, "cairn_job_rows_total{kind=\"%s\",result=\"%s\"} %llu\n", job_kind_of(kind)->name, job_result_word(result),
+                enc_format(text, "cairn_job_rows_total{kind=\"%s\",result=\"%s\"} %llu\n", job_kind_name(kind), job_result_word(result),
                            (unsigned long long)count);
             }
         }

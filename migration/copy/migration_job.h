@@ -1,0 +1,34 @@
+/*
+ * migration_job - the jobs that copy and verify one migrating bucket (README.md).
+ */
+#ifndef MIGRATION_COPY_MIGRATION_JOB_H
+#define MIGRATION_COPY_MIGRATION_JOB_H
+
+#include "jobs/job_kind.h"
+
+#define MIGRATION_VERIFY_BYTES 1u /* in head.number: the contents are compared too */
+
+extern const struct job_kind migration_job, migration_verify_job;
+
+/* The head for job_submit_begin(), of JOB_MIGRATE or JOB_MIGRATE_VERIFY. It borrows the names. The caller may add `report`. */
+static inline struct job_head migration_job_head(enum job_kind_number kind, const struct meta_bucket *bucket, struct slice remote,
+                                                 bool compares_bytes)
+{
+    return (struct job_head){ .kind = (uint8_t)kind,
+                              .source = { .bucket_id = bucket->id, .bucket = bucket->name },
+                              .text = remote,
+                              .number = compares_bytes ? MIGRATION_VERIFY_BYTES : 0 };
+}
+
+/* The job has gone through the whole bucket, and no version has failed or differs. */
+static inline bool migration_job_is_clean(const struct job_head *head)
+{
+    for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
+        if (job_result_fails(result) && head->counts.results[result] > 0) {
+            return false;
+        }
+    }
+    return head->state == JOB_DONE && head->ended_ms != 0;
+}
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * source_object - one version at a source, in the form in which Cairn stores it. source.h describes the results.
+ *
+ * Memory: everything that is returned is in the caller's arena. LIMIT means that it is full.
+ */
+#ifndef MIGRATION_SOURCE_SOURCE_OBJECT_H
+#define MIGRATION_SOURCE_SOURCE_OBJECT_H
+
+#include "common/base/checksum.h"
+#include "common/messages/metadata_messages.h"
+#include "gateway/s3/s3_encryption.h"
+#include "migration/source/source.h"
+
+struct source_request {
+    struct slice bucket, key;
+    struct slice version_id; /* empty: the current version */
+    struct slice etag;       /* unless empty, any other ETag is a CONFLICT */
+    uint16_t part_number;    /* 0: none */
+    uint64_t first, length;  /* a range within the object; length 0: none */
+};
+
+struct source_object {
+    struct slice version_id; /* "null" if the source names none */
+    bool is_marker;          /* with NOT_FOUND: a delete marker, of which version_id and perhaps mtime_ms are set */
+    uint64_t mtime_ms;       /* whole seconds; only listings have milliseconds */
+    uint64_t size;           /* of the whole object */
+    uint64_t first, length;  /* of the range or part in this answer */
+    uint16_t part_count;     /* 0: it is not a multipart object */
+    struct slice etag;       /* without quotes */
+    struct slice storage_class;          /* empty: STANDARD */
+    struct slice headers, user_metadata; /* as in struct meta_body */
+    struct checksum_value checksum;      /* of the object, or of the part that was asked for */
+    struct meta_attributes attributes;   /* retention and holds, but no tags */
+    uint32_t tag_count;                  /* some sources send it only with a GET */
+    enum sse_mode encryption;            /* SSE_CUSTOMER comes with UNSUPPORTED */
+    struct slice kms_key_id;
+};
+
+MUST_CHECK enum errc source_head(struct source *source, const struct source_request *request, struct arena *arena,
+                                 struct source_object *ret, struct error *e);
+/* source_read() then returns exactly ret->length bytes, or fails. */
+MUST_CHECK enum errc source_get(struct source *source, const struct source_request *request, struct arena *arena,
+                                struct source_object *ret, struct error *e);
+/* As in meta_attributes.tags. */
+MUST_CHECK enum errc source_tags(struct source *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
+                                 struct error *e);
+
+#endif
