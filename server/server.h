@@ -40,6 +40,7 @@ struct server_s3 {
     struct slice website_domains[SERVER_DOMAINS_MAX];
     struct gateway *gateway;
     struct transform_caller *functions;
+    struct migration_caller *migration_caller;
     struct edge_cache *edge_cache;     /* start/edge_start.c, like the next; NULL: none */
     struct edge_answers *edge_answers;
     struct edge_watch *edge_watch;

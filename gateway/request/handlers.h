@@ -50,6 +50,7 @@ struct gateway_access {
 struct edge_answers;
 struct edge_cache;
 struct fair_lane;
+struct migration_caller;
 struct request_record;
 struct span_sink;
 struct transform_caller;
@@ -63,6 +64,7 @@ struct gateway_config {
     bool (*identities_are_current)(void *identities_data); /* no: accounts.refresh() first. NULL: they do not change */
     struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
+    struct migration_caller *migration_caller; /* NULL: the sources of migrating buckets are unavailable */
     struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/features/caching.md) */
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */
