@@ -42,7 +42,6 @@
 #define REQUEST_ID_BYTES 16
 #define REQUEST_HOST_ID_BYTES 64
 
-struct migration_read;
 struct quota_check;
 struct replica_request;
 struct request_accounts;
@@ -64,7 +63,6 @@ struct request_call {
     bool is_foreseen;              /* and not handed out yet: foresight.h */
     uint64_t asked_ns;             /* 0: not the request's first of its kind */
     struct slice stored_tags;      /* of the object or upload in its answer, before they were decrypted */
-    struct migration_read *migration; /* NULL: the source of a migrating bucket had no part in it */
 };
 
 struct request {
