@@ -1,5 +1,6 @@
 #include "remote/s3_link.h"
 
+#include "common/base/assert.h"
 #include "common/base/base64.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
@@ -13,6 +14,7 @@
 #define ARENA_BYTES (16u << 20)
 #define ANSWER_BYTES_MAX (8u << 20)
 #define CONTINUE_BYTES_MIN (256u << 10) /* from here on a refusal spares the body */
+#define STEP_MS            100
 #define TIDY_MS            2000
 #define TRICKLE_MS_MAX     3600000
 
@@ -23,6 +25,12 @@ struct s3_link {
     /* of the call under way */
     struct s3_call *call;
     uint64_t stoppable_ns;
+
+    /* of a download */
+    struct http_call download;
+    char *download_url;  /* NULL: there is none */
+    struct enc received; /* by one round of the HTTP client, which runs only when this is empty */
+    bool is_delivered;
 };
 
 struct s3_link *s3_link_create(const struct s3_link_config *config)
@@ -38,6 +46,8 @@ struct s3_link *s3_link_create(const struct s3_link_config *config)
 void s3_link_destroy(struct s3_link *link)
 {
     if (link != NULL) {
+        s3_link_download_end(link);
+        enc_free(&link->received);
         http_client_destroy(link->http);
         mem_free(link);
     }
@@ -135,6 +145,9 @@ static bool body_take(void *data, struct slice bytes)
 static bool link_should_stop(void *data)
 {
     const struct s3_link *link = data;
+    if (link->config->cancels != NULL && atomic_load(link->config->cancels)) {
+        return true;
+    }
     return link->config->stops != NULL && atomic_load(link->config->stops) && env_now_ns(env_real()) >= link->stoppable_ns;
 }
 
@@ -182,24 +195,16 @@ static enum errc answer_take(struct s3_call *call, const struct http_call *http,
     if (http->outcome == HTTP_CALL_UNSENDABLE) {
         return error_set(e, ERRC_LIMIT, "%s", http->problem);
     }
-    if (http->outcome != HTTP_CALL_ANSWERED && call->status < 400) { /* a refusal may cut the body off */
+    if (http->outcome != HTTP_CALL_ANSWERED && http->outcome != HTTP_CALL_RUNNING &&
+        call->status < 400) { /* a refusal may cut the body off */
         return error_set(e, ERRC_UNAVAILABLE, "%s", http->problem);
     }
     return s3_call_succeeded(call) ? result_check(call, e) : ERRC_OK;
 }
 
-enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *e)
+static struct http_call http_call_make(struct s3_link *link, struct s3_call *call, const char *url)
 {
     const struct s3_link_config *config = link->config;
-    if (strcmp(call->method, "PUT") == 0 && call->read == NULL && !s3_call_has_header(call, "content-md5")) {
-        uint8_t md5[MD5_BYTES];
-        digest_once(DIGEST_MD5, call->body.data, call->body.len, md5);
-        s3_call_md5(call, md5);
-    }
-    if (call->header_count > S3_CALL_HEADERS_MAX) {
-        return error_set(e, ERRC_LIMIT, "its request has too many headers");
-    }
-    char *url = url_make(config, call);
     struct http_call http = {
         .method = call->method,
         .url = url,
@@ -226,11 +231,98 @@ enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *
     }
     link->call = call;
     link->stoppable_ns = call->outlasts_stop ? http_deadline_ns(TIDY_MS) : 0;
+    return http;
+}
+
+enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *e)
+{
+    const struct s3_link_config *config = link->config;
+    s3_link_download_end(link);
+    if (strcmp(call->method, "PUT") == 0 && call->read == NULL && !s3_call_has_header(call, "content-md5")) {
+        uint8_t md5[MD5_BYTES];
+        digest_once(DIGEST_MD5, call->body.data, call->body.len, md5);
+        s3_call_md5(call, md5);
+    }
+    if (call->header_count > S3_CALL_HEADERS_MAX) {
+        return error_set(e, ERRC_LIMIT, "its request has too many headers");
+    }
+    char *url = url_make(config, call);
+    struct http_call http = http_call_make(link, call, url);
     http_call_run(link->http, &http);
     const enum errc rc = answer_take(call, &http, e);
     http_call_end(&http);
     mem_free(url);
     return rc;
+}
+
+/* ---- downloads ---- */
+
+static bool download_take(void *data, struct slice bytes)
+{
+    struct s3_link *link = data;
+    enc_raw(&link->received, bytes.data, bytes.len);
+    return true;
+}
+
+static bool download_is_waiting(const struct s3_link *link)
+{
+    return link->download.outcome == HTTP_CALL_RUNNING && link->received.len == 0;
+}
+
+static enum errc download_await(struct s3_link *link, struct error *e)
+{
+    while (download_is_waiting(link)) {
+        if (link_should_stop(link)) {
+            return error_set(e, ERRC_CANCELED, "the request was canceled");
+        }
+        http_client_work(link->http);
+        if (download_is_waiting(link)) {
+            http_client_wait(link->http, STEP_MS);
+        }
+    }
+    return ERRC_OK;
+}
+
+enum errc s3_call_download(struct s3_link *link, struct s3_call *call, struct error *e)
+{
+    ASSERT(call->header_count <= S3_CALL_HEADERS_MAX && call->read == NULL && call->body.len == 0);
+    s3_link_download_end(link);
+    link->download_url = url_make(link->config, call);
+    link->download = http_call_make(link, call, link->download_url);
+    link->download.on_body = download_take;
+    link->download.is_bulk = true;
+    http_call_start(link->http, &link->download);
+    const enum errc rc = download_await(link, e);
+    return rc == ERRC_OK ? answer_take(call, &link->download, e) : rc;
+}
+
+enum errc s3_link_read(struct s3_link *link, struct slice *ret_bytes, struct error *e)
+{
+    ASSERT(link->download_url != NULL);
+    if (link->is_delivered) {
+        enc_reset(&link->received);
+    }
+    if (link->download.outcome == HTTP_CALL_RUNNING) {
+        http_call_excuse(&link->download);
+    }
+    const enum errc rc = download_await(link, e);
+    link->is_delivered = true;
+    *ret_bytes = enc_slice(&link->received);
+    if (rc == ERRC_OK && ret_bytes->len == 0 && link->download.outcome != HTTP_CALL_ANSWERED) {
+        return error_set(e, ERRC_UNAVAILABLE, "%s", link->download.problem);
+    }
+    return rc;
+}
+
+void s3_link_download_end(struct s3_link *link)
+{
+    if (link->download_url != NULL) {
+        http_call_end(&link->download);
+        mem_free(link->download_url);
+        link->download_url = NULL;
+        link->is_delivered = false;
+        enc_reset(&link->received);
+    }
 }
 
 char *s3_call_presign(const struct s3_link *link, struct s3_call *call, uint32_t seconds, uint64_t wall_ms)

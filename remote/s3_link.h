@@ -28,6 +28,7 @@ struct s3_link_config {
     uint32_t connect_ms;      /* 0: timeout_ms */
     uint32_t timeout_ms;      /* without progress in either direction */
     const atomic_bool *stops; /* set: calls end within a second. May be NULL */
+    const atomic_bool *cancels; /* likewise, for a second cause */
 };
 
 struct s3_call {
@@ -59,6 +60,10 @@ void s3_link_destroy(struct s3_link *link);                          /* NULL is 
 
 /* key may be empty. */
 void s3_call_init(struct s3_call *call, const char *method, struct slice bucket, struct slice key);
+/* Declares and initializes a call that ends with its scope. */
+#define S3_CALL(name, method, bucket, key)                                                                                                 \
+    __attribute__((cleanup(s3_call_end))) struct s3_call name;                                                                             \
+    s3_call_init(&name, method, bucket, key)
 void s3_call_param(struct s3_call *call, const char *name, struct slice value);
 void s3_call_header(struct s3_call *call, const char *name, struct slice value); /* both are copied */
 void s3_call_md5(struct s3_call *call, const uint8_t md5[MD5_BYTES]);
@@ -68,6 +73,14 @@ bool s3_call_has_header(const struct s3_call *call, const char *name_prefix);
  * CANCELED: it stops, or a callback failed. LIMIT: the headers cannot be sent.
  */
 MUST_CHECK enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *e);
+/*
+ * Like s3_call_run() with one attempt and no body, but returns once a 2xx has begun. Its body is then fetched with s3_link_read(), and
+ * the call may be ended. The link's next call ends the download.
+ */
+MUST_CHECK enum errc s3_call_download(struct s3_link *link, struct s3_call *call, struct error *e);
+/* The next bytes, valid until the link is used again; empty at the end. UNAVAILABLE, CANCELED. */
+MUST_CHECK enum errc s3_link_read(struct s3_link *link, struct slice *ret_bytes, struct error *e);
+void s3_link_download_end(struct s3_link *link);
 bool s3_call_succeeded(const struct s3_call *call);                               /* a 2xx without an error in its body */
 struct slice s3_call_answer_header(const struct s3_call *call, const char *name); /* empty: none */
 /* The text of the first element of that name, as it stands there: enough for codes, ids and messages. */

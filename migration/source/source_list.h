@@ -51,5 +51,7 @@ MUST_CHECK enum errc source_list(struct source *source, const struct source_list
 /* All versions of one key, as one page. It is empty if the source has none. */
 MUST_CHECK enum errc source_history(struct source *source, struct slice bucket, struct slice key, struct arena *arena,
                                     struct source_page *ret, struct error *e);
+/* The key up to its first segment that a file system would not keep: an empty one, "." or "..". */
+struct slice source_key_plain_start(struct slice key);
 
 #endif

@@ -253,6 +253,8 @@ static void request_set(struct http_transfer *transfer)
     }
     if (call->wants_raw_body) {
         (void)curl_easy_setopt(curl, CURLOPT_HTTP_TRANSFER_DECODING, 0L);
+    }
+    if (call->wants_raw_body || call->is_bulk) {
         (void)curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, HTTP_STREAM_BYTES);
     }
 }
@@ -445,6 +447,11 @@ void http_client_wait(struct http_client *client, uint32_t most_ms)
 void http_call_resume(struct http_call *call)
 {
     (void)curl_easy_pause(call->transfer->curl, CURLPAUSE_CONT); /* an error ends the transfer */
+}
+
+void http_call_excuse(struct http_call *call)
+{
+    call->transfer->moved_ns = now_ns();
 }
 
 /* ---- a call with its retries ---- */

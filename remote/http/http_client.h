@@ -82,6 +82,7 @@ struct http_call {
     bool (*on_head_line)(void *data, struct slice line);     /* false cancels, as with the next */
     bool (*on_body)(void *data, struct slice bytes);         /* takes the body of a 2xx in place of `answer` */
     bool wants_raw_body;                                     /* on_body takes that of any status, with its chunk framing */
+    bool is_bulk;                                            /* the body may be long, and is received in large pieces */
     bool (*should_stop)(void *data);                         /* asked by http_call_run(), ten times a second */
 
     /* results */
@@ -119,5 +120,6 @@ void http_call_start(struct http_client *client, struct http_call *call);
 void http_client_work(struct http_client *client); /* does not wait */
 void http_client_wait(struct http_client *client, uint32_t most_ms);
 void http_call_resume(struct http_call *call);
+void http_call_excuse(struct http_call *call); /* the caller was busy: the time so far does not count towards stall_ms */
 
 #endif

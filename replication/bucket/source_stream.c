@@ -2,13 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
-
-#include <time.h>
-
-#define NS_PER_S UINT64_C(1000000000)
-#define SLEEP_NS_MAX (NS_PER_S / 10)
-#define HOUR_MS 3600000
-#define PIECES_EACH_S 128 /* so that no lane waits long for its turn */
+#include "remote/bandwidth.h"
 
 static struct meta_query range_query(const struct source_stream *stream, enum meta_query_type type)
 {
@@ -164,25 +158,6 @@ uint32_t source_stream_begin_stored(struct source_stream *stream, struct parcel_
     return is_inline ? 1 : source->extent_count;
 }
 
-/* Returns how many may go now. All lanes of a remote take their times from one line. */
-static size_t bandwidth_wait(struct partner *partner, size_t wanted)
-{
-    struct env *env = partner->shop->caller.env;
-    uint64_t rate = partner->config.rates[env_wall_ms(env) / HOUR_MS % REMOTE_HOURS];
-    if (rate == 0) {
-        return wanted;
-    }
-    size_t len = wanted < rate / PIECES_EACH_S ? wanted : (size_t)(rate / PIECES_EACH_S);
-    uint64_t paid_ns = atomic_load(&partner->paid_ns), now_ns = env_now_ns(env), turn_ns;
-    do {
-        turn_ns = paid_ns + SLEEP_NS_MAX > now_ns ? paid_ns : now_ns - SLEEP_NS_MAX;
-    } while (!atomic_compare_exchange_weak(&partner->paid_ns, &paid_ns, turn_ns + len * NS_PER_S / rate));
-    for (; now_ns < turn_ns && !atomic_load(&partner->stops); now_ns = env_now_ns(env)) {
-        (void)nanosleep(&(struct timespec){ .tv_nsec = (long)(turn_ns - now_ns < SLEEP_NS_MAX ? turn_ns - now_ns : SLEEP_NS_MAX) }, NULL);
-    }
-    return len;
-}
-
 size_t source_stream_read(void *data, uint8_t *bytes, size_t most)
 {
     struct source_stream *stream = data;
@@ -192,7 +167,10 @@ size_t source_stream_read(void *data, uint8_t *bytes, size_t most)
     if (stream->held.len == 0) {
         return 0;
     }
-    size_t len = bandwidth_wait(stream->lane->partner, most < stream->held.len ? most : stream->held.len);
+    struct partner *partner = stream->lane->partner;
+    struct env *env = partner->shop->caller.env;
+    size_t len = bandwidth_wait(env, &partner->paid_ns, remote_rate(&partner->config, env_wall_ms(env)), &partner->stops,
+                                most < stream->held.len ? most : stream->held.len);
     memcpy(bytes, stream->held.data, len);
     stream->held = slice_skip(stream->held, len);
     stream->at += len;

@@ -560,6 +560,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     kms_hurry(&server->context);
     stop_watch_step(watch, "requests under way");
     server_s3_drain(server);
+    server_jobs_hurry(atomic_load(&server->jobs));
     stop_watch_step(watch, "access logs");
     server_logs_stop_buckets(server->logs);
     stop_watch_step(watch, "requests to the admin port");

@@ -38,22 +38,26 @@ static struct slice storage_class_choose(const struct request *r, struct slice w
     return slice_equal_str(wanted, "STANDARD") ? SLICE_EMPTY : wanted;
 }
 
-static void record_encode(struct request *r, const struct s3_object_headers *headers, struct object_record *ret)
+void object_record_encode(const struct s3_object_headers *headers, struct enc *system, struct enc *user)
 {
-    struct enc system = ENC_INIT;
-#define X(name, field)                                                       \
-    if (headers->field.len > 0) {                                            \
-        meta_pairs_append(&system, slice_str(name), headers->field);         \
+#define X(name, field)                                                                                                                     \
+    if (headers->field.len > 0) {                                                                                                          \
+        meta_pairs_append(system, slice_str(name), headers->field);                                                                        \
     }
     STORED_HEADERS(X)
 #undef X
     if (headers->redirect.len > 0) {
-        meta_pairs_append(&system, slice_str(REDIRECT_HEADER), headers->redirect);
+        meta_pairs_append(system, slice_str(REDIRECT_HEADER), headers->redirect);
     }
-    struct enc user = ENC_INIT;
     for (size_t i = 0; i < headers->meta_count; i++) {
-        meta_pairs_append(&user, headers->meta[i].name, headers->meta[i].value);
+        meta_pairs_append(user, headers->meta[i].name, headers->meta[i].value);
     }
+}
+
+static void record_encode(struct request *r, const struct s3_object_headers *headers, struct object_record *ret)
+{
+    struct enc system = ENC_INIT, user = ENC_INIT;
+    object_record_encode(headers, &system, &user);
     ret->headers = pairs_keep(r, &system);
     ret->user_metadata = pairs_keep(r, &user);
     ret->storage_class = storage_class_choose(r, headers->storage_class);

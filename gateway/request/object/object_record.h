@@ -18,6 +18,9 @@ struct object_record {
 /* Reads and checks all headers that an upload may carry; refuses what is not offered. */
 MUST_CHECK enum s3_error object_record_read(struct request *r, struct object_record *ret_record);
 
+/* Appends the pairs of a record's `headers` and `user_metadata`. */
+void object_record_encode(const struct s3_object_headers *headers, struct enc *system, struct enc *user);
+
 /* Could a request have brought these headers and this metadata? Of an envelope that was sealed elsewhere nobody has seen them yet. */
 bool object_record_valid(const struct meta_body *body);
 

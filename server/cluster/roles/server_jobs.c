@@ -10,6 +10,7 @@
 #include "jobs/job_identities.h"
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"
+#include "migration/source/source.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
@@ -144,6 +145,7 @@ struct server_jobs *server_jobs_start(struct server *server)
 {
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
+    server->context.sources = source_pool_create(&server->context);
     wait_run(server->completions, start_there, jobs);
     return jobs;
 }
@@ -225,6 +227,7 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
     }
     if (metrics != NULL) {
         worker_write(metrics, text);
+        source_pool_metrics_write(jobs->server->context.sources, text);
     }
 }
 
@@ -251,6 +254,13 @@ static void stop_there(void *data)
     }
 }
 
+void server_jobs_hurry(struct server_jobs *jobs)
+{
+    if (jobs != NULL) {
+        source_pool_stop(jobs->server->context.sources);
+    }
+}
+
 void server_jobs_stop(struct server_jobs *jobs)
 {
     if (jobs != NULL) {
@@ -260,6 +270,7 @@ void server_jobs_stop(struct server_jobs *jobs)
         if (jobs->lookups != NULL) {
             executor_destroy(jobs->lookups);
         }
+        source_pool_destroy(jobs->server->context.sources);
         block_cipher_destroy(jobs->cipher);
         mem_free(jobs);
     }

@@ -18,6 +18,8 @@ void server_jobs_look(struct server_jobs *jobs);
 /* So far has the wall clock jumped ahead of the day that rules go by; 0: it has not. */
 uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs);
 void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text);
+/* Cancels the calls to the sources of migrations, so that shutdown does not wait for them. NULL is fine. */
+void server_jobs_hurry(struct server_jobs *jobs);
 /* Gives its ranges back, and waits for calls under way; from the main thread. NULL is fine. */
 void server_jobs_stop(struct server_jobs *jobs);
 

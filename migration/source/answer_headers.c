@@ -1,0 +1,166 @@
+/* Parses the headers of a GET or HEAD. They are read like those of a PUT, so Cairn stores only what a client could have sent. */
+#include "gateway/request/object/object_attributes.h"
+#include "gateway/request/object/object_record.h"
+#include "gateway/s3/s3_headers.h"
+#include "gateway/s3/s3_lock.h"
+#include "gateway/s3/s3_time.h"
+#include "migration/source/source_answer.h"
+#include "remote/http/answer_text.h"
+
+#define HEADERS_MAX   2048
+#define SCRATCH_BYTES (4u << 20)
+
+/* Returns what precedes the first separator, or everything, and moves *rest past it. */
+static struct slice text_cut(struct slice *rest, char separator)
+{
+    const uint8_t *end = rest->len > 0 ? memchr(rest->data, separator, rest->len) : NULL;
+    const struct slice before = end != NULL ? slice_of(rest->data, (size_t)(end - rest->data)) : *rest;
+    *rest = slice_skip(*rest, before.len + 1);
+    return before;
+}
+
+/* A PUT may not name an archive class. MinIO sends empty lock headers after a retention was removed. */
+static bool header_is_skipped(struct s3_header header)
+{
+    return s3_name_equal(header.name, "x-amz-storage-class") || (header.value.len == 0 && !s3_name_starts(header.name, "x-amz-meta-"));
+}
+
+static void headers_split(struct slice lines, struct enc *list)
+{
+    while (lines.len > 0) {
+        struct slice line = text_cut(&lines, '\n');
+        line = text_cut(&line, '\r');
+        struct s3_header header = { .name = text_cut(&line, ':') };
+        header.value = s3_trim(line);
+        if (!header_is_skipped(header)) {
+            enc_raw(list, &header, sizeof(header));
+        }
+    }
+}
+
+static struct slice header_value(const struct s3_request *answer, const char *name)
+{
+    struct slice value;
+    return s3_header_get(answer, name, &value) ? value : SLICE_EMPTY;
+}
+
+static bool range_parse(const struct s3_request *answer, struct source_object *object)
+{
+    struct slice range = header_value(answer, "content-range");
+    uint64_t last;
+    if (!source_answer_number(header_value(answer, "content-length"), &object->length)) {
+        return false;
+    }
+    object->size = object->length;
+    return range.len == 0 ||
+           (slice_equal_str(text_cut(&range, ' '), "bytes") && source_answer_number(text_cut(&range, '-'), &object->first) &&
+            source_answer_number(text_cut(&range, '/'), &last) && source_answer_number(range, &object->size) && last < object->size &&
+            object->first + object->length == last + 1);
+}
+
+static uint16_t part_count_parse(struct slice text)
+{
+    uint64_t count;
+    return source_answer_number(text, &count) && count <= PARTS_MAX ? (uint16_t)count : 0;
+}
+
+static void checksum_find(const struct s3_request *answer, struct source_object *object)
+{
+    for (size_t i = 0; i < answer->header_count; i++) {
+        const enum checksum_kind kind = checksum_by_header(answer->headers[i].name);
+        struct slice text = answer->headers[i].value;
+        struct checksum_value value;
+        if (kind == CHECKSUM_NONE || !checksum_parse(kind, text_cut(&text, '-'), &value)) {
+            continue;
+        }
+        value.part_count = part_count_parse(text);
+        if (value.part_count == 0 && object->length == object->size &&
+            s3_name_equal(header_value(answer, "x-amz-checksum-type"), "COMPOSITE")) {
+            value.part_count = object->part_count;
+        }
+        value.type = value.part_count > 0 ? CHECKSUM_COMPOSITE : CHECKSUM_FULL_OBJECT;
+        object->checksum = value;
+        return;
+    }
+}
+
+static enum sse_mode encryption_parse(struct slice algorithm)
+{
+    if (slice_equal_str(algorithm, sse_algorithm(SSE_KMS))) {
+        return SSE_KMS;
+    }
+    if (slice_equal_str(algorithm, sse_algorithm(SSE_DSSE))) {
+        return SSE_DSSE;
+    }
+    return algorithm.len > 0 ? SSE_S3 : SSE_NONE;
+}
+
+static bool facts_parse(const struct s3_request *answer, struct source_object *object)
+{
+    uint64_t tag_count;
+    if (!range_parse(answer, object) || !source_answer_etag(header_value(answer, "etag"), &object->etag) ||
+        !source_answer_version(header_value(answer, "x-amz-version-id"), &object->version_id) ||
+        !s3_time_parse_http(header_value(answer, "last-modified"), &object->mtime_ms)) {
+        return false;
+    }
+    struct slice suffix = object->etag;
+    (void)text_cut(&suffix, '-');
+    object->part_count = part_count_parse(suffix);
+    object->tag_count = source_answer_number(header_value(answer, "x-amz-tagging-count"), &tag_count) ? (uint32_t)tag_count : 0;
+    object->encryption = encryption_parse(header_value(answer, SSE_HEADER));
+    object->kms_key_id = header_value(answer, SSE_HEADER "-aws-kms-key-id");
+    checksum_find(answer, object);
+    return true;
+}
+
+static bool record_keep(const struct s3_object_headers *headers, struct arena *arena, struct source_object *object)
+{
+    struct enc system = ENC_INIT, user = ENC_INIT;
+    object_record_encode(headers, &system, &user);
+    object->headers = enc_slice(&system);
+    object->user_metadata = enc_slice(&user);
+    const bool fits = source_answer_keep(arena, &object->headers) && source_answer_keep(arena, &object->user_metadata);
+    enc_free(&system);
+    enc_free(&user);
+    return fits && source_answer_keep(arena, &object->etag) && source_answer_keep(arena, &object->version_id) &&
+           source_answer_keep(arena, &object->storage_class) && source_answer_keep(arena, &object->kms_key_id);
+}
+
+static enum errc object_parse(const struct s3_request *answer, struct arena *arena, struct source_object *object, struct error *e)
+{
+    struct s3_error_info refusal = S3_ERROR_INFO_INIT;
+    struct s3_object_headers headers;
+    struct s3_lock lock;
+    if (answer->header_count > HEADERS_MAX || !facts_parse(answer, object)) {
+        return error_set(e, ERRC_CORRUPT, "the source's answer has an invalid length, range, time, ETag or version id");
+    }
+    if (header_value(answer, "x-amz-missing-meta").len > 0) {
+        return error_set(e, ERRC_UNSUPPORTED, "the source cannot send all of the object's metadata");
+    }
+    if (s3_object_headers_read(answer, &headers, &refusal) != S3_ERROR_NONE) {
+        return error_set(e, ERRC_UNSUPPORTED, "the object's metadata is %s",
+                         refusal.code == S3_ERROR_METADATA_TOO_LARGE ? "larger than 2 KiB" : "not valid in S3");
+    }
+    if (s3_lock_headers_read(answer, 0, &lock, &refusal) != S3_ERROR_NONE) {
+        return error_set(e, ERRC_UNSUPPORTED, "the object's retention or legal hold is not valid in S3");
+    }
+    object->attributes = object_lock_attributes(&lock);
+    return record_keep(&headers, arena, object) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the object's headers are too large");
+}
+
+enum errc source_answer_object(struct slice headers, struct arena *arena, struct source_object *ret, struct error *e)
+{
+    struct enc list = ENC_INIT;
+    struct arena scratch;
+    *ret = (struct source_object){ .storage_class = source_answer_class(answer_header(headers, "x-amz-storage-class")) };
+    arena_init(&scratch, SCRATCH_BYTES);
+    headers_split(headers, &list);
+    const struct s3_request answer = { .headers = (const void *)list.data,
+                                       .header_count = list.len / sizeof(struct s3_header),
+                                       .arena = &scratch,
+                                       .operation = S3_OPERATION_PUT_OBJECT };
+    const enum errc rc = object_parse(&answer, arena, ret, e);
+    arena_done(&scratch);
+    enc_free(&list);
+    return rc;
+}

@@ -1,0 +1,129 @@
+#include "migration/source/source_answer.h"
+
+#include "common/base/storage_class.h"
+#include "remote/http/answer_text.h"
+
+#define NUMBER_DIGITS_MAX 18
+
+bool source_answer_number(struct slice text, uint64_t *ret)
+{
+    *ret = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        if (i == NUMBER_DIGITS_MAX || text.data[i] < '0' || text.data[i] > '9') {
+            return false;
+        }
+        *ret = *ret * 10 + (uint64_t)(text.data[i] - '0');
+    }
+    return text.len > 0;
+}
+
+static bool is_token(struct slice text, size_t bytes_max)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] <= ' ' || text.data[i] > '~' || text.data[i] == '"' || text.data[i] == ',') {
+            return false;
+        }
+    }
+    return text.len <= bytes_max;
+}
+
+bool source_answer_etag(struct slice text, struct slice *ret)
+{
+    while (text.len >= 2 && text.data[0] == '"' && text.data[text.len - 1] == '"') {
+        text = slice_of(text.data + 1, text.len - 2);
+    }
+    *ret = text;
+    return is_token(text, ETAG_BYTES_MAX);
+}
+
+bool source_answer_version(struct slice text, struct slice *ret)
+{
+    *ret = text.len > 0 ? text : slice_str("null");
+    return is_token(text, SOURCE_VERSION_ID_BYTES_MAX);
+}
+
+struct slice source_answer_class(struct slice text)
+{
+    return slice_equal_str(text, "STANDARD") || !storage_class_name_valid(text) ? SLICE_EMPTY : text;
+}
+
+bool source_answer_keep(struct arena *arena, struct slice *text)
+{
+    *text = arena_copy(arena, *text);
+    return text->len == 0 || text->data != NULL;
+}
+
+bool source_answer_keep_version(struct arena *arena, struct source_entry *entry)
+{
+    return source_answer_keep(arena, &entry->version_id) && source_answer_keep(arena, &entry->etag) &&
+           source_answer_keep(arena, &entry->storage_class);
+}
+
+struct slice source_answer_code(struct slice headers, struct slice body)
+{
+    const struct slice code = answer_element(body, "Code");
+    return code.len > 0 ? code : answer_header(headers, "x-minio-error-code");
+}
+
+static enum errc errc_of_code(struct slice code)
+{
+    static const struct {
+        const char *code;
+        enum errc rc;
+    } rows[] = {
+        { "NoSuchBucket", ERRC_UNAVAILABLE },
+        { "InvalidAccessKeyId", ERRC_UNAVAILABLE },
+        { "SignatureDoesNotMatch", ERRC_UNAVAILABLE },
+        { "AuthorizationHeaderMalformed", ERRC_UNAVAILABLE },
+        { "ExpiredToken", ERRC_UNAVAILABLE },
+        { "InvalidToken", ERRC_UNAVAILABLE },
+        { "RequestTimeTooSkewed", ERRC_UNAVAILABLE },
+        { "RequestTimeout", ERRC_UNAVAILABLE },
+        { "InvalidObjectState", ERRC_UNSUPPORTED },
+        { "NotImplemented", ERRC_UNSUPPORTED },
+        /* MinIO cannot hold a key with such a name. */
+        { "XMinioInvalidObjectName", ERRC_NOT_FOUND },
+        { "XMinioInvalidResourceName", ERRC_NOT_FOUND },
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (slice_equal_str(code, rows[i].code)) {
+            return rows[i].rc;
+        }
+    }
+    return ERRC_OK;
+}
+
+/* A proxy whose backend is gone may answer 404 to everything, so absence counts only if S3 itself has stated it. */
+static enum errc errc_of_status(long status, bool is_from_s3)
+{
+    switch (status) {
+    case 404:
+        return is_from_s3 ? ERRC_NOT_FOUND : ERRC_UNAVAILABLE;
+    case 401:
+    case 403:
+        return ERRC_DENIED;
+    case 405:
+    case 501:
+        return ERRC_UNSUPPORTED;
+    case 412:
+    case 416:
+        return ERRC_CONFLICT;
+    case 408:
+    case 429:
+        return ERRC_UNAVAILABLE;
+    default:
+        return status > 501 || status < 400 ? ERRC_UNAVAILABLE : ERRC_IO;
+    }
+}
+
+enum errc source_answer_refusal(long status, struct slice headers, struct slice body, struct error *e)
+{
+    char code_text[ANSWER_MESSAGE_BYTES], message[ANSWER_MESSAGE_BYTES];
+    const struct slice code = source_answer_code(headers, body);
+    enum errc rc = errc_of_code(code);
+    if (rc == ERRC_OK) {
+        rc = errc_of_status(status, code.len > 0 || answer_header(headers, "x-amz-request-id").len > 0);
+    }
+    (void)answer_message_suffix(code, code_text);
+    return error_set(e, rc, "status %ld%s%s", status, code_text + strspn(code_text, ":"), answer_message_suffix(body, message));
+}

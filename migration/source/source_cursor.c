@@ -1,0 +1,100 @@
+#include "migration/source/source_cursor.h"
+
+#include "migration/source/source_answer.h"
+
+void source_cursor_init(struct source_cursor *cursor, struct slice bucket, struct slice after_key)
+{
+    *cursor = (struct source_cursor){ .listing = { .bucket = bucket, .versions = true }, .page.is_truncated = true };
+    arena_init(&cursor->arena, SOURCE_PAGE_ARENA_BYTES);
+    cursor->listing.after_key = arena_copy(&cursor->arena, after_key);
+}
+
+void source_cursor_end(struct source_cursor *cursor)
+{
+    arena_done(&cursor->arena);
+}
+
+/* Some services begin a page with the key or version that it was to follow. */
+static bool is_repeated(const struct source_listing *listing, const struct source_entry *entry)
+{
+    return slice_equal(entry->key, listing->after_key) &&
+           (listing->after_version.len == 0 || slice_equal(entry->version_id, listing->after_version));
+}
+
+static enum errc page_turn(struct source_cursor *cursor, struct source *source, struct error *e)
+{
+    struct arena previous = cursor->arena;
+    arena_init(&cursor->arena, SOURCE_PAGE_ARENA_BYTES);
+    const enum errc rc = source_list(source, &cursor->listing, &cursor->arena, &cursor->page, e);
+    cursor->at = 0;
+    while (rc == ERRC_OK && cursor->at < cursor->page.count && is_repeated(&cursor->listing, &cursor->page.entries[cursor->at])) {
+        cursor->at++;
+    }
+    cursor->listing.after_key = cursor->page.next_key;
+    cursor->listing.after_version = cursor->page.next_version;
+    cursor->listing.limit = SOURCE_PAGE_ROWS_MAX;
+    arena_done(&previous);
+    return rc;
+}
+
+static enum errc too_many(struct error *e)
+{
+    return error_set(e, ERRC_LIMIT, "a key at the source has too many versions");
+}
+
+static enum errc history_collect(struct source_cursor *cursor, struct source *source, struct arena *arena, struct enc *entries,
+                                 struct error *e)
+{
+    struct slice key = cursor->only_key;
+    while (cursor->at < cursor->page.count || cursor->page.is_truncated) {
+        if (cursor->at == cursor->page.count) {
+            const enum errc rc = page_turn(cursor, source, e);
+            if (rc != ERRC_OK) {
+                return rc;
+            }
+            continue;
+        }
+        struct source_entry entry = cursor->page.entries[cursor->at];
+        if (key.len > 0 && !slice_equal(entry.key, key)) {
+            break;
+        }
+        if (entry.is_prefix) {
+            return error_set(e, ERRC_CORRUPT, "the source lists a common prefix in place of versions");
+        }
+        if (cursor->at == 0 && entry.is_latest) { /* MinIO starts a key again if the marker's version was deleted */
+            enc_reset(entries);
+        }
+        key = entries->len == 0 ? arena_copy(arena, entry.key) : key;
+        entry.key = key;
+        if (key.data == NULL || entries->len > SOURCE_HISTORY_ARENA_BYTES || !source_answer_keep_version(arena, &entry)) {
+            return too_many(e);
+        }
+        enc_raw(entries, &entry, sizeof(entry));
+        cursor->at++;
+    }
+    return ERRC_OK;
+}
+
+static enum errc history_keep(const struct enc *entries, struct arena *arena, struct source_page *ret, struct error *e)
+{
+    ret->entries = arena_alloc(arena, entries->len);
+    if (ret->entries == NULL) {
+        return too_many(e);
+    }
+    memcpy(ret->entries, entries->data, entries->len);
+    ret->count = (uint32_t)(entries->len / sizeof(*ret->entries));
+    return ERRC_OK;
+}
+
+enum errc source_cursor_next(struct source_cursor *cursor, struct source *source, struct arena *arena, struct source_page *ret_history,
+                             struct error *e)
+{
+    struct enc entries = ENC_INIT;
+    *ret_history = (struct source_page){ .count = 0 };
+    enum errc rc = history_collect(cursor, source, arena, &entries, e);
+    if (rc == ERRC_OK && entries.len > 0) {
+        rc = history_keep(&entries, arena, ret_history, e);
+    }
+    enc_free(&entries);
+    return rc;
+}

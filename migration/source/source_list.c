@@ -1,0 +1,208 @@
+#include "migration/source/source_list.h"
+
+#include "migration/source/source_answer.h"
+#include "migration/source/source_cursor.h"
+#include "remote/s3_link.h"
+
+#include <stdio.h>
+
+#define HISTORY_FIRST_ROWS 16 /* the rest of that page is usually other keys with the same prefix */
+
+enum errc source_buckets(struct source *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count, struct error *e)
+{
+    S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
+    const enum errc rc = source_call(source, &call, e);
+    return rc == ERRC_OK ? source_answer_buckets(enc_slice(&call.answer), arena, ret, ret_count, e) : rc;
+}
+
+enum errc source_document(struct source *source, struct slice bucket, const char *subresource, struct arena *arena, struct slice *ret,
+                          struct error *e)
+{
+    S3_CALL(call, "GET", bucket, SLICE_EMPTY);
+    *ret = SLICE_EMPTY;
+    s3_call_param(&call, subresource, SLICE_EMPTY);
+    const enum errc rc = source_call(source, &call, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (s3_call_answer_text(&call, "MaxKeys").len > 0) { /* it has ignored the parameter, and listed the bucket */
+        return error_set(e, ERRC_UNSUPPORTED, "the source does not know ?%s", subresource);
+    }
+    *ret = enc_slice(&call.answer);
+    return source_answer_keep(arena, ret) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the source's answer is too large");
+}
+
+/* ---- listings ---- */
+
+static void param_add(struct s3_call *call, const char *name, struct slice value)
+{
+    if (value.len > 0) {
+        s3_call_param(call, name, value);
+    }
+}
+
+static void listing_params(struct s3_call *call, const struct source_listing *listing)
+{
+    char limit[16];
+    /* For a limit of 1, MinIO looks only at the object that is named like the prefix. */
+    (void)snprintf(limit, sizeof(limit), "%u", listing->limit > 1 ? listing->limit : 2);
+    if (listing->versions) {
+        s3_call_param(call, "versions", SLICE_EMPTY);
+    }
+    param_add(call, "encoding-type", slice_str("url"));
+    param_add(call, "max-keys", slice_str(limit));
+    param_add(call, "prefix", listing->prefix);
+    param_add(call, "delimiter", listing->delimiter);
+    if (listing->after_key.len > 0 && slice_starts(listing->after_key, listing->prefix)) { /* MinIO refuses any other marker */
+        param_add(call, listing->versions ? "key-marker" : "marker", listing->after_key);
+        param_add(call, "version-id-marker", listing->versions ? listing->after_version : SLICE_EMPTY);
+    }
+}
+
+static enum errc page_fetch(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+                            struct error *e)
+{
+    S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
+    listing_params(&call, listing);
+    enum errc rc = source_call(source, &call, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = source_answer_page(enc_slice(&call.answer), arena, ret, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (listing->versions && memmem(call.answer.data, call.answer.len, "<ListBucketResult", strlen("<ListBucketResult")) != NULL) {
+        return error_set(e, ERRC_UNSUPPORTED, "the source cannot list versions");
+    }
+    if (ret->is_truncated && slice_equal(ret->next_key, listing->after_key) && slice_equal(ret->next_version, listing->after_version)) {
+        return error_set(e, ERRC_CORRUPT, "the source's listing does not advance");
+    }
+    return ERRC_OK;
+}
+
+static enum errc page_fetch_unversioned(struct source *source, struct source_listing listing, struct arena *arena, struct source_page *ret,
+                                        struct error *e)
+{
+    listing.versions = false;
+    const enum errc rc = page_fetch(source, &listing, arena, ret, e);
+    for (uint32_t i = 0; rc == ERRC_OK && i < ret->count; i++) {
+        ret->entries[i].version_id = ret->entries[i].is_prefix ? SLICE_EMPTY : slice_str("null");
+    }
+    return rc;
+}
+
+static bool is_past_prefix(struct slice key, struct slice prefix)
+{
+    return slice_compare(key, prefix) > 0 && !slice_starts(key, prefix);
+}
+
+/* Keeps the entries that have the prefix and follow `after`. */
+static void page_filter(struct source_page *page, struct slice prefix, struct slice after)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < page->count; i++) {
+        const struct slice key = page->entries[i].key;
+        page->is_truncated = page->is_truncated && !is_past_prefix(key, prefix);
+        if (slice_starts(key, prefix) && slice_compare(key, after) > 0) {
+            page->entries[kept++] = page->entries[i];
+        }
+    }
+    page->count = kept;
+}
+
+/* MinIO refuses a prefix or marker with a segment such as "..". The listing then starts at the folder above that segment. */
+static enum errc page_fetch_wider(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+                                  struct error *e)
+{
+    struct source_listing wider = *listing;
+    wider.prefix = source_key_plain_start(listing->prefix);
+    wider.after_key = source_key_plain_start(listing->after_key);
+    wider.limit = SOURCE_PAGE_ROWS_MAX;
+    const bool has_moved = wider.after_key.len < listing->after_key.len;
+    wider.after_version = has_moved ? SLICE_EMPTY : listing->after_version;
+    do {
+        const enum errc rc = page_fetch(source, &wider, arena, ret, e);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        page_filter(ret, listing->prefix, has_moved ? listing->after_key : SLICE_EMPTY);
+        wider.after_key = ret->next_key;
+        wider.after_version = ret->next_version;
+    } while (ret->count == 0 && ret->is_truncated);
+    return ERRC_OK;
+}
+
+static void page_limit(struct source_page *page, uint32_t limit)
+{
+    if (page->count > limit) {
+        page->count = limit;
+        page->is_truncated = true;
+        page->next_key = page->entries[limit - 1].key;
+        page->next_version = page->entries[limit - 1].version_id;
+    }
+}
+
+enum errc source_list(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+                      struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    struct source_listing asked = *listing;
+    asked.limit = listing->limit == 0 || listing->limit > SOURCE_PAGE_ROWS_MAX ? SOURCE_PAGE_ROWS_MAX : listing->limit;
+    *ret = (struct source_page){ .count = 0 };
+    if (is_past_prefix(asked.after_key, asked.prefix)) {
+        return ERRC_OK;
+    }
+    enum errc rc = page_fetch(source, &asked, arena, ret, &cause);
+    if (rc == ERRC_UNSUPPORTED && asked.versions) {
+        error_clear(&cause);
+        rc = page_fetch_unversioned(source, asked, arena, ret, &cause);
+    } else if (rc == ERRC_NOT_FOUND) {
+        error_clear(&cause);
+        rc = page_fetch_wider(source, &asked, arena, ret, &cause);
+    }
+    if (rc != ERRC_OK) {
+        return error_set(e, rc == ERRC_NOT_FOUND ? ERRC_UNAVAILABLE : rc, "%s", cause.text);
+    }
+    page_filter(ret, asked.prefix, SLICE_EMPTY);
+    page_limit(ret, asked.limit);
+    return ERRC_OK;
+}
+
+enum errc source_history(struct source *source, struct slice bucket, struct slice key, struct arena *arena, struct source_page *ret,
+                         struct error *e)
+{
+    struct source_cursor cursor;
+    const bool is_folder = key.len > 0 && key.data[key.len - 1] == '/';
+    source_cursor_init(&cursor, bucket, SLICE_EMPTY);
+    cursor.listing.prefix = key;
+    cursor.listing.delimiter = is_folder ? SLICE_EMPTY : slice_str("/"); /* it spares the source a walk through subfolders */
+    cursor.listing.limit = HISTORY_FIRST_ROWS;
+    cursor.only_key = key;
+    const enum errc rc = source_cursor_next(&cursor, source, arena, ret, e);
+    source_cursor_end(&cursor);
+    return rc;
+}
+
+static bool segment_is_odd(struct slice segment, bool is_last)
+{
+    const struct slice trimmed = s3_trim(segment);
+    return (segment.len == 0 && !is_last) || slice_equal_str(trimmed, ".") || slice_equal_str(trimmed, "..");
+}
+
+struct slice source_key_plain_start(struct slice key)
+{
+    size_t start = 0;
+    for (size_t at = 0; key.len > 0 && at <= key.len; at++) {
+        if (at < key.len && key.data[at] == '\0') {
+            return slice_of(key.data, start);
+        }
+        if (at == key.len || key.data[at] == '/' || key.data[at] == '\\') {
+            if (segment_is_odd(slice_of(key.data + start, at - start), at == key.len)) {
+                return slice_of(key.data, start);
+            }
+            start = at + 1;
+        }
+    }
+    return key;
+}
