@@ -25,7 +25,7 @@ static void line_append(struct enc *out, const struct run *run, const struct job
     const struct slice bucket = run->job.head.source.bucket;
     char id[VERSION_ID_TEXT_BYTES] = "";
     if ((version->seq != 0 || version->null_version) && !is_of_key(&run->job.head, row, result)) {
-        version_id_encode(run->job.shop->cipher, meta_row_public_seq(version), version->nonce, version->null_version, id);
+        version_id_of_row(run->job.shop->cipher, version, id);
     }
     enc_format(out, "%.*s,", (int)bucket.len, (const char *)bucket.data);
     inventory_key_write(out, row->entry->key);

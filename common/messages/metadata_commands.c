@@ -54,7 +54,7 @@ static FIELDS(meta_version_ref,
 static void new_row_encode(struct enc *enc, const void *part)
 {
     struct meta_row row = *(const struct meta_row *)part;
-    row.has_attributes = row.has_time_id = row.is_salvaged = false;
+    row.has_attributes = row.has_time_id = row.is_salvaged = row.is_imported = false;
     row.replication = (struct meta_row_replication){ .alias = 0 };
     meta_row_encode(enc, &row);
 }
@@ -64,7 +64,7 @@ static void new_row_decode(struct dec *dec, void *part)
     struct meta_row *ret = part;
     meta_row_decode(dec, ret);
     const struct meta_row_replication *replication = &ret->replication;
-    dec->failed = dec->failed || ret->has_attributes || meta_row_has_alias(ret) ||
+    dec->failed = dec->failed || ret->has_attributes || ret->is_imported || meta_row_has_alias(ret) ||
                   (replication->pending | replication->failed | replication->copied) != 0 || replication->by_rule;
 }
 
@@ -377,6 +377,17 @@ static FIELDS(replication_ack,
     BYTES(meta_replication_ack, progress, META_PROGRESS_BYTES_MAX),
     ARRAY(meta_replication_ack, count, marks, META_MARKS_MAX, meta_mark));
 
+/* ---- migration ---- */
+
+static FIELDS(object_key, { .kind = FIELD_BYTES, .least = 1, .most = KEY_BYTES_MAX });
+static FIELDS(migration_put,
+    UINT(meta_migration_put, bucket_id),
+    U8(meta_migration_put, step, 0, META_MIGRATION_FINISH),
+    BYTES(meta_migration_put, detail, META_MIGRATION_DETAIL_BYTES_MAX),
+    BYTES(meta_migration_put, if_revision, REVISION_BYTES_MAX),
+    ARRAY_AS(meta_migration_put, key_count, keys, META_ARRIVALS_MAX, struct slice, object_key));
+static FIELDS(imported_replica, IMPLIED(meta_replica, is_imported), BYTES(meta_replica, foreign_id, META_FOREIGN_ID_BYTES_MAX));
+
 /* ---- sessions, extents, garbage ---- */
 
 static FIELDS(session_open,
@@ -657,10 +668,19 @@ static bool is_leveled(struct slice bytes)
     return bytes.len > 1 + sizeof(uint64_t) && bytes.data[0] == META_COMMAND_LEVELED;
 }
 
+static bool uses_migration(const struct meta_command *in)
+{
+    return in->import.given || in->source.given || (in->replica.given && in->replica.is_imported) || has_document(in, META_DOC_MIGRATION) ||
+           has_document(in, META_DOC_MIGRATED);
+}
+
 /* The highest level among the table rows that the command uses. From level 11 on, that includes the command inside a job step. */
 static unsigned level_of_rows(const struct meta_command *in)
 {
     unsigned level = has_document(in, META_DOC_SNAPSHOT) ? LEVEL_TENANTS : commands[in->type].level;
+    if (level < META_MIGRATION_LEVEL && uses_migration(in)) {
+        level = META_MIGRATION_LEVEL;
+    }
     if (in->type == META_CMD_JOB_STEP && is_leveled(in->job_step.command)) {
         const unsigned nested = meta_command_level(in->job_step.command);
         if (nested >= META_COMMAND_LEVELED_FROM && nested <= level_ours()) { /* other bytes are no command, and apply refuses them */
@@ -677,16 +697,40 @@ static unsigned level_of_rows(const struct meta_command *in)
 
 /* ---- the encoding from level 11 on (docs/formats/metadata.md) ---- */
 
-enum leveled_part { LEVELED_NAME = 1, LEVELED_ORIGIN = 2, LEVELED_REPLICA = 4, LEVELED_ADDITIONS = 8 };
+enum leveled_part {
+    LEVELED_NAME = 1,
+    LEVELED_ORIGIN = 2,
+    LEVELED_REPLICA = 4,
+    LEVELED_ADDITIONS = 8,
+    LEVELED_IMPORT = 16,
+    LEVELED_SOURCE = 32,
+    LEVELED_IMPORTED_REPLICA = 64,
+};
 
 static uint64_t leveled_parts(const struct meta_command *in)
 {
     bool adds = additions[in->type].says != NULL && additions[in->type].says(in);
     return (in->request.number > 0 ? LEVELED_NAME : 0u) | (in->origin.given ? LEVELED_ORIGIN : 0u) |
-           (in->replica.given ? LEVELED_REPLICA : 0u) | (adds ? LEVELED_ADDITIONS : 0u);
+           (in->replica.given ? LEVELED_REPLICA : 0u) | (adds ? LEVELED_ADDITIONS : 0u) | (in->import.given ? LEVELED_IMPORT : 0u) |
+           (in->source.given ? LEVELED_SOURCE : 0u) | (in->replica.given && in->replica.is_imported ? LEVELED_IMPORTED_REPLICA : 0u);
 }
 
 static FIELDS(meta_request, RAW(meta_request, client), UINT(meta_request, number));
+
+/* The parts that precede the command's own fields, in this order. */
+static const struct {
+    enum leveled_part part;
+    const struct fields *fields;
+    size_t at;
+} leading_parts[] = {
+    { LEVELED_NAME, &meta_request_fields, offsetof(struct meta_command, request) },
+    { LEVELED_ORIGIN, &meta_origin_fields, offsetof(struct meta_command, origin) },
+    { LEVELED_REPLICA, &meta_replica_fields, offsetof(struct meta_command, replica) },
+    { LEVELED_IMPORT, &meta_import_fields, offsetof(struct meta_command, import) },
+    { LEVELED_SOURCE, &meta_source_object_fields, offsetof(struct meta_command, source) },
+    { LEVELED_IMPORTED_REPLICA, &imported_replica_fields, offsetof(struct meta_command, replica) },
+};
+#define LEADING_PART_COUNT (sizeof(leading_parts) / sizeof(leading_parts[0]))
 
 static void leveled_encode(struct enc *enc, const struct meta_command *in, unsigned level)
 {
@@ -696,14 +740,10 @@ static void leveled_encode(struct enc *enc, const struct meta_command *in, unsig
     enc_uint(enc, level);
     enc_uint(enc, in->type);
     enc_uint(enc, parts);
-    if ((parts & LEVELED_NAME) != 0) {
-        fields_encode(enc, &meta_request_fields, &in->request);
-    }
-    if ((parts & LEVELED_ORIGIN) != 0) {
-        fields_encode(enc, &meta_origin_fields, &in->origin);
-    }
-    if ((parts & LEVELED_REPLICA) != 0) {
-        fields_encode(enc, &meta_replica_fields, &in->replica);
+    for (size_t i = 0; i < LEADING_PART_COUNT; i++) {
+        if ((parts & leading_parts[i].part) != 0) {
+            fields_encode(enc, leading_parts[i].fields, (const uint8_t *)in + leading_parts[i].at);
+        }
     }
     fields_encode(enc, commands[in->type].fields, &in->bucket_create);
     if ((parts & LEVELED_ADDITIONS) != 0) {
@@ -730,14 +770,10 @@ static enum errc leveled_decode(struct fields_input *in, struct meta_command *re
         return ERRC_FORMAT;
     }
     ret->type = (uint16_t)type;
-    if ((parts & LEVELED_NAME) != 0) {
-        fields_decode_step(in, &meta_request_fields, &ret->request);
-    }
-    if ((parts & LEVELED_ORIGIN) != 0) {
-        fields_decode_step(in, &meta_origin_fields, &ret->origin);
-    }
-    if ((parts & LEVELED_REPLICA) != 0) {
-        fields_decode_step(in, &meta_replica_fields, &ret->replica);
+    for (size_t i = 0; i < LEADING_PART_COUNT; i++) {
+        if ((parts & leading_parts[i].part) != 0) {
+            fields_decode_step(in, leading_parts[i].fields, (uint8_t *)ret + leading_parts[i].at);
+        }
     }
     fields_decode_step(in, commands[type].fields, &ret->bucket_create);
     if ((parts & LEVELED_ADDITIONS) != 0 && additions[type].fields != NULL) {

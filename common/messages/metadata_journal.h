@@ -62,7 +62,15 @@ enum meta_change_what {
 #undef X
     META_CHANGE_END,
 };
-enum meta_cause { META_CAUSE_CLIENT, META_CAUSE_RULE, META_CAUSE_JOB, META_CAUSE_SALVAGE, META_CAUSE_REPLICA, META_CAUSE_END };
+enum meta_cause {
+    META_CAUSE_CLIENT,
+    META_CAUSE_RULE,
+    META_CAUSE_JOB,
+    META_CAUSE_SALVAGE,
+    META_CAUSE_REPLICA,
+    META_CAUSE_MIGRATION,
+    META_CAUSE_END
+};
 
 struct meta_change {
     uint64_t sequence;
@@ -78,6 +86,8 @@ struct meta_change {
     struct slice etag;             /* of a part: its 16 bytes */
     struct slice detail;           /* PART, PART_COPY, ABORT: the upload's id; CLASS: the new one */
     struct slice principal, address, request_id, host_id;
+    bool has_foreign_id;     /* from level 11 on */
+    struct slice foreign_id; /* as in meta_row */
 };
 
 /* Nothing has changed: the entry is there for notifications, and feeds and replication skip it. */

@@ -61,6 +61,7 @@ static FIELDS(row_owner, BYTES(meta_row, owner, 128));
 static FIELDS(row_replica,
     U64(meta_row, replication.alias),
     U64(meta_row, replication.origin));
+static FIELDS(row_import, U64(meta_row, imported_seq), BYTES(meta_row, foreign_id, META_FOREIGN_ID_BYTES_MAX));
 static FIELDS(row_owed,
     U8(meta_row, replication.pending, 0, UINT8_MAX),
     U8(meta_row, replication.failed, 0, UINT8_MAX),
@@ -69,6 +70,9 @@ static FIELDS(row_owed,
     FLAG(meta_row, replication.by_rule),
     FLAG(meta_row, has_time_id),
     FLAG(meta_row, is_salvaged),
+    FLAG(meta_row, is_imported),
+    WHEN(meta_row, is_imported, 1, 1),
+    SAME(row_import),
     WHEN(meta_row, is_salvaged, 1, 1),
     UINT(meta_row, lost_seq));
 
@@ -86,7 +90,7 @@ static void row_encode(struct enc *enc, const void *part)
     unsigned flags =
         (in->delete_marker ? ROW_MARKER : 0u) | (in->null_version ? ROW_NULL : 0u) | (checksum ? ROW_CHECKSUM : 0u) |
         (in->storage_class.len > 0 ? ROW_CLASS : 0u) | (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
-        (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged ? ROW_OWED : 0u) |
+        (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged || in->is_imported ? ROW_OWED : 0u) |
         ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);
@@ -214,6 +218,9 @@ FIELDS(meta_change,
     FLAG(meta_change, versioned),
     FLAG(meta_change, null_version),
     FLAG(meta_change, delete_marker),
+    FLAG(meta_change, has_foreign_id),
+    WHEN(meta_change, has_foreign_id, 1, 1),
+    BYTES(meta_change, foreign_id, META_FOREIGN_ID_BYTES_MAX),
     UINT(meta_change, part_number),
     BYTES(meta_change, key, KEY_BYTES_MAX),
     UINT(meta_change, version_seq),

@@ -21,6 +21,7 @@
 #include "common/messages/metadata_identities.h"
 #include "common/messages/metadata_jobs.h"
 #include "common/messages/metadata_journal.h"
+#include "common/messages/metadata_migration.h"
 #include "common/messages/metadata_quotas.h"
 #include "common/messages/metadata_replication.h"
 
@@ -61,6 +62,9 @@ enum meta_outcome {
     META_STAND_BY,     /* this site is one, and the change is not its mirror's. This and the next one from level 8 on */
     META_NO_STAND_BY,  /* the change is a mirror's, and this site is no stand-by */
     META_FOREIGN,      /* the reader or destination belongs to another account. From level 11 on */
+    META_MIGRATING,    /* not possible in this phase of the bucket's migration. This and the next two: metadata_migration.h */
+    META_NOT_ARRIVED,  /* the answer depends on what is still at the source */
+    META_SUPERSEDED,   /* a change that was made here wins over the import */
     META_OUTCOME_COUNT,
 };
 
@@ -93,6 +97,8 @@ enum meta_document_kind {
     META_DOC_ABAC,               /* from level 9 on. There is one where conditions see the bucket's tags */
     META_DOC_SNAPSHOT,           /* from level 11 on. A snapshot or clone has one; removing the policy removes it too */
     META_DOC_REPLICATION_AUTHOR, /* from level 11 on, and by REPLICATION_PUT only: gateway/access/author.h */
+    META_DOC_MIGRATION,          /* this and the next one: from level 11 on, and not by DOCUMENT_PUT (metadata_migration.h) */
+    META_DOC_MIGRATED,
     META_DOC_COUNT,
 };
 #define META_DOC_BIT(kind) (1u << (kind))
@@ -132,6 +138,11 @@ struct meta_bucket {
     uint32_t documents;      /* META_DOC_BIT of those that it has */
     struct meta_bucket_lock lock;
 };
+
+static inline bool meta_bucket_is_migrating(const struct meta_bucket *bucket)
+{
+    return (bucket->documents & META_DOC_BIT(META_DOC_MIGRATION)) != 0;
+}
 
 /* Names one version. seq 0: the current one. null_version: the null version, wherever it stands. */
 struct meta_version_ref {
@@ -173,6 +184,9 @@ struct meta_row {
     bool has_time_id; /* its public id has mtime_ms in place of seq, because its shards record that. From level 11 on */
     bool is_salvaged; /* its public id has lost_seq, and any id with its nonce names it. Likewise */
     uint64_t lost_seq;
+    bool is_imported;        /* a migration copied it, or the original of this replica. From level 11 on, like the next two */
+    uint64_t imported_seq;   /* not 0: it stands for seq in the public id, which is that of the source */
+    struct slice foreign_id; /* not empty: the text of that id */
 };
 
 #define META_TIME_ID_BITS 48
@@ -183,6 +197,9 @@ static inline uint64_t meta_row_public_seq(const struct meta_row *row)
     if (row->replication.alias != 0) {
         return row->replication.alias;
     }
+    if (row->imported_seq != 0) {
+        return row->imported_seq;
+    }
     if (row->is_salvaged) {
         return row->lost_seq;
     }
@@ -191,7 +208,12 @@ static inline uint64_t meta_row_public_seq(const struct meta_row *row)
 /* Its public id does not contain seq, so the table ALIAS leads to it. */
 static inline bool meta_row_has_alias(const struct meta_row *row)
 {
-    return row->replication.alias != 0 || row->is_salvaged || row->has_time_id;
+    return row->replication.alias != 0 || row->imported_seq != 0 || row->is_salvaged || row->has_time_id;
+}
+/* Of an imported version: its seq in the bucket that was migrated. */
+static inline uint64_t meta_row_place(const struct meta_row *row)
+{
+    return row->replication.alias != 0 ? row->replication.origin : row->seq;
 }
 /* As S3 says it; NULL: no rule has to do with it. The mirror is the operator's business. */
 static inline const char *meta_row_replication_status(const struct meta_row *row)
@@ -247,6 +269,8 @@ struct meta_replica {
     uint64_t origin, here;        /* meta_row_replication.origin: its own, and that of versions which were written to this bucket */
     struct slice etag, owner;     /* empty: as the command says */
     struct meta_attributes attributes;
+    bool is_imported; /* as in meta_row; `origin` is then the original's seq. From level 11 on, like the next */
+    struct slice foreign_id;
 };
 
 /* Of S3's periods, with days of 24 hours and years of 365 days. */
@@ -344,7 +368,8 @@ struct meta_body {
     X(VERSION_REWRAP,    49,    10,    meta_version_rewrap,    version_rewrap)    \
     X(HISTORY_RESUME,    50,    11,    meta_history_resume,    history_resume)    \
     X(LIMITS_PUT,        51,    11,    meta_limits_put,        limits_put)        \
-    X(JOURNAL_READS,     52,    11,    meta_journal_reads,     journal_reads)
+    X(JOURNAL_READS,     52,    11,    meta_journal_reads,     journal_reads)     \
+    X(MIGRATION_PUT,     53,    11,    meta_migration_put,     migration_put)
 /* clang-format on */
 
 enum meta_command_type {
@@ -698,6 +723,8 @@ struct meta_command {
     struct meta_request request;
     struct meta_origin origin;
     struct meta_replica replica;
+    struct meta_import import;
+    struct meta_source_object source;
     union {
 #define X(type, number, level, message, name) struct message name;
         META_COMMANDS(X)
@@ -721,7 +748,19 @@ struct meta_result {
     struct slice etag;             /* of the object after the command (complete, repeated complete) */
     struct meta_checksum checksum; /* likewise */
     struct meta_bucket bucket;     /* BUCKET_CREATE */
+    struct slice foreign_id;       /* as in meta_row */
 };
+
+/* A row with the public id of the version that the result names. */
+static inline struct meta_row meta_result_row(const struct meta_result *result)
+{
+    return (struct meta_row){ .seq = result->seq,
+                              .nonce = result->nonce,
+                              .mtime_ms = result->mtime_ms,
+                              .null_version = result->null_version,
+                              .delete_marker = result->delete_marker,
+                              .foreign_id = result->foreign_id };
+}
 
 /* ---- queries ---- */
 
@@ -796,7 +835,7 @@ struct meta_query {
                                       a replica's alias; 0: after all of it */
     uint32_t limit;                /* at most LIST_ROWS_MAX rows and common prefixes together */
     struct extent_id extent;
-    struct slice ids;              /* EXTENTS_EXIST: n x 16 bytes */
+    struct slice ids;              /* EXTENTS_EXIST: n x 16 bytes; LIST, LIST_VERSIONS: meta_probe_append() */
     uint64_t from;                 /* GC, RETIRED, SESSIONS: first seq or id; GROUP_EXTENTS: the group; REPAIR: meta_repair_rank
                                       of the last extent seen, whose id is `extent` (zero: from the start) */
     struct slice name;             /* SETTING */
@@ -855,6 +894,7 @@ struct meta_list_reply {
     uint32_t count;
     struct meta_list_entry *entries; /* in order; prefixes and keys interleaved */
     bool truncated;
+    struct slice probes; /* of a migrating bucket: an enum meta_probe_state for each probe */
 };
 
 struct meta_upload {

@@ -11,8 +11,10 @@
 META_PARTS(X)
 X(extent)
 X(extent_ref)
-X(meta_bucket_lock) X(meta_document) X(meta_body) X(meta_job) X(meta_quota) X(meta_usage_point) X(meta_destination)
+X(meta_bucket_lock)
+X(meta_document) X(meta_body) X(meta_job) X(meta_quota) X(meta_usage_point) X(meta_destination)
 #undef X
-    extern const struct fields meta_limits_fields;
+    extern const struct fields meta_limits_fields,
+    meta_import_fields, meta_source_object_fields;
 
 #endif

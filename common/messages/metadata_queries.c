@@ -35,7 +35,9 @@ static FIELDS(meta_query,
 /* ---- the result of a command ---- */
 
 #define RESULT_HAS_BUCKET 16u
+#define RESULT_HAS_FOREIGN_ID 32u
 
+static FIELDS(result_foreign_id, BYTES_IN(meta_result, foreign_id, 1, META_FOREIGN_ID_BYTES_MAX));
 static FIELDS(result_values,
     UINT(meta_result, index),
     UINT(meta_result, seq),
@@ -52,11 +54,15 @@ static void result_encode(struct enc *enc, const void *message)
     const struct meta_result *in = message;
     bool bucket = in->bucket.id != 0;
     enc_u8(enc, in->outcome);
-    enc_u8(enc, (uint8_t)((in->null_version ? 1u : 0) | (in->versioned ? 2u : 0) | (in->delete_marker ? 4u : 0) |
-                          (in->made_marker ? 8u : 0) | (bucket ? RESULT_HAS_BUCKET : 0)));
+    enc_u8(enc,
+           (uint8_t)((in->null_version ? 1u : 0) | (in->versioned ? 2u : 0) | (in->delete_marker ? 4u : 0) | (in->made_marker ? 8u : 0) |
+                     (bucket ? RESULT_HAS_BUCKET : 0) | (in->foreign_id.len > 0 ? RESULT_HAS_FOREIGN_ID : 0)));
     fields_encode(enc, &result_values_fields, in);
     if (bucket) {
         meta_bucket_encode(enc, &in->bucket);
+    }
+    if (in->foreign_id.len > 0) {
+        fields_encode(enc, &result_foreign_id_fields, in);
     }
 }
 
@@ -73,7 +79,10 @@ static void result_decode(struct dec *dec, void *message)
     if ((flags & RESULT_HAS_BUCKET) != 0) {
         meta_bucket_decode(dec, &ret->bucket);
     }
-    dec->failed = dec->failed || ret->outcome >= META_OUTCOME_COUNT || flags >= 2 * RESULT_HAS_BUCKET;
+    if ((flags & RESULT_HAS_FOREIGN_ID) != 0) {
+        fields_decode_part(dec, &result_foreign_id_fields, ret);
+    }
+    dec->failed = dec->failed || ret->outcome >= META_OUTCOME_COUNT || flags >= 2 * RESULT_HAS_FOREIGN_ID;
 }
 
 static const struct fields meta_result_fields = { .encode = result_encode, .decode = result_decode };
@@ -94,7 +103,7 @@ static FIELDS(meta_data_extent,
     WHEN(meta_data_extent, extent.transform.kind, TRANSFORM_SEALED, TRANSFORM_SEALED),
     SAME(data_extent_seal));
 static FIELDS(meta_object_reply,
-    U8(meta_object_reply, outcome, 0, META_INVALID),
+    U8(meta_object_reply, outcome, 0, META_NOT_ARRIVED),
     UINT(meta_object_reply, index),
     PART(meta_object_reply, bucket, meta_bucket),
     PART(meta_object_reply, row, meta_row),
@@ -116,9 +125,29 @@ static FIELDS(meta_list_entry,
     BYTES(meta_list_entry, key, KEY_BYTES_MAX),
     WHEN(meta_list_entry, is_prefix, false, false),
     PART(meta_list_entry, row, meta_row));
+
+static void list_probes_encode(struct enc *enc, const void *message)
+{
+    const struct meta_list_reply *in = message;
+    if (meta_bucket_is_migrating(&in->bucket)) {
+        enc_bytes(enc, in->probes);
+    }
+}
+
+static void list_probes_decode(struct dec *dec, void *message)
+{
+    struct meta_list_reply *ret = message;
+    if (meta_bucket_is_migrating(&ret->bucket)) {
+        ret->probes = dec_bytes(dec);
+    }
+}
+
+static const struct fields list_probes_fields = { .encode = list_probes_encode, .decode = list_probes_decode };
+
 static FIELDS(list_begin,
-    U8(meta_list_reply, outcome, 0, META_INVALID),
+    U8(meta_list_reply, outcome, 0, META_MIGRATING),
     PART(meta_list_reply, bucket, meta_bucket),
+    SAME(list_probes),
     BOOL(meta_list_reply, truncated));
 static FIELDS(meta_list_reply,
     SAME(list_begin),

@@ -57,7 +57,7 @@ static json_t *said(struct slice text)
 
 static json_t *line_json(const struct meta_change *change, const struct block_cipher *cipher)
 {
-    static const char *const causes[META_CAUSE_END] = { "client", "rule", "job", "salvage", "replica" };
+    static const char *const causes[META_CAUSE_END] = { "client", "rule", "job", "salvage", "replica", "migration" };
     static const char *const words[META_CHANGE_END] = {
 #define X(name, number, word) [number] = word,
         META_CHANGES(X)

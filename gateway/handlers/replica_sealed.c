@@ -179,7 +179,7 @@ static void committed(struct request *r)
 {
     struct sealed_state *state = r->state;
     const struct meta_result *result = &r->calls->op.result;
-    char etag[S3_ETAG_BYTES], id[VERSION_ID_TEXT_BYTES];
+    char etag[S3_ETAG_BYTES], id[UPLOAD_ID_TEXT_BYTES];
     parcel_body_settle(&state->body, r->calls);
     if (state->command.type == META_CMD_VERSION_REWRAP) {
         replica_request_merged(r);

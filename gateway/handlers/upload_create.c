@@ -28,7 +28,7 @@ static void create_decided(struct request *r)
     if (!request_change_taken(r)) {
         return;
     }
-    char id[VERSION_ID_TEXT_BYTES];
+    char id[UPLOAD_ID_TEXT_BYTES];
     upload_id_encode(call->op.result.upload_id, id);
     if (!rules->kind_is_default && rules->checksum_kind != CHECKSUM_NONE) {
         request_header_str(r, "x-amz-checksum-algorithm", checksum_name(rules->checksum_kind));

@@ -13,7 +13,7 @@ struct uploads_state {
 
 static struct s3_upload_entry upload_entry(struct request *r, const struct meta_upload *upload)
 {
-    char *id = request_zalloc(r, VERSION_ID_TEXT_BYTES);
+    char *id = request_zalloc(r, UPLOAD_ID_TEXT_BYTES);
     upload_id_encode(upload->upload_id, id);
     const struct meta_row *row = &upload->row;
     struct s3_upload_entry entry = {

@@ -339,7 +339,7 @@ void request_header_time(struct request *r, const char *name, uint64_t wall_ms)
 void request_header_version(struct request *r, const char *name, const struct meta_row *row)
 {
     char text[VERSION_ID_TEXT_BYTES];
-    version_id_encode(r->gateway->cipher, meta_row_public_seq(row), row->nonce, row->null_version, text);
+    version_id_of_row(r->gateway->cipher, row, text);
     request_header_str(r, name, text);
 }
 
@@ -381,7 +381,7 @@ void request_opaque_etag(const struct request *r, uint8_t ret_bytes[MD5_BYTES])
 struct slice request_version_text(struct request *r, const struct meta_row *row)
 {
     char *text = request_zalloc(r, VERSION_ID_TEXT_BYTES);
-    version_id_encode(r->gateway->cipher, meta_row_public_seq(row), row->nonce, row->null_version, text);
+    version_id_of_row(r->gateway->cipher, row, text);
     return slice_str(text);
 }
 

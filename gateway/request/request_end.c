@@ -45,6 +45,11 @@ enum s3_error outcome_to_s3(enum meta_outcome outcome)
     case META_FOREIGN:
         return S3_ERROR_ACCESS_DENIED;
     case META_TOO_LARGE: return S3_ERROR_ENTITY_TOO_LARGE;
+    case META_MIGRATING:
+        return S3_ERROR_INVALID_BUCKET_STATE;
+    case META_NOT_ARRIVED:
+        return S3_ERROR_SERVICE_UNAVAILABLE;
+    case META_SUPERSEDED:
     case META_FENCED: /* of jobs */
     case META_OUTCOME_COUNT: break;
     }
@@ -59,6 +64,10 @@ const char *outcome_message(enum meta_outcome outcome)
         return "This site is a standby: write to the primary site or, if that is lost, run 'cairn site promote' here.";
     case META_NO_STAND_BY:
         return "This site is not a standby, or has been promoted, so it does not accept mirrored writes.";
+    case META_MIGRATING:
+        return "This is not possible while the bucket is being migrated. An operator can see the progress with 'cairn migrate status'.";
+    case META_NOT_ARRIVED:
+        return "The object has not arrived from the migration's source yet.";
     default: return NULL;
     }
 }
@@ -70,6 +79,8 @@ static const char *outcome_story(enum meta_outcome outcome)
     case META_STALE: return "metadata: a session, extent, epoch or record that the command names has changed";
     case META_NO_STAND_BY:
         return "metadata: another site mirrors to this one, which is not a standby";
+    case META_NOT_ARRIVED:
+        return "metadata: the key has not arrived from the migration's source";
     case META_INVALID: return "metadata: the command contradicts itself";
     default:
         return "metadata: unexpected result for this command";

@@ -2,7 +2,11 @@
 
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "common/base/digest.h"
 #include "common/base/hex.h"
+
+#define FOREIGN_SEQ_TAG (UINT64_C(1) << 63) /* above every seq */
+#define TOKEN_BYTES_MIN 31
 
 /*   block, before encryption
  *   +--------------------+--------------------+
@@ -22,6 +26,23 @@ void version_id_encode(const struct block_cipher *cipher, uint64_t seq, uint64_t
     store_be64(plain + 8, nonce);
     block_cipher_encrypt(cipher, plain, hidden);
     hex_encode(hidden, sizeof(hidden), ret_text);
+}
+
+void version_id_format(const struct block_cipher *cipher, const struct meta_version_id *id, char ret_text[VERSION_ID_TEXT_BYTES])
+{
+    if (id->foreign_id.len == 0 || id->null_version) {
+        version_id_encode(cipher, id->seq, id->nonce, id->null_version, ret_text);
+        return;
+    }
+    ASSERT(id->foreign_id.len < VERSION_ID_TEXT_BYTES);
+    memcpy(ret_text, id->foreign_id.data, id->foreign_id.len);
+    ret_text[id->foreign_id.len] = '\0';
+}
+
+void version_id_of_row(const struct block_cipher *cipher, const struct meta_row *row, char ret_text[VERSION_ID_TEXT_BYTES])
+{
+    const struct meta_version_id id = { meta_row_public_seq(row), row->nonce, row->null_version, row->foreign_id };
+    version_id_format(cipher, &id, ret_text);
 }
 
 enum errc version_id_decode(const struct block_cipher *cipher, struct slice text,
@@ -68,17 +89,51 @@ static bool is_foreign(struct slice text)
     return true;
 }
 
-enum errc version_id_find(const struct block_cipher *cipher, struct slice text, struct meta_version_ref *ret_version)
+/* Random text in a variant of base64, such as the longer ids in AWS's documentation. */
+static bool is_token(struct slice text)
 {
-    enum errc rc = version_id_decode(cipher, text, ret_version);
-    if (rc != ERRC_OK && is_foreign(text)) {
-        *ret_version = (struct meta_version_ref){ .seq = UINT64_MAX }; /* no bucket comes so far */
-        rc = ERRC_OK;
+    bool has_lower = false, has_upper = false;
+    if (text.len < TOKEN_BYTES_MIN || text.len > META_FOREIGN_ID_BYTES_MAX) {
+        return false;
     }
-    return rc;
+    for (size_t i = 0; i < text.len; i++) {
+        const uint8_t c = text.data[i];
+        if (!is_alnum(c) && (c == '\0' || strchr("._-+/=", c) == NULL)) {
+            return false;
+        }
+        has_lower = has_lower || (c >= 'a' && c <= 'z');
+        has_upper = has_upper || (c >= 'A' && c <= 'Z');
+    }
+    return has_lower && has_upper;
 }
 
-void upload_id_encode(const uint8_t id[UPLOAD_ID_BYTES], char ret_text[VERSION_ID_TEXT_BYTES])
+enum errc version_id_find(const struct block_cipher *cipher, struct slice text, struct meta_version_ref *ret_version)
+{
+    uint8_t hash[SHA256_BYTES];
+    if (version_id_decode(cipher, text, ret_version) == ERRC_OK) {
+        return ERRC_OK;
+    }
+    if (!is_foreign(text) && !is_token(text)) {
+        return ERRC_INVALID;
+    }
+    sha256_once(text.data, text.len, hash);
+    *ret_version = (struct meta_version_ref){ .seq = load_be64(hash) | FOREIGN_SEQ_TAG, .nonce = load_be64(hash + 8) };
+    return ERRC_OK;
+}
+
+enum errc version_id_import(const struct block_cipher *cipher, struct slice text, struct meta_version_id *ret_id)
+{
+    struct meta_version_ref version = { .null_version = true };
+    char own[VERSION_ID_TEXT_BYTES];
+    if (text.len > 0 && version_id_find(cipher, text, &version) != ERRC_OK) {
+        return ERRC_INVALID;
+    }
+    version_id_encode(cipher, version.seq, version.nonce, version.null_version, own);
+    *ret_id = (struct meta_version_id){ version.seq, version.nonce, version.null_version, slice_equal_str(text, own) ? SLICE_EMPTY : text };
+    return ERRC_OK;
+}
+
+void upload_id_encode(const uint8_t id[UPLOAD_ID_BYTES], char ret_text[UPLOAD_ID_TEXT_BYTES])
 {
     hex_encode(id, UPLOAD_ID_BYTES, ret_text);
 }

@@ -37,6 +37,8 @@ struct audit {
     size_t bucket_count, bucket_capacity;
     uint64_t *gone_buckets;        /* of GC_BUCKET items */
     size_t gone_count, gone_capacity;
+    uint64_t *finished_buckets; /* of GC_TRACES items */
+    size_t finished_count, finished_capacity;
     struct audit_list *lists;
     size_t list_count, list_capacity;
     uint64_t gc_extents, gc_extent_rows;

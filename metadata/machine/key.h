@@ -52,6 +52,7 @@
  *   2f IDENTITY_TERM    term, name of an identity        nothing: that record has this term
  *   30 IDENTITY_TERMS_OF name of an identity             its terms
  *   31 OWNED_BUCKET     esc(owner), name                 the bucket's id. A row with neither says that the table is complete
+ *   32 TRACE            u64 bucket, esc(key)[, u64 seq, u64 nonce]   while it migrates: the key has arrived, or a version changed here
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -108,6 +109,7 @@ enum key_table {
     TABLE_IDENTITY_TERM,
     TABLE_IDENTITY_TERMS_OF,
     TABLE_OWNED_BUCKET,
+    TABLE_TRACE,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

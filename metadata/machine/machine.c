@@ -245,7 +245,15 @@ enum errc machine_run(struct apply *a, const struct meta_command *cmd)
             return ERRC_OK;
         }
     }
-    return runs[cmd->type](a, cmd); /* decoded: there is one */
+    if (cmd->import.given) {
+        a->import = &cmd->import;
+        a->cause = META_CAUSE_MIGRATION;
+    }
+    a->command = cmd;
+    const enum errc rc = runs[cmd->type](a, cmd); /* decoded: there is one */
+    a->command = NULL;                            /* the command inside a JOB_STEP does not outlive this call */
+    a->import = NULL;
+    return rc;
 }
 
 /* Nothing of a command that was refused may stay, in the batch or in memory. */

@@ -2,6 +2,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
+#include "metadata/machine/migration_rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -136,17 +137,28 @@ static enum errc on_bucket_counts(struct audit *a, struct slice key, struct slic
     return rc == ERRC_OK ? rc : record_error(a->e, rc, "a bucket's counters");
 }
 
+static bool migration_is_valid(uint8_t kind, struct slice value)
+{
+    struct slice bytes;
+    struct meta_migration migration;
+    return record_bytes_decode(value, &bytes) == ERRC_OK && meta_migration_decode(bytes, &migration) == ERRC_OK &&
+           (migration.phase == META_MIGRATION_FINISHED) == (kind == META_DOC_MIGRATED);
+}
+
 static enum errc on_document(struct audit *a, struct slice key, struct slice value, void *data)
 {
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
-    (void)value;
     (void)data;
     if (bucket == NULL) {
         audit_found(a, "row_orphan", "a document of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
     } else if (key.len <= KEY_OBJECT_AT || key.data[KEY_OBJECT_AT] >= META_DOC_COUNT) {
         return record_error(a->e, ERRC_CORRUPT, "a bucket's document: its key");
     } else {
-        bucket->kinds |= META_DOC_BIT(key.data[KEY_OBJECT_AT]);
+        const uint8_t kind = key.data[KEY_OBJECT_AT];
+        bucket->kinds |= META_DOC_BIT(kind);
+        if ((kind == META_DOC_MIGRATION || kind == META_DOC_MIGRATED) && !migration_is_valid(kind, value)) {
+            return record_error(a->e, ERRC_CORRUPT, "a migration");
+        }
     }
     return ERRC_OK;
 }
@@ -180,6 +192,10 @@ static void row_count(struct audit *a, struct slice key, const struct meta_row *
     if (bucket == NULL) {
         audit_found(a, "row_orphan", "a version of bucket %llu, which does not exist", (unsigned long long)key_bucket(key));
         return;
+    }
+    if ((bucket->documents & META_DOC_BIT(META_DOC_MIGRATION)) != 0 && row->is_imported != (row->seq < META_IMPORT_PLACE_END)) {
+        audit_found(a, "version_wrong", "bucket %llu: version %llu is on the wrong side of the boundary between imports and local writes",
+                    (unsigned long long)bucket->id, (unsigned long long)row->seq);
     }
     bucket->counted.versions++;
     bucket->counted.bytes += row->size;
@@ -281,6 +297,21 @@ static enum errc on_upload(struct audit *a, struct slice key, struct slice value
     return ERRC_OK;
 }
 
+static enum errc on_trace(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    const struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
+    bool is_expected = bucket != NULL && (bucket->documents & META_DOC_BIT(META_DOC_MIGRATION)) != 0;
+    uint8_t trace;
+    (void)data;
+    for (size_t i = 0; !is_expected && i < a->finished_count; i++) {
+        is_expected = a->finished_buckets[i] == key_bucket(key);
+    }
+    if (!is_expected) {
+        audit_found(a, "row_orphan", "a migration trace of bucket %llu, which is not migrating", (unsigned long long)key_bucket(key));
+    }
+    return migration_trace_decode(value, &trace) ? ERRC_OK : record_error(a->e, ERRC_CORRUPT, "a migration's trace");
+}
+
 /* ---- gc and sessions ---- */
 
 static enum errc on_gc(struct audit *a, struct slice key, struct slice value, void *data)
@@ -300,6 +331,9 @@ static enum errc on_gc(struct audit *a, struct slice key, struct slice value, vo
     } else if (item.kind == GC_BUCKET) {
         a->gone_buckets = audit_grow(a->gone_buckets, &a->gone_capacity, a->gone_count, sizeof(*a->gone_buckets));
         a->gone_buckets[a->gone_count++] = item.bucket;
+    } else if (item.kind == GC_TRACES) {
+        a->finished_buckets = audit_grow(a->finished_buckets, &a->finished_capacity, a->finished_count, sizeof(*a->finished_buckets));
+        a->finished_buckets[a->finished_count++] = item.bucket;
     } else if (item.kind == GC_LIST && item.done % RECORD_PART_CHUNK != 0) {
         a->lists = audit_grow(a->lists, &a->list_capacity, a->list_count, sizeof(*a->lists));
         struct audit_list *list = &a->lists[a->list_count++];
@@ -343,13 +377,24 @@ static enum errc on_state(struct audit *a, struct slice key, struct slice value,
 
 static enum errc rows_read(struct audit *a)
 {
-    static const struct { enum key_table table; audit_row row; } walks[] = {
-        { TABLE_STATE, on_state },         { TABLE_BUCKET_NAME, on_bucket_name }, { TABLE_BUCKET, on_bucket },
-        { TABLE_BUCKET_COUNTS, on_bucket_counts },                                { TABLE_GC, on_gc },
-        { TABLE_CURRENT, on_current },     { TABLE_NONCURRENT, on_noncurrent },   { TABLE_BODY, on_body },
-        { TABLE_UPLOAD, on_upload },       { TABLE_SESSION, on_session },         { TABLE_DOCUMENT, on_document },
-        { TABLE_ATTRIBUTES, on_attributes }, { TABLE_JOB, on_job },               { TABLE_ALIAS, on_replication },
+    static const struct { enum key_table table; audit_row row;
+    } walks[] = {
+        { TABLE_STATE, on_state },
+        { TABLE_BUCKET_NAME, on_bucket_name },
+        { TABLE_BUCKET, on_bucket },
+        { TABLE_BUCKET_COUNTS, on_bucket_counts },
+        { TABLE_GC, on_gc },
+        { TABLE_CURRENT, on_current },
+        { TABLE_NONCURRENT, on_noncurrent },
+        { TABLE_BODY, on_body },
+        { TABLE_UPLOAD, on_upload },
+        { TABLE_SESSION, on_session },
+        { TABLE_DOCUMENT, on_document },
+        { TABLE_ATTRIBUTES, on_attributes },
+        { TABLE_JOB, on_job },
+        { TABLE_ALIAS, on_replication },
         { TABLE_LAG, on_replication },
+        { TABLE_TRACE, on_trace },
     };
     enum errc rc = ERRC_OK;
     for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
@@ -437,6 +482,7 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     }
     mem_free(a.buckets);
     mem_free(a.gone_buckets);
+    mem_free(a.finished_buckets);
     mem_free(a.lists);
     return rc;
 }

@@ -108,6 +108,8 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_REPLICATION_PUT:
     case META_CMD_VERSION_REWRAP:
         return GROWTH_ESSENTIAL;
+    case META_CMD_MIGRATION_PUT:
+        return command->migration_put.step == META_MIGRATION_ARRIVED ? GROWTH_ESSENTIAL : GROWTH_NONE;
     case META_CMD_IDENTITY_PUT:
         return identity_growth(machine, command->identity_put.access_key, !command->identity_put.remove);
     case META_CMD_IDENTITY_SET:

@@ -32,6 +32,7 @@
 #define EXPAND_REFS_MAX 512     /* a step of GC_EXPAND ends when it has dropped so many; one manifest may exceed it */
 #define EXPAND_PARTS_MAX 64
 #define APPLY_CHANGES_MAX 4     /* that one command makes: of each attribute of a version */
+#define SEQ_ABOVE_IMPORTS (META_IMPORT_PLACE_END + (UINT64_C(1) << 32)) /* with room below it for older replicas */
 
 struct bucket_slot {
     struct meta_bucket bucket; /* borrows text; id 0: empty slot. Its objects and bytes are not kept here */
@@ -125,6 +126,8 @@ struct apply {
     enum quota_guard guard;
     struct meta_origin origin;
     const struct meta_replica *replica; /* NULL: the command has none */
+    const struct meta_import *import;   /* likewise */
+    const struct meta_command *command; /* during machine_run(); in a JOB_STEP, the command inside */
     enum meta_cause cause;
     unsigned change_count;              /* of m->changes */
     bool has_lag;
@@ -259,6 +262,24 @@ MUST_CHECK enum errc apply_replica_place(struct apply *a, struct stack *stack, s
 unsigned apply_replica_merge(struct apply *a, bool bypass, struct meta_attributes *to);
 bool apply_row_is_later(const struct apply *a, const struct meta_row *there, const struct meta_row *row);
 
+/* ---- apply_migration.c: all but the first two do nothing in a bucket that is not migrating ---- */
+bool apply_migration_document_valid(const struct meta_document *document); /* as a bucket is created with it */
+MUST_CHECK enum errc apply_migration_admit(struct apply *a);               /* sets the outcome if a->bucket's phase refuses the command */
+MUST_CHECK enum errc apply_migration_put(struct apply *a, const struct meta_migration_put *cmd);
+MUST_CHECK enum errc apply_migration_is_final(struct apply *a, const struct stack *stack, bool *ret_final);
+/* Sets NOT_ARRIVED if changing this version (NULL: the current one) must wait until its key has arrived. */
+MUST_CHECK enum errc apply_migration_await(struct apply *a, const struct stack *stack, const struct meta_version_ref *version);
+void apply_trace_removal(struct apply *a, struct slice object_key, const struct meta_version_ref *version);
+MUST_CHECK enum errc apply_trace_change(struct apply *a, struct slice object_key, const struct meta_row *row, unsigned parts);
+void apply_arrival_put(struct apply *a, struct slice object_key); /* only for a migrating bucket */
+
+/* ---- apply_import.c: for commands with a->import ---- */
+MUST_CHECK enum errc apply_import_place(struct apply *a, struct stack *stack, struct meta_row *row,
+                                        const struct meta_attributes *attributes);
+MUST_CHECK enum errc apply_import_removal_check(struct apply *a, const struct stack *stack, const struct meta_version_ref *version);
+/* Reduces the command to the parts that were not changed here. */
+MUST_CHECK enum errc apply_import_refresh_check(struct apply *a, const struct meta_row *row, struct meta_version_set *cmd);
+
 /* ---- apply_quota.c ---- */
 MUST_CHECK enum errc machine_quotas_load(struct machine *m, struct error *e);
 /* What the command has changed of its bucket's counters goes into the quotas; sets the outcome QUOTA by a->guard. */
@@ -305,6 +326,8 @@ MUST_CHECK enum errc stack_push(struct apply *a, struct stack *stack, struct met
 MUST_CHECK enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *row);
 /* Either of them, for a replica: its time and null_version stay. */
 MUST_CHECK enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row);
+/* Likewise for an import, whose seq is the place that it asks for. */
+MUST_CHECK enum errc stack_import(struct apply *a, struct stack *stack, struct meta_row *row);
 /* These, and stack_push, set the outcome LOCKED where a lock stands against dropping a version. */
 MUST_CHECK enum errc stack_remove_current(struct apply *a, struct stack *stack);
 /* Finds and removes one; *ret_found says whether it was there, *ret_row (borrows scratch) what it was. */
@@ -324,7 +347,7 @@ MUST_CHECK enum errc stack_find_seq(struct apply *a, const struct stack *stack, 
 void stack_row_put(struct apply *a, struct stack *stack, const struct meta_row *row);
 void stack_alias_put(struct apply *a, const struct stack *stack, const struct meta_row *row); /* where meta_row_has_alias() */
 /* Sets the outcome when a condition does not hold. */
-void stack_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions);
+MUST_CHECK enum errc stack_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions);
 
 /* ---- apply_object.c ---- */
 MUST_CHECK enum errc apply_object_put(struct apply *a, const struct meta_object_put *cmd);

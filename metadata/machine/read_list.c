@@ -6,6 +6,7 @@
  * The rows of delete markers are walked over in a listing of current versions.
  */
 #include "common/base/assert.h"
+#include "metadata/machine/migration_rows.h"
 #include "metadata/machine/read.h"
 
 struct list_walk {
@@ -17,6 +18,7 @@ struct list_walk {
     struct enc entries;
     struct kv_iterator *current;
     struct kv_iterator *older;  /* versions only */
+    struct migration_rows migration; /* has a view if the bucket is migrating */
     uint8_t key_bytes[KEY_BYTES_MAX];
     struct slice key;           /* of the entry that `current` stands at */
 };
@@ -140,6 +142,16 @@ static enum errc key_read(struct list_walk *w)
     return ERRC_OK;
 }
 
+static enum errc current_read(struct list_walk *w, struct current_record *ret_current, bool *ret_final)
+{
+    *ret_final = true;
+    const enum errc rc = record_current_decode(w->r->kv->vt->iterator_value(w->current), ret_current);
+    if (rc != ERRC_OK) {
+        return record_error(w->r->e, rc, "a current version");
+    }
+    return w->migration.view != NULL ? migration_is_final(&w->migration, w->key, &ret_current->row, ret_final) : ERRC_OK;
+}
+
 /* One entry of CURRENT; *ret_go is false at the end of the page. */
 static enum errc list_step(struct list_walk *w, bool *ret_go)
 {
@@ -150,11 +162,12 @@ static enum errc list_step(struct list_walk *w, bool *ret_go)
         prefix_skip(w, prefix);
         return ERRC_OK;
     }
-    enum errc rc = record_current_decode(w->r->kv->vt->iterator_value(w->current), &current);
+    bool is_final;
+    enum errc rc = current_read(w, &current, &is_final);
     if (rc != ERRC_OK) {
-        return record_error(w->r->e, rc, "a current version");
+        return rc;
     }
-    if (current.row.delete_marker) {
+    if (current.row.delete_marker || !is_final) {
         w->r->kv->vt->iterator_next(w->current);
         return ERRC_OK;
     }
@@ -182,7 +195,8 @@ static bool version_shown(const struct list_walk *w, uint64_t seq)
 static bool version_emit(struct list_walk *w, const struct meta_row *row, bool latest)
 {
     struct meta_list_entry entry = { .key = w->key, .row = *row, .latest = latest };
-    bool precedes_marker = w->marker_ms != 0 && row->mtime_ms >= w->marker_ms && slice_equal(w->key, w->r->query->marker);
+    bool precedes_marker =
+        w->marker_ms != 0 && !row->is_imported && row->mtime_ms >= w->marker_ms && slice_equal(w->key, w->r->query->marker);
     return precedes_marker || version_shown(w, row->seq) || emit(w, &entry);
 }
 
@@ -203,11 +217,12 @@ static enum errc versions_emit(struct list_walk *w, bool *ret_go)
 {
     struct kv *kv = w->r->kv;
     struct current_record current;
-    enum errc rc = record_current_decode(kv->vt->iterator_value(w->current), &current);
+    bool is_final;
+    enum errc rc = current_read(w, &current, &is_final);
     if (rc != ERRC_OK) {
-        return record_error(w->r->e, rc, "a current version");
+        return rc;
     }
-    *ret_go = version_emit(w, &current.row, true);
+    *ret_go = version_emit(w, &current.row, is_final);
     while (*ret_go && older_here(w)) {
         struct meta_row row;
         rc = record_row_decode(kv->vt->iterator_value(w->older), &row);
@@ -253,10 +268,54 @@ static enum errc walk(struct list_walk *w)
     return rc;
 }
 
-/* Both views at one state: no batch may be written between them. */
+static void migration_view_open(struct list_walk *w)
+{
+    struct key first, end;
+    struct reader *r = w->r;
+    key_table_u64(&first, TABLE_CURRENT, w->reply.bucket.id);
+    key_table_u64(&end, TABLE_TRACE, w->reply.bucket.id + 1);
+    w->migration = (struct migration_rows){ .bucket = &w->reply.bucket, .kv = r->kv, .value = &r->value, .e = r->e };
+    w->migration.view = r->kv->vt->iterate(r->kv, key_slice(&first), key_slice(&end));
+}
+
+static enum errc probes_answer(struct list_walk *w)
+{
+    struct meta_probe probe;
+    struct dec probes = dec_of(w->r->query->ids);
+    struct enc *states = &w->r->data;
+    enc_reset(states);
+    while (states->len < META_PROBES_MAX && meta_probe_next(&probes, &probe)) {
+        uint8_t state = 0;
+        const enum errc rc = migration_probe(&w->migration, &probe, &state);
+        if (rc != ERRC_OK) {
+            return rc;
+        }
+        enc_u8(states, state);
+    }
+    w->reply.probes = enc_slice(states);
+    return dec_done(&probes) ? ERRC_OK : error_set(w->r->e, ERRC_INVALID, "metadata query: malformed or too many probes");
+}
+
+static enum errc migrating_walk(struct list_walk *w)
+{
+    struct meta_migration migration;
+    enum errc rc = migration_record_get(&w->migration, &migration);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (migration.phase == META_MIGRATION_PREPARING) {
+        w->reply.outcome = META_MIGRATING;
+        return ERRC_OK;
+    }
+    rc = probes_answer(w);
+    return rc == ERRC_OK ? walk(w) : rc;
+}
+
+/* All views at one state: no batch may be written between them. */
 static void open_iterators(struct list_walk *w, bool versions)
 {
-    if (!versions) {
+    const bool is_migrating = meta_bucket_is_migrating(&w->reply.bucket);
+    if (!versions && !is_migrating) {
         w->current = open_walk(w, TABLE_CURRENT);
         seek_current(w);
         return;
@@ -265,12 +324,17 @@ static void open_iterators(struct list_walk *w, bool versions)
         machine_view_lock(w->r->m);
     }
     w->current = open_walk(w, TABLE_CURRENT);
-    w->older = open_walk(w, TABLE_NONCURRENT);
+    w->older = versions ? open_walk(w, TABLE_NONCURRENT) : NULL;
+    if (is_migrating) {
+        migration_view_open(w);
+    }
     if (!w->r->locked) {
         machine_view_unlock(w->r->m);
     }
     seek_current(w);
-    seek_older(w);
+    if (versions) {
+        seek_older(w);
+    }
 }
 
 /* The walk begins at the key's current version, so that a client that deletes page after page does not pass all that it deleted. */
@@ -314,7 +378,12 @@ static enum errc list(struct reader *r, bool versions)
     }
     w.limit = r->query->limit < LIST_ROWS_MAX ? r->query->limit : LIST_ROWS_MAX;
     open_iterators(&w, versions);
-    rc = walk(&w);
+    if (w.migration.view != NULL) {
+        rc = migrating_walk(&w);
+        r->kv->vt->iterator_destroy(w.migration.view);
+    } else {
+        rc = walk(&w);
+    }
     if (w.older != NULL) {
         r->kv->vt->iterator_destroy(w.older);
     }

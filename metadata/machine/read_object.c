@@ -4,8 +4,9 @@
  * A range of a multipart version decodes the PART_LIST records that it touches and no others.
  * META_QRY_EXTENTS finds a version that was deleted while it is read: its body outlives it (apply_gc.c).
  */
-#include "common/base/assert.h"
 #include "metadata/machine/read_object.h"
+#include "common/base/assert.h"
+#include "metadata/machine/migration_rows.h"
 
 enum errc read_row(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t seq, struct meta_row *ret_row)
 {
@@ -105,6 +106,33 @@ static enum errc version_read(struct object_read *o)
     o->reply.row = current.row;
     o->reply.outcome = !by_version && current.row.delete_marker ? META_NO_KEY : META_OK;
     return ERRC_OK;
+}
+
+/* Replaces an answer that a migration's source may contradict. */
+static enum errc finality_check(struct object_read *o)
+{
+    struct reader *r = o->r;
+    const struct meta_query *query = r->query;
+    const struct migration_rows rows = {
+        .bucket = &o->reply.bucket, .kv = r->kv, .cached_only = r->cached_only, .value = &r->value, .e = r->e
+    };
+    const struct meta_row *row = o->reply.row.seq != 0 ? &o->reply.row : NULL;
+    const bool by_version = query->has_version && (query->version.null_version || query->version.seq != 0);
+    struct meta_migration migration;
+    bool is_final;
+    if (row != NULL && (by_version || !row->is_imported || o->reply.bucket.versioning == META_VERSIONING_UNSET)) {
+        return ERRC_OK;
+    }
+    r->unsure = true; /* the key may have arrived since its row was read */
+    enum errc rc = by_version ? migration_is_absent(&rows, query->key, &query->version, &is_final)
+                              : migration_is_final(&rows, query->key, row, &is_final);
+    if (rc != ERRC_OK || is_final) {
+        return rc;
+    }
+    rc = migration_record_get(&rows, &migration);
+    o->reply.outcome = migration.phase == META_MIGRATION_PREPARING ? META_MIGRATING : META_NOT_ARRIVED;
+    o->reply.row = (struct meta_row){ .seq = 0 };
+    return rc;
 }
 
 static enum errc body_read(struct object_read *o)
@@ -448,6 +476,9 @@ enum errc read_object_query(struct reader *r)
         return rc;
     } else {
         rc = version_read(&o);
+        if (rc == ERRC_OK && meta_bucket_is_migrating(&o.reply.bucket)) {
+            rc = finality_check(&o);
+        }
         o.size = o.reply.row.size;
         if (rc == ERRC_OK && o.reply.outcome == META_OK) {
             rc = read_object_attributes(&o);

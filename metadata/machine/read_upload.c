@@ -100,6 +100,10 @@ static enum errc uploads_step(struct uploads_walk *w, bool *ret_go)
     if (rc != ERRC_OK) {
         return record_error(w->r->e, rc, "an upload");
     }
+    if (meta_bucket_is_migrating(&w->reply.bucket) && upload.row.is_imported != query->want_data) {
+        w->r->kv->vt->iterator_next(w->it);
+        return ERRC_OK;
+    }
     const uint8_t *at = NULL;
     if (query->delimiter.len > 0 && upload.key.len > query->prefix.len) {
         at = memmem(upload.key.data + query->prefix.len, upload.key.len - query->prefix.len, query->delimiter.data,

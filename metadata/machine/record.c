@@ -498,7 +498,7 @@ enum errc record_extent_decode(struct slice value, struct extent *ret)
 void record_gc_encode(struct enc *enc, const struct gc_record *in)
 {
     enc_reset(enc);
-    bool with_key = in->kind == GC_BODY || (in->kind == GC_BUCKET && in->key.len > 0);
+    bool with_key = in->kind == GC_BODY || ((in->kind == GC_BUCKET || in->kind == GC_TRACES) && in->key.len > 0);
     enc_u8(enc, with_key ? RECORD_GC_KEY : RECORD_VERSION);
     enc_u8(enc, in->kind);
     enc_uint(enc, in->index);
@@ -541,7 +541,7 @@ enum errc record_gc_decode(struct slice value, struct gc_record *ret)
         return rc;
     }
     *ret = (struct gc_record){ .kind = dec_u8(&dec) };
-    if (ret->kind == GC_BODY ? !with_key : with_key && ret->kind != GC_BUCKET) {
+    if (ret->kind == GC_BODY ? !with_key : with_key && ret->kind != GC_BUCKET && ret->kind != GC_TRACES) {
         return ERRC_CORRUPT;
     }
     ret->index = dec_uint(&dec);
@@ -562,6 +562,7 @@ enum errc record_gc_decode(struct slice value, struct gc_record *ret)
     case GC_LIST:
     case GC_UPLOAD:
     case GC_BUCKET:
+    case GC_TRACES:
         dec_copy(&dec, ret->id, sizeof(ret->id));
         ret->bucket = dec_uint(&dec);
         ret->done = uint32(&dec);

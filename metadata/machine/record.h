@@ -90,6 +90,7 @@ enum gc_kind {
     GC_UPLOAD = 5,   /* drop the rows of an upload's parts */
     GC_BUCKET = 6,   /* drop the uploads of a deleted bucket */
     GC_BODY = 7,     /* drop the body of a deleted version, then what it names: goes on as GC_REFS or GC_LIST */
+    GC_TRACES = 8,   /* drop the traces of a finished migration; stored like GC_BUCKET */
 };
 
 struct gc_record {

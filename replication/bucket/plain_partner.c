@@ -177,7 +177,7 @@ static bool retention_text(const struct lane *lane, char ret_until[S3_TIME_ISO_B
 
 static bool has_room(const struct lane *lane)
 {
-    return lane_version(lane)->body.user_metadata.len + sizeof(SOURCE_HEADER) + VERSION_ID_TEXT_BYTES <= METADATA_BYTES_MAX;
+    return lane_version(lane)->body.user_metadata.len + sizeof(SOURCE_HEADER) + VERSION_ID_DIGITS + 1 <= METADATA_BYTES_MAX;
 }
 
 static void head_write(struct lane *lane, struct s3_call *call)

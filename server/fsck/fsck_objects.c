@@ -77,7 +77,7 @@ static enum errc lost_again(struct fsck_walk *walk)
 static char *version_name(const struct fsck_walk *walk, const struct machine_user *user)
 {
     char version[VERSION_ID_TEXT_BYTES];
-    version_id_encode(walk->server->admin.version_cipher, meta_row_public_seq(&user->row), user->row.nonce, user->row.null_version, version);
+    version_id_of_row(walk->server->admin.version_cipher, &user->row, version);
     return mem_format("%.*s/%.*s%s%s%s", (int)user->bucket.len, (const char *)user->bucket.data, (int)user->key.len,
                       (const char *)user->key.data, user->row.null_version ? "" : " (version ",
                       user->row.null_version ? "" : version, user->row.null_version ? "" : ")");

@@ -14,7 +14,7 @@ void replica_manifest_encode(struct enc *out, const struct replica_manifest *in)
     enc_u8(out, MANIFEST_VERSION);
     enc_u8(out, (uint8_t)((in->is_mirror ? FLAG_MIRROR : 0) | (in->null_version ? FLAG_NULL : 0) |
                           (in->seals_tags ? FLAG_SEALS_TAGS : 0)));
-    enc_raw(out, in->id, VERSION_ID_TEXT_BYTES - 1);
+    enc_raw(out, in->id, VERSION_ID_DIGITS);
     enc_uint(out, in->mtime_ms);
     enc_u64(out, in->origin);
     enc_bytes(out, in->etag);
@@ -51,7 +51,7 @@ bool replica_manifest_decode(struct slice bytes, struct replica_manifest *ret)
     uint8_t version = dec_u8(&dec), flags = dec_u8(&dec);
     *ret = (struct replica_manifest){ .is_mirror = (flags & FLAG_MIRROR) != 0, .null_version = (flags & FLAG_NULL) != 0,
                                       .seals_tags = (flags & FLAG_SEALS_TAGS) != 0 };
-    dec_copy(&dec, ret->id, VERSION_ID_TEXT_BYTES - 1);
+    dec_copy(&dec, ret->id, VERSION_ID_DIGITS);
     ret->mtime_ms = dec_uint(&dec);
     ret->origin = dec_u64(&dec);
     ret->etag = dec_bytes(&dec);

@@ -62,7 +62,7 @@ enum s3_error replica_request_take(struct request *r, struct slice bytes)
     struct replica_manifest manifest;
     struct meta_version_ref id;
     if (!replica_manifest_decode(bytes, &manifest) ||
-        version_id_decode(request_cipher(r), slice_of(manifest.id, VERSION_ID_TEXT_BYTES - 1), &id) != ERRC_OK) {
+        version_id_decode(request_cipher(r), slice_of(manifest.id, VERSION_ID_DIGITS), &id) != ERRC_OK) {
         return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The manifest of the replica cannot be read.");
     }
     if (replica_request_headers_check(r) != S3_ERROR_NONE) {

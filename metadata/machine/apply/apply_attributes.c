@@ -74,6 +74,12 @@ void apply_attributes_delete(struct apply *a, struct slice object_key, uint64_t 
 enum errc apply_version_push(struct apply *a, struct stack *stack, struct meta_row *row, const struct meta_attributes *given)
 {
     ASSERT(!row->delete_marker); /* it has no attributes, and the default retention is not for it */
+    row->is_imported = false;    /* the row may come from a copy's source */
+    row->imported_seq = 0;
+    row->foreign_id = SLICE_EMPTY;
+    if (a->import != NULL) {
+        return apply_import_place(a, stack, row, given);
+    }
     if (a->replica != NULL) {
         return apply_replica_place(a, stack, row);
     }
@@ -142,11 +148,14 @@ static void changes_note(struct apply *a, unsigned parts, struct slice key, cons
     }
 }
 
-static enum errc version_set(struct apply *a, const struct meta_version_set *cmd, struct stack *stack)
+static enum errc version_set(struct apply *a, struct meta_version_set *cmd, struct stack *stack)
 {
     struct meta_row row;
     struct meta_attributes attributes;
     enum errc rc = version_find(a, cmd, stack, &row);
+    if (rc == ERRC_OK && apply_ok(a) && a->import != NULL) {
+        rc = apply_import_refresh_check(a, &row, cmd);
+    }
     if (rc == ERRC_OK && apply_ok(a)) {
         rc = apply_attributes_get(a, stack->key, &row, &attributes);
     }
@@ -168,7 +177,7 @@ static enum errc version_set(struct apply *a, const struct meta_version_set *cmd
         apply_attributes_delete(a, stack->key, row.seq);
     }
     apply_attributes_put(a, stack->key, &row, &attributes);
-    return ERRC_OK;
+    return apply_trace_change(a, stack->key, &row, parts);
 }
 
 enum errc apply_version_set(struct apply *a, const struct meta_version_set *cmd)
@@ -183,5 +192,9 @@ enum errc apply_version_set(struct apply *a, const struct meta_version_set *cmd)
     if (rc == ERRC_OK && apply_ok(a)) {
         rc = stack_load(a, cmd->key, &stack);
     }
-    return rc == ERRC_OK && apply_ok(a) ? version_set(a, cmd, &stack) : rc;
+    if (rc == ERRC_OK && apply_ok(a)) {
+        rc = apply_migration_await(a, &stack, cmd->has_version ? &cmd->version : NULL);
+    }
+    struct meta_version_set set = *cmd;
+    return rc == ERRC_OK && apply_ok(a) ? version_set(a, &set, &stack) : rc;
 }

@@ -38,18 +38,18 @@ static enum errc slot_fill(struct apply *a, struct bucket_slot *slot, struct sli
     return ERRC_OK;
 }
 
-static void bucket_use(struct apply *a, struct bucket_slot *slot)
+static enum errc bucket_use(struct apply *a, struct bucket_slot *slot)
 {
     a->bucket = slot;
     a->counts_before = slot->counts;
+    return apply_migration_admit(a);
 }
 
 enum errc apply_bucket_load(struct apply *a, uint64_t id)
 {
     struct bucket_slot *slot = slot_of(a->m, id);
     if (id != 0 && slot->bucket.id == id) {
-        bucket_use(a, slot);
-        return ERRC_OK;
+        return bucket_use(a, slot);
     }
     struct key key;
     struct enc *value = machine_scratch(a->m);
@@ -71,10 +71,7 @@ enum errc apply_bucket_load(struct apply *a, uint64_t id)
     if (rc == ERRC_NOT_FOUND) {
         return record_error(a->e, ERRC_CORRUPT, "a bucket");
     }
-    if (rc == ERRC_OK) {
-        bucket_use(a, slot);
-    }
-    return rc;
+    return rc == ERRC_OK ? bucket_use(a, slot) : rc;
 }
 
 /* Sets a->bucket by name, or the outcome NO_BUCKET. */
@@ -146,7 +143,7 @@ static enum errc existing_result(struct apply *a)
 static bool create_valid(const struct meta_bucket_create *cmd)
 {
     for (uint32_t i = 0; i < cmd->document_count; i++) {
-        if (!apply_document_valid(&cmd->documents[i])) {
+        if (!apply_document_valid(&cmd->documents[i]) && !apply_migration_document_valid(&cmd->documents[i])) {
             return false;
         }
     }
@@ -186,7 +183,7 @@ enum errc apply_bucket_create(struct apply *a, const struct meta_bucket_create *
     key_table_u64(&key, TABLE_BUCKET_NAME, bucket.id);
     record_bytes_encode(value, bucket.name);
     apply_put(a, &key, value);
-    struct bucket_counts counts = { .next_seq = 1 };
+    struct bucket_counts counts = { .next_seq = meta_bucket_is_migrating(&bucket) ? SEQ_ABOVE_IMPORTS : 1 };
     key_table_u64(&key, TABLE_BUCKET_COUNTS, bucket.id);
     record_counts_encode(value, &counts);
     apply_put(a, &key, value);

@@ -261,8 +261,8 @@ static enum errc complete_decide(struct apply *a, struct complete *c)
     if (rc != ERRC_OK) {
         return rc;
     }
-    stack_check(a, &stack, &c->cmd->conditions);
-    if (apply_ok(a)) {
+    rc = stack_check(a, &stack, &c->cmd->conditions);
+    if (rc == ERRC_OK && apply_ok(a)) {
         rc = parts_match(a, c);
     }
     if (rc != ERRC_OK || !apply_ok(a)) {

@@ -211,7 +211,7 @@ static enum errc data_take(struct apply *a, struct copy *c)
 
 /* ---- the copy ---- */
 
-static void target_check(struct apply *a, const struct copy *c)
+static enum errc target_check(struct apply *a, const struct copy *c)
 {
     const struct stack *target = &c->target;
     if (target->exists && target->current.row.nonce == c->cmd->nonce) {
@@ -219,8 +219,9 @@ static void target_check(struct apply *a, const struct copy *c)
     } else if (c->cmd->has_below && target->exists && target->current.row.seq >= c->cmd->below_seq) {
         apply_outcome(a, META_PRECONDITION);
     } else {
-        stack_check(a, target, &c->cmd->conditions);
+        return stack_check(a, target, &c->cmd->conditions);
     }
+    return ERRC_OK;
 }
 
 static enum errc target_push(struct apply *a, struct copy *c)
@@ -239,6 +240,10 @@ static enum errc target_push(struct apply *a, struct copy *c)
 
 static enum errc source_remove(struct apply *a, struct copy *c)
 {
+    const enum errc rc = apply_migration_await(a, &c->source, NULL);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
     return a->bucket->bucket.versioning != META_VERSIONING_UNSET ? apply_marker_push(a, &c->source, ~c->cmd->nonce, c->cmd->mtime_ms)
                                                                  : stack_remove_current(a, &c->source);
 }
@@ -249,7 +254,7 @@ static enum errc copy_decide(struct apply *a, struct copy *c)
     enum errc rc = cmd->token.len > 0 ? token_check(a, cmd) : ERRC_OK;
     rc = rc == ERRC_OK && apply_ok(a) ? stack_load(a, cmd->key, &c->target) : rc;
     if (rc == ERRC_OK && apply_ok(a)) {
-        target_check(a, c);
+        rc = target_check(a, c);
     }
     rc = rc == ERRC_OK && apply_ok(a) ? source_find(a, c) : rc;
     rc = rc == ERRC_OK && apply_ok(a) ? source_read(a, c) : rc;

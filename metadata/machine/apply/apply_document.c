@@ -21,6 +21,7 @@ bool apply_document_valid(const struct meta_document *document)
                                   META_DOC_BIT(META_DOC_REPLICATION) | META_DOC_BIT(META_DOC_REPLICATION_PLAN) |
                                   META_DOC_BIT(META_DOC_REPLICATION_AUTHOR); /* apply_reader.c */
     return document->kind > 0 && document->kind < META_DOC_COUNT && (META_DOC_BIT(document->kind) & with_readers) == 0 &&
+           document->kind != META_DOC_MIGRATION && document->kind != META_DOC_MIGRATED &&
            meta_document_named(document->kind) == (document->name.len > 0);
 }
 
@@ -85,7 +86,7 @@ static enum errc changed(struct apply *a, const struct meta_document *document, 
     bool acts = !apply_is_mirrors(a); /* rules and inventories of the first site sleep here: what they do there is mirrored */
     apply_bucket_put(a, &bucket);
     if (kind == META_DOC_LIFECYCLE && machine_level(a->m) >= META_JOB_LEVEL) {
-        if (has && acts) {
+        if (has && acts && !meta_bucket_is_migrating(&bucket)) {
             apply_lifecycle_begin(a, bucket.id, bucket.revision);
         } else {
             apply_job_delete(a, META_JOB_LIFECYCLE, bucket.id);

@@ -341,6 +341,31 @@ static enum errc expand_bucket(struct apply *a, struct step *step)
     return rc == ERRC_OK ? step_end(a, step, done, &step->item) : rc;
 }
 
+#define EXPAND_TRACES_MAX 4096
+
+static enum errc expand_traces(struct apply *a, struct step *step)
+{
+    struct kv *kv = a->m->kv;
+    struct key first, end;
+    key_table_u64(&first, TABLE_TRACE, step->item.bucket);
+    end = first;
+    key_successor(&end);
+    struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
+    kv->vt->iterator_seek(it, step->item.key.len > 0 ? step->item.key : key_slice(&first));
+    for (unsigned count = 0; count < EXPAND_TRACES_MAX && kv->vt->iterator_valid(it); count++) {
+        kv->vt->batch_delete(a->m->batch, kv->vt->iterator_key(it));
+        kv->vt->iterator_next(it);
+    }
+    const bool done = !kv->vt->iterator_valid(it);
+    enum errc rc = done ? kv->vt->iterator_error(it, a->e) : ERRC_OK;
+    step->item.key = done ? SLICE_EMPTY : kv->vt->iterator_key(it);
+    if (rc == ERRC_OK) {
+        rc = step_end(a, step, done, &step->item);
+    }
+    kv->vt->iterator_destroy(it);
+    return rc;
+}
+
 /* The body goes; the item goes on with what it named. */
 static enum errc expand_body(struct apply *a, struct step *step)
 {
@@ -400,6 +425,8 @@ enum errc apply_gc_expand(struct apply *a, const struct meta_gc_expand *cmd)
         return expand_upload(a, &step);
     case GC_BUCKET:
         return expand_bucket(a, &step);
+    case GC_TRACES:
+        return expand_traces(a, &step);
     case GC_BODY:
         return expand_body(a, &step);
     default:

@@ -25,6 +25,8 @@ void apply_journal_version(struct apply *a, enum meta_change_what what, struct s
         change->delete_marker = row->delete_marker;
         change->version_seq = meta_row_public_seq(row);
         change->version_nonce = row->nonce;
+        change->has_foreign_id = row->foreign_id.len > 0;
+        change->foreign_id = row->foreign_id;
         change->size = row->size;
         change->etag = row->etag;
         change->detail = what == META_CHANGE_CLASS ? row->storage_class : SLICE_EMPTY;

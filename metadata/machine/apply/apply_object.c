@@ -9,6 +9,7 @@ void apply_version_result(struct apply *a, const struct meta_row *row)
 {
     a->result.seq = meta_row_public_seq(row);
     a->result.nonce = row->nonce;
+    a->result.foreign_id = row->foreign_id;
     a->result.mtime_ms = row->mtime_ms;
     a->result.null_version = row->null_version;
     a->result.versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
@@ -90,7 +91,7 @@ enum origin {
 static enum errc adopt_check(struct apply *a, const struct meta_object_put *cmd, const struct stack *stack, enum origin origin)
 {
     bool found = false;
-    bool newer = stack->exists && stack->current.row.mtime_ms > cmd->row.mtime_ms;
+    bool newer = stack->exists && !stack->current.row.is_imported && stack->current.row.mtime_ms > cmd->row.mtime_ms;
     bool versions = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
     enum errc rc = ERRC_OK;
     if (origin == ORIGIN_LOST ? newer : !newer || !versions) {
@@ -130,6 +131,9 @@ static enum meta_change_what change_of(const struct apply *a)
 static void id_choose(const struct apply *a, const struct meta_object_put *cmd, const struct stack *stack, enum origin origin,
                       struct meta_row *row)
 {
+    if (a->import != NULL) {
+        return;
+    }
     if (origin != ORIGIN_LOST_OLDER && (a->replica != NULL || a->bucket->bucket.versioning != META_VERSIONING_ENABLED)) {
         return;
     }
@@ -156,15 +160,15 @@ static enum errc object_put(struct apply *a, const struct meta_object_put *cmd, 
     if (rc == ERRC_OK && apply_ok(a)) {
         rc = stack_load(a, cmd->key, &stack);
     }
-    if (rc == ERRC_OK && apply_ok(a) && origin != ORIGIN_CLIENT) {
+    if (rc == ERRC_OK && apply_ok(a) && origin != ORIGIN_CLIENT && a->import == NULL) {
         rc = adopt_check(a, cmd, &stack, origin);
     }
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
-    stack_check(a, &stack, &cmd->conditions);
-    if (!apply_ok(a)) {
-        return ERRC_OK;
+    rc = stack_check(a, &stack, &cmd->conditions);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
     }
     rc = data_use(a, cmd, origin != ORIGIN_CLIENT); /* before the old version is dropped: it may be a copy onto itself */
     if (rc != ERRC_OK || !apply_ok(a)) {
@@ -201,7 +205,7 @@ static enum errc adopt(struct apply *a, const struct meta_object_put *cmd, enum 
         return ERRC_OK;
     }
     a->cause = META_CAUSE_SALVAGE;
-    return object_put(a, cmd, origin);
+    return object_put(a, cmd, a->import != NULL ? ORIGIN_LOST : origin); /* an import brings its place */
 }
 
 enum errc apply_object_adopt(struct apply *a, const struct meta_object_put *cmd)
@@ -214,11 +218,26 @@ enum errc apply_version_adopt(struct apply *a, const struct meta_object_put *cmd
     return adopt(a, cmd, ORIGIN_LOST_OLDER);
 }
 
+static enum errc delete_version_check(struct apply *a, const struct stack *stack, const struct meta_version_ref *ref)
+{
+    if (a->import != NULL) {
+        return apply_import_removal_check(a, stack, ref);
+    }
+    return a->bucket->bucket.versioning != META_VERSIONING_UNSET ? apply_migration_await(a, stack, ref) : ERRC_OK;
+}
+
 static enum errc delete_version(struct apply *a, struct stack *stack, const struct meta_version_ref *ref)
 {
     bool found;
     struct meta_row row;
-    enum errc rc = stack_remove_version(a, stack, ref, &found, &row);
+    enum errc rc = delete_version_check(a, stack, ref);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
+    }
+    rc = stack_remove_version(a, stack, ref, &found, &row);
+    if (rc == ERRC_OK && !found && (ref->null_version || ref->seq != 0)) {
+        apply_trace_removal(a, stack->key, ref);
+    }
     a->result.versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
     if (rc == ERRC_OK && found && apply_ok(a)) {
         apply_version_result(a, &row);
@@ -227,11 +246,22 @@ static enum errc delete_version(struct apply *a, struct stack *stack, const stru
     return rc; /* an unknown version: OK with seq 0 (S3-SURFACE 4.8: 204) */
 }
 
+static enum errc marker_place(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    if (a->import != NULL) {
+        return apply_import_place(a, stack, row, &(struct meta_attributes){ .tags = SLICE_EMPTY });
+    }
+    if (a->replica != NULL) {
+        return apply_replica_place(a, stack, row);
+    }
+    const enum errc rc = apply_replication_new(a, stack->key, SLICE_EMPTY, row);
+    return rc == ERRC_OK ? stack_push(a, stack, row) : rc;
+}
+
 enum errc apply_marker_push(struct apply *a, struct stack *stack, uint64_t nonce, uint64_t mtime_ms)
 {
     struct meta_row row = { .nonce = nonce, .mtime_ms = mtime_ms, .delete_marker = true };
-    enum errc rc = a->replica != NULL ? apply_replica_place(a, stack, &row) : apply_replication_new(a, stack->key, SLICE_EMPTY, &row);
-    rc = rc == ERRC_OK && a->replica == NULL ? stack_push(a, stack, &row) : rc;
+    enum errc rc = marker_place(a, stack, &row);
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_journal_version(a, META_CHANGE_MARKER, stack->key, &row);
         apply_version_result(a, &row);
@@ -252,9 +282,9 @@ enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
-    stack_check(a, &stack, &cmd->conditions);
-    if (!apply_ok(a)) {
-        return ERRC_OK;
+    rc = stack_check(a, &stack, &cmd->conditions);
+    if (rc != ERRC_OK || !apply_ok(a)) {
+        return rc;
     }
     if (cmd->has_version) {
         return delete_version(a, &stack, &cmd->version);
@@ -265,11 +295,12 @@ enum errc apply_object_delete(struct apply *a, const struct meta_object_delete *
             !stack.exists || stack.current.row.delete_marker || (a->replica != NULL && a->replica->mtime_ms <= stack.current.row.mtime_ms);
         return apply_marker_push(a, &stack, cmd->nonce, cmd->mtime_ms);
     }
-    if (a->replica != NULL) {
+    if (a->replica != NULL || a->import != NULL) {
         apply_outcome(a, META_BUCKET_STATE);
         return ERRC_OK;
     }
     if (!stack.exists) {
+        apply_trace_removal(a, cmd->key, &(struct meta_version_ref){ .null_version = true });
         const bool notifies = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_NOTIFICATION)) != 0;
         if (notifies && a->origin.given && machine_level(a->m) >= LEVEL_MINIO) { /* AWS reports a client's delete all the same */
             apply_journal_version(a, META_CHANGE_ABSENT, cmd->key, &(struct meta_row){ .seq = 0 });

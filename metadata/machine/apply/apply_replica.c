@@ -13,6 +13,9 @@ static uint64_t origin_of(const struct apply *a, const struct meta_row *row)
 
 bool apply_row_is_later(const struct apply *a, const struct meta_row *there, const struct meta_row *row)
 {
+    if (there->is_imported || row->is_imported) { /* they keep the source's order, below all others */
+        return row->is_imported && (!there->is_imported || meta_row_place(there) > meta_row_place(row));
+    }
     return there->mtime_ms > row->mtime_ms ||
            (a->replica != NULL && there->mtime_ms == row->mtime_ms && origin_of(a, there) > origin_of(a, row));
 }
@@ -43,6 +46,8 @@ enum errc apply_replica_place(struct apply *a, struct stack *stack, struct meta_
     struct meta_attributes attributes = row->delete_marker ? (struct meta_attributes){ .tags = SLICE_EMPTY } : replica->attributes;
     row->nonce = replica->nonce;
     row->mtime_ms = replica->mtime_ms;
+    row->is_imported = replica->is_imported;
+    row->foreign_id = replica->foreign_id;
     row->null_version = replica->null_version;
     row->etag = replica->etag.len > 0 && !row->delete_marker ? replica->etag : row->etag;
     row->owner = replica->owner.len > 0 ? replica->owner : row->owner;

@@ -34,6 +34,7 @@ enum errc apply_upload_create(struct apply *a, const struct meta_upload_create *
         .attributes = cmd->attributes,
     };
     upload.row.has_attributes = meta_attributes_any(&cmd->attributes);
+    upload.row.is_imported = a->import != NULL;
     upload.row.size = 0; /* of its parts; no gateway ever said another */
     a->guard = QUOTA_GUARD_WRITE;
     store_be64(upload.upload_id, seq);

@@ -7,12 +7,13 @@
  *   remove current    row gone           newest older one becomes current
  *   remove older      -                  row gone; current record forgets the null version if it was that
  *   insert            -                  older than the current one, from a lost history or another bucket: by its time
+ *   import            replaces an import at its place, below every version that was written here
  *
  * A key has rows in NONCURRENT only while it has one in CURRENT, whose seq is the greatest.
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/migration_rows.h"
 
 #define REPLICA_STRIDE (UINT64_C(1) << 16) /* between versions of a key that replicas may come between */
 #define REPLICA_STEPS 4096                 /* one that does leaves all but this part of the gap to those that follow it */
@@ -101,6 +102,8 @@ void stack_alias_put(struct apply *a, const struct stack *stack, const struct me
 static enum errc version_drop(struct apply *a, struct slice object_key, const struct meta_row *row)
 {
     struct key key;
+    const struct meta_version_ref version = migration_ref_of(row);
+    apply_trace_removal(a, object_key, &version);
     count_version(a, row, false);
     apply_lag_count(a, row, false);
     if (meta_row_has_alias(row)) {
@@ -203,13 +206,10 @@ static void stride(struct apply *a, const struct stack *stack)
     *next = *next > least ? *next : least;
 }
 
-static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row)
+/* The row has a seq above all others of its key. */
+static enum errc current_add(struct apply *a, struct stack *stack, const struct meta_row *row)
 {
     uint64_t null_seq = 0;
-    if (a->bucket->counts.next_seq < VERSION_SEQ_MIN && machine_level(a->m) >= LEVEL_RECOVERY) {
-        a->bucket->counts.next_seq = VERSION_SEQ_MIN;
-    }
-    row->seq = a->bucket->counts.next_seq++;
     if (stack->exists) {
         enum errc rc = current_displace(a, stack, row->null_version, &null_seq);
         if (rc == ERRC_OK && row->null_version && null_seq != 0) {
@@ -227,12 +227,24 @@ static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row
     return ERRC_OK;
 }
 
+static enum errc push(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    if (a->bucket->counts.next_seq < VERSION_SEQ_MIN && machine_level(a->m) >= LEVEL_RECOVERY) {
+        a->bucket->counts.next_seq = VERSION_SEQ_MIN;
+    }
+    row->seq = a->bucket->counts.next_seq++;
+    if (row->null_version) { /* it replaces that of a migration's source, too */
+        apply_trace_removal(a, stack->key, &(struct meta_version_ref){ .null_version = true });
+    }
+    return current_add(a, stack, row);
+}
+
 /* Where versions go elsewhere or come from there, their times alone must tell their order. */
 enum errc stack_push(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     const struct meta_row *current = &stack->current.row;
     bool is_replicated = (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_REPLICATION_PLAN)) != 0 || current->replication.alias != 0;
-    uint64_t least_ms = stack->exists ? current->mtime_ms + is_replicated : 0;
+    uint64_t least_ms = stack->exists && !current->is_imported ? current->mtime_ms + is_replicated : 0;
     row->null_version = a->bucket->bucket.versioning != META_VERSIONING_ENABLED;
     row->mtime_ms = row->mtime_ms > least_ms ? row->mtime_ms : least_ms;
     if (is_replicated && !row->null_version) {
@@ -263,7 +275,7 @@ static enum errc gap_find(struct apply *a, const struct stack *stack, const stru
         found = rc == ERRC_OK && !apply_row_is_later(a, &there, row) && gap.above_seq - there.seq > 1;
         if (found) {
             gap.below_seq = there.seq;
-            gap.below_ms = there.mtime_ms;
+            gap.below_ms = there.is_imported ? 0 : there.mtime_ms;
         } else {
             gap.above_seq = there.seq;
             gap.above_ms = there.mtime_ms;
@@ -312,14 +324,25 @@ static uint64_t replica_seq(const struct apply *a, const struct gap *gap)
     return gap->below_seq + 1 + step;
 }
 
+static uint64_t inserted_seq(const struct apply *a, struct gap gap, const struct meta_row *row)
+{
+    if (row->is_imported) {
+        const uint64_t place = meta_row_place(row);
+        return place > gap.below_seq && place < gap.above_seq ? place : replica_seq(a, &gap);
+    }
+    if (meta_bucket_is_migrating(&a->bucket->bucket) && gap.below_seq < META_IMPORT_PLACE_END && gap.above_seq > META_IMPORT_PLACE_END) {
+        gap.below_seq = META_IMPORT_PLACE_END; /* a salvaged version stays above the imports that are yet to come */
+    }
+    return a->replica != NULL ? replica_seq(a, &gap) : gap_seq(&gap, row->mtime_ms);
+}
+
 enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     struct gap gap;
     ASSERT(stack->exists && apply_row_is_later(a, &stack->current.row, row));
     enum errc rc = gap_find(a, stack, row, &gap);
     if (rc == ERRC_OK) {
-        uint64_t seq = a->replica != NULL ? replica_seq(a, &gap) : gap_seq(&gap, row->mtime_ms);
-        rc = seq_free(a, stack, seq, gap.above_seq, &row->seq);
+        rc = seq_free(a, stack, inserted_seq(a, gap, row), gap.above_seq, &row->seq);
     }
     if (rc != ERRC_OK) {
         return rc;
@@ -328,7 +351,7 @@ enum errc stack_insert(struct apply *a, struct stack *stack, struct meta_row *ro
         apply_outcome(a, META_PRECONDITION);
         return ERRC_OK;
     }
-    row->null_version = row->null_version && a->replica != NULL;
+    row->null_version = row->null_version && (a->replica != NULL || row->is_imported);
     noncurrent_put(a, stack->key, row);
     count_version(a, row, true);
     return ERRC_OK;
@@ -343,19 +366,77 @@ static enum errc null_replace(struct apply *a, struct stack *stack, uint64_t seq
     return rc;
 }
 
+/* Moves *seq up to the first that neither a version has, nor a body that waits for its last reader. */
+static enum errc place_find(struct apply *a, const struct stack *stack, uint64_t *seq)
+{
+    for (;; ++*seq) {
+        struct key key;
+        if (stack->exists && *seq == stack->current.row.seq) {
+            continue;
+        }
+        key_version(&key, TABLE_BODY, stack->bucket, stack->key, *seq);
+        enum errc rc = apply_get(a, &key, machine_record(a->m));
+        if (rc == ERRC_NOT_FOUND && stack->exists) {
+            key_version(&key, TABLE_NONCURRENT, stack->bucket, stack->key, *seq);
+            rc = apply_get(a, &key, machine_record(a->m));
+        }
+        if (rc != ERRC_OK) {
+            return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+        }
+    }
+}
+
+static enum errc place_take(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    const struct meta_row *current = &stack->current.row;
+    row->seq = meta_row_place(row);
+    if (stack->exists && row->null_version && current->null_version && row->seq < current->seq) {
+        row->seq = current->seq;
+    }
+    const enum errc rc = place_find(a, stack, &row->seq);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (!stack->exists || row->seq > current->seq) {
+        return current_add(a, stack, row);
+    }
+    noncurrent_put(a, stack->key, row);
+    count_version(a, row, true);
+    return row->null_version ? null_replace(a, stack, row->seq) : ERRC_OK;
+}
+
+enum errc stack_import(struct apply *a, struct stack *stack, struct meta_row *row)
+{
+    if (!meta_bucket_is_migrating(&a->bucket->bucket)) { /* a salvage: other versions may have any seq */
+        return stack_place(a, stack, row);
+    }
+    const enum errc rc = place_take(a, stack, row);
+    if (meta_row_has_alias(row)) {
+        stack_alias_put(a, stack, row);
+    }
+    return rc;
+}
+
 enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     enum errc rc;
+    if (row->is_imported && a->bucket->counts.next_seq < SEQ_ABOVE_IMPORTS) { /* imports come in any order, and each needs its place */
+        a->bucket->counts.next_seq = SEQ_ABOVE_IMPORTS;
+    }
     if (stack->exists && apply_row_is_later(a, &stack->current.row, row)) {
         rc = stack_insert(a, stack, row);
         rc = rc == ERRC_OK && apply_ok(a) && row->null_version ? null_replace(a, stack, row->seq) : rc;
+    } else if (row->is_imported && meta_row_place(row) > stack->current.row.seq && meta_row_place(row) < META_IMPORT_PLACE_END) {
+        rc = place_take(a, stack, row);
     } else {
         if (a->bucket->bucket.versioning != META_VERSIONING_UNSET) {
             stride(a, stack);
         }
         rc = push(a, stack, row);
     }
-    stack_alias_put(a, stack, row);
+    if (meta_row_has_alias(row)) {
+        stack_alias_put(a, stack, row);
+    }
     return rc;
 }
 
@@ -544,7 +625,7 @@ static bool match(const struct meta_conditions *conditions, const struct meta_ro
     return !conditions->has_mtime || conditions->mtime_s == row->mtime_ms / 1000;
 }
 
-void stack_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions)
+static void conditions_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions)
 {
     const struct meta_row *row = &stack->current.row;
     bool object = stack->exists && !row->delete_marker;
@@ -566,4 +647,23 @@ void stack_check(struct apply *a, const struct stack *stack, const struct meta_c
         (slice_equal_str(conditions->if_none_match, "*") || slice_equal(conditions->if_none_match, row->etag))) {
         apply_outcome(a, META_PRECONDITION);
     }
+}
+
+enum errc stack_check(struct apply *a, const struct stack *stack, const struct meta_conditions *conditions)
+{
+    const struct meta_source_object *source = &a->command->source;
+    bool is_final;
+    if (conditions->if_match.len == 0 && conditions->if_none_match.len == 0 && !conditions->has_size && !conditions->has_mtime) {
+        return ERRC_OK;
+    }
+    const enum errc rc = apply_migration_is_final(a, stack, &is_final);
+    if (is_final) {
+        conditions_check(a, stack, conditions);
+    } else if (source->given) {
+        const struct meta_row row = { .etag = source->etag, .size = source->size, .mtime_ms = source->mtime_ms };
+        conditions_check(a, &(struct stack){ .exists = source->exists, .current.row = row }, conditions);
+    } else {
+        apply_outcome(a, META_NOT_ARRIVED);
+    }
+    return rc;
 }

@@ -79,7 +79,7 @@ static void end_tell(struct preview *preview, const struct meta_list_entry *entr
     char id[VERSION_ID_TEXT_BYTES];
     uint64_t when_ms = end->due_ms > preview->now_ms ? end->due_ms : preview->now_ms;
     json_t *json = entry_json(actions[end->act], entry->key, when_ms, end->rule);
-    version_id_encode(preview->server->admin.version_cipher, meta_row_public_seq(&entry->row), entry->row.nonce, entry->row.null_version, id);
+    version_id_of_row(preview->server->admin.version_cipher, &entry->row, id);
     (void)json_object_set_new(json, "version_id", json_string(id));
     json_number_set(json, "bytes", entry->row.size);
     (void)json_object_set_new(

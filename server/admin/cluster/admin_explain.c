@@ -154,7 +154,7 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
     char checksum[2 * CHECKSUM_BYTES_MAX];
     static const char *const kinds[] = { "none (0 bytes)", "inline in the metadata record", "extents",
                                          "parts of a multipart upload" };
-    version_id_encode(server->admin.version_cipher, meta_row_public_seq(&object->row), object->row.nonce, object->row.null_version, version);
+    version_id_of_row(server->admin.version_cipher, &object->row, version);
     s3_time_iso(object->row.mtime_ms, modified);
     (void)json_object_set_new(json, "version_id", json_string(version));
     (void)json_object_set_new(json, "size", json_integer((json_int_t)object->row.size));
