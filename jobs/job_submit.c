@@ -81,7 +81,9 @@ static void source_answered(struct meta_op *op)
 void job_submit_begin(struct job_submit *submit)
 {
     struct job_head *head = &submit->head;
-    head->state = head->from_list ? JOB_PREPARING : JOB_RUNNING;
+    if (head->state != JOB_PAUSED) {
+        head->state = head->from_list ? JOB_PREPARING : JOB_RUNNING;
+    }
     head->created_ms = env_wall_ms(submit->caller->env);
     env_random(submit->caller->env, &head->secret, sizeof(head->secret));
     bucket_ask(submit, head->source.bucket_id, source_answered);

@@ -16,7 +16,7 @@
 struct job_submit {
     /* the caller's */
     const struct job_caller *caller;
-    struct job_head head;  /* one from_list is PREPARING, and has no ranges yet; any other RUNNING */
+    struct job_head head; /* one from_list is PREPARING, and has no ranges yet; any other RUNNING, unless it is given as PAUSED */
     /* May be NULL. Other rows that change together with it, once `number` is known: gives how many. Values may lie in `values`. */
     uint32_t (*with)(struct job_submit *submit, struct meta_job_change ret_changes[JOB_SUBMIT_CHANGES_MAX]);
     void (*done)(struct job_submit *submit);

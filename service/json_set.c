@@ -1,5 +1,7 @@
 #include "service/json_set.h"
 
+#include "common/base/safe_text.h"
+
 void json_number_set(json_t *json, const char *name, uint64_t value)
 {
     (void)json_object_set_new(json, name, json_integer((json_int_t)value));
@@ -18,4 +20,14 @@ void json_id_set(json_t *json, const char *name, const uint8_t bytes[ID_BYTES])
     char id[ID_HEX_BYTES];
     id_hex(bytes, id);
     (void)json_object_set_new(json, name, json_string(id));
+}
+
+json_t *json_safe_text(struct slice text)
+{
+    struct enc safe = ENC_INIT;
+    safe_text_terminal(&safe, text);
+    enc_u8(&safe, 0);
+    json_t *json = json_string((const char *)safe.data);
+    enc_free(&safe);
+    return json;
 }

@@ -3,6 +3,7 @@
 #define SERVICE_JSON_SET_H
 
 #include "common/base/id.h"
+#include "common/base/slice.h"
 
 #include <jansson.h>
 
@@ -11,5 +12,7 @@ void json_number_set(json_t *json, const char *name, uint64_t value);
 json_t *json_eta(uint64_t amount, double per_second);
 /* As 32 hexadecimal digits. */
 void json_id_set(json_t *json, const char *name, const uint8_t bytes[ID_BYTES]);
+/* A string for people, from bytes that need not be UTF-8 (common/base/safe_text.h). The caller owns it. */
+json_t *json_safe_text(struct slice text);
 
 #endif

@@ -7,6 +7,7 @@
 #include "jobs/job_kind.h"
 
 #define MIGRATION_VERIFY_BYTES 1u /* in head.number: the contents are compared too */
+#define MIGRATION_PRUNE        2u /* likewise: copies whose original was deleted at the source are removed */
 
 extern const struct job_kind migration_job, migration_verify_job;
 

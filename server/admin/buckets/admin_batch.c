@@ -10,7 +10,6 @@
 #include "gateway/s3/s3_tags.h"
 #include "gateway/s3/s3_time.h"
 #include "identity/store/users_change.h"
-#include "jobs/job_submit.h"
 #include "jobs/own_object.h"
 #include "jobs/reencrypt_job.h"
 #include "metadata/voter/voter.h"
@@ -329,36 +328,6 @@ static unsigned batch_read(struct batch *b)
 
 /* ---- its beginning ---- */
 
-static void submitted(struct job_submit *submit)
-{
-    waiter_wake(submit->data, ERRC_OK);
-}
-
-static void submit_there(void *data)
-{
-    job_submit_begin(data);
-}
-
-static unsigned submit_wait(struct batch *b, uint64_t *ret_number)
-{
-    struct server *server = b->server;
-    struct waiter waiter;
-    const struct job_caller caller = { &server->meta, server->env, server->completions };
-    struct job_submit submit = { .caller = &caller, .head = b->head, .done = submitted, .data = &waiter };
-    waiter_init(&waiter);
-    wait_run(server->completions, submit_there, &submit);
-    (void)waiter_wait(&waiter); /* always OK */
-    const struct meta_op *op = &submit.call.op;
-    unsigned status = job_call_ok(op) ? 200
-                      : op->status == ERRC_OK
-                          ? server_fail(b->e, 404, "the bucket no longer exists")
-                          : identity_fail(b->e, 503, "%.150s: 'cairn job list' shows whether the job has begun", op->error.text);
-    *ret_number = submit.number;
-    job_submit_end(&submit);
-    server_jobs_look(atomic_load(&server->jobs));
-    return status;
-}
-
 static unsigned room_check(struct server *server, struct error *e)
 {
     struct voter_status voter;
@@ -403,7 +372,7 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         status = bucket_clone_make(b.server, b.source.id, b.head.target.bucket, is_snapshot, &b.head.target.bucket_id, e);
     }
     admin_job_author_set(query, &b.head);
-    status = status == 200 ? submit_wait(&b, &number) : status;
+    status = status == 200 ? admin_job_submit(b.server, &b.head, &number, e) : status;
     enc_free(&b.text);
     if (status != 200) {
         return status;

@@ -6,6 +6,7 @@
 #include "gateway/s3/s3_uri.h"
 #include "identity/store/users_change.h"
 #include "jobs/job_json.h"
+#include "jobs/job_submit.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/server.h"
 #include "service/job_call.h"
@@ -80,7 +81,7 @@ static json_t *range_json(const struct job_rows *job, const struct job_range *ra
     return json;
 }
 
-static json_t *rows_json(struct server *server, const struct job_rows *job)
+json_t *admin_job_json(struct server *server, const struct job_rows *job)
 {
     struct job_head head = job->head;
     struct enc samples = ENC_INIT;
@@ -103,7 +104,7 @@ unsigned admin_job_answer(struct server *server, uint64_t number, json_t **ret_j
     struct admin_job_view *view;
     unsigned status = admin_job_get(server, number, &view, e);
     if (status == 200) {
-        *ret_json = rows_json(server, &view->job);
+        *ret_json = admin_job_json(server, &view->job);
     }
     admin_job_end(view);
     return status;
@@ -133,7 +134,7 @@ static uint64_t page_append(struct server *server, struct admin_job_view *view, 
             job->status = job_head_decode(page->jobs[at++].value, &job->head);
         }
         if (job->status == ERRC_OK) {
-            (void)json_array_append_new(jobs, rows_json(server, job));
+            (void)json_array_append_new(jobs, admin_job_json(server, job));
         }
     }
     return job->number;
@@ -163,6 +164,35 @@ unsigned admin_jobs(const struct admin_query *query, json_t **ret_json, struct e
 }
 
 /* ---- changes ---- */
+
+static void submitted(struct job_submit *submit)
+{
+    waiter_wake(submit->data, ERRC_OK);
+}
+
+static void submit_there(void *data)
+{
+    job_submit_begin(data);
+}
+
+unsigned admin_job_submit(struct server *server, const struct job_head *head, uint64_t *ret_number, struct error *e)
+{
+    struct waiter waiter;
+    const struct job_caller caller = { &server->meta, server->env, server->completions };
+    struct job_submit submit = { .caller = &caller, .head = *head, .done = submitted, .data = &waiter };
+    waiter_init(&waiter);
+    wait_run(server->completions, submit_there, &submit);
+    (void)waiter_wait(&waiter); /* always OK */
+    const struct meta_op *op = &submit.call.op;
+    unsigned status = job_call_ok(op) ? 200
+                      : op->status == ERRC_OK
+                          ? server_fail(e, 404, "the bucket no longer exists")
+                          : identity_fail(e, 503, "%.150s: 'cairn job list' shows whether the job has begun", op->error.text);
+    *ret_number = submit.number;
+    job_submit_end(&submit);
+    server_jobs_look(atomic_load(&server->jobs));
+    return status;
+}
 
 unsigned admin_job_put(struct server *server, const struct job_rows *job, const struct job_head *head, const struct meta_job_change *others,
                        uint32_t other_count, struct error *e)

@@ -19,6 +19,8 @@ struct admin_job_view {
 /* *ret_view is to be ended, whatever the status. */
 unsigned admin_job_get(struct server *server, uint64_t number, struct admin_job_view **ret_view, struct error *e);
 void admin_job_end(struct admin_job_view *view);
+json_t *admin_job_json(struct server *server, const struct job_rows *job);
+unsigned admin_job_submit(struct server *server, const struct job_head *head, uint64_t *ret_number, struct error *e);
 /* Gives the job that lives this head, and makes the other changes. 409: it has changed since it was read. */
 unsigned admin_job_put(struct server *server, const struct job_rows *job, const struct job_head *head, const struct meta_job_change *others,
                        uint32_t other_count, struct error *e);

@@ -141,7 +141,8 @@ static json_t *asleep_find(struct server *server, bool *ret_complete)
     while (meta_pages_next(&server->context, &pages, NULL)) {
         for (uint32_t i = 0; i < page->count; i++) {
             const struct meta_bucket *bucket = &page->buckets[i];
-            if ((bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0 && bucket_rules_sleep(server, bucket->id)) {
+            if ((bucket->documents & META_DOC_BIT(META_DOC_LIFECYCLE)) != 0 && !meta_bucket_is_migrating(bucket) &&
+                bucket_rules_sleep(server, bucket->id)) {
                 (void)json_array_append_new(names, identity_text_json(bucket->name));
             }
         }

@@ -12,6 +12,7 @@
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
+#include "server/admin/migration/migration_view.h"
 #include "server/admin/security/account_sets.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/server.h"
@@ -282,6 +283,20 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     return http_status_of(service_level_check(query->process, "default remotes", LEVEL_TENANTS, e));
 }
 
+/* Another store at the new address would answer 404 for objects that have not arrived. */
+static unsigned address_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
+                                     struct error *e)
+{
+    const struct target *replaced = target_list_find(remotes, added->name);
+    if (replaced == NULL || slice_equal(replaced->place, added->place) || !json_is_true(json_object_get(query->body, "replace"))) {
+        return 200;
+    }
+    if (json_is_true(json_object_get(query->body, "moved"))) {
+        return migrations_verifications_forget(query->server, added->name, e);
+    }
+    return migrations_remote_check(query->server, added->name, "if the same store has a new URL, confirm that with --moved", e);
+}
+
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
                            json_t **ret_json,
                            struct error *e)
@@ -305,6 +320,9 @@ static unsigned target_add(const struct admin_query *query, const struct target_
     }
     if (status == 200 && kind == &remote_kind) {
         status = default_choose(query, &targets.list, &target, e);
+    }
+    if (status == 200 && kind == &remote_kind) {
+        status = address_change_check(query, &targets.list, &target, e);
     }
     char service[REMOTE_SERVICE_BYTES];
     if (status == 200 && kind == &remote_kind && voter_level(query->server->voter) >= LEVEL_TENANTS) {
@@ -475,6 +493,10 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
     targets.is_forced = json_is_true(json_object_get(query->body, "force"));
+    if (status == 200 && book == &of_remotes) {
+        status =
+            migrations_remote_check(query->server, targets.meant->name, "run 'cairn migrate finish' or 'cairn migrate abandon' first", e);
+    }
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, use_refuse, &targets, e)) : status;
     status = status == 200 ? http_status_of(journal_rows_visit(query->process, rest_remove, &targets, e)) : status;
     if (status != 200) {

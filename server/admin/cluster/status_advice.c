@@ -224,6 +224,21 @@ static void recovery_advise(const struct advice *advice)
     }
 }
 
+static void migrations_advise(const struct advice *advice)
+{
+    const json_t *migrations = json_object_get(advice->status, "migrations"), *troubled = json_object_get(migrations, "troubled");
+    const long long count = number_of(migrations, "buckets");
+    if (count > 0) {
+        advise(advice->notices, "migrating", "cairn migrate status", "%lld %s migrating. Keep the source running until the finish.", count,
+               count == 1 ? "bucket is" : "buckets are");
+    }
+    for (size_t i = 0; i < json_array_size(troubled); i++) {
+        const json_t *row = json_array_get(troubled, i);
+        advise(advice->notices, "migration_trouble", "cairn migrate status", "The migration of %s needs attention: %s.",
+               text_of(row, "bucket"), text_of(row, "trouble"));
+    }
+}
+
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
@@ -231,6 +246,7 @@ void status_advice_add(json_t *status)
     redundancy_advise(&advice);
     limits_advise(&advice);
     recovery_advise(&advice);
+    migrations_advise(&advice);
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
         (void)json_object_set_new(status, "state", json_string("degraded"));
     }

@@ -31,6 +31,9 @@ int remote_add_command(const struct command_call *call)
     if (command_has(call, "--default") || command_has(call, "--no-default")) {
         (void)json_object_set_new(body, "default", json_boolean(command_has(call, "--default")));
     }
+    if (command_has(call, "--moved")) {
+        (void)json_object_set_new(body, "moved", json_true());
+    }
     return admin_post_print(call, "/admin/v1/remotes", accounts_option_add(body, command_value(call, "--accounts")), format_added);
 }
 

@@ -1,0 +1,31 @@
+/*
+ * source_survey - the questions that planning and starting a migration put to its source. Each takes a few seconds at most.
+ *
+ * Each fills in the JSON object that it is given.
+ * Thread: any that may wait for the source.
+ */
+#ifndef MIGRATION_BUCKETS_SOURCE_SURVEY_H
+#define MIGRATION_BUCKETS_SOURCE_SURVEY_H
+
+#include "common/base/env.h"
+#include "migration/source/source.h"
+
+#include <jansson.h>
+
+struct source_survey {
+    struct source *source;
+    struct env *env;
+    struct slice bucket;
+    struct slice after; /* the "next" of an earlier count; empty at the beginning */
+};
+
+typedef enum errc source_question(const struct source_survey *survey, json_t *answer, struct error *e);
+
+/* Sets "buckets" to their names. */
+source_question source_survey_buckets;
+/* Counts a part of the bucket. The parts add up, so a bucket of any size needs no state here. */
+source_question source_survey_count;
+/* Sets a member for each setting that the bucket has, to {"text"} or {"error"}. NOT_FOUND: there is no such bucket. */
+source_question source_survey_settings;
+
+#endif

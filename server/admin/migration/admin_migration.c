@@ -1,0 +1,178 @@
+/* The routes that act on a migration that has started: pause, resume, verify, finish and abandon. */
+#include "common/base/revision.h"
+#include "identity/store/users_change.h"
+#include "migration/buckets/held_rules.h"
+#include "migration/copy/migration_job.h"
+#include "server/admin/buckets/admin_site.h"
+#include "server/admin/migration/migration_jobs.h"
+#include "server/server.h"
+#include "service/job_call.h"
+
+typedef unsigned migration_action(const struct admin_query *query, struct migration_view *view, struct error *e);
+
+static bool flag_of(const struct admin_query *query, const char *name)
+{
+    return json_is_true(json_object_get(query->body, name));
+}
+
+static unsigned view_find(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    const unsigned status = migration_view_read(query->server, slice_str(identity_body_text(query, "bucket")), view, e);
+    if (status != 200) {
+        return status;
+    }
+    if (view->record.phase == 0 || !slice_equal_str(view->record.remote, identity_body_text(query, "remote"))) {
+        return server_fail(e, 404, "the bucket has no migration from this remote: see 'cairn migrate status'");
+    }
+    return admin_site_writes_check(query->server, e);
+}
+
+static unsigned action_run(const struct admin_query *query, migration_action *action, json_t **ret_json, struct error *e)
+{
+    MIGRATION_VIEW(view);
+    unsigned status = view_find(query, &view, e);
+    if (status == 200) {
+        status = action(query, &view, e);
+    }
+    return status == 200 ? migration_view_answer(query->server, view.bucket.name, ret_json, e) : status;
+}
+
+static unsigned state_refuse(const struct migration_view *view, struct error *e)
+{
+    static const char *const reasons[] = {
+        [MIGRATION_PREPARING] = "its start was interrupted: repeat 'cairn migrate start'",
+        [MIGRATION_COPYING] = "it is still being copied: wait with 'cairn migrate status --wait', and then run 'cairn migrate verify'",
+        [MIGRATION_PAUSED] = "its migration is paused: run 'cairn migrate resume', and then 'cairn migrate verify'",
+        [MIGRATION_INCOMPLETE] = "its copy is incomplete: repeat 'cairn migrate start', and then run 'cairn migrate verify'",
+        [MIGRATION_COPIED] = "it has not been verified since the last copy, or in the last 24 hours: run 'cairn migrate verify'",
+        [MIGRATION_VERIFYING] = "it is still being verified: wait with 'cairn migrate status --wait'",
+        [MIGRATION_DIFFERS] =
+            "it differs from the source: repeat 'cairn migrate start' and 'cairn migrate verify', or accept that with --force",
+        [MIGRATION_VERIFIED] = "it is verified",
+        [MIGRATION_FINISHED] = "its migration has finished",
+        [MIGRATION_ABANDONED] = "its migration was abandoned",
+    };
+    return server_fail(e, 409, reasons[view->state]);
+}
+
+static unsigned state_change(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    const char *action = identity_body_text(query, "action");
+    const bool pauses = strcmp(action, "pause") == 0;
+    if (!pauses && strcmp(action, "resume") != 0) {
+        return server_fail(e, 400, "\"action\" must be pause or resume");
+    }
+    return view->record.phase == META_MIGRATION_LIVE ? migration_jobs_pause(view, pauses, e) : state_refuse(view, e);
+}
+
+unsigned admin_migration_state(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, state_change, ret_json, e);
+}
+
+/* ---- verify ---- */
+
+static bool compares_bytes(const struct admin_job_view *verify)
+{
+    return verify != NULL && (verify->job.head.number & MIGRATION_VERIFY_BYTES) != 0;
+}
+
+/* A quicker comparison must not hide what one of the contents has found. */
+static bool contents_are_in_doubt(const struct admin_job_view *verify)
+{
+    return compares_bytes(verify) && verify->job.head.state != JOB_CANCELED && !migration_job_is_clean(&verify->job.head);
+}
+
+static unsigned verify_begin(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    struct migration_order order = { .kind = JOB_MIGRATE_VERIFY,
+                                     .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view->verify) };
+    if (view->record.phase != META_MIGRATION_LIVE || view->state == MIGRATION_COPYING) {
+        return state_refuse(view, e);
+    }
+    const unsigned status = migration_report_read(query->server, json_object_get(query->body, "report"), &order.report, e);
+    if (status != 200) {
+        return status;
+    }
+    if (migration_job_serves(view->verify, &order)) {
+        return migration_jobs_pause(view, false, e);
+    }
+    return migration_jobs_begin(view, &order, e);
+}
+
+unsigned admin_migration_verify(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, verify_begin, ret_json, e);
+}
+
+/* ---- finish and abandon ---- */
+
+static enum errc rules_enable(const struct migration_view *view, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = view->bucket.id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
+    META_CALL(call);
+    enum errc rc = meta_call_query(&view->server->context, &call, &query, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const struct slice stored = job_document_found(&call.op.documents, META_DOC_LIFECYCLE);
+    const struct revision revision = revision_of(stored);
+    struct enc enabled = ENC_INIT;
+    if (held_rules_enable(stored, view->notes.held_rules, &enabled)) {
+        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
+                                              .document_put = { view->bucket.id,
+                                                                { META_DOC_LIFECYCLE, SLICE_EMPTY, enc_slice(&enabled) },
+                                                                .if_revision = slice_str(revision.text) } };
+        rc = meta_call_require(&view->server->context, &command, "the lifecycle configuration", e);
+    }
+    enc_free(&enabled);
+    return rc;
+}
+
+/* Only the last step ends the migration. No lifecycle rule acts before it, and the others can be repeated. */
+static unsigned migration_end(struct migration_view *view, bool abandons, struct error *e)
+{
+    view->notes.is_abandoned = abandons;
+    unsigned status = migration_jobs_cancel(view, e);
+    if (status == 200 && !abandons) {
+        status = http_status_of(rules_enable(view, e));
+    }
+    return status == 200 ? migration_view_step(view, META_MIGRATION_FINISH, e) : status;
+}
+
+static unsigned finish(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    if (view->state == MIGRATION_FINISHED) {
+        return 200;
+    }
+    if (view->record.phase != META_MIGRATION_LIVE || (view->state != MIGRATION_VERIFIED && !flag_of(query, "force"))) {
+        return state_refuse(view, e);
+    }
+    return flag_of(query, "dry_run") ? 200 : migration_end(view, false, e);
+}
+
+unsigned admin_migration_finish(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, finish, ret_json, e);
+}
+
+static unsigned abandon(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    if (view->state == MIGRATION_ABANDONED) {
+        return 200;
+    }
+    if (view->state == MIGRATION_FINISHED) {
+        return state_refuse(view, e);
+    }
+    if (!flag_of(query, "force")) {
+        return server_fail(e, 409,
+                           "clients of Cairn would no longer see what has not arrived, and the migration could not be continued. "
+                           "Nothing would be deleted on either side. Confirm with --force");
+    }
+    return migration_end(view, true, e);
+}
+
+unsigned admin_migration_abandon(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, abandon, ret_json, e);
+}

@@ -1,0 +1,107 @@
+/* The routes behind `cairn migrate plan`. The client asks bucket by bucket and adds up, so no request grows with the source. */
+#include "common/base/mem.h"
+#include "gateway/s3/s3_name.h"
+#include "server/admin/migration/bucket_plan.h"
+#include "server/admin/migration/source_errand.h"
+#include "server/server.h"
+#include "service/json_set.h"
+
+#include <stdlib.h>
+
+#define RESERVE_DIVISOR 20 /* a disk keeps 5% free */
+
+static bool is_writable(const json_t *disk)
+{
+    return strcmp(json_string_value(json_object_get(disk, "state")), "online") == 0 &&
+           strcmp(json_string_value(json_object_get(disk, "placement")), "in") == 0;
+}
+
+/* Directories on one file system each report all of its space. */
+static uint64_t disk_room(const json_t *disks, const json_t *disk)
+{
+    const json_t *filesystem = json_object_get(disk, "filesystem");
+    const json_int_t room = json_integer_value(json_object_get(disk, "free_bytes")) -
+                            json_integer_value(json_object_get(disk, "total_bytes")) / RESERVE_DIVISOR;
+    uint64_t sharers = 1;
+    for (size_t i = 0; json_is_string(filesystem) && i < json_array_size(disks); i++) {
+        const json_t *other = json_array_get(disks, i);
+        sharers += other != disk && is_writable(other) && json_equal(json_object_get(other, "filesystem"), filesystem) ? 1 : 0;
+    }
+    return room > 0 ? (uint64_t)room / sharers : 0;
+}
+
+static int largest_first(const void *left, const void *right)
+{
+    const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+    return (a < b) - (a > b);
+}
+
+/* The bytes of objects that fit. A stripe needs different disks, so one that is much larger than the others cannot be filled. */
+static uint64_t room_of(const json_t *disks, unsigned k, unsigned m)
+{
+    uint64_t *rooms = mem_zalloc((json_array_size(disks) + 1) * sizeof(*rooms));
+    uint64_t rest = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        if (is_writable(json_array_get(disks, i))) {
+            rooms[count] = disk_room(disks, json_array_get(disks, i));
+            rest += rooms[count++];
+        }
+    }
+    qsort(rooms, count, sizeof(*rooms), largest_first);
+    const size_t width = count < k + m ? count : k + m;
+    uint64_t depth = rest;
+    for (size_t skipped = 0; skipped < width; rest -= rooms[skipped++]) {
+        const uint64_t limit = rest / (width - skipped);
+        depth = limit < depth ? limit : depth;
+    }
+    mem_free(rooms);
+    return depth * width / (k + m) * k;
+}
+
+unsigned admin_migration_room(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    json_t *answer = NULL;
+    const unsigned status = admin_disks(query, &answer, e);
+    *ret_json = json_object();
+    json_number_set(*ret_json, "free_bytes", room_of(json_object_get(answer, "disks"), query->process->class_k, query->process->class_m));
+    json_decref(answer);
+    return status;
+}
+
+unsigned admin_migration_source(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return source_errand_ask(query, admin_param_or(query, "remote", ""), "", source_survey_buckets, ret_json, e);
+}
+
+unsigned admin_migration_count(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    const char *bucket = admin_param_or(query, "bucket", "");
+    if (!s3_bucket_name_valid(slice_str(bucket))) {
+        return server_fail(e, 400, "'bucket' must be a valid bucket name");
+    }
+    return source_errand_ask(query, admin_param_or(query, "remote", ""), bucket, source_survey_count, ret_json, e);
+}
+
+static unsigned plan_answer(const struct bucket_plan *plan, json_t **ret_json, struct error *e)
+{
+    META_CALL(call); /* the plan's copy of the bucket has no counters */
+    if (plan->has_started && meta_call_bucket(plan->query->process, &call, slice_str(plan->bucket), e) != ERRC_OK) {
+        return 503;
+    }
+    *ret_json = bucket_plan_json(plan);
+    json_number_set(*ret_json, "bytes_here", plan->has_started && call.op.buckets.count > 0 ? call.op.buckets.buckets[0].bytes : 0);
+    return 200;
+}
+
+unsigned admin_migration_plan(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    struct bucket_plan plan = { query, admin_param_or(query, "remote", ""), admin_param_or(query, "bucket", ""),
+                                .account = admin_param(query, "account") };
+    unsigned status = bucket_plan_make(&plan, e);
+    if (status == 200) {
+        status = plan_answer(&plan, ret_json, e);
+    }
+    bucket_plan_end(&plan);
+    return status;
+}

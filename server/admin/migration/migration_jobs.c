@@ -1,0 +1,123 @@
+#include "server/admin/migration/migration_jobs.h"
+
+#include "common/base/mem.h"
+#include "gateway/s3/s3_name.h"
+#include "identity/store/users_change.h"
+#include "jobs/own_object.h"
+#include "migration/copy/migration_job.h"
+#include "server/server.h"
+
+#define PAGE_ROWS 250
+
+unsigned migration_report_read(struct server *server, json_t *report, struct job_place *ret, struct error *e)
+{
+    const char *bucket = "", *prefix = "";
+    META_CALL(call);
+    if (report == NULL) {
+        return 200;
+    }
+    if (json_unpack(report, "{s:s,s?s!}", "bucket", &bucket, "prefix", &prefix) != 0 || !s3_bucket_name_valid(slice_str(bucket)) ||
+        strlen(prefix) > KEY_BYTES_MAX) {
+        return server_fail(e, 400, "the report needs a valid bucket name, and may have a prefix");
+    }
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = slice_str(bucket), .from = META_DOC_BIT(META_DOC_SNAPSHOT) };
+    if (meta_call_query(&server->context, &call, &query, e) != ERRC_OK) {
+        return 503;
+    }
+    if (call.op.documents.outcome != META_OK) {
+        return identity_fail(e, 404, "there is no bucket '%s' for the report: create it with 'cairn mb'", bucket);
+    }
+    if (own_bucket_is_read_only(&call.op.documents)) {
+        return server_fail(e, 409, "the bucket for the report is a read-only snapshot");
+    }
+    *ret = (struct job_place){ call.op.documents.bucket.id, slice_str(bucket), slice_str(prefix) };
+    return 200;
+}
+
+static unsigned state_set(struct server *server, const struct job_rows *job, enum job_state state, struct error *e)
+{
+    struct job_head head = job->head;
+    if (head.state == state || head.state >= JOB_DONE) {
+        return 200;
+    }
+    head.state = (uint8_t)state;
+    head.lease = (struct job_lease){ .beat = 0 };
+    head.why = SLICE_EMPTY;
+    return admin_job_put(server, job, &head, NULL, 0, e);
+}
+
+static bool belongs_to(const struct job_rows *job, const struct migration_view *view)
+{
+    const struct job_head *head = &job->head;
+    return job->status == ERRC_OK && head->source.bucket_id == view->bucket.id &&
+           (head->kind == JOB_MIGRATE || head->kind == JOB_MIGRATE_VERIFY);
+}
+
+/* Looks through all jobs, because a crash may have left one that the record does not name. */
+static unsigned others_cancel(const struct migration_view *view, uint64_t spared_job, struct error *e)
+{
+    struct admin_job_view *page = mem_zalloc(sizeof(*page));
+    unsigned status = 200;
+    uint64_t last = 0;
+    do {
+        const struct meta_query query = job_rows_query(last, PAGE_ROWS);
+        status = http_status_of(meta_call_query(&view->server->context, &page->call, &query, e));
+        for (uint32_t at = 0; status == 200 && job_rows_next(&page->call.op.jobs, &at, &page->job);) {
+            last = page->job.number;
+            if (last != spared_job && belongs_to(&page->job, view)) {
+                status = state_set(view->server, &page->job, JOB_CANCELED, e);
+            }
+        }
+    } while (status == 200 && page->call.op.jobs.truncated);
+    admin_job_end(page);
+    return status;
+}
+
+unsigned migration_jobs_cancel(const struct migration_view *view, struct error *e)
+{
+    return others_cancel(view, 0, e);
+}
+
+static uint64_t flags_of(const struct migration_order *order)
+{
+    return (order->prunes ? MIGRATION_PRUNE : 0) | (order->compares_bytes ? MIGRATION_VERIFY_BYTES : 0);
+}
+
+bool migration_job_serves(const struct admin_job_view *job, const struct migration_order *order)
+{
+    if (!migration_job_is_open(job) || job->job.head.number != flags_of(order)) {
+        return false;
+    }
+    const struct job_place *has = &job->job.head.report, *wanted = &order->report;
+    return wanted->bucket_id == 0 || (has->bucket_id == wanted->bucket_id && slice_equal(has->prefix, wanted->prefix));
+}
+
+unsigned migration_jobs_begin(struct migration_view *view, const struct migration_order *order, struct error *e)
+{
+    const bool copies = order->kind == JOB_MIGRATE;
+    struct job_head head = migration_job_head(order->kind, &view->bucket, view->record.remote, order->compares_bytes);
+    head.number = flags_of(order);
+    head.report = order->report;
+    head.state = order->is_paused ? JOB_PAUSED : JOB_RUNNING;
+    unsigned status = others_cancel(view, copies ? 0 : view->notes.copy_job, e);
+    if (status == 200) {
+        status = admin_job_submit(view->server, &head, copies ? &view->notes.copy_job : &view->notes.verify_job, e);
+    }
+    return status == 200 ? migration_view_step(view, META_MIGRATION_NOTE, e) : status;
+}
+
+unsigned migration_jobs_pause(struct migration_view *view, bool pauses, struct error *e)
+{
+    const struct admin_job_view *job = migration_job_is_open(view->verify) ? view->verify : view->copy;
+    if (!migration_job_is_open(job)) {
+        return 200;
+    }
+    if (!pauses && job == view->copy && view->notes.verify_job > view->notes.copy_job) {
+        view->notes.verify_job = 0; /* it compared an unfinished copy */
+        const unsigned status = migration_view_step(view, META_MIGRATION_NOTE, e);
+        if (status != 200) {
+            return status;
+        }
+    }
+    return state_set(view->server, &job->job, pauses ? JOB_PAUSED : JOB_RUNNING, e);
+}

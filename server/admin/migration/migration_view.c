@@ -1,0 +1,250 @@
+#include "server/admin/migration/migration_view.h"
+
+#include "common/messages/metadata_targets.h"
+#include "gateway/s3/s3_name.h"
+#include "identity/store/users_change.h"
+#include "server/server.h"
+#include "service/json_set.h"
+
+#define RECORDS      (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))
+#define PAGE_BUCKETS 1000
+#define PAGE_ROWS    50
+#define TROUBLED_MAX 20
+
+static unsigned job_read(struct server *server, uint64_t number, struct admin_job_view **ret_job, struct error *e)
+{
+    const unsigned status = admin_job_get(server, number, ret_job, e);
+    if (status != 404) {
+        return status;
+    }
+    admin_job_end(*ret_job);
+    *ret_job = NULL;
+    error_clear(e);
+    return 200;
+}
+
+static const struct job_head *head_of(const struct admin_job_view *job)
+{
+    return job != NULL ? &job->job.head : NULL;
+}
+
+unsigned migration_view_read(struct server *server, struct slice bucket, struct migration_view *view, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = bucket, .from = RECORDS };
+    const struct meta_documents_reply *reply = &view->call.op.documents;
+    view->server = server;
+    if (!s3_bucket_name_valid(bucket)) {
+        return 200;
+    }
+    if (meta_call_query(&server->context, &view->call, &query, e) != ERRC_OK) {
+        return 503;
+    }
+    if (reply->outcome != META_OK) {
+        return 200;
+    }
+    view->bucket = reply->bucket;
+    if (reply->count == 0) {
+        return 200;
+    }
+    if (meta_migration_decode(reply->documents[0].value, &view->record) != ERRC_OK ||
+        migration_notes_decode(view->record.detail, &view->notes) != ERRC_OK) {
+        return identity_fail(e, 500, "the migration record of the bucket %.*s cannot be read", S3_SHOWN(bucket));
+    }
+    unsigned status = job_read(server, view->notes.copy_job, &view->copy, e);
+    if (status == 200) {
+        status = job_read(server, view->notes.verify_job, &view->verify, e);
+    }
+    view->state =
+        migration_state_of(view->record.phase, &view->notes, head_of(view->copy), head_of(view->verify), env_wall_ms(server->env));
+    return status;
+}
+
+void migration_view_end(struct migration_view *view)
+{
+    if (view->copy != NULL) {
+        admin_job_end(view->copy);
+    }
+    if (view->verify != NULL) {
+        admin_job_end(view->verify);
+    }
+    meta_call_end(&view->call);
+}
+
+unsigned migration_view_step(const struct migration_view *view, enum meta_migration_step step, struct error *e)
+{
+    struct enc notes = ENC_INIT;
+    migration_notes_encode(&notes, &view->notes);
+    const struct meta_command command = { .type = META_CMD_MIGRATION_PUT,
+                                          .migration_put = {
+                                              .bucket_id = view->bucket.id, .step = (uint8_t)step, .detail = enc_slice(&notes) } };
+    const enum errc rc = meta_call_require(&view->server->context, &command, "the change of the migration", e);
+    enc_free(&notes);
+    return http_status_of(rc);
+}
+
+/* ---- JSON ---- */
+
+/* `job` is the newest one. NULL: nothing is wrong. */
+static json_t *trouble_json(enum migration_state state, const json_t *job)
+{
+    const long long failed = json_integer_value(json_object_get(job, "failed"));
+    json_t *why = json_object_get(job, "why");
+    if (state >= MIGRATION_FINISHED) {
+        return NULL;
+    }
+    if (json_is_string(why)) {
+        return json_incref(why);
+    }
+    switch (state) {
+    case MIGRATION_PREPARING:
+        return json_string("the start was interrupted, and the bucket cannot be used until it is repeated");
+    case MIGRATION_DIFFERS:
+        return json_sprintf("%lld %s from the source", failed, failed == 1 ? "version differs" : "versions differ");
+    case MIGRATION_INCOMPLETE:
+        return failed > 0 ? json_sprintf("%lld %s could not be copied", failed, failed == 1 ? "version" : "versions")
+                          : json_string("no complete copy is on record, so the start has to be repeated");
+    case MIGRATION_COPYING:
+    case MIGRATION_VERIFYING:
+        return json_incref(json_object_get(job, "waiting"));
+    default:
+        return NULL;
+    }
+}
+
+static json_t *view_json(const struct migration_view *view)
+{
+    const bool is_verify_newer = view->verify != NULL && view->notes.verify_job > view->notes.copy_job;
+    json_t *copy = view->copy != NULL ? admin_job_json(view->server, &view->copy->job) : NULL;
+    json_t *verify = is_verify_newer ? admin_job_json(view->server, &view->verify->job) : NULL;
+    json_t *trouble = trouble_json(view->state, is_verify_newer && view->state >= MIGRATION_COPIED ? verify : copy);
+    return json_pack("{s:o,s:o,s:s,s:o?,s:o,s:o,s:o?,s:o?,s:o?}", "bucket", json_safe_text(view->bucket.name), "remote",
+                     json_safe_text(view->record.remote), "state", migration_state_word(view->state), "trouble", trouble, "started",
+                     identity_time_json(view->record.started_ms), "ended", identity_time_json(view->record.finished_ms), "without",
+                     view->notes.left_out.len > 0 ? json_safe_text(view->notes.left_out) : NULL, "copy", copy, "verify", verify);
+}
+
+unsigned migration_view_answer(struct server *server, struct slice bucket, json_t **ret_json, struct error *e)
+{
+    MIGRATION_VIEW(view);
+    const unsigned status = migration_view_read(server, bucket, &view, e);
+    if (status != 200) {
+        return status;
+    }
+    if (view.record.phase == 0) {
+        return server_fail(e, 404, "the bucket no longer exists");
+    }
+    *ret_json = view_json(&view);
+    return 200;
+}
+
+/* ---- all migrations ---- */
+
+struct walk {
+    struct server *server;
+    struct slice remote; /* empty: any */
+    struct slice after;
+    bool includes_ended, has_enough;
+    unsigned (*visit)(struct walk *walk, struct migration_view *view, struct error *e);
+    json_t *json;
+    const char *remedy;
+};
+
+static unsigned bucket_visit(struct walk *walk, const struct meta_bucket *bucket, struct error *e)
+{
+    if ((bucket->documents & RECORDS) == 0 || !(walk->includes_ended || meta_bucket_is_migrating(bucket))) {
+        return 200;
+    }
+    MIGRATION_VIEW(view);
+    const unsigned status = migration_view_read(walk->server, bucket->name, &view, e);
+    if (status != 200 || view.record.phase == 0 || (walk->remote.len > 0 && !slice_equal(walk->remote, view.record.remote))) {
+        return status;
+    }
+    return walk->visit(walk, &view, e);
+}
+
+static unsigned walk_run(struct walk *walk, struct error *e)
+{
+    META_PAGES(pages, .type = META_QRY_BUCKETS, .marker = walk->after, .limit = PAGE_BUCKETS);
+    while (meta_pages_next(&walk->server->context, &pages, e)) {
+        for (uint32_t i = 0; i < pages.call.op.buckets.count; i++) {
+            const unsigned status = bucket_visit(walk, &pages.call.op.buckets.buckets[i], e);
+            if (status != 200 || walk->has_enough) {
+                return status;
+            }
+        }
+    }
+    return http_status_of(pages.status);
+}
+
+static unsigned row_add(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    (void)e;
+    json_t *rows = json_object_get(walk->json, "migrations");
+    (void)json_array_append_new(rows, view_json(view));
+    walk->has_enough = json_array_size(rows) == PAGE_ROWS;
+    if (walk->has_enough) {
+        (void)json_object_set_new(walk->json, "next", json_safe_text(view->bucket.name));
+    }
+    return 200;
+}
+
+unsigned admin_migrations(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    *ret_json = json_pack("{s:[],s:n}", "migrations", "next");
+    struct walk walk = { query->server,
+                         slice_str(admin_param_or(query, "remote", "")),
+                         slice_str(admin_param_or(query, "after", "")),
+                         .includes_ended = true,
+                         .visit = row_add,
+                         .json = *ret_json };
+    return walk.after.len <= BUCKET_NAME_BYTES_MAX ? walk_run(&walk, e) : server_fail(e, 400, "'after' must be a bucket's name");
+}
+
+static unsigned summary_add(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    (void)e;
+    json_t *row = view_json(view), *troubled = json_object_get(walk->json, "troubled");
+    json_t *count = json_object_get(walk->json, "buckets");
+    (void)json_integer_set(count, json_integer_value(count) + 1);
+    if (json_is_string(json_object_get(row, "trouble")) && json_array_size(troubled) < TROUBLED_MAX) {
+        (void)json_object_del(row, "copy");
+        (void)json_object_del(row, "verify");
+        (void)json_array_append(troubled, row);
+    }
+    json_decref(row);
+    return 200;
+}
+
+enum errc migrations_status_add(struct server *server, json_t *status, struct error *e)
+{
+    struct walk walk = { server, .visit = summary_add, .json = json_pack("{s:i,s:[]}", "buckets", 0, "troubled") };
+    (void)json_object_set_new(status, "migrations", walk.json);
+    META_CALL(remotes); /* without any, the buckets need not be listed */
+    const enum errc rc = meta_call_setting(&server->context, &remotes, REMOTES_SETTING, e);
+    if (rc != ERRC_OK || remotes.op.setting.value.len == 0) {
+        return rc;
+    }
+    return walk_run(&walk, e) == 200 ? ERRC_OK : ERRC_UNAVAILABLE;
+}
+
+static unsigned use_refuse(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    return identity_fail(e, 409, "the bucket %.*s is migrating from this remote: %s", S3_SHOWN(view->bucket.name), walk->remedy);
+}
+
+unsigned migrations_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e)
+{
+    return walk_run(&(struct walk){ server, remote, .visit = use_refuse, .remedy = remedy }, e);
+}
+
+static unsigned verification_forget(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    (void)walk;
+    view->notes.verify_job = 0;
+    return migration_view_step(view, META_MIGRATION_NOTE, e);
+}
+
+unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e)
+{
+    return walk_run(&(struct walk){ server, remote, .visit = verification_forget }, e);
+}

@@ -1,0 +1,123 @@
+#include "server/admin/migration/source_errand.h"
+
+#include "common/base/mem.h"
+#include "identity/store/users_change.h"
+#include "server/admin/admin_turn.h"
+#include "server/server.h"
+
+#define ERRANDS_MAX 16
+#define WATCH_MS    200
+#define DEADLINE_S  20 /* a voter that forwards a command waits for 25 s */
+
+/* One block, because the turn frees it even if the command then fails before it asks again. */
+struct errand_result {
+    struct error error;
+    size_t json_bytes;
+    char json[];
+};
+
+struct errand {
+    struct admin_turn *turn;
+    struct executor *thread;
+    struct task task;
+    struct timer watch;
+    uint64_t deadline_ns;
+    atomic_bool stops;
+    source_question *question;
+    char *remote, *bucket, *after;
+    struct errand_result *result;
+};
+
+static atomic_uint errand_count;
+
+static void on_watch(struct task *task)
+{
+    struct errand *errand = container_of(task, struct errand, watch.task);
+    struct server *server = errand->turn->server;
+    if (!atomic_load(&server->context.ready) || env_now_ns(server->env) >= errand->deadline_ns) {
+        atomic_store(&errand->stops, true);
+    }
+    timer_start(server->admin_jobs, &errand->watch, WATCH_MS);
+}
+
+static void on_returned(struct task *task)
+{
+    struct errand *errand = container_of(task, struct errand, task);
+    struct admin_turn *turn = errand->turn;
+    timer_stop(turn->server->admin_jobs, &errand->watch);
+    executor_destroy(errand->thread);
+    turn->wait.state = errand->result;
+    mem_free(errand->remote);
+    mem_free(errand->bucket);
+    mem_free(errand->after);
+    mem_free(errand);
+    (void)atomic_fetch_sub(&errand_count, 1);
+    admin_turn_resume(turn);
+}
+
+/* On the errand's thread. */
+static void errand_run(struct task *task)
+{
+    struct errand *errand = container_of(task, struct errand, task);
+    struct server *server = errand->turn->server;
+    struct source_survey survey = { .env = server->env, .bucket = slice_str(errand->bucket), .after = slice_str(errand->after) };
+    struct error e = ERROR_INIT;
+    json_t *answer = json_object();
+    e.code = source_open(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
+    if (e.code == ERRC_OK) {
+        e.code = errand->question(&survey, answer, &e);
+        source_close(survey.source);
+    }
+    const size_t bytes = json_dumpb(answer, NULL, 0, JSON_COMPACT);
+    errand->result = mem_alloc(sizeof(*errand->result) + bytes);
+    errand->result->error = e;
+    errand->result->json_bytes = json_dumpb(answer, errand->result->json, bytes, JSON_COMPACT);
+    json_decref(answer);
+    errand->task.run = on_returned;
+    executor_post(server->admin_jobs, &errand->task);
+}
+
+static unsigned result_take(const struct errand_result *result, json_t **ret_json, struct error *e)
+{
+    switch (result->error.code) {
+    case ERRC_OK:
+        *ret_json = json_loadb(result->json, result->json_bytes, JSON_ALLOW_NUL, NULL);
+        return 200;
+    case ERRC_INVALID:
+        return server_fail(e, 400, result->error.text);
+    case ERRC_NOT_FOUND:
+        return server_fail(e, 404, result->error.text);
+    case ERRC_CANCELED:
+        return identity_fail(e, 504, "the source has not answered within %d s, or this server is stopping", DEADLINE_S);
+    default:
+        return server_fail(e, 502, result->error.text);
+    }
+}
+
+unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
+                           json_t **ret_json, struct error *e)
+{
+    struct server *server = query->server;
+    if (query->wait->state != NULL) {
+        return result_take(query->wait->state, ret_json, e);
+    }
+    if (!atomic_load(&server->context.ready) || atomic_load(&errand_count) >= ERRANDS_MAX) {
+        return server_fail(e, 503, "the server is not ready, or too many commands are waiting for a source: try again");
+    }
+    struct errand *errand = mem_alloc(sizeof(*errand));
+    *errand = (struct errand){ .turn = container_of(query->wait, struct admin_turn, wait),
+                               .thread = server->env->vt->executor_create(server->env, "source-errand", 1),
+                               .task.run = errand_run,
+                               .watch.task.run = on_watch,
+                               .deadline_ns = env_now_ns(server->env) + DEADLINE_S * UINT64_C(1000000000),
+                               .question = question,
+                               .remote = mem_strdup(remote),
+                               .bucket = mem_strdup(bucket),
+                               .after = mem_strdup(admin_param_or(query, "after", "")) };
+    (void)atomic_fetch_add(&errand_count, 1);
+    admin_repeat(query->wait, 0); /* discards this run's answer */
+    errand->turn->is_suspended = true;
+    timer_start(server->admin_jobs, &errand->watch, WATCH_MS);
+    executor_post(errand->thread, &errand->task);
+    return SOURCE_ERRAND_PENDING;
+}

@@ -1,0 +1,205 @@
+#include "tools/cli/buckets/migrate_format.h"
+
+#include "tools/cli/admin_format.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool migrate_state_is(const json_t *migration, const char *state)
+{
+    return strcmp(format_text(migration, "state"), state) == 0;
+}
+
+bool migrate_is_working(const json_t *migration)
+{
+    return migrate_state_is(migration, "copying") || migrate_state_is(migration, "verifying");
+}
+
+static bool has_text(const json_t *json, const char *name)
+{
+    return json_is_string(json_object_get(json, name));
+}
+
+static int column_width(const json_t *rows, const char *name)
+{
+    size_t width = strlen(name);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const size_t length = strlen(format_text(json_array_get(rows, i), name));
+        width = length > width ? length : width;
+    }
+    return (int)width;
+}
+
+static void words_print(const json_t *words)
+{
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        (void)printf("%s%s", i > 0 ? ", " : "", json_string_value(json_array_get(words, i)));
+    }
+    (void)puts(json_array_size(words) > 0 ? "" : "-");
+}
+
+/* ---- plans ---- */
+
+static void plan_row_print(const json_t *row, int width)
+{
+    char size[FORMAT_AMOUNT_BYTES];
+    if (has_text(row, "refusal")) {
+        (void)printf("%-*s  %10s  %10s  %10s  %10s  (refused)\n", width, format_text(row, "bucket"), "-", "-", "-", "-");
+        return;
+    }
+    (void)printf("%-*s  %10lld  %10lld  %10lld  %10s  ", width, format_text(row, "bucket"), format_number(row, "objects"),
+                 format_number(row, "versions"), format_number(row, "delete_markers"), format_bytes(format_number(row, "bytes"), size));
+    if (has_text(row, "state")) {
+        (void)printf("(already started: %s)\n", format_text(row, "state"));
+    } else {
+        words_print(json_object_get(row, "settings"));
+    }
+}
+
+/* Returns whether a setting stands in the way of the start. */
+static bool problems_print(const json_t *row)
+{
+    const json_t *problems = json_object_get(row, "problems");
+    const char *bucket = format_text(row, "bucket");
+    bool blocks = false;
+    if (has_text(row, "refusal")) {
+        (void)printf("refused  %s: %s\n", bucket, format_text(row, "refusal"));
+    }
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        blocks = blocks || format_flag(problem, "blocks");
+        (void)printf("%-7s  %s: %s: %s\n", format_flag(problem, "blocks") ? "problem" : "note", bucket, format_text(problem, "setting"),
+                     format_text(problem, "reason"));
+    }
+    if (format_number(row, "archived") > 0) {
+        (void)printf("note     %s: %lld archived versions may have to be restored at the source first, such as ", bucket,
+                     format_number(row, "archived"));
+        words_print(json_object_get(row, "archived_keys"));
+    }
+    return blocks;
+}
+
+void migrate_format_plan(const json_t *plan)
+{
+    const json_t *rows = json_object_get(plan, "buckets");
+    const int width = column_width(rows, "bucket");
+    char needed[FORMAT_AMOUNT_BYTES], room[FORMAT_AMOUNT_BYTES];
+    bool blocks = false;
+    (void)printf("%-*s     OBJECTS    VERSIONS     MARKERS        SIZE  SETTINGS\n", width, "BUCKET");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        plan_row_print(json_array_get(rows, i), width);
+    }
+    (void)printf("\nThe data %s: %s to copy, and room for about %s.\n", format_flag(plan, "fits") ? "fits" : "does not fit",
+                 format_bytes(format_number(plan, "needed_bytes"), needed), format_bytes(format_number(plan, "free_bytes"), room));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        blocks |= problems_print(json_array_get(rows, i));
+    }
+    if (blocks) {
+        (void)puts("Solve each problem, or accept it with 'cairn migrate start --without SETTING'.");
+    }
+    (void)puts("Object ACLs and unfinished uploads stay behind. The copy reports objects that it cannot read, such as those with SSE-C.");
+}
+
+/* ---- migrations ---- */
+
+static const json_t *newest_job(const json_t *migration)
+{
+    const json_t *verify = json_object_get(migration, "verify");
+    return json_is_object(verify) ? verify : json_object_get(migration, "copy");
+}
+
+static long long seconds_left(const json_t *job)
+{
+    return json_is_integer(json_object_get(job, "eta_seconds")) ? format_number(job, "eta_seconds") : -1;
+}
+
+static void row_print(const json_t *row, int bucket_width, int remote_width)
+{
+    const json_t *job = newest_job(row);
+    char size[FORMAT_AMOUNT_BYTES], left[FORMAT_AMOUNT_BYTES], versions[64];
+    const int length = snprintf(versions, sizeof(versions), "%lld", format_number(job, "seen"));
+    if (!has_text(job, "ended") && format_number(job, "total") > 0) {
+        (void)snprintf(versions + length, sizeof(versions) - (size_t)length, "/%lld", format_number(job, "total"));
+    }
+    (void)printf("%-*s  %-*s  %-10s  %15s  %10s  %8lld  %8lld  %s\n", bucket_width, format_text(row, "bucket"), remote_width,
+                 format_text(row, "remote"), format_text(row, "state"), versions,
+                 format_bytes(format_number(json_object_get(row, "copy"), "bytes"), size), format_number(job, "changed"),
+                 format_number(job, "failed"), format_duration(seconds_left(job), left));
+}
+
+static void details_print(const json_t *row)
+{
+    const json_t *job = newest_job(row), *samples = json_object_get(job, "samples"), *report = json_object_get(job, "report");
+    const char *bucket = format_text(row, "bucket");
+    if (has_text(row, "trouble")) {
+        (void)printf("%s: %s\n", bucket, format_text(row, "trouble"));
+    }
+    if (has_text(row, "without")) {
+        (void)printf("%s: started with --without %s\n", bucket, format_text(row, "without"));
+    }
+    for (size_t i = 0; (!has_text(row, "ended") || format_number(job, "failed") > 0) && i < json_array_size(samples); i++) {
+        (void)printf("  %s\n", json_string_value(json_array_get(samples, i)));
+    }
+    if (json_is_object(report)) {
+        (void)printf("%s: the report is in s3://%s/%s\n", bucket, format_text(report, "bucket"), format_text(report, "prefix"));
+    } else if (!has_text(row, "ended") && format_number(job, "failed") > (long long)json_array_size(samples)) {
+        (void)printf("%s: for the full list, use --report s3://BUCKET/PREFIX\n", bucket);
+    }
+}
+
+/* For the migration that is least advanced. */
+static void next_step_print(const json_t *rows)
+{
+    static const char *const steps[][2] = { { "preparing", "start" }, { "incomplete", "start" },      { "differs", "start" },
+                                            { "paused", "resume" },   { "copying", "status --wait" }, { "verifying", "status --wait" },
+                                            { "copied", "verify" },   { "verified", "finish" } };
+    for (size_t step = 0; step < sizeof(steps) / sizeof(steps[0]); step++) {
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *row = json_array_get(rows, i);
+            if (migrate_state_is(row, steps[step][0])) {
+                const bool names_bucket = json_array_size(rows) == 1 || strcmp(steps[step][1], "start") == 0;
+                (void)printf("Next: cairn migrate %s %s%s%s\n", steps[step][1], format_text(row, "remote"), names_bucket ? " " : "",
+                             names_bucket ? format_text(row, "bucket") : "");
+                return;
+            }
+        }
+    }
+}
+
+void migrate_format_list(const json_t *answer)
+{
+    const json_t *rows = json_object_get(answer, "migrations");
+    const int bucket_width = column_width(rows, "bucket"), remote_width = column_width(rows, "remote");
+    if (json_array_size(rows) == 0) {
+        (void)puts("There are no migrations.");
+        return;
+    }
+    (void)printf("%-*s  %-*s  STATE              VERSIONS      COPIED   CHANGED    FAILED  LEFT\n", bucket_width, "BUCKET", remote_width,
+                 "REMOTE");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        row_print(json_array_get(rows, i), bucket_width, remote_width);
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        details_print(json_array_get(rows, i));
+    }
+    next_step_print(rows);
+}
+
+void migrate_format_progress(const json_t *migrations)
+{
+    long long seen = 0, bytes = 0, left = -1;
+    size_t done = 0;
+    char amount[FORMAT_AMOUNT_BYTES];
+    for (size_t i = 0; i < json_array_size(migrations); i++) {
+        const json_t *row = json_array_get(migrations, i), *job = newest_job(row);
+        done += migrate_is_working(row) ? 0 : 1;
+        seen += format_number(job, "seen");
+        bytes += format_number(job, "bytes");
+        left = seconds_left(job) > left ? seconds_left(job) : left;
+    }
+    (void)fprintf(stderr, "\r\033[K%zu of %zu buckets, %lld versions, %s", done, json_array_size(migrations), seen,
+                  format_bytes(bytes, amount));
+    if (left >= 0) {
+        (void)fprintf(stderr, ", %s left", format_duration(left, amount));
+    }
+}
