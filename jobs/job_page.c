@@ -94,8 +94,12 @@ static bool piece_take(struct run *run, const struct meta_job *piece)
         if (page->piece_keys++ >= run->range.seq && page->count < most) {
             page->listed[page->count] = listed;
             page->entries[page->count++] = (struct meta_list_entry){
-                .key = listed.key, .latest = !listed.has_version,
-                .row = { .seq = listed.version.seq, .nonce = listed.version.nonce, .null_version = listed.version.null_version },
+                .key = listed.key,
+                .latest = !listed.has_version,
+                .row = { .seq = listed.version.seq,
+                         .nonce = listed.version.nonce,
+                         .null_version = listed.version.null_version,
+                         .foreign_id = listed.foreign_id },
             };
         }
     }
@@ -207,6 +211,7 @@ static void looked_up(struct job_act *act)
         *row = reply->row;
         row->etag = kept(act->run, row->etag);
         row->storage_class = kept(act->run, row->storage_class);
+        row->foreign_id = kept(act->run, row->foreign_id);
         row->owner = kept(act->run, row->owner);
     }
     job_act_end(act, ROW_DONE);

@@ -236,16 +236,22 @@ struct job_head job_rows_head(const struct job_rows *job, struct enc *samples)
 
 /* ---- lists ---- */
 
-enum entry_form { ENTRY_CURRENT, ENTRY_NULL, ENTRY_VERSION };
+enum entry_form { ENTRY_CURRENT, ENTRY_NULL, ENTRY_VERSION, ENTRY_FOREIGN };
 
 void job_entry_append(struct enc *piece, const struct job_entry *in)
 {
     enum entry_form form = !in->has_version ? ENTRY_CURRENT : in->version.null_version ? ENTRY_NULL : ENTRY_VERSION;
+    if (form == ENTRY_VERSION && in->foreign_id.len > 0) {
+        form = ENTRY_FOREIGN;
+    }
     enc_u8(piece, (uint8_t)form);
     enc_bytes(piece, in->key);
-    if (form == ENTRY_VERSION) {
+    if (form >= ENTRY_VERSION) {
         enc_uint(piece, in->version.seq);
         enc_u64(piece, in->version.nonce);
+    }
+    if (form == ENTRY_FOREIGN) {
+        enc_bytes(piece, in->foreign_id);
     }
 }
 
@@ -256,10 +262,14 @@ bool job_entry_next(struct dec *piece, struct job_entry *ret)
     }
     uint8_t form = dec_u8(piece);
     *ret = (struct job_entry){ .key = dec_bytes(piece), .has_version = form != ENTRY_CURRENT, .version.null_version = form == ENTRY_NULL };
-    if (form == ENTRY_VERSION) {
+    if (form >= ENTRY_VERSION) {
         ret->version.seq = dec_uint(piece);
         ret->version.nonce = dec_u64(piece);
     }
-    piece->failed = piece->failed || form > ENTRY_VERSION || ret->key.len == 0 || ret->key.len > KEY_BYTES_MAX;
+    if (form == ENTRY_FOREIGN) {
+        ret->foreign_id = dec_bytes(piece);
+        piece->failed = piece->failed || ret->foreign_id.len == 0 || ret->foreign_id.len > META_FOREIGN_ID_BYTES_MAX;
+    }
+    piece->failed = piece->failed || form > ENTRY_FOREIGN || ret->key.len == 0 || ret->key.len > KEY_BYTES_MAX;
     return !piece->failed;
 }

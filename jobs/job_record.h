@@ -192,6 +192,7 @@ struct job_entry { /* of a list */
     struct slice key;
     bool has_version;
     struct meta_version_ref version;
+    struct slice foreign_id; /* as in meta_row; from level 11 on */
 };
 void job_entry_append(struct enc *piece, const struct job_entry *in);
 bool job_entry_next(struct dec *piece, struct job_entry *ret); /* false: at the end, or piece->failed */

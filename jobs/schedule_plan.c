@@ -66,6 +66,10 @@ static void inventory_begin(struct job_round *round, const struct meta_documents
 {
     struct plan *plan = round->state;
     struct s3_inventory inventory;
+    if (meta_bucket_is_migrating(&reply->bucket)) { /* it would omit what has not arrived, so it stays due */
+        job_round_row_next(round);
+        return;
+    }
     arena_done(&plan->arena);
     arena_init(&plan->arena, ARENA_BYTES);
     if (s3_inventory_read(&plan->arena, reply->documents[0].value, reply->bucket.name, &inventory) != S3_ERROR_NONE ||

@@ -10,6 +10,7 @@ struct sums {
     uint64_t bytes;
     struct checksum md5, stored; /* kind NONE: there is nothing to compare it with */
     uint8_t etag[MD5_BYTES];
+    bool is_encrypted; /* decryption authenticates the bytes, and the ETag of a migrated object may only look like an MD5 */
 };
 
 static void bytes_take(struct job_act *act, struct slice bytes)
@@ -48,7 +49,8 @@ static void unpacked(struct job_act *act)
     struct sums *sums = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
     const struct meta_checksum *stored = &reply->body.checksum;
-    if (reply->row.etag.len == 2 * MD5_BYTES && hex_decode((const char *)reply->row.etag.data, reply->row.etag.len, sums->etag)) {
+    if (!sums->is_encrypted && reply->row.etag.len == 2 * MD5_BYTES &&
+        hex_decode((const char *)reply->row.etag.data, reply->row.etag.len, sums->etag)) {
         checksum_init(&sums->md5, CHECKSUM_MD5);
     }
     if (stored->algorithm != CHECKSUM_NONE && stored->algorithm < CHECKSUM_KIND_COUNT && stored->type == 0) {
@@ -59,6 +61,8 @@ static void unpacked(struct job_act *act)
 
 static void asked(struct job_act *act)
 {
+    struct sums *sums = act->state;
+    sums->is_encrypted = meta_is_envelope(act->call.op.object.body.user_metadata);
     job_key_unpack(act, unpacked);
 }
 

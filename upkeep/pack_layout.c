@@ -25,13 +25,14 @@ void pack_begin(struct pack *pack, unsigned k)
     enc_reset(&pack->entries);
 }
 
-bool pack_add(struct pack *pack, uint64_t seq, const struct meta_object_put *put)
+bool pack_add(struct pack *pack, uint64_t seq, const struct meta_command *command)
 {
+    const struct meta_object_put *put = &command->object_put;
     struct slice bytes = put->body.inline_bytes;
     uint32_t offset = pack->used;
     uint32_t left = pack->cell_bytes - offset % pack->cell_bytes;
     offset += bytes.len > left ? left : 0;
-    struct meta_command record = { .type = META_CMD_OBJECT_PUT, .object_put = *put };
+    struct meta_command record = { .type = META_CMD_OBJECT_PUT, .import = command->import, .object_put = *put };
     struct enc encoded = ENC_INIT;
     size_t entries_before = pack->entries.len;
     record.object_put.body.data_kind = META_DATA_NONE;
@@ -72,7 +73,7 @@ void pack_done(struct pack *pack)
 }
 
 static enum errc entry_read(struct dec *dec, struct slice bytes, struct arena *arena, struct meta_packed *ret_object,
-                            struct meta_object_put *ret_record)
+                            struct meta_command *ret_record)
 {
     struct meta_command record;
     *ret_object = (struct meta_packed){ .offset = dec_uint32(dec) };
@@ -86,13 +87,13 @@ static enum errc entry_read(struct dec *dec, struct slice bytes, struct arena *a
     if (rc != ERRC_OK || record.type != META_CMD_OBJECT_PUT) {
         return rc != ERRC_OK ? rc : ERRC_CORRUPT;
     }
-    *ret_record = record.object_put;
+    *ret_record = record;
     ret_object->key = record.object_put.key;
     ret_object->bytes = slice_of(bytes.data + ret_object->offset, ret_object->length);
     return ERRC_OK;
 }
 
-enum errc pack_read(struct slice bytes, struct arena *arena, struct meta_objects_pack *ret, struct meta_object_put *ret_records)
+enum errc pack_read(struct slice bytes, struct arena *arena, struct meta_objects_pack *ret, struct meta_command *ret_records)
 {
     *ret = (struct meta_objects_pack){ .count = 0 };
     if (bytes.len < END_BYTES) {
@@ -111,10 +112,10 @@ enum errc pack_read(struct slice bytes, struct arena *arena, struct meta_objects
     struct dec dec = dec_of(slice_of(bytes.data + end - entries, entries));
     enum errc rc = ERRC_OK;
     while (rc == ERRC_OK && dec_left(&dec) > 0) {
-        struct meta_object_put record;
+        struct meta_command record;
         rc = ret->count < PACKED_OBJECTS_MAX ? entry_read(&dec, bytes, arena, &objects[ret->count], &record) : ERRC_CORRUPT;
         if (rc == ERRC_OK) {
-            ret->bucket_id = record.bucket_id;
+            ret->bucket_id = record.object_put.bucket_id;
             if (ret_records != NULL) {
                 ret_records[ret->count] = record;
             }

@@ -29,8 +29,8 @@ struct pack {
 /* Of the extent of a class with so many data cells. */
 uint32_t pack_bytes(unsigned k);
 void pack_begin(struct pack *pack, unsigned k);
-/* put: with inline bytes, which are copied, and a key, which is borrowed. False, and nothing added: there is no room. */
-bool pack_add(struct pack *pack, uint64_t seq, const struct meta_object_put *put);
+/* An OBJECT_PUT with inline bytes, which are copied, and a key, which is borrowed. False, and nothing added: there is no room. */
+bool pack_add(struct pack *pack, uint64_t seq, const struct meta_command *command);
 /* The extent's bytes, until the next begin or done. */
 struct slice pack_finish(struct pack *pack);
 void pack_done(struct pack *pack);
@@ -38,6 +38,6 @@ void pack_done(struct pack *pack);
 /* What lies in a whole extent, as a command that takes it out again (but for the extent's id): the array in the arena, keys and
  * bytes borrowed from `bytes`. ret_records: NULL, or room for PACKED_OBJECTS_MAX, to be filled with what would make each of them
  * again, without its data. CORRUPT, LIMIT. */
-MUST_CHECK enum errc pack_read(struct slice bytes, struct arena *arena, struct meta_objects_pack *ret, struct meta_object_put *ret_records);
+MUST_CHECK enum errc pack_read(struct slice bytes, struct arena *arena, struct meta_objects_pack *ret, struct meta_command *ret_records);
 
 #endif

@@ -347,7 +347,7 @@ static bool pack_fill(struct packer *packer)
     for (uint32_t i = 0; i < page->count && !packer->pack.full; i++) {
         struct meta_command record;
         if (meta_command_decode(page->objects[i].record, &packer->page_arena, &record) == ERRC_OK) {
-            (void)pack_add(&packer->pack, page->objects[i].seq, &record.object_put); /* `full` says it */
+            (void)pack_add(&packer->pack, page->objects[i].seq, &record); /* `full` says it */
         }
     }
     unsigned percent = packer->config.fill_percent;

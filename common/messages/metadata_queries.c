@@ -126,29 +126,35 @@ static FIELDS(meta_list_entry,
     WHEN(meta_list_entry, is_prefix, false, false),
     PART(meta_list_entry, row, meta_row));
 
-static void list_probes_encode(struct enc *enc, const void *message)
+enum { LIST_TRUNCATED = 1, LIST_HAS_PROBES = 2 };
+
+static void list_flags_encode(struct enc *enc, const void *message)
 {
     const struct meta_list_reply *in = message;
-    if (meta_bucket_is_migrating(&in->bucket)) {
+    enc_u8(enc, (uint8_t)((in->truncated ? LIST_TRUNCATED : 0) | (in->probes.len > 0 ? LIST_HAS_PROBES : 0)));
+    if (in->probes.len > 0) {
         enc_bytes(enc, in->probes);
     }
 }
 
-static void list_probes_decode(struct dec *dec, void *message)
+static void list_flags_decode(struct dec *dec, void *message)
 {
     struct meta_list_reply *ret = message;
-    if (meta_bucket_is_migrating(&ret->bucket)) {
+    const unsigned flags = dec_u8(dec);
+    dec->failed = dec->failed || flags > (LIST_TRUNCATED | LIST_HAS_PROBES);
+    ret->truncated = (flags & LIST_TRUNCATED) != 0;
+    if ((flags & LIST_HAS_PROBES) != 0) {
         ret->probes = dec_bytes(dec);
+        dec->failed = dec->failed || ret->probes.len == 0;
     }
 }
 
-static const struct fields list_probes_fields = { .encode = list_probes_encode, .decode = list_probes_decode };
+static const struct fields list_flags_fields = { .encode = list_flags_encode, .decode = list_flags_decode };
 
 static FIELDS(list_begin,
     U8(meta_list_reply, outcome, 0, META_MIGRATING),
     PART(meta_list_reply, bucket, meta_bucket),
-    SAME(list_probes),
-    BOOL(meta_list_reply, truncated));
+    SAME(list_flags));
 static FIELDS(meta_list_reply,
     SAME(list_begin),
     ARRAY(meta_list_reply, count, entries, REPLY_ROWS_MAX, meta_list_entry));

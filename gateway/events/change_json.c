@@ -32,7 +32,8 @@ json_t *change_json_version(const struct meta_change *change, const struct block
     if (!change->versioned) {
         return NULL;
     }
-    version_id_encode(cipher, change->version_seq, change->version_nonce, change->null_version, text);
+    const struct meta_version_id id = { change->version_seq, change->version_nonce, change->null_version, change->foreign_id };
+    version_id_format(cipher, &id, text);
     return json_string(text);
 }
 

@@ -70,6 +70,9 @@ uint64_t event_mask_of_reads(void)
 
 const struct event_name *event_of_change(const struct meta_change *change, uint64_t *ret_mask)
 {
+    if (change->cause == META_CAUSE_MIGRATION) {
+        return NULL;
+    }
     enum by by = change->cause == META_CAUSE_RULE ? BY_RULE : BY_OTHERS;
     for (size_t i = 0; i < EVENT_COUNT; i++) {
         if ((events[i].whats & (1u << change->what)) != 0 && (events[i].by == BY_ANY || events[i].by == by)) {

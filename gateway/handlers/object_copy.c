@@ -9,6 +9,7 @@
  * Extents are shared where they are in the copy's code, and both or neither are sealed, in whatever modes. The ETag of a single-part
  * source is its MD5 and carries over; any other source is read once, to know it, unless the copy has an opaque ETag.
  */
+#include "gateway/keys/version_etag.h"
 #include "gateway/request/access/quota_check.h"
 #include "gateway/request/object/copy_source.h"
 #include "gateway/request/object/expiration_header.h"
@@ -162,13 +163,13 @@ static void copy_fits(struct request *r)
         copy_source_rewrite(r, &state->source, kind, &state->upload, NULL, 0, copy_hashed);
         return;
     }
-    bool is_md5 = s3_etag_is_md5(reply->row.etag), hides = sse_hides_md5(state->upload.seal.wrap.mode);
+    bool is_md5 = version_etag_is_md5(&reply->row, state->source.seal.wrap.mode), hides = sse_hides_md5(state->upload.seal.wrap.mode);
     if (stored.kind != kind || stored.type != CHECKSUM_FULL_OBJECT || !(is_md5 || hides || request_wants_opaque_etag(r))) {
         copy_source_hash(r, &state->source, kind, copy_hashed);
         return;
     }
     uint8_t etag[MD5_BYTES];
-    if (hides || !s3_etag_single_parse(reply->row.etag, etag)) { /* or of parts */
+    if (hides || (!is_md5 && s3_etag_is_md5(reply->row.etag)) || !s3_etag_single_parse(reply->row.etag, etag)) { /* or of parts */
         request_opaque_etag(r, etag);
     }
     s3_etag_single(etag, state->etag);

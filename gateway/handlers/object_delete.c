@@ -81,8 +81,8 @@ static void delete_decided(struct request *r)
     if (state->has_version) {
         (void)request_header(r, "x-amz-version-id", state->version_text); /* it decoded: plain text */
     } else if (result->outcome == META_OK && result->made_marker) {
-        request_header_version(r, "x-amz-version-id", &(struct meta_row){ .seq = result->seq, .nonce = result->nonce,
-                                                                          .null_version = result->null_version });
+        const struct meta_row row = meta_result_row(result);
+        request_header_version(r, "x-amz-version-id", &row);
     }
     request_reply_empty(r, 204);
 }

@@ -98,7 +98,7 @@ static void entry_decided(struct request *r, const struct delete_slot *slot, con
     if (wanted->version_id.len > 0) {
         ret->marker_version_id = wanted->version_id;
     } else {
-        struct meta_row row = { .seq = result->seq, .nonce = result->nonce, .null_version = result->null_version };
+        const struct meta_row row = meta_result_row(result);
         ret->marker_version_id = request_version_text(r, &row);
     }
 }

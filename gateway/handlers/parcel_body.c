@@ -4,6 +4,7 @@
 #include "common/base/crc32c.h"
 #include "common/messages/node_messages.h"
 #include "gateway/request/object/object_upload.h"
+#include "gateway/request/object/replica_request.h"
 #include "gateway/s3/s3_multipart.h"
 
 #define BODY_BYTES_MAX (S3_PUT_BYTES_MAX + (256u << 20)) /* with the label, tags, and units that pieces begin or end in */
@@ -182,7 +183,7 @@ static void last_finish(struct request *r, struct parcel_body *body)
 {
     struct enc footer = ENC_INIT;
     if (can_be_salvaged(&body->label)) {
-        meta_command_encode(&footer, body->record);
+        replica_request_footer(r, body->record, &footer);
     }
     request_hold(r);
     object_writer_finish(body->writers[body->at - 1], footer.len <= SHARD_FOOTER_BYTES_MAX ? enc_slice(&footer) : SLICE_EMPTY, last_written);

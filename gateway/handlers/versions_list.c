@@ -26,7 +26,11 @@ static struct slice place_marker(struct request *r, const struct meta_list_entry
         return SLICE_EMPTY;
     }
     char *text = request_zalloc(r, VERSION_ID_TEXT_BYTES);
-    version_id_encode(request_cipher(r), meta_row_public_seq(&entry->row), entry->row.nonce, !versioned, text);
+    if (entry->row.is_imported) { /* its id says nothing about its place */
+        version_id_encode(request_cipher(r), entry->row.seq, 0, !versioned, text);
+    } else {
+        version_id_encode(request_cipher(r), meta_row_public_seq(&entry->row), entry->row.nonce, !versioned, text);
+    }
     return slice_str(text);
 }
 
@@ -102,7 +106,41 @@ static void versions_null_found(struct request *r)
     versions_ask(r);
 }
 
-/* version-id-marker: InvalidArgument without key-marker, empty, or not one of ours. */
+static void foreign_marker_found(struct request *r)
+{
+    const struct versions_state *state = r->state;
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    if (r->calls->op.object.outcome == META_NO_VERSION) {
+        (void)s3_fail_argument(&r->err, "Invalid version id specified", "version-id-marker", state->params.id_marker);
+        request_fail(r);
+        return;
+    }
+    versions_ask(r);
+}
+
+/* In a bucket that was never migrated, another store's id is a valid marker only if a replica has it. */
+static void foreign_marker_check(struct request *r)
+{
+    const struct versions_state *state = r->state;
+    struct meta_version_ref own;
+    const bool was_migrated = (r->bucket.documents & (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))) != 0;
+    if (!state->params.has_id_marker || was_migrated || version_id_decode(request_cipher(r), state->params.id_marker, &own) == ERRC_OK) {
+        versions_ask(r);
+        return;
+    }
+    const struct meta_query query = {
+        .type = META_QRY_OBJECT,
+        .bucket_id = r->bucket.id,
+        .key = state->params.marker,
+        .has_version = true,
+        .version = { .seq = state->marker_seq, .nonce = state->marker_nonce },
+    };
+    (void)request_query(r, &query, foreign_marker_found); /* found again as r->calls */
+}
+
+/* version-id-marker: InvalidArgument without key-marker, empty, or malformed. */
 static enum s3_error id_marker_read(struct request *r, struct versions_state *state, bool *ret_is_null)
 {
     const struct s3_list_params *params = &state->params;
@@ -114,7 +152,7 @@ static enum s3_error id_marker_read(struct request *r, struct versions_state *st
     if (params->id_marker.len == 0) {
         return s3_fail_argument(&r->err, "A version-id marker cannot be empty.", "version-id-marker", params->id_marker);
     }
-    if (version_id_decode(request_cipher(r), params->id_marker, &version) != ERRC_OK) { /* told first: S3-SURFACE B25 */
+    if (version_id_find(request_cipher(r), params->id_marker, &version) != ERRC_OK) { /* told first: S3-SURFACE B25 */
         return s3_fail_argument(&r->err, "Invalid version id specified", "version-id-marker", params->id_marker);
     }
     if (params->marker.len == 0) {
@@ -142,7 +180,7 @@ void versions_list(struct request *r)
                        ? (struct listing_start){ .marker = params->marker }
                        : listing_start_after(&r->scratch, params->marker, params->prefix, params->delimiter);
     if (!is_null) {
-        versions_ask(r);
+        foreign_marker_check(r);
         return;
     }
     struct meta_query query = {

@@ -103,6 +103,8 @@ static struct read_event *event_create(const struct request *r, struct meta_chan
     change.null_version = row->null_version;
     change.version_seq = meta_row_public_seq(row);
     change.version_nonce = row->nonce;
+    change.has_foreign_id = row->foreign_id.len > 0;
+    change.foreign_id = row->foreign_id;
     change.size = row->size;
     change.etag = row->etag;
     change.principal = principal_short_text(r->auth.principal);
@@ -110,7 +112,8 @@ static struct read_event *event_create(const struct request *r, struct meta_chan
     change.request_id = slice_str(r->id);
     change.host_id = slice_str(r->host_id);
 
-    struct slice *const texts[] = { &change.key, &change.etag, &change.principal, &change.address, &change.request_id, &change.host_id };
+    struct slice *const texts[] = { &change.key,        &change.etag,    &change.principal, &change.address,
+                                    &change.request_id, &change.host_id, &change.foreign_id };
     size_t bytes = 0;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         bytes += texts[i]->len;

@@ -59,7 +59,7 @@ static void tags_ask(struct request *r)
         upload_target_ask(r, query.upload_id, upload_asked);
         return;
     }
-    query.has_version = version != NULL && version_id_decode(request_cipher(r), version->value, &query.version) == ERRC_OK;
+    query.has_version = version != NULL && version_id_find(request_cipher(r), version->value, &query.version) == ERRC_OK;
     (void)request_query(r, &query, object_asked); /* found again as r->calls */
 }
 

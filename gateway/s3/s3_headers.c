@@ -188,7 +188,7 @@ static enum s3_error copy_source_bad(struct s3_error_info *err, struct slice val
                             "x-amz-copy-source", value);
 }
 
-/* Splits "?versionId=..." off. The '?' of a key is encoded, so the first one ends the path. */
+/* Splits "?versionId=..." off. The '?' of a key is encoded, so the first one ends the path. SDKs do not encode a '+' in the id. */
 static bool copy_source_version(const struct s3_request *request, struct slice *path, struct slice *ret_version)
 {
     const uint8_t *question = memchr(path->data, '?', path->len);
@@ -202,8 +202,7 @@ static bool copy_source_version(const struct s3_request *request, struct slice *
     if (!slice_starts(query, slice_str("versionId=")) || memchr(query.data, '&', query.len) != NULL) {
         return false;
     }
-    return s3_uri_decode_arena(request->arena, slice_skip(query, 10), true, ret_version) == ERRC_OK &&
-           ret_version->len > 0;
+    return s3_uri_decode_arena(request->arena, slice_skip(query, 10), false, ret_version) == ERRC_OK && ret_version->len > 0;
 }
 
 struct slice s3_copy_source_bare(struct slice path)

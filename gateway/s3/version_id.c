@@ -89,16 +89,17 @@ static bool is_foreign(struct slice text)
     return true;
 }
 
-/* Random text in a variant of base64, such as the longer ids in AWS's documentation. */
+/* Random text in a variant of base64, such as Ceph's 31 characters and the longer ids in AWS's documentation. */
 static bool is_token(struct slice text)
 {
+    const char *symbols = text.len == TOKEN_BYTES_MIN ? "._-" : "._+/=";
     bool has_lower = false, has_upper = false;
     if (text.len < TOKEN_BYTES_MIN || text.len > META_FOREIGN_ID_BYTES_MAX) {
         return false;
     }
     for (size_t i = 0; i < text.len; i++) {
         const uint8_t c = text.data[i];
-        if (!is_alnum(c) && (c == '\0' || strchr("._-+/=", c) == NULL)) {
+        if (!is_alnum(c) && (c == '\0' || strchr(symbols, c) == NULL)) {
             return false;
         }
         has_lower = has_lower || (c >= 'a' && c <= 'z');

@@ -117,7 +117,7 @@ void inventory_row_fill(struct inventory_row *row, const struct inventory_source
     values[INVENTORY_IS_MARKER] = number_of(entry->row.delete_marker);
     values[INVENTORY_MODIFIED] = number_of(entry->row.mtime_ms / 1000 * 1000); /* as a listing has it */
     if (has(source, INVENTORY_VERSION) && !entry->row.null_version) {
-        version_id_encode(source->cipher, meta_row_public_seq(&entry->row), entry->row.nonce, false, row->version);
+        version_id_of_row(source->cipher, &entry->row, row->version);
         values[INVENTORY_VERSION] = word_of(row->version);
     }
     if (!entry->row.delete_marker) {

@@ -27,16 +27,47 @@ bool migration_trace_decode(struct slice value, uint8_t *ret_trace)
     return *ret_trace != 0;
 }
 
+/* An iterator for each, bounded by the bucket, so that no seek walks over the deleted rows of others. */
+static const enum key_table viewed_tables[MIGRATION_VIEW_COUNT] = { TABLE_CURRENT, TABLE_TRACE, TABLE_ALIAS, TABLE_DOCUMENT };
+
+void migration_view_open(struct migration_rows *rows)
+{
+    for (unsigned i = 0; i < MIGRATION_VIEW_COUNT; i++) {
+        struct key first, end;
+        key_table_u64(&first, viewed_tables[i], rows->bucket->id);
+        key_table_u64(&end, viewed_tables[i], rows->bucket->id + 1);
+        rows->views[i] = rows->kv->vt->iterate(rows->kv, key_slice(&first), key_slice(&end));
+    }
+}
+
+void migration_view_close(struct migration_rows *rows)
+{
+    for (unsigned i = 0; i < MIGRATION_VIEW_COUNT; i++) {
+        rows->kv->vt->iterator_destroy(rows->views[i]);
+        rows->views[i] = NULL;
+    }
+}
+
+static struct kv_iterator *view_seek(const struct migration_rows *rows, const struct key *key)
+{
+    unsigned i = 0;
+    while (i + 1 < MIGRATION_VIEW_COUNT && viewed_tables[i] != key->bytes[0]) {
+        i++;
+    }
+    rows->kv->vt->iterator_seek(rows->views[i], key_slice(key));
+    return rows->views[i];
+}
+
 static enum errc view_get(const struct migration_rows *rows, const struct key *key, bool *ret_found)
 {
     const struct kv_vt *vt = rows->kv->vt;
-    vt->iterator_seek(rows->view, key_slice(key));
-    if (!vt->iterator_valid(rows->view)) {
-        return vt->iterator_error(rows->view, rows->e);
+    struct kv_iterator *view = view_seek(rows, key);
+    if (!vt->iterator_valid(view)) {
+        return vt->iterator_error(view, rows->e);
     }
-    *ret_found = slice_equal(vt->iterator_key(rows->view), key_slice(key));
+    *ret_found = slice_equal(vt->iterator_key(view), key_slice(key));
     if (*ret_found) {
-        const struct slice value = vt->iterator_value(rows->view);
+        const struct slice value = vt->iterator_value(view);
         enc_raw(rows->value, value.data, value.len);
     }
     return ERRC_OK;
@@ -46,7 +77,7 @@ static enum errc row_get(const struct migration_rows *rows, const struct key *ke
 {
     *ret_found = false;
     enc_reset(rows->value);
-    if (rows->view != NULL) {
+    if (rows->views[0] != NULL) {
         return view_get(rows, key, ret_found);
     }
     const enum errc rc = rows->kv->vt->get(rows->kv, key_slice(key), rows->cached_only, rows->value, rows->e);
@@ -157,10 +188,10 @@ static enum errc prefix_probe(const struct migration_rows *rows, struct slice pr
         struct key first;
         key_table_u64(&first, tables[i], rows->bucket->id);
         key_escaped(&first, prefix);
-        vt->iterator_seek(rows->view, key_slice(&first));
-        if (!vt->iterator_valid(rows->view)) {
-            rc = vt->iterator_error(rows->view, rows->e);
-        } else if (slice_starts(vt->iterator_key(rows->view), key_slice(&first))) {
+        struct kv_iterator *view = view_seek(rows, &first);
+        if (!vt->iterator_valid(view)) {
+            rc = vt->iterator_error(view, rows->e);
+        } else if (slice_starts(vt->iterator_key(view), key_slice(&first))) {
             *ret_state = META_PROBE_FINAL;
         }
     }

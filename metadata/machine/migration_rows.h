@@ -6,14 +6,20 @@
 
 #include "metadata/machine/machine_state.h"
 
+#define MIGRATION_VIEW_COUNT 4
+
 struct migration_rows {
     const struct meta_bucket *bucket;
     struct kv *kv;
-    struct kv_iterator *view; /* if set, rows are read through it, at the state that it was opened at */
+    struct kv_iterator *views[MIGRATION_VIEW_COUNT]; /* all NULL without a view */
     bool cached_only;
     struct enc *value; /* overwritten by every call */
     struct error *e;
 };
+
+/* Rows are then read as they are now. The caller holds the view lock. */
+void migration_view_open(struct migration_rows *rows);
+void migration_view_close(struct migration_rows *rows);
 
 /* The name of a version in its trace. */
 struct meta_version_ref migration_ref_of(const struct meta_row *row);

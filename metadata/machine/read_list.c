@@ -18,7 +18,7 @@ struct list_walk {
     struct enc entries;
     struct kv_iterator *current;
     struct kv_iterator *older;  /* versions only */
-    struct migration_rows migration; /* has a view if the bucket is migrating */
+    struct migration_rows migration; /* all zero unless the bucket is migrating */
     uint8_t key_bytes[KEY_BYTES_MAX];
     struct slice key;           /* of the entry that `current` stands at */
 };
@@ -149,7 +149,7 @@ static enum errc current_read(struct list_walk *w, struct current_record *ret_cu
     if (rc != ERRC_OK) {
         return record_error(w->r->e, rc, "a current version");
     }
-    return w->migration.view != NULL ? migration_is_final(&w->migration, w->key, &ret_current->row, ret_final) : ERRC_OK;
+    return w->migration.bucket != NULL ? migration_is_final(&w->migration, w->key, &ret_current->row, ret_final) : ERRC_OK;
 }
 
 /* One entry of CURRENT; *ret_go is false at the end of the page. */
@@ -268,16 +268,6 @@ static enum errc walk(struct list_walk *w)
     return rc;
 }
 
-static void migration_view_open(struct list_walk *w)
-{
-    struct key first, end;
-    struct reader *r = w->r;
-    key_table_u64(&first, TABLE_CURRENT, w->reply.bucket.id);
-    key_table_u64(&end, TABLE_TRACE, w->reply.bucket.id + 1);
-    w->migration = (struct migration_rows){ .bucket = &w->reply.bucket, .kv = r->kv, .value = &r->value, .e = r->e };
-    w->migration.view = r->kv->vt->iterate(r->kv, key_slice(&first), key_slice(&end));
-}
-
 static enum errc probes_answer(struct list_walk *w)
 {
     struct meta_probe probe;
@@ -326,7 +316,8 @@ static void open_iterators(struct list_walk *w, bool versions)
     w->current = open_walk(w, TABLE_CURRENT);
     w->older = versions ? open_walk(w, TABLE_NONCURRENT) : NULL;
     if (is_migrating) {
-        migration_view_open(w);
+        w->migration = (struct migration_rows){ .bucket = &w->reply.bucket, .kv = w->r->kv, .value = &w->r->value, .e = w->r->e };
+        migration_view_open(&w->migration);
     }
     if (!w->r->locked) {
         machine_view_unlock(w->r->m);
@@ -378,9 +369,9 @@ static enum errc list(struct reader *r, bool versions)
     }
     w.limit = r->query->limit < LIST_ROWS_MAX ? r->query->limit : LIST_ROWS_MAX;
     open_iterators(&w, versions);
-    if (w.migration.view != NULL) {
+    if (w.migration.bucket != NULL) {
         rc = migrating_walk(&w);
-        r->kv->vt->iterator_destroy(w.migration.view);
+        migration_view_close(&w.migration);
     } else {
         rc = walk(&w);
     }

@@ -23,7 +23,11 @@ static struct replica_manifest manifest_of(const struct lane *lane)
         .origin = row->replication.alias != 0 ? row->replication.origin : shop->origin + lane->errand->bucket_id, .etag = row->etag,
         .owner = is_mirror ? row->owner : SLICE_EMPTY, .attributes = version->attributes,
         .seals_tags = is_mirror && lane->had_sealed_tags };
-    version_id_encode(shop->cipher, meta_row_public_seq(row), row->nonce, false, manifest.id);
+    version_id_format(shop->cipher, &(struct meta_version_id){ meta_row_public_seq(row), row->nonce, false, row->foreign_id }, manifest.id);
+    if (row->is_imported) {
+        manifest.is_imported = true;
+        manifest.origin = meta_row_place(row);
+    }
     if (!is_mirror) {
         manifest.attributes.acl = SLICE_EMPTY;
         manifest.attributes.stamps[META_STAMP_ACL] = 0;
@@ -142,7 +146,8 @@ enum reason cairn_partner_delete(struct lane *lane, const struct item *item)
     version_id_encode(lane->partner->shop->cipher, item->version.null_version ? 1 : item->version.seq, item->version.nonce, false,
                       manifest.id);
     lane_call_init(lane, &call, "DELETE");
-    s3_call_param(&call, "versionId", slice_str(manifest.is_mirror && item->was_null ? "null" : manifest.id));
+    const char *id = item->foreign_id[0] != '\0' ? item->foreign_id : manifest.id;
+    s3_call_param(&call, "versionId", slice_str(manifest.is_mirror && item->was_null ? "null" : id));
     if (manifest.is_mirror) { /* what the first site has let go, the second one does not keep */
         s3_call_header(&call, "x-amz-bypass-governance-retention", slice_str("true"));
     }

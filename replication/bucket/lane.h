@@ -44,6 +44,7 @@ struct errand {
 /* One version that is to be looked at. */
 struct item {
     struct meta_version_ref version;
+    char foreign_id[META_FOREIGN_ID_BYTES_MAX + 1]; /* of a delete: the id as text, unless `version` gives that */
     uint64_t size;
     bool is_delete;                 /* it is gone here */
     bool was_null, was_marker;      /* of others than deletes the lane finds out the second one */

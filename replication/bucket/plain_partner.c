@@ -140,12 +140,12 @@ static void version_call_init(const struct lane *lane, struct s3_call *call, con
 
 /* The copies of a version one by one, from *at on: a crash may have left several. *ret NULL: there is no more.
  * etag: what tells one that names no original; may be empty. */
-static enum reason far_find(struct lane *lane, const struct meta_version_ref *version, uint64_t size, struct slice etag, size_t *at,
+static enum reason far_find(struct lane *lane, const struct meta_version_id *version, uint64_t size, struct slice etag, size_t *at,
                             struct far_version **ret)
 {
     char source[VERSION_ID_TEXT_BYTES];
     enum reason reason = far_list(lane);
-    version_id_encode(lane->partner->shop->cipher, version->seq, version->nonce, false, source);
+    version_id_format(lane->partner->shop->cipher, version, source);
     for (*ret = NULL; reason == REASON_NONE && *ret == NULL && *at < lane->far->count; ++*at) {
         struct far_version *far = &lane->far->all[*at];
         struct s3_call call;
@@ -175,9 +175,16 @@ static bool retention_text(const struct lane *lane, char ret_until[S3_TIME_ISO_B
     return attributes->lock_mode != META_LOCK_NONE && until_ms > wall_ms + lane->partner->config.link.timeout_ms;
 }
 
+/* Also a null version is named by an id. */
+static struct meta_version_id source_id(const struct meta_row *row)
+{
+    return (struct meta_version_id){ .seq = meta_row_public_seq(row), .nonce = row->nonce, .foreign_id = row->foreign_id };
+}
+
 static bool has_room(const struct lane *lane)
 {
-    return lane_version(lane)->body.user_metadata.len + sizeof(SOURCE_HEADER) + VERSION_ID_DIGITS + 1 <= METADATA_BYTES_MAX;
+    const size_t foreign_bytes = lane_version(lane)->row.foreign_id.len, id_bytes = foreign_bytes > 0 ? foreign_bytes : VERSION_ID_DIGITS;
+    return lane_version(lane)->body.user_metadata.len + sizeof(SOURCE_HEADER) + id_bytes < METADATA_BYTES_MAX;
 }
 
 static void head_write(struct lane *lane, struct s3_call *call)
@@ -191,7 +198,8 @@ static void head_write(struct lane *lane, struct s3_call *call)
             call->headers[i] = call->headers[--call->header_count % S3_CALL_HEADERS_MAX];
         }
     }
-    version_id_encode(lane->partner->shop->cipher, meta_row_public_seq(&version->row), version->row.nonce, false, source);
+    const struct meta_version_id id = source_id(&version->row);
+    version_id_format(lane->partner->shop->cipher, &id, source);
     if (has_room(lane)) {
         s3_call_header(call, SOURCE_HEADER, slice_str(source));
     }
@@ -350,7 +358,7 @@ static enum reason marker_send(struct lane *lane, struct sending *sending)
 enum reason plain_partner_send(struct lane *lane, struct sending *sending)
 {
     const struct meta_row *row = &lane_version(lane)->row;
-    const struct meta_version_ref version = { .seq = meta_row_public_seq(row), .nonce = row->nonce };
+    const struct meta_version_id version = source_id(row);
     struct transfer transfer = { .head = head_write, .rule = sending->rule };
     enum reason reason = leading_slash_check(lane);
     struct far_version *far = NULL;
@@ -379,6 +387,7 @@ enum reason plain_partner_send(struct lane *lane, struct sending *sending)
 
 enum reason plain_partner_delete(struct lane *lane, const struct item *item)
 {
+    const struct meta_version_id version = { item->version.seq, item->version.nonce, false, slice_str(item->foreign_id) };
     struct far_version *far = NULL;
     plain_partner_forget(lane);
     enum reason reason = leading_slash_check(lane);
@@ -391,7 +400,7 @@ enum reason plain_partner_delete(struct lane *lane, const struct item *item)
         reason = reason == REASON_NONE && !lane_version(lane)->row.delete_marker ? delete_send(lane, lane->far->top_marker) : reason;
     }
     for (size_t at = 0; reason == REASON_NONE && !item->was_marker && at < lane->far->count;) {
-        reason = far_find(lane, &item->version, item->size, SLICE_EMPTY, &at, &far);
+        reason = far_find(lane, &version, item->size, SLICE_EMPTY, &at, &far);
         reason = reason == REASON_NONE && far != NULL ? delete_send(lane, far->id) : reason;
     }
     plain_partner_forget(lane);

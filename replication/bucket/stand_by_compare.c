@@ -50,7 +50,7 @@ static enum reason page_compare(struct listing *listing, struct arena *arena, co
         const struct slice id = s3_xml_child_text(node, "VersionId");
         struct slice key;
         if (s3_uri_decode_arena(arena, s3_xml_child_text(node, "Key"), true, &key) != ERRC_OK || key.len == 0 || key.len > KEY_BYTES_MAX ||
-            version_id_decode(listing->lane->partner->shop->cipher, id, &deletion.version) != ERRC_OK) {
+            version_id_find(listing->lane->partner->shop->cipher, id, &deletion.version) != ERRC_OK) {
             return lane_fail(listing->lane, REASON_BUSY, "its list of versions has an invalid key or version id");
         }
         if (!is_first && !slice_equal(key, slice_of(comparison->last, comparison->last_len))) {
@@ -60,6 +60,7 @@ static enum reason page_compare(struct listing *listing, struct arena *arena, co
         comparison->last_len = key.len;
         memcpy(comparison->last, key.data, key.len);
         (void)snprintf(listing->last_id, sizeof(listing->last_id), "%.*s", (int)id.len, (const char *)id.data);
+        memcpy(deletion.foreign_id, listing->last_id, sizeof(deletion.foreign_id));
         deletion.was_null = deletion.version.null_version;
         reason = version_compare(listing, key, &deletion);
     }

@@ -9,6 +9,7 @@
 #include "common/base/base64.h"
 #include "common/base/checksum.h"
 #include "common/io/log.h"
+#include "gateway/keys/version_etag.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_headers.h"
 #include "remote/http/backoff.h"
@@ -48,6 +49,9 @@ static bool sum_goes(const struct run *run, uint8_t algorithm)
 {
     struct slice etag = lane_version(run->lane)->row.etag;
     bool has_md5 = etag.len >= 2 * MD5_BYTES && !slice_equal_str(slice_of(etag.data + MD5_BYTES, MD5_BYTES), "0000000000000000");
+    if (s3_etag_is_md5(etag)) {
+        has_md5 = version_etag_is_md5(&lane_version(run->lane)->row, run->key->wrap.mode);
+    }
     return algorithm != CHECKSUM_NONE && (run->lane->errand->is_cairn || (!has_md5 && algorithm <= CHECKSUM_SHA256));
 }
 
@@ -166,7 +170,8 @@ static enum reason whole_send(struct run *run)
     lane_call_init(run->lane, &call, "PUT");
     call.result_header = run->key->stays_sealed ? "x-amz-request-id" : "ETag"; /* the answer to a parcel has no ETag */
     head_write(run, &call);
-    if (!run->key->stays_sealed && s3_etag_single_parse(version->row.etag, md5)) {
+    if (!run->key->stays_sealed && version_etag_is_md5(&version->row, run->key->wrap.mode) &&
+        s3_etag_single_parse(version->row.etag, md5)) {
         md5_header(&call, md5);
     }
     if (!run->key->stays_sealed && sum_goes(run, version->body.checksum.algorithm) && version->body.checksum.type == 0) {

@@ -301,10 +301,15 @@ static void change_add(struct run *run, const struct meta_change *change, uint64
 {
     struct work *work = &run->work;
     struct batch *batch = NULL;
-    const struct item item = { .version = { .seq = change->version_seq, .nonce = change->version_nonce }, .size = change->size,
-                               .is_delete = change->what == META_CHANGE_DELETE, .was_null = change->null_version,
-                               .was_marker = change->delete_marker,
-                               .is_new = change->what <= META_CHANGE_COMPLETE || change->what == META_CHANGE_MARKER };
+    struct item item = { .version = { .seq = change->version_seq, .nonce = change->version_nonce },
+                         .size = change->size,
+                         .is_delete = change->what == META_CHANGE_DELETE,
+                         .was_null = change->null_version,
+                         .was_marker = change->delete_marker,
+                         .is_new = change->what <= META_CHANGE_COMPLETE || change->what == META_CHANGE_MARKER };
+    if (change->foreign_id.len > 0) {
+        memcpy(item.foreign_id, change->foreign_id.data, change->foreign_id.len);
+    }
     for (size_t i = 0; batch == NULL && i < work->count; i++) {
         batch = slice_equal(work->batches[i].key, change->key) ? &work->batches[i] : NULL;
     }

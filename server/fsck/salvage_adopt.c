@@ -202,7 +202,8 @@ static enum errc old_version_keep(struct adoption *adoption, const struct meta_o
     } else if (adoption->bucket.record.versioning == META_VERSIONING_UNSET) {
         put->conditions.if_none_match = slice_str("*");
     }
-    bool is_replaced = exists && old->row.mtime_ms <= put->row.mtime_ms;
+    const bool is_same_kind = old->row.is_imported == adoption->command->import.given; /* imports are below all other versions */
+    bool is_replaced = exists && (is_same_kind ? old->row.mtime_ms <= put->row.mtime_ms : old->row.is_imported);
     if (!is_replaced || (old->extent_count > 0 && salvage_extent_is_freed(adoption->walk, &old->extents[0].extent))) {
         return ERRC_OK;
     }
@@ -242,7 +243,9 @@ static enum errc key_adopt(struct adoption *adoption, uint8_t *ret_outcome)
 {
     uint8_t versioning = adoption->bucket.record.versioning;
     *ret_outcome = META_OK;
-    enum errc rc = versioning != META_VERSIONING_ENABLED ? null_version_keep(adoption, ret_outcome) : ERRC_OK;
+    const struct meta_import *import = &adoption->command->import;
+    const bool is_null = import->given ? import->id.null_version : versioning != META_VERSIONING_ENABLED;
+    enum errc rc = is_null ? null_version_keep(adoption, ret_outcome) : ERRC_OK;
     if (rc != ERRC_OK || *ret_outcome != META_OK) {
         return rc;
     }

@@ -87,7 +87,7 @@ static enum errc pack_bytes_get(struct salvage_walk *walk, size_t extent, struct
 }
 
 static enum errc pack_get(struct salvage_walk *walk, size_t extent, struct arena *arena, struct meta_objects_pack *ret_pack,
-                          struct meta_object_put **ret_records)
+                          struct meta_command **ret_records)
 {
     struct slice bytes;
     *ret_records = arena_zalloc(arena, PACKED_OBJECTS_MAX * sizeof(**ret_records));
@@ -143,7 +143,7 @@ enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent)
     struct salvage_extent *found = &walk->extents[extent];
     const struct meta_bucket bucket = { .class_k = found->extent.code.k, .class_m = found->extent.code.m }; /* it is only read */
     struct meta_objects_pack pack;
-    struct meta_object_put *records;
+    struct meta_command *records;
     struct arena arena;
     if (found->session < walk->salvaged) {
         return ERRC_OK;
@@ -156,7 +156,7 @@ enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent)
         return ERRC_OK;
     }
     for (uint32_t i = 0; rc == ERRC_OK && i < pack.count; i++) {
-        const struct meta_row *row = &records[i].row;
+        const struct meta_row *row = &records[i].object_put.row;
         const struct salvage_object object = { .first = extent, .count = 1, .record = i, .mtime_ms = row->mtime_ms,
                                                .seq = pack.objects[i].seq };
         rc = salvage_stopped(walk) ? error_set(walk->e, ERRC_CANCELED, "the server is stopping")
@@ -169,12 +169,12 @@ enum errc salvage_pack_look(struct salvage_walk *walk, size_t extent)
 enum errc salvage_pack_adopt(struct salvage_walk *walk, const struct salvage_object *object)
 {
     struct meta_objects_pack pack;
-    struct meta_object_put *records;
+    struct meta_command *records;
     struct arena arena;
     arena_init(&arena, PACK_ARENA_BYTES);
     enum errc rc = pack_get(walk, object->first, &arena, &pack, &records);
     if (rc == ERRC_OK) {
-        struct meta_command command = { .object_put = records[object->record] };
+        struct meta_command command = records[object->record];
         command.object_put.body.data_kind = META_DATA_INLINE;
         command.object_put.body.inline_bytes = pack.objects[object->record].bytes;
         rc = salvage_adopt(walk, &command, object->seq);

@@ -797,6 +797,19 @@ static void journal_reads_draw(struct meta_journal_reads *to)
     to->bucket_id = number();
 }
 
+static void migration_put_draw(struct meta_migration_put *to)
+{
+    struct slice *keys = array(&to->key_count, sizeof(*keys));
+    for (uint32_t i = 0; i < to->key_count; i++) {
+        keys[i] = some_text(KEY_BYTES_MAX);
+    }
+    to->keys = keys;
+    to->bucket_id = number();
+    to->step = small(META_MIGRATION_OPEN, META_MIGRATION_FINISH);
+    to->detail = some_text(64);
+    to->if_revision = some_text(64);
+}
+
 static void journal_trim_draw(struct meta_journal_trim *to)
 {
     to->bucket_id = number();

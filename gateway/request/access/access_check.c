@@ -203,7 +203,7 @@ static void object_ask(struct request *r, struct access_check *check)
         return;
     }
     query.has_version = check->version_id.len > 0;
-    if (query.has_version && version_id_decode(request_cipher(r), check->version_id, &query.version) != ERRC_OK) {
+    if (query.has_version && version_id_find(request_cipher(r), check->version_id, &query.version) != ERRC_OK) {
         check->has_object = true; /* no such version: the handler says so */
         check_decide(r);
         return;

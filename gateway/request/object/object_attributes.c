@@ -202,8 +202,7 @@ static void attributes_decided(struct request *r)
     }
     const struct meta_result *result = &call->op.result;
     if (result->outcome == META_NO_KEY && result->delete_marker) {
-        struct meta_row marker = { .seq = result->seq, .nonce = result->nonce, .null_version = result->null_version,
-                                   .mtime_ms = result->mtime_ms };
+        const struct meta_row marker = meta_result_row(result);
         object_marker_refuse(r, &marker);
         return;
     }

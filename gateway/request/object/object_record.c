@@ -292,8 +292,8 @@ void object_version_header_new(struct request *r, const struct meta_result *resu
 void object_version_header(struct request *r, const struct meta_result *result)
 {
     if (result->versioned) {
-        request_header_version(r, "x-amz-version-id", &(struct meta_row){ .seq = result->seq, .nonce = result->nonce,
-                                                                          .null_version = result->null_version });
+        const struct meta_row row = meta_result_row(result);
+        request_header_version(r, "x-amz-version-id", &row);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "common/messages/node_messages.h"
+#include "gateway/request/object/replica_request.h"
 
 static void upload_finished(void *data, const struct object_writer_result *result)
 {
@@ -75,7 +76,7 @@ void object_upload_write(struct request *r, struct object_upload *upload, struct
                          const struct meta_command *record, request_step *next)
 {
     struct enc footer = ENC_INIT;
-    meta_command_encode(&footer, record);
+    replica_request_footer(r, record, &footer);
     upload->footer = footer.len <= SHARD_FOOTER_BYTES_MAX ? arena_copy(&r->scratch, enc_slice(&footer)) : SLICE_EMPTY;
     ASSERT(IMPLIES(upload->footer.len > 0, upload->footer.data != NULL));
     enc_free(&footer);

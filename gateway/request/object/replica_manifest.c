@@ -7,14 +7,18 @@
 #define MANIFEST_VERSION 1
 #define TIME_MS_MAX UINT64_C(253402300799999) /* the end of the year 9999 */
 
-enum { FLAG_MIRROR = 1, FLAG_NULL = 2, FLAG_SEALS_TAGS = 4 };
+enum { FLAG_MIRROR = 1, FLAG_NULL = 2, FLAG_SEALS_TAGS = 4, FLAG_IMPORTED = 8 };
 
 void replica_manifest_encode(struct enc *out, const struct replica_manifest *in)
 {
     enc_u8(out, MANIFEST_VERSION);
-    enc_u8(out, (uint8_t)((in->is_mirror ? FLAG_MIRROR : 0) | (in->null_version ? FLAG_NULL : 0) |
-                          (in->seals_tags ? FLAG_SEALS_TAGS : 0)));
-    enc_raw(out, in->id, VERSION_ID_DIGITS);
+    enc_u8(out, (uint8_t)((in->is_mirror ? FLAG_MIRROR : 0) | (in->null_version ? FLAG_NULL : 0) | (in->seals_tags ? FLAG_SEALS_TAGS : 0) |
+                          (in->is_imported ? FLAG_IMPORTED : 0)));
+    if (in->is_imported) {
+        enc_bytes(out, slice_str(in->id));
+    } else {
+        enc_raw(out, in->id, VERSION_ID_DIGITS);
+    }
     enc_uint(out, in->mtime_ms);
     enc_u64(out, in->origin);
     enc_bytes(out, in->etag);
@@ -45,13 +49,43 @@ static bool tags_valid(struct slice pairs)
     return at == pairs.len && is_text && s3_tags_check(tags, count, S3_OBJECT_TAGS_MAX, S3_ERROR_BAD_REQUEST, &err) == S3_ERROR_NONE;
 }
 
+/* It can stand in a header, between quotes. */
+static bool is_quotable(struct slice text, size_t most)
+{
+    bool fits = text.len <= most;
+    for (size_t i = 0; fits && i < text.len; i++) {
+        fits = text.data[i] > ' ' && text.data[i] <= '~' && text.data[i] != '"';
+    }
+    return fits;
+}
+
+static void id_decode(struct dec *dec, struct replica_manifest *manifest)
+{
+    if (!manifest->is_imported) {
+        dec_copy(dec, manifest->id, VERSION_ID_DIGITS);
+        return;
+    }
+    const struct slice id = dec_bytes(dec);
+    dec->failed = dec->failed || id.len == 0 || !is_quotable(id, META_FOREIGN_ID_BYTES_MAX);
+    if (!dec->failed) {
+        memcpy(manifest->id, id.data, id.len);
+    }
+}
+
+static bool etag_valid(const struct replica_manifest *manifest)
+{
+    return manifest->is_imported ? is_quotable(manifest->etag, ETAG_BYTES_MAX)
+                                 : is_made_of(manifest->etag, S3_ETAG_BYTES - 1, "0123456789abcdef-");
+}
+
 bool replica_manifest_decode(struct slice bytes, struct replica_manifest *ret)
 {
     struct dec dec = dec_of(bytes);
     uint8_t version = dec_u8(&dec), flags = dec_u8(&dec);
     *ret = (struct replica_manifest){ .is_mirror = (flags & FLAG_MIRROR) != 0, .null_version = (flags & FLAG_NULL) != 0,
                                       .seals_tags = (flags & FLAG_SEALS_TAGS) != 0 };
-    dec_copy(&dec, ret->id, VERSION_ID_DIGITS);
+    ret->is_imported = (flags & FLAG_IMPORTED) != 0;
+    id_decode(&dec, ret);
     ret->mtime_ms = dec_uint(&dec);
     ret->origin = dec_u64(&dec);
     ret->etag = dec_bytes(&dec);
@@ -63,8 +97,7 @@ bool replica_manifest_decode(struct slice bytes, struct replica_manifest *ret)
     }
     bool says_more = ret->null_version || ret->seals_tags || ret->owner.len > 0 ||
                      ret->attributes.acl.len > 0 || ret->attributes.stamps[META_STAMP_ACL] != 0;
-    return dec_done(&dec) && version == MANIFEST_VERSION && flags <= (FLAG_MIRROR | FLAG_NULL | FLAG_SEALS_TAGS) && is_timely &&
-           (ret->is_mirror || !says_more) &&
-           is_made_of(ret->etag, S3_ETAG_BYTES - 1, "0123456789abcdef-") && is_made_of(ret->owner, 64, "0123456789abcdef") &&
+    return dec_done(&dec) && version == MANIFEST_VERSION && flags <= (FLAG_MIRROR | FLAG_NULL | FLAG_SEALS_TAGS | FLAG_IMPORTED) &&
+           is_timely && (ret->is_mirror || !says_more) && etag_valid(ret) && is_made_of(ret->owner, 64, "0123456789abcdef") &&
            tags_valid(ret->attributes.tags);
 }

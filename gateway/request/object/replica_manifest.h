@@ -12,6 +12,7 @@ struct replica_manifest {
     bool is_mirror;                  /* of a site: only then a null version stays one, and owner and ACL count */
     bool null_version;
     bool seals_tags;                 /* of a mirror: they are sealed at the first site */
+    bool is_imported;                /* as in meta_replica: its id and ETag may have another store's form */
     char id[VERSION_ID_TEXT_BYTES];  /* of a null version too */
     uint64_t mtime_ms, origin;
     struct slice etag, owner;

@@ -57,12 +57,18 @@ enum s3_error replica_request_headers_check(struct request *r)
     return S3_ERROR_NONE;
 }
 
+static bool id_read(struct request *r, const struct replica_manifest *manifest, struct meta_version_id *ret)
+{
+    const char *text = memcpy(request_zalloc(r, sizeof(manifest->id)), manifest->id, sizeof(manifest->id));
+    return version_id_import(request_cipher(r), slice_str(text), ret) == ERRC_OK && !ret->null_version &&
+           (manifest->is_imported || ret->foreign_id.len == 0);
+}
+
 enum s3_error replica_request_take(struct request *r, struct slice bytes)
 {
     struct replica_manifest manifest;
-    struct meta_version_ref id;
-    if (!replica_manifest_decode(bytes, &manifest) ||
-        version_id_decode(request_cipher(r), slice_of(manifest.id, VERSION_ID_DIGITS), &id) != ERRC_OK) {
+    struct meta_version_id id;
+    if (!replica_manifest_decode(bytes, &manifest) || !id_read(r, &manifest, &id)) {
         return s3_fail(&r->err, S3_ERROR_INVALID_ARGUMENT, "The manifest of the replica cannot be read.");
     }
     if (replica_request_headers_check(r) != S3_ERROR_NONE) {
@@ -74,11 +80,19 @@ enum s3_error replica_request_take(struct request *r, struct slice bytes)
     bool is_mirror = manifest.is_mirror || (r->replica != NULL && r->replica->is_mirror); /* it has passed a policy as one */
     r->replica = request_zalloc(r, sizeof(*r->replica));
     r->replica->is_mirror = is_mirror;
-    r->replica->replica = (struct meta_replica){
-        .given = true, .is_mirror = is_mirror, .null_version = manifest.null_version, .alias = id.seq, .nonce = id.nonce,
-        .mtime_ms = manifest.mtime_ms,
-        .origin = manifest.origin, .here = request_config(r)->origin + r->bucket.id, .etag = manifest.etag, .owner = manifest.owner,
-        .attributes = manifest.attributes };
+    r->replica->replica = (struct meta_replica){ .given = true,
+                                                 .is_mirror = is_mirror,
+                                                 .null_version = manifest.null_version,
+                                                 .alias = id.seq,
+                                                 .nonce = id.nonce,
+                                                 .mtime_ms = manifest.mtime_ms,
+                                                 .origin = manifest.origin,
+                                                 .here = request_config(r)->origin + r->bucket.id,
+                                                 .etag = manifest.etag,
+                                                 .owner = manifest.owner,
+                                                 .attributes = manifest.attributes,
+                                                 .is_imported = manifest.is_imported,
+                                                 .foreign_id = id.foreign_id };
     if (manifest.is_mirror ? r->auth.principal->kind != PRINCIPAL_ROOT : !may_set(r, &r->replica->replica.attributes)) {
         return s3_fail(&r->err, S3_ERROR_ACCESS_DENIED,
                        manifest.is_mirror ? "Only root can mirror a site."
@@ -89,6 +103,20 @@ enum s3_error replica_request_take(struct request *r, struct slice bytes)
         return s3_fail(&r->err, S3_ERROR_SERVICE_UNAVAILABLE, "This process has no keys to encrypt tags with.");
     }
     return S3_ERROR_NONE;
+}
+
+void replica_request_footer(const struct request *r, const struct meta_command *record, struct enc *ret_footer)
+{
+    struct meta_command command = *record;
+    if (r->replica != NULL && r->replica->replica.is_imported && command.type == META_CMD_OBJECT_PUT) {
+        const struct meta_replica *replica = &r->replica->replica;
+        command.import = (struct meta_import){ .given = true,
+                                               .id = { replica->alias, replica->nonce, replica->null_version, replica->foreign_id },
+                                               .place = replica->origin };
+        command.object_put.row.mtime_ms = replica->mtime_ms;
+        command.object_put.row.etag = replica->etag;
+    }
+    meta_command_encode(ret_footer, &command);
 }
 
 /* False: there is no such header. The bytes are empty if it is not base64. */

@@ -28,5 +28,7 @@ void replica_request_merged(struct request *r);
  * it a second time, that the first site's client has passed.
  */
 bool replica_request_mirror_mark(struct request *r);
+/* Encodes the command that shards record. Salvage restores the replica of a migrated version as an import, with its id. */
+void replica_request_footer(const struct request *r, const struct meta_command *record, struct enc *ret_footer);
 
 #endif

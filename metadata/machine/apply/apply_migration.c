@@ -34,6 +34,9 @@ static unsigned phase_needed(const struct apply *a)
         return META_MIGRATION_PREPARING;
     case META_CMD_BUCKET_VERSIONING:
         return a->command->bucket_versioning.versioning != a->bucket->bucket.versioning ? META_MIGRATION_PREPARING : 0;
+    case META_CMD_REPLICATION_PUT: /* other stores order versions by their arrival, which is arbitrary for imports */
+        return a->command->replication_put.what == META_REPLICATION_RULES && a->command->replication_put.count > 0 ? META_MIGRATION_FINISHED
+                                                                                                                   : 0;
     case META_CMD_JOB_PUT:
     case META_CMD_VERSION_EXPIRE:
         return META_MIGRATION_FINISHED;
@@ -73,7 +76,7 @@ static bool is_local_change(const struct apply *a)
 enum errc apply_migration_is_final(struct apply *a, const struct stack *stack, bool *ret_final)
 {
     *ret_final = true;
-    if (!is_local_change(a)) {
+    if (!is_local_change(a) || a->cause == META_CAUSE_SALVAGE) {
         return ERRC_OK;
     }
     const struct migration_rows rows = migration_rows_of(a);

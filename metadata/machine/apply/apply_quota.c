@@ -89,7 +89,8 @@ static enum errc quota_charge(struct apply *a, enum meta_quota_scope scope, stru
         too_large = too_large || before.bytes >= quota.most.bytes;
         too_many = too_many || before.objects >= quota.most.objects;
     }
-    if (too_large || too_many) {
+    const bool is_exempt = scope == META_QUOTA_BUCKET && a->cause == META_CAUSE_MIGRATION; /* it may be over its quota at the source */
+    if ((too_large || too_many) && !is_exempt) {
         apply_outcome(a, META_QUOTA);
         a->result.detail = scope | (too_large ? 0 : META_QUOTA_OF_OBJECTS);
         if (scope == META_QUOTA_ACCOUNT && a->marks_absent_key && adds_empty_version(a)) {

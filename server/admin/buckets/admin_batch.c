@@ -141,6 +141,9 @@ static unsigned place_find(struct batch *b, const char *member, struct job_place
     } else if (call.op.documents.outcome != META_OK) {
         status = identity_fail(b->e, 404, "there is no bucket '%.*s': see 'cairn bucket list'", (int)ret->bucket.len,
                                (const char *)ret->bucket.data);
+    } else if (meta_bucket_is_migrating(&call.op.documents.bucket) && ret != &b->head.report) {
+        status = identity_fail(b->e, 409, "the %s is being migrated, and a job would miss what has not arrived: see 'cairn migrate status'",
+                               member);
     } else if (own_bucket_is_read_only(&call.op.documents) && is_changed(&b->head, ret)) {
         status = identity_fail(b->e, 409, "the %s is a read-only snapshot; deleting its policy makes it an ordinary bucket", member);
     } else {

@@ -12,7 +12,7 @@
 
 #define LIST_RANGES 8
 #define PIECES_MAX (META_JOB_CHANGES_MAX - 1 - LIST_RANGES) /* of one request; a body of 1 MiB has fewer bytes than they hold */
-#define ENTRY_BYTES_MAX (KEY_BYTES_MAX + 32)
+#define ENTRY_BYTES_MAX (KEY_BYTES_MAX + META_FOREIGN_ID_BYTES_MAX + 32)
 
 struct rows {
     struct job_head head;
@@ -27,6 +27,16 @@ static struct enc *row_add(struct rows *rows, enum meta_job_kind kind, uint64_t 
     return &rows->values[rows->count++];
 }
 
+static bool version_read(struct server *server, struct slice text, struct job_entry *entry)
+{
+    if (version_id_decode(server->admin.version_cipher, text, &entry->version) == ERRC_OK) {
+        return true;
+    }
+    entry->foreign_id = text;
+    return voter_level(server->voter) >= META_MIGRATION_LEVEL &&
+           version_id_find(server->admin.version_cipher, text, &entry->version) == ERRC_OK;
+}
+
 static unsigned entry_read(struct server *server, json_t *json, uint64_t number, struct job_entry *ret, struct error *e)
 {
     const char *key, *version = "";
@@ -39,7 +49,7 @@ static unsigned entry_read(struct server *server, json_t *json, uint64_t number,
         return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or invalid",
                              (unsigned long long)number);
     }
-    if (ret->has_version && version_id_decode(server->admin.version_cipher, slice_str(version), &ret->version) != ERRC_OK) {
+    if (ret->has_version && !version_read(server, slice_str(version), ret)) {
         return identity_fail(e, 400,
                              "key number %llu of the list has an invalid version id: the third column must be empty or a version id of "
                              "this store, not '%.40s'",

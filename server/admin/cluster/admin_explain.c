@@ -186,7 +186,7 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
                               .range_length = UINT64_MAX };
     if (admin_param(query, "version-id") != NULL) {
         ask.has_version = true;
-        if (version_id_decode(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
+        if (version_id_find(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
             return server_fail(e, 400, "the version id is invalid");
         }
     }
@@ -194,6 +194,8 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     unsigned status = 200;
     if (meta_call_query(&server->context, &call, &ask, e) != ERRC_OK) {
         status = 503;
+    } else if (call.op.object.outcome == META_NOT_ARRIVED || call.op.object.outcome == META_MIGRATING) {
+        status = server_fail(e, 409, "the key has not arrived from the migration's source yet: see 'cairn migrate status'");
     } else if (call.op.object.outcome != META_OK) {
         status = server_fail(e, 404, call.op.object.outcome == META_NO_BUCKET ? "no such bucket" : "no such object");
     } else {

@@ -44,7 +44,7 @@ static void all_come_back(unsigned k, size_t bytes_min, size_t bytes_max)
     for (;; count++) {
         size_t length = bytes_min + (size_t)rand_r(&seed) % (bytes_max - bytes_min + 1);
         struct meta_object_put put = object(objects, count, length);
-        if (!pack_add(pack, count + 1, &put)) {
+        if (!pack_add(pack, count + 1, &(struct meta_command){ .object_put = put })) {
             break;
         }
         total += length;
@@ -53,7 +53,7 @@ static void all_come_back(unsigned k, size_t bytes_min, size_t bytes_max)
     struct slice extent = pack_finish(pack);
     assert_int_equal(extent.len, pack_bytes(k));
     assert_true(total >= extent.len / 4 * 3); /* what is not data is entries and the ends of cells */
-    struct meta_object_put *records = arena_zalloc(&arena, PACKED_OBJECTS_MAX * sizeof(*records));
+    struct meta_command *records = arena_zalloc(&arena, PACKED_OBJECTS_MAX * sizeof(*records));
     assert_int_equal(pack_read(extent, &arena, &read, records), ERRC_OK);
     assert_int_equal(read.bucket_id, 7);
     assert_int_equal(read.count, count);
@@ -63,9 +63,9 @@ static void all_come_back(unsigned k, size_t bytes_min, size_t bytes_max)
         assert_int_equal(in->offset / cell, (in->offset + in->length - 1) / cell);
         assert_true(slice_equal_str(in->key, objects->names[i]));
         assert_int_equal(in->seq, i + 1);
-        assert_int_equal(pack->objects[i].bytes.len, sizeof(records[i].row.nonce));
-        assert_true(slice_equal(records[i].key, in->key));
-        assert_int_equal(records[i].row.mtime_ms, 1000 + i);
+        assert_int_equal(pack->objects[i].bytes.len, sizeof(records[i].object_put.row.nonce));
+        assert_true(slice_equal(records[i].object_put.key, in->key));
+        assert_int_equal(records[i].object_put.row.mtime_ms, 1000 + i);
         assert_int_equal(in->offset, pack->objects[i].offset);
         for (uint32_t at = 0; at < in->length; at++) {
             assert_int_equal(in->bytes.data[at], i % 251 + 1);
@@ -96,7 +96,7 @@ static void damage_is_refused(void **state)
     struct arena arena;
     struct meta_object_put put = object(objects, 0, 2000);
     pack_begin(pack, 4);
-    assert_true(pack_add(pack, 1, &put));
+    assert_true(pack_add(pack, 1, &(struct meta_command){ .object_put = put }));
     struct slice extent = pack_finish(pack);
     uint8_t *end = pack->data + extent.len - 4;
     uint32_t entries = load_le32(end);

@@ -70,7 +70,7 @@ static void foreign_texts_are_refused(void **state)
 }
 
 /* P3: in the form of MinIO, AWS, versitygw. */
-static void ids_of_other_servers_name_nothing(void **state)
+static void ids_of_other_servers_are_well_formed(void **state)
 {
     (void)state;
     struct block_cipher *cipher = block_cipher_create(key);
@@ -82,10 +82,44 @@ static void ids_of_other_servers_name_nothing(void **state)
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
         assert_int_equal(version_id_decode(cipher, slice_str(known[i]), &version), ERRC_INVALID);
         assert_int_equal(version_id_find(cipher, slice_str(known[i]), &version), ERRC_OK);
-        assert_true(version.seq == UINT64_MAX && !version.null_version);
+        assert_true(version.seq > INT64_MAX && !version.null_version);
     }
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         assert_int_equal(version_id_find(cipher, slice_str(others[i]), &version), ERRC_INVALID);
+    }
+    block_cipher_destroy(cipher);
+}
+
+static void imported_ids_are_printed_as_they_came(void **state)
+{
+    (void)state;
+    struct block_cipher *cipher = block_cipher_create(key);
+    const char *ids[] = { "null",
+                          "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c55",
+                          "7f1c9b1e-52f0-4d0f-9a37-1f0f5dbb7c56",
+                          "69c4e0d86a7b0430d8cdb78070b4c55a",
+                          "3HL4kqtJlcpXroDTDmJ.rmSpXd3dIbrH",
+                          "69C4E0D86A7B0430D8CDB78070B4C55B",
+                          "01ARZ3NDEKTSV4RRFFQ69G5FAV",
+                          "3/L4kqtJlcpXroDTDmJ+rmSpXd3dIbrHY+MTRCxf3vjVBH40Nr8X8gdRQBpUMLUo" };
+    struct meta_version_ref found = { .seq = 1 };
+    struct meta_version_id id;
+    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+        char text[VERSION_ID_TEXT_BYTES];
+        assert_int_equal(version_id_import(cipher, slice_str(ids[i]), &id), ERRC_OK);
+        const struct meta_row row = {
+            .seq = 9, .nonce = id.nonce, .null_version = id.null_version, .imported_seq = id.seq, .foreign_id = id.foreign_id
+        };
+        assert_false(meta_row_is(&row, &found));
+        version_id_of_row(cipher, &row, text);
+        assert_string_equal(text, ids[i]);
+        assert_int_equal(version_id_find(cipher, slice_str(text), &found), ERRC_OK);
+        assert_true(meta_row_is(&row, &found));
+    }
+    for (const char *unsafe = "\r\n ,\"<&%\x80"; *unsafe != '\0'; unsafe++) { /* ids go into headers, XML and CSV as they are */
+        char text[] = "3/L4kqtJlcpXroDTDmJ+rmSpXd3dIbrHY+MTRCxf3";
+        text[9] = *unsafe;
+        assert_int_equal(version_id_import(cipher, slice_str(text), &id), ERRC_INVALID);
     }
     block_cipher_destroy(cipher);
 }
@@ -97,7 +131,8 @@ int main(void)
         cmocka_unit_test(version_ids_are_aes_128_of_one_block),
         cmocka_unit_test(null_version_is_the_word),
         cmocka_unit_test(foreign_texts_are_refused),
-        cmocka_unit_test(ids_of_other_servers_name_nothing),
+        cmocka_unit_test(imported_ids_are_printed_as_they_came),
+        cmocka_unit_test(ids_of_other_servers_are_well_formed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
