@@ -120,6 +120,14 @@ void job_act_propose(struct job_act *act, const struct meta_command *command, jo
     job_call_step(caller, &act->call, fences, run_fences(run_of(act->run), fences), command, command_answered, act);
 }
 
+void job_act_propose_unfenced(struct job_act *act, const struct meta_command *command, job_step *next)
+{
+    const struct job_caller *caller = &act->run->shop->caller;
+    act->next = next;
+    act->asked_ns = env_now_ns(caller->env);
+    job_call_propose(caller, &act->call, command, command_answered, act);
+}
+
 static enum job_result result_of(enum meta_outcome outcome)
 {
     switch (outcome) {

@@ -70,14 +70,36 @@ static void encryption_set(json_t *json, const struct job_head *head)
     }
 }
 
+/* A version costs about as much time as this many of its bytes. */
+#define ROW_COST_BYTES 65536.0
+
+/* How many times the work done so far is still to do. 0: not known. */
+static double work_left(const struct job_head *head)
+{
+    const double all = (double)head->total * ROW_COST_BYTES + (double)head->total_bytes;
+    const double done = (double)head->counts.seen * ROW_COST_BYTES + (double)head->passed_bytes;
+    return all > done && done > 0 ? (all - done) / done : 0;
+}
+
+static void outlook_set(json_t *json, const struct job_head *head)
+{
+    if (head->kind == JOB_MIGRATE || head->kind == JOB_MIGRATE_VERIFY) {
+        const bool has_ended = head->ended_ms != 0;
+        (void)json_object_update_new(
+            json, json_pack("{s:o,s:I,s:o}", "total_bytes",
+                            head->total > 0 && !has_ended ? json_integer((json_int_t)head->total_bytes) : json_null(), "passed_bytes",
+                            (json_int_t)(has_ended ? head->counts.bytes : head->passed_bytes), "waiting", text_json(head->waiting)));
+    }
+}
+
 /* Since it began, pauses and all. */
 static void speed_set(json_t *json, const struct job_head *head, uint64_t now_ms)
 {
     uint64_t until_ms = head->ended_ms > 0 ? head->ended_ms : now_ms;
     uint64_t took_ms = until_ms > head->created_ms ? until_ms - head->created_ms : 1;
     uint64_t seen = head->counts.seen;
-    bool has_eta = head->state == JOB_RUNNING && head->total > seen && seen > 0;
-    json_t *eta = has_eta ? json_integer((json_int_t)((double)(head->total - seen) / (double)seen * (double)took_ms / 1000)) : json_null();
+    bool has_eta = head->state == JOB_RUNNING && head->waiting.len == 0 && work_left(head) > 0;
+    json_t *eta = has_eta ? json_integer((json_int_t)(work_left(head) * (double)took_ms / 1000)) : json_null();
     (void)json_object_update_new(json, json_pack("{s:o,s:I,s:o}", "total", head->total > 0 ? json_integer((json_int_t)head->total) : json_null(),
                                                  "rows_per_second", (json_int_t)(seen * 1000 / took_ms), "eta_seconds", eta));
 }
@@ -99,6 +121,7 @@ json_t *job_json(uint64_t number, const struct job_head *head, uint64_t now_ms)
     encryption_set(json, head);
     counts_set(json, &head->counts);
     speed_set(json, head, now_ms);
+    outlook_set(json, head);
     (void)json_object_set_new(json, "samples", samples_json(head->samples));
     return json;
 }

@@ -144,6 +144,8 @@ struct job_act *job_act_begin(struct job_run *run, const struct job_row *row, si
 /* `next` runs with act->call.op, if that was decided and the run still has its range; else the act ends by itself. */
 void job_act_query(struct job_act *act, const struct meta_query *query, job_step *next);
 void job_act_propose(struct job_act *act, const struct meta_command *command, job_step *next);
+/* For a command that a JOB_STEP cannot carry, and that does no harm if the run has lost its range. */
+void job_act_propose_unfenced(struct job_act *act, const struct meta_command *command, job_step *next);
 void job_act_end(struct job_act *act, enum job_result result);
 /* A step that ends the act by its command's outcome. The job fails where a bucket is gone. */
 void job_act_conclude(struct job_act *act);

@@ -20,6 +20,11 @@ void page_free(struct job_page *page)
     *page = (struct job_page){ .count = 0 };
 }
 
+void page_set_more(struct job_page *page, bool more)
+{
+    page->more = more;
+}
+
 void *job_page_alloc(struct job_run *job, size_t bytes)
 {
     void *memory = arena_zalloc(&run_of(job)->page.arena, bytes);

@@ -212,11 +212,16 @@ static bool range_write(struct run *run, struct job_range range, bool keeps)
     return fits;
 }
 
+bool run_turn_is_over(const struct run *run)
+{
+    return now_ns(run) - run->taken_ns >= TURN_NS;
+}
+
 /* False: it is given back. */
 static bool range_save(struct run *run)
 {
     struct job_range range = run->range;
-    bool keeps = !range.done && now_ns(run) - run->taken_ns < TURN_NS;
+    bool keeps = !range.done && (run->is_busy || !run_turn_is_over(run));
     memcpy(range.memo, run->job.memo, sizeof(range.memo));
     if (!range_write(run, range, keeps)) {
         job_fail(&run->job, "it has more to remember than fits its record");
@@ -326,6 +331,10 @@ static enum run_state run_next(struct run *run)
         return run->job.index == 0 ? RUN_CLOSING : RUN_OPENING;
     case RUN_OPENING:
     case RUN_RESTING:
+        if (run->kind->page != NULL) {
+            run->kind->page(&run->job);
+            return RUN_WORKING;
+        }
         run->page_ns = now_ns(run);
         run->page_bytes = 0;
         page_read(run);
@@ -347,7 +356,9 @@ static enum run_state run_next(struct run *run)
     case RUN_REPORTING:
         return run->job.holds || range_save(run) ? RUN_SAVING : RUN_OVER;
     case RUN_SAVING:
-        rest(run);
+        if (run->kind->page == NULL) { /* a feed works on in the meantime */
+            rest(run);
+        }
         return RUN_RESTING;
     case RUN_CLOSING:
         report_summary(run);

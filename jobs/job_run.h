@@ -62,6 +62,7 @@ struct run {
     struct task task;
     bool posted;
     bool is_open;                        /* `range` and the tally are read */
+    bool is_busy;                        /* a feed has work under way, so the range is kept beyond its turn */
     bool lost;                           /* nothing more is begun */
     bool yields;                         /* the process ends, or the job's head has changed */
     const char *why;                     /* the job fails; in job.arena */
@@ -98,6 +99,7 @@ struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsign
 void run_yield(struct run *run);
 void run_tick(struct run *run);   /* something has ended */
 void run_lose(struct run *run);
+bool run_turn_is_over(const struct run *run);
 /* What must still be true for a command of this run: gives their number. */
 uint32_t run_fences(const struct run *run, struct meta_job_change ret_changes[JOB_FENCES_MAX]);
 /* False, and the run is lost or the job fails, unless the call was decided and met no fence. */
@@ -110,6 +112,7 @@ void page_read(struct run *run);
 bool page_look_up(struct run *run); /* these go on as far as the window allows; true: all is begun */
 bool page_work(struct run *run);
 void page_piece_pass(struct run *run); /* the range of a list goes behind the page, which is done */
+void page_set_more(struct job_page *page, bool more);
 void page_free(struct job_page *page);
 
 /* ---- job_rights.c ---- */

@@ -64,6 +64,12 @@ static uint16_t part_count_parse(struct slice text)
     return source_answer_number(text, &count) && count <= PARTS_MAX ? (uint16_t)count : 0;
 }
 
+uint16_t source_answer_part_count(struct slice etag)
+{
+    (void)text_cut(&etag, '-');
+    return part_count_parse(etag);
+}
+
 static void checksum_find(const struct s3_request *answer, struct source_object *object)
 {
     for (size_t i = 0; i < answer->header_count; i++) {
@@ -95,6 +101,13 @@ static enum sse_mode encryption_parse(struct slice algorithm)
     return algorithm.len > 0 ? SSE_S3 : SSE_NONE;
 }
 
+/* MinIO names a key "arn:aws:kms:NAME", which is not an ARN. */
+static struct slice kms_key_parse(struct slice text)
+{
+    const struct slice prefix = slice_str("arn:aws:kms:"), name = slice_skip(text, prefix.len);
+    return slice_starts(text, prefix) && name.len > 0 && memchr(name.data, ':', name.len) == NULL ? name : text;
+}
+
 static bool facts_parse(const struct s3_request *answer, struct source_object *object)
 {
     uint64_t tag_count;
@@ -103,12 +116,10 @@ static bool facts_parse(const struct s3_request *answer, struct source_object *o
         !s3_time_parse_http(header_value(answer, "last-modified"), &object->mtime_ms)) {
         return false;
     }
-    struct slice suffix = object->etag;
-    (void)text_cut(&suffix, '-');
-    object->part_count = part_count_parse(suffix);
+    object->part_count = source_answer_part_count(object->etag);
     object->tag_count = source_answer_number(header_value(answer, "x-amz-tagging-count"), &tag_count) ? (uint32_t)tag_count : 0;
     object->encryption = encryption_parse(header_value(answer, SSE_HEADER));
-    object->kms_key_id = header_value(answer, SSE_HEADER "-aws-kms-key-id");
+    object->kms_key_id = kms_key_parse(header_value(answer, SSE_HEADER "-aws-kms-key-id"));
     checksum_find(answer, object);
     return true;
 }

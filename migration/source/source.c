@@ -9,6 +9,9 @@
 #include "replication/bucket/remote_config.h"
 #include "service/service_context.h"
 
+#include <semaphore.h>
+
+#define TURN_CHECK_S      1
 #define SETTINGS_LEASE_NS UINT64_C(1000000000)
 #define CONNECT_MS        5000
 #define IDLE_MAX          (2 * REMOTE_PARALLEL_MAX) /* connections to one remote */
@@ -22,6 +25,7 @@ struct source_remote {
     uint64_t confirmed_ns;
     struct list idle;
     unsigned idle_count, open_count;
+    sem_t turns; /* for throttled calls */
     _Atomic uint64_t paid_until_ns;
 };
 
@@ -40,6 +44,7 @@ struct source {
     struct s3_link_config config;
     struct s3_link *link;
     unsigned sharing_count; /* processes that share the bandwidth; 0: it is not limited */
+    bool has_turn;
     struct slice held;      /* received, and held back by the bandwidth */
     uint64_t left_bytes;    /* of the download, not yet received */
 };
@@ -60,6 +65,7 @@ static void remote_retire(struct source_remote *remote)
     }
     if (remote->open_count == 0) {
         remote_config_end(&remote->config);
+        (void)sem_destroy(&remote->turns);
         enc_free(&remote->box);
         mem_free(remote->name);
         mem_free(remote);
@@ -89,6 +95,7 @@ static struct source_remote *remote_add(struct source_pool *pool, const struct t
     server_targets_key(pool->process, key);
     const enum errc rc = remote_config_unseal(key, target->name, target->box, &remote->config, NULL);
     mem_wipe(key, sizeof(key));
+    (void)sem_init(&remote->turns, 0, rc == ERRC_OK ? remote->config.parallel : 0);
     if (rc != ERRC_OK) {
         (void)error_set(e, ERRC_INVALID, "the settings of the remote '%s' cannot be read: add it again", remote->name);
         remote_retire(remote);
@@ -207,7 +214,7 @@ void source_close(struct source *source)
     }
     struct source_pool *pool = source->pool;
     struct source_remote *remote = source->remote;
-    s3_link_download_end(source->link);
+    source_download_end(source);
     (void)pthread_mutex_lock(&pool->lock);
     remote->open_count--;
     if (remote->idle_count < IDLE_MAX) {
@@ -234,6 +241,33 @@ void source_throttle(struct source *source, unsigned process_count)
 
 /* ---- calls ---- */
 
+/* False: it was canceled. */
+static bool turn_take(struct source *source)
+{
+    while (source->sharing_count > 0 && !source->has_turn) {
+        if (atomic_load(source->config.cancels)) {
+            return false;
+        }
+        const struct timespec until = { .tv_sec = (time_t)(env_wall_ms(env_real()) / 1000) + TURN_CHECK_S };
+        source->has_turn = sem_timedwait(&source->remote->turns, &until) == 0;
+    }
+    return true;
+}
+
+static void turn_give(struct source *source)
+{
+    if (source->has_turn) {
+        source->has_turn = false;
+        (void)sem_post(&source->remote->turns);
+    }
+}
+
+void source_download_end(struct source *source)
+{
+    s3_link_download_end(source->link);
+    turn_give(source);
+}
+
 static enum errc failure_report(struct source *source, const struct error *cause, struct error *e)
 {
     const enum errc rc = cause->code == ERRC_LIMIT ? ERRC_UNSUPPORTED : cause->code;
@@ -245,6 +279,9 @@ static enum errc call_send(struct source *source, struct s3_call *call, bool is_
 {
     struct error cause = ERROR_INIT;
     ASSERT(strcmp(call->method, "GET") == 0 || strcmp(call->method, "HEAD") == 0);
+    if (!turn_take(source)) {
+        return error_set(e, ERRC_CANCELED, "the request was canceled");
+    }
     (void)atomic_fetch_add(&source->pool->requests, 1);
     enum errc rc = (is_download ? s3_call_download : s3_call_run)(source->link, call, &cause);
     if (rc == ERRC_OK && call->status / 100 != 2) {
@@ -255,7 +292,9 @@ static enum errc call_send(struct source *source, struct s3_call *call, bool is_
 
 enum errc source_call(struct source *source, struct s3_call *call, struct error *e)
 {
-    return call_send(source, call, false, e);
+    const enum errc rc = call_send(source, call, false, e);
+    turn_give(source);
+    return rc;
 }
 
 enum errc source_download(struct source *source, struct s3_call *call, struct error *e)
@@ -264,6 +303,9 @@ enum errc source_download(struct source *source, struct s3_call *call, struct er
     const enum errc rc = call_send(source, call, true, e);
     if (rc == ERRC_OK && !source_answer_number(s3_call_answer_header(call, "Content-Length"), &source->left_bytes)) {
         return error_set(e, ERRC_CORRUPT, "the source's answer has no Content-Length");
+    }
+    if (rc != ERRC_OK || source->left_bytes == 0) {
+        turn_give(source);
     }
     return rc;
 }
@@ -293,5 +335,8 @@ enum errc source_read(struct source *source, struct slice *ret_bytes, struct err
         ret_bytes->len = bandwidth_wait(env, &source->remote->paid_until_ns, rate, source->config.cancels, ret_bytes->len);
     }
     source->held = slice_skip(source->held, ret_bytes->len);
+    if (source->held.len == 0 && source->left_bytes == 0) {
+        turn_give(source);
+    }
     return rc;
 }

@@ -41,7 +41,7 @@ MUST_CHECK enum errc source_open(struct source_pool *pool, struct slice remote, 
 /* Also ends a download. Does not block. NULL is fine. */
 void source_close(struct source *source);
 unsigned source_parallel(const struct source *source);
-/* From now on, downloads keep to the remote's bandwidth setting, which `process_count` processes share. */
+/* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
 void source_throttle(struct source *source, unsigned process_count);
 
 /* Runs any GET or HEAD (remote/s3_link.h). The call keeps the answer, also that of a refusal. */
@@ -50,5 +50,6 @@ MUST_CHECK enum errc source_call(struct source *source, struct s3_call *call, st
 MUST_CHECK enum errc source_download(struct source *source, struct s3_call *call, struct error *e);
 /* The next bytes of the download, valid until the next call; empty at its end. A body that is cut off is UNAVAILABLE. */
 MUST_CHECK enum errc source_read(struct source *source, struct slice *ret_bytes, struct error *e);
+void source_download_end(struct source *source);
 
 #endif

@@ -22,6 +22,7 @@ struct slice source_answer_code(struct slice headers, struct slice body);
 enum errc source_answer_refusal(long status, struct slice headers, struct slice body, struct error *e);
 
 /* ---- answer_headers.c ---- */
+uint16_t source_answer_part_count(struct slice etag); /* 0: it is not the ETag of a multipart object */
 MUST_CHECK enum errc source_answer_object(struct slice headers, struct arena *arena, struct source_object *ret, struct error *e);
 
 /* ---- answer_documents.c ---- */

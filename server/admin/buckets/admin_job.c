@@ -87,8 +87,7 @@ json_t *admin_job_json(struct server *server, const struct job_rows *job)
     struct enc samples = ENC_INIT;
     json_t *ranges = json_array();
     if (job->rows != NULL) {
-        job_rows_sum(job, &head.counts, &samples);
-        head.samples = enc_slice(&samples);
+        head = job_rows_head(job, &samples);
     }
     for (unsigned i = 0; i < job->range_count; i++) {
         (void)json_array_append_new(ranges, range_json(job, &job->ranges[i]));

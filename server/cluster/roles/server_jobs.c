@@ -10,6 +10,8 @@
 #include "jobs/job_identities.h"
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"
+#include "migration/copy/copier.h"
+#include "migration/copy/migration_job.h"
 #include "migration/source/source.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
@@ -131,13 +133,15 @@ static void start_there(void *data)
     }
     if (alone || server->voter == NULL) {
         jobs->cipher = server_version_cipher(server);
-        jobs->worker = job_worker_start(&(const struct job_worker_config){ .store = &server->store,
-                                                                           .executor = server->completions,
-                                                                           .cipher = jobs->cipher,
-                                                                           .alone = alone,
-                                                                           .accounts = { account_find, accounts_refresh, server },
-                                                                           .directory = { identities_look_up, jobs },
-                                                                           .name = alone ? "server" : server->cluster->identity.name });
+        jobs->worker =
+            job_worker_start(&(const struct job_worker_config){ .store = &server->store,
+                                                                .executor = server->completions,
+                                                                .cipher = jobs->cipher,
+                                                                .alone = alone,
+                                                                .guests = { &migration_job, &migration_verify_job, server->context.copier },
+                                                                .accounts = { account_find, accounts_refresh, server },
+                                                                .directory = { identities_look_up, jobs },
+                                                                .name = alone ? "server" : server->cluster->identity.name });
     }
 }
 
@@ -146,6 +150,10 @@ struct server_jobs *server_jobs_start(struct server *server)
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
     server->context.sources = source_pool_create(&server->context);
+    server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
+                                                                          .store = &server->store,
+                                                                          .accounts = { account_find, accounts_refresh, server },
+                                                                          .cipher = server_version_cipher(server) });
     wait_run(server->completions, start_there, jobs);
     return jobs;
 }
@@ -227,6 +235,7 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
     }
     if (metrics != NULL) {
         worker_write(metrics, text);
+        copier_metrics_write(jobs->server->context.copier, text);
         source_pool_metrics_write(jobs->server->context.sources, text);
     }
 }
@@ -270,6 +279,7 @@ void server_jobs_stop(struct server_jobs *jobs)
         if (jobs->lookups != NULL) {
             executor_destroy(jobs->lookups);
         }
+        copier_destroy(jobs->server->context.copier);
         source_pool_destroy(jobs->server->context.sources);
         block_cipher_destroy(jobs->cipher);
         mem_free(jobs);

@@ -1,0 +1,46 @@
+/*
+ * key_window - the keys between a walk's saved position and its listing. They finish in any order, and are handed in in order.
+ *
+ * Finished neighbours are merged into one item, so a key that takes hours does not hold up the others. The caller locks.
+ */
+#ifndef MIGRATION_COPY_KEY_WINDOW_H
+#define MIGRATION_COPY_KEY_WINDOW_H
+
+#include "common/base/list.h"
+#include "jobs/job_feed.h"
+#include "migration/source/source_list.h"
+
+struct window_item {
+    struct list node, queue_node;
+    struct arena arena; /* of the next two */
+    struct slice key;
+    struct source_page history;
+    bool is_finished;
+    struct job_findings findings;
+    uint64_t moved_bytes;
+    struct enc position; /* the last of its keys that a walk can continue from; may be empty */
+};
+
+struct key_window {
+    struct list items, queue;
+    size_t open_bytes;   /* of unfinished items */
+    size_t report_bytes; /* of finished ones */
+    unsigned busy_count; /* taken and not finished */
+};
+
+struct window_item *window_item_create(void);
+void window_item_destroy(struct window_item *item);
+
+void key_window_init(struct key_window *window);
+void key_window_end(struct key_window *window);
+bool key_window_is_full(const struct key_window *window);
+/* Once it was full, it is refilled only from here on. */
+bool key_window_is_low(const struct key_window *window);
+void key_window_add(struct key_window *window, struct window_item *item);
+struct window_item *key_window_take(struct key_window *window); /* NULL: none is queued */
+/* The item has its findings, and may be freed by this call. */
+void key_window_finish(struct key_window *window, struct window_item *item);
+/* Moves the finished beginning into the feed, and returns its moved_bytes. */
+uint64_t key_window_collect(struct key_window *window, struct job_feed *feed);
+
+#endif
