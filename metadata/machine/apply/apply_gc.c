@@ -352,7 +352,7 @@ static enum errc expand_traces(struct apply *a, struct step *step)
     key_successor(&end);
     struct kv_iterator *it = kv->vt->iterate(kv, key_slice(&first), key_slice(&end));
     kv->vt->iterator_seek(it, step->item.key.len > 0 ? step->item.key : key_slice(&first));
-    for (unsigned count = 0; count < EXPAND_TRACES_MAX && kv->vt->iterator_valid(it); count++) {
+    for (; step->refs < EXPAND_TRACES_MAX && kv->vt->iterator_valid(it); step->refs++) {
         kv->vt->batch_delete(a->m->batch, kv->vt->iterator_key(it));
         kv->vt->iterator_next(it);
     }

@@ -420,7 +420,9 @@ enum errc stack_import(struct apply *a, struct stack *stack, struct meta_row *ro
 enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row)
 {
     enum errc rc;
-    if (row->is_imported && a->bucket->counts.next_seq < SEQ_ABOVE_IMPORTS) { /* imports come in any order, and each needs its place */
+    /* Imports come in any order, and each needs its place. A standby may get a key's newer versions before any import. */
+    const bool expects_imports = row->is_imported || (apply_is_mirrors(a) && machine_level(a->m) >= META_MIGRATION_LEVEL);
+    if (expects_imports && a->bucket->counts.next_seq < SEQ_ABOVE_IMPORTS) {
         a->bucket->counts.next_seq = SEQ_ABOVE_IMPORTS;
     }
     if (stack->exists && apply_row_is_later(a, &stack->current.row, row)) {
