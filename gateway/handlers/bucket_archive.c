@@ -13,6 +13,7 @@
 #include "gateway/request/access/access_renewal.h"
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/object/inner_get.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/s3/s3_uri.h"
 
 #define REPORT_NAME            "CAIRN-ERRORS.txt"
@@ -254,7 +255,7 @@ static void page_ask(struct archive *archive, struct slice marker)
     archive->page.at = 0;
     arena_init(&archive->page.arena, PAGE_ARENA_BYTES);
     meta_op_init(&archive->page.op, r->executor, &archive->page.arena, on_page, archive);
-    meta_read(request_store(r)->meta, &archive->page.op, &query);
+    request_migration_read(r, &archive->page.op, &query);
 }
 
 static void page_release(struct archive_page *page)

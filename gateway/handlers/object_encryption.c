@@ -10,6 +10,7 @@
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/request_seal.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 
 #include "gateway/s3/documents/s3_xml_read.h"
 
@@ -79,7 +80,7 @@ static void update_asked(struct request *r)
 {
     struct update_state *state = r->state;
     struct key_wrap wrap;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || request_migration_awaits(r, MIGRATION_PULL, r->access.version_id, update_asked)) {
         return;
     }
     const struct meta_object_reply *reply = &r->calls->op.object;

@@ -7,6 +7,7 @@
  *               +--> a transform is named or bound: object_transform
  *
  * At a gateway with a cache the first answer may be one of a moment ago: edge_read.h.
+ * An object that a migration has yet to copy is authorized, asked for again with the help of its source, and then authorized as it is.
  */
 #include "gateway/handlers/object_transform.h"
 #include "gateway/request/object/edge_read.h"
@@ -15,6 +16,7 @@
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/object_stream.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/request/website.h"
 
 #include "common/base/assert.h"
@@ -34,6 +36,7 @@ struct get_state {
     bool checksum_mode;
     bool wants_data;
     bool asked_data;             /* the first query asked for it */
+    bool may_use_source;         /* the object has not arrived, and the caller may read it */
     bool is_at_edge;             /* the next is in use */
     struct edge_read edge;
 
@@ -311,7 +314,7 @@ static void get_opened(struct request *r)
         return;
     }
     bool has_data = state->asked_data || state->edge.wants_all || !state->wants_data || state->range.len == 0;
-    if (has_data) {
+    if (has_data || migration_row_is_at_source(row)) {
         get_answer(r, state);
     } else {
         get_ask_again(r, state);
@@ -342,17 +345,27 @@ static void get_allowed(struct request *r)
     }
 }
 
+static void get_source_allowed(struct request *r)
+{
+    struct get_state *state = r->state;
+    state->may_use_source = true;
+    state->is_at_edge = false; /* the cache holds only what is stored here */
+    object_stream_unpin(&state->stream);
+    get_ask(r, state);
+}
+
 static void get_asked(struct request *r)
 {
     struct get_state *state = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    if (request_call_failed(r, call) ||
+        (state->may_use_source && request_migration_awaits(r, MIGRATION_DESCRIBE, r->access.version_id, get_asked))) {
         return;
     }
     state->reply = call->op.object;
     state->edge.reply = enc_slice(&call->op.call.reply);
     object_stream_pin_at(&state->stream, state->reply.index);
-    access_object_read(r, &state->reply, get_allowed);
+    access_object_read(r, &state->reply, state->reply.outcome == META_NOT_ARRIVED ? get_source_allowed : get_allowed);
 }
 
 /* ---- the request ---- */

@@ -7,6 +7,7 @@
  */
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 
 #include "gateway/request/object/request_seal.h"
 #include "gateway/s3/s3_attributes.h"
@@ -21,6 +22,7 @@ struct attributes_state {
     struct meta_object_reply reply;  /* its slices live as long as the request */
     struct checksum_value checksum;
     struct request_seal seal;
+    bool needs_copy; /* sources do not list the parts of an object reliably */
     unsigned tries;
 };
 
@@ -141,7 +143,10 @@ static void attributes_opened(struct request *r)
     checksum_from_meta(&state->reply.body.checksum, &state->checksum);
     bool lists = (state->wanted.wanted & S3_ATTRIBUTE_OBJECT_PARTS) != 0 && state->reply.parts_count > 0 &&
                  state->checksum.type == CHECKSUM_COMPOSITE;
-    if (lists && state->wanted.max_parts > 0) {
+    if (lists && migration_row_is_at_source(&state->reply.row)) {
+        state->needs_copy = true;
+        attributes_ask(r);
+    } else if (lists && state->wanted.max_parts > 0) {
         parts_ask(r);
     } else {
         attributes_answer(r, NULL, 0, false);
@@ -163,7 +168,8 @@ static void attributes_asked(struct request *r)
 {
     struct attributes_state *state = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    if (request_call_failed(r, call) ||
+        request_migration_awaits(r, state->needs_copy ? MIGRATION_PULL : MIGRATION_DESCRIBE, r->access.version_id, attributes_asked)) {
         return;
     }
     state->reply = call->op.object;

@@ -16,6 +16,7 @@
 #include "gateway/request/object/replica_request.h"
 #include "gateway/request/object/write_class.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 
 #include "common/base/assert.h"
 #include "gateway/s3/s3_multipart.h"
@@ -119,7 +120,7 @@ static void put_asked(struct request *r)
 {
     struct put_state *state = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    if (request_call_failed(r, call) || request_migration_awaits(r, MIGRATION_DESCRIBE, SLICE_EMPTY, put_asked)) {
         return;
     }
     const struct meta_object_reply *reply = &call->op.object;

@@ -11,6 +11,7 @@
 #include "gateway/request/object/expiration_header.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/request/transform_view.h"
 
 #include "gateway/data/object_reader.h"
@@ -156,7 +157,7 @@ static bool is_object(const struct meta_object_reply *reply)
 static void target_asked(struct request *r)
 {
     struct rename *state = r->state;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || request_migration_awaits(r, MIGRATION_DESCRIBE, SLICE_EMPTY, target_asked)) {
         return;
     }
     const struct meta_object_reply *target = &r->calls->op.object;
@@ -194,6 +195,10 @@ static void source_decided(struct request *r)
     struct rename *state = r->state;
     const struct meta_row *row = &state->source.row;
     const char *failed = "";
+    if (state->access.allowed && state->source.outcome == META_NOT_ARRIVED) { /* now it may be fetched */
+        source_ask(r);
+        return;
+    }
     request_source_add(r, &state->access);
     if (!state->access.allowed) {
         access_refuse(r, &state->access);
@@ -226,7 +231,7 @@ static void source_asked(struct request *r)
 {
     struct rename *state = r->state;
     struct access_check *access = &state->access;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || (access->allowed && request_migration_awaits(r, MIGRATION_PULL, SLICE_EMPTY, source_asked))) {
         return;
     }
     state->source = r->calls->op.object;

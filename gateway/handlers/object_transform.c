@@ -71,9 +71,9 @@ static void call_failed(struct request *r, const struct transform_news *news)
 static bool object_give(struct transform_run *run)
 {
     struct object_stream *stream = run->source.stream;
-    while (stream->reader != NULL && !run->reading && run->caller->has_room(run->call)) {
+    while (object_stream_is_open(stream) && !run->reading && run->caller->has_room(run->call)) {
         struct http_part piece;
-        enum errc code = object_reader_next(stream->reader, &piece.bytes, &piece.buffer);
+        enum errc code = object_stream_next(stream, &piece.bytes, &piece.buffer);
         if (code == ERRC_WOULD_BLOCK) {
             run->reading = true;
         } else if (code != ERRC_OK) {
@@ -200,7 +200,7 @@ static void on_timer(struct task *task)
     struct request *r = stream->request;
     if (client_has_left(r, run)) {
         request_cut(r);
-    } else if (stream->reader != NULL && object_stream_hinders(stream, !run->reading, run->given)) {
+    } else if (object_stream_is_open(stream) && object_stream_hinders(stream, !run->reading, run->given)) {
         (void)s3_fail(&r->err, S3_ERROR_SLOW_DOWN, "The function is reading the object too slowly while the gateway is short of memory.");
         run_fail(r, TRANSFORM_BUSY);
     } else {

@@ -15,6 +15,7 @@
 #include "common/base/assert.h"
 #include "gateway/request/access/quota_check.h"
 #include "gateway/request/request_end.h"
+#include "gateway/request/request_migration.h"
 
 #define DELETE_WINDOW 64
 #define AUTHORIZE_NS  250000u       /* at a stretch: a bucket's policy may take long for each key, and others wait for the thread */
@@ -165,6 +166,9 @@ static void delete_done(struct meta_op *op)
     struct delete_slot *slot = op->data;
     struct request *r = slot->request;
     struct objects_delete_state *state = r->state;
+    if (request_migration_recommits(r, op)) {
+        return;
+    }
     state->decided = state->decided || op->status == ERRC_OK;
     edge_read_changed(r);
     if (op->status == ERRC_OK) {

@@ -197,8 +197,8 @@ static bool is_conflict(const struct complete_state *state, const struct meta_ob
 {
     struct slice none_match = state->conditions.if_none_match;
     bool is_lock = none_match.len == 0 || slice_equal_str(none_match, "*"); /* with an ETag it is our own: P1 */
-    return is_lock && reply->row.seq > load_be64(state->upload_id) && !slice_equal_str(reply->row.etag, state->completed.etag) &&
-           object_conditions_judge(&state->conditions, reply) == META_OK;
+    return is_lock && !reply->row.is_imported && reply->row.seq > load_be64(state->upload_id) &&
+           !slice_equal_str(reply->row.etag, state->completed.etag) && object_conditions_judge(&state->conditions, reply) == META_OK;
 }
 
 static void current_asked(struct request *r)

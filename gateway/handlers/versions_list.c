@@ -17,6 +17,7 @@ struct versions_state {
     struct listing_start start;
     uint64_t marker_seq;   /* 0: after all versions of the marker */
     uint64_t marker_nonce;
+    bool marker_is_at_source; /* it is a null version that a migration has yet to copy */
 };
 
 /* The id that the version would have if it were not the null one: a place that stays when the version goes. */
@@ -87,6 +88,7 @@ static void versions_ask(struct request *r)
         .marker_inclusive = state->start.inclusive,
         .marker_seq = state->marker_seq,
         .version.nonce = state->marker_nonce,
+        .version.null_version = state->marker_is_at_source,
         .limit = state->params.max,
     };
     (void)request_query(r, &query, versions_answered); /* found again as r->calls */
@@ -103,6 +105,7 @@ static void versions_null_found(struct request *r)
     /* Gone: where it stood among the versions of the key is not known. Then all of them follow: shown twice, never
      * left out. */
     state->marker_seq = reply->outcome == META_OK ? reply->row.seq : UINT64_MAX;
+    state->marker_is_at_source = reply->outcome == META_NOT_ARRIVED;
     versions_ask(r);
 }
 

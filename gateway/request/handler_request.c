@@ -10,6 +10,7 @@
 #include "gateway/request/object/edge_read.h"
 #include "gateway/request/object/replica_request.h"
 #include "gateway/request/request_end.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/s3/s3_etag.h"
 #include "gateway/s3/s3_range.h"
 #include "gateway/s3/s3_time.h"
@@ -94,10 +95,16 @@ static void call_done(struct meta_op *op)
 {
     struct request_call *call = op->data;
     struct request *r = call->request;
-    call->pending = false;
     call_measure(r, call);
+    call->asked_ns = 0; /* the op may complete again, and a wait for the source is no sign of overload */
+    if (op->kind == 0 && request_migration_recommits(r, op)) {
+        return;
+    }
+    call->pending = false;
     if (op->kind == 0) {
         edge_read_changed(r);
+    } else if (op->status == ERRC_OK && op->kind == META_QRY_OBJECT && op->object.outcome == META_MIGRATING) {
+        op->status = error_set(&op->error, ERRC_UNAVAILABLE, MIGRATION_PREPARING_TEXT); /* no handler may take it for an absence */
     } else if (op->status == ERRC_OK) {
         call_tags_open(r, op);
     }
@@ -145,7 +152,7 @@ struct request_call *request_query(struct request *r, const struct meta_query *q
         return call;
     }
     call = call_new(r, OVERLOAD_QUERIES, next);
-    meta_read(request_store(r)->meta, &call->op, query);
+    request_migration_read(r, &call->op, query);
     return call;
 }
 

@@ -8,6 +8,7 @@
 #include "gateway/request/gateway_state.h"
 #include "gateway/request/object/request_seal.h"
 #include "gateway/request/read_events.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/request/request_span.h"
 #include "gateway/request/website.h"
 #include "gateway/s3/s3_router.h"
@@ -380,6 +381,10 @@ void request_fail_outcome(struct request *r, enum meta_outcome outcome)
     ASSERT(code != S3_ERROR_NONE);
     if (outcome == META_QUOTA) {
         quota_check_refuse(r);
+        return;
+    }
+    if (outcome == META_MIGRATING && r->replica == NULL && (r->s3.key.len > 0 || slice_equal_str(r->s3.method, "GET"))) {
+        request_fail_with(r, S3_ERROR_SERVICE_UNAVAILABLE, MIGRATION_PREPARING_TEXT); /* that phase is short, so clients should retry */
         return;
     }
     if ((outcome == META_NO_KEY || outcome == META_NO_VERSION) && !access_may_list(r)) {

@@ -176,6 +176,9 @@ void website_refused(struct request *r)
         site->refusal = r->err;
         request_subject_keep(r);
     }
+    if (site->step == SITE_FOLDER && s3_error_status(r->err.code) >= 500) { /* the folder may exist */
+        site->refusal = r->err;
+    }
     int status = s3_error_status(site->refusal.code);
     bool may_be_folder = site->step == SITE_OBJECT && (status == 404 || status == 403) && key.len > 0 && key.data[key.len - 1] != '/';
     if (may_be_folder) {

@@ -7,6 +7,7 @@
 #include "gateway/request/request_offload.h"
 #include "identity/store/users_directory.h"
 #include "journal/functions/function_caller.h"
+#include "migration/live/live_caller.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_logs.h"
 #include "server/console/console_port.h"
@@ -166,6 +167,7 @@ enum errc server_step_gateway(struct server *server, struct error *e)
         .spans = server_logs_spans(server->logs),
     };
     config.costly_lane = server->s3.costly_lane = costly_lane_create(server);
+    config.migration_caller = server->s3.migration_caller = live_caller_create(&server->context);
     config.origin = server_origin(server);
     config.audit_target = options->audit_target;
     credentials_derive(&server->credentials, "version id", config.version_key, sizeof(config.version_key));
@@ -290,6 +292,7 @@ void server_s3_drain(struct server *server)
     if (server->s3.console != NULL) {
         http_front_destroy(server->s3.console);
     }
+    live_caller_stop(server->s3.migration_caller);
     server_s3_settle(server);
 }
 
@@ -301,6 +304,7 @@ void server_s3_join(struct server *server)
     if (server->admin.loop != NULL) {
         loop_join(server->admin.loop);
     }
+    live_caller_join(server->s3.migration_caller);
     if (server->s3.gateway != NULL) {
         watch_await(server, watch_stop_there);
     }
@@ -332,6 +336,7 @@ void server_s3_free(struct server *server)
     minio_door_destroy(server->s3.minio);
     gateway_destroy(server->s3.gateway);
     server_cache_free(server);
+    live_caller_destroy(server->s3.migration_caller);
     function_caller_destroy(server->s3.functions);
     trace_destroy(server->s3.trace);
     access_log_destroy(server->s3.access_log);

@@ -14,6 +14,7 @@
 #include "gateway/request/operations.h"
 #include "gateway/request/read_events.h"
 #include "gateway/request/request_end.h"
+#include "gateway/request/request_migration.h"
 
 #define CACHED_DOCUMENTS (ACCESS_DOCUMENTS | META_DOC_BIT(META_DOC_NOTIFICATION))
 
@@ -148,7 +149,7 @@ static bool documents_get(struct request *r, struct access_check *check)
 void access_check_found(struct access_check *check, const struct meta_object_reply *reply)
 {
     check->bucket = reply->bucket;
-    check->has_object = true;
+    check->has_object = reply->outcome != META_NOT_ARRIVED;
     bool is_found = reply->outcome == META_OK || reply->outcome == META_NO_PART; /* the object is there, only not that part */
     check->object.exists = is_found && !reply->row.delete_marker;
     check->object.owner = reply->row.owner.len > 0 ? reply->row.owner : reply->bucket.owner;
@@ -157,11 +158,36 @@ void access_check_found(struct access_check *check, const struct meta_object_rep
     check->attributes = reply->attributes;
 }
 
+/*
+ * What a migration has yet to copy will belong to the bucket's owner and have no ACL. A need that asks for nothing else is decided without
+ * the source, so a caller who is refused causes no request there. The presumption holds for that one need.
+ */
+static bool object_presume(struct request *r, struct access_check *check)
+{
+    if (check->needs[check->at].object_acl == 0 || access_wants(r->auth.principal, check->documents, POLICY_WANTS_EXISTING_TAGS)) {
+        return false;
+    }
+    access_check_found(check, &(struct meta_object_reply){ .bucket = check->bucket, .row.is_imported = true });
+    return true;
+}
+
+static bool object_is_presumed(const struct access_check *check)
+{
+    return check->object.exists && migration_row_is_at_source(&check->row) && check->row.nonce == 0 && !check->row.null_version;
+}
+
 static void object_asked(struct request *r)
 {
     struct access_check *check = r->checking;
     const struct request_call *call = r->calls;
     if (check_failed(r, check, call)) {
+        return;
+    }
+    if (call->op.object.outcome == META_NOT_ARRIVED && object_presume(r, check)) {
+        check_decide(r);
+        return;
+    }
+    if (request_migration_awaits(r, MIGRATION_DESCRIBE, check->version_id, object_asked)) {
         return;
     }
     struct meta_object_reply reply = call->op.object;
@@ -463,6 +489,9 @@ static void check_decide(struct request *r)
             return;
         }
         const struct access_ground ground = check->decision.ground;
+        if (object_is_presumed(check)) {
+            check->has_object = check->object.exists = false;
+        }
         switch (check->decision.verdict) {
         case ACCESS_ALLOWED: check->ground = check->at == 0 || check->ground.by == ACCESS_BY_RULE ? ground : check->ground; break;
         case ACCESS_DENIED:

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/write_class.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/request/transform_view.h"
 
 #define SOURCE_RESTARTS_MAX 3 /* after that a 503: the client's retry starts over */
@@ -267,6 +268,10 @@ static void tagging_check(struct request *r)
 static void source_checked(struct request *r)
 {
     struct copy_source *source = r->state;
+    if (source->access.allowed && source->reply.outcome == META_NOT_ARRIVED) { /* now it may be fetched */
+        copy_source_ask(r, source, source->next);
+        return;
+    }
     request_source_add(r, &source->access);
     ASSERT(source->copies_tags == access_copies_tags(r));
     if (source->access.allowed && source->copies_tags) {
@@ -280,7 +285,8 @@ static void source_asked(struct request *r)
 {
     struct copy_source *source = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    if (request_call_failed(r, call) ||
+        (source->access.allowed && request_migration_awaits(r, MIGRATION_PULL, source->from.version_id, source_asked))) {
         return;
     }
     source->reply = call->op.object;

@@ -2,6 +2,7 @@
 
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/read_events.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/request/transform_view.h"
 
 #include <stdio.h>
@@ -143,11 +144,26 @@ static void on_key_opened(struct request *r)
     }
 }
 
+static void on_found(struct request *r);
+
+static void object_ask(struct request *r)
+{
+    const struct meta_query query = { .type = META_QRY_OBJECT,
+                                      .bucket_id = r->bucket.id,
+                                      .key = r->s3.key,
+                                      .want_body = true,
+                                      .want_data = true,
+                                      .range_length = WHOLE_OBJECT_BYTES };
+    (void)request_query(r, &query, on_found); /* found again as r->calls */
+}
+
 static void on_decided(struct request *r)
 {
     struct inner_get *get = r->state;
     if (!r->access.allowed) {
         access_refuse(r, &r->access);
+    } else if (get->reply.outcome == META_NOT_ARRIVED) { /* now its source may be asked */
+        object_ask(r);
     } else if (request_seal_read(r, &get->stream.seal, false) != S3_ERROR_NONE) {
         request_fail(r);
     } else if (!request_transform_forbids(r, r->s3.bucket, r->bucket.owner, r->s3.key)) {
@@ -158,13 +174,13 @@ static void on_decided(struct request *r)
 static void on_found(struct request *r)
 {
     struct inner_get *get = r->state;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || (r->access.allowed && request_migration_awaits(r, MIGRATION_DESCRIBE, SLICE_EMPTY, on_found))) {
         return;
     }
     get->reply = r->calls->op.object;
     object_stream_pin_at(&get->stream, get->reply.index);
     access_check_found(&r->access, &get->reply);
-    if (!r->access.object.exists) {
+    if (r->access.has_object && !r->access.object.exists) {
         request_fail_with(r, S3_ERROR_NO_SUCH_KEY, "The object was deleted after it was listed.");
         return;
     }
@@ -184,13 +200,7 @@ void inner_get_start(struct request *r, struct slice key, struct principal *call
     r->access = (struct access_check){ .bucket_name = r->s3.bucket, .key = key };
     r->on_failure = on_failure;
 
-    const struct meta_query query = { .type = META_QRY_OBJECT,
-                                      .bucket_id = r->bucket.id,
-                                      .key = key,
-                                      .want_body = true,
-                                      .want_data = true,
-                                      .range_length = WHOLE_OBJECT_BYTES };
     get->stream = (struct object_stream){ .request = r, .section = &get->section };
     object_stream_pin(&get->stream);
-    (void)request_query(r, &query, on_found); /* found again as r->calls */
+    object_ask(r);
 }

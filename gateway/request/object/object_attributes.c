@@ -4,6 +4,7 @@
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/request_seal.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_time.h"
 
@@ -161,7 +162,8 @@ static void attributes_asked(struct request *r)
 {
     const struct attributes_state *state = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    const enum migration_work work = r->s3.operation == S3_OPERATION_PUT_OBJECT_ACL ? MIGRATION_PULL : MIGRATION_DESCRIBE;
+    if (request_call_failed(r, call) || request_migration_awaits(r, work, r->access.version_id, attributes_asked)) {
         return;
     }
     const struct meta_object_reply *reply = &call->op.object;
@@ -233,7 +235,7 @@ static void attributes_propose(struct request *r)
 static void seal_asked(struct request *r)
 {
     struct meta_attributes *attributes = &((struct attributes_state *)r->state)->command.version_set.attributes;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || request_migration_awaits(r, MIGRATION_PULL, r->access.version_id, seal_asked)) {
         return;
     }
     if (meta_is_envelope(r->calls->op.object.body.user_metadata)) {

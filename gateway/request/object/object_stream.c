@@ -1,6 +1,7 @@
 #include "gateway/request/object/object_stream.h"
 
 #include "common/base/assert.h"
+#include "gateway/request/request_migration.h"
 
 #define SEND_PARTS_MAX 16    /* pieces of one write */
 #define SLOW_BYTES (64u << 10) /* as of uploads: less than this in each of so many checks is slow (object_writer.c) */
@@ -27,8 +28,31 @@ void object_stream_unpin(struct object_stream *stream)
     }
 }
 
+static struct migration_caller *migration_of(const struct object_stream *stream)
+{
+    return request_config(stream->request)->migration_caller;
+}
+
+bool object_stream_is_open(const struct object_stream *stream)
+{
+    return stream->reader != NULL || stream->download != NULL;
+}
+
+enum errc object_stream_next(struct object_stream *stream, struct slice *ret_bytes, struct buffer **ret_buffer)
+{
+    if (stream->download != NULL) {
+        return migration_of(stream)->next(stream->download, ret_bytes, ret_buffer);
+    }
+    return object_reader_next(stream->reader, ret_bytes, ret_buffer);
+}
+
 void object_stream_close(struct object_stream *stream)
 {
+    if (stream->download != NULL) {
+        timer_stop(stream->request->executor, &stream->check_timer);
+        migration_of(stream)->close(stream->download);
+        stream->download = NULL;
+    }
     if (stream->reader != NULL) {
         timer_stop(stream->request->executor, &stream->check_timer);
         object_reader_close(stream->reader);
@@ -102,7 +126,13 @@ static void stream_ready(void *data)
 void object_stream_fail(struct object_stream *stream, enum errc code)
 {
     struct request *r = stream->request;
-    struct error story = *object_reader_error(stream->reader);
+    struct error story;
+    if (stream->download != NULL) {
+        story = request_migration_error(r, migration_of(stream)->error(stream->download));
+        code = story.code;
+    } else {
+        story = *object_reader_error(stream->reader);
+    }
     if (stream->section != NULL ? stream->started : r->replied) {
         request_cause_errc(r, code, &story);
         stream_cut(stream);
@@ -146,7 +176,7 @@ static enum errc parts_gather(struct object_stream *stream, struct http_part *pa
     while (*ret_count < SEND_PARTS_MAX && !stream->at_end) {
         if (stream->unpaid.bytes.len == 0) {
             struct http_part piece;
-            code = object_reader_next(stream->reader, &piece.bytes, &piece.buffer);
+            code = object_stream_next(stream, &piece.bytes, &piece.buffer);
             if (code != ERRC_OK) {
                 break;
             }
@@ -183,7 +213,7 @@ static void stream_pump(struct object_stream *stream)
     } else if (stream->at_end) {
         ASSERT(stream->sent == stream->length);
         (stream->section != NULL ? stream->section->finish : request_finish)(stream->request);
-    } else if (stream->reading) {
+    } else if (stream->reading && stream->reader != NULL) {
         object_reader_repay(stream->reader); /* no write is under way that would do it */
     }
 }
@@ -195,6 +225,9 @@ bool object_stream_hinders(struct object_stream *stream, bool is_waiting, uint64
     struct data_store *store = request_store(stream->request);
     stream->slow_checks = is_waiting && taken - stream->acked < SLOW_BYTES ? stream->slow_checks + 1 : 0;
     stream->acked = taken;
+    if (stream->download != NULL) {
+        return stream->slow_checks >= SLOW_CHECKS_MAX && migration_of(stream)->is_pressed(migration_of(stream));
+    }
     return stream->slow_checks >= SLOW_CHECKS_MAX &&
            (data_budget_pressed(&store->read_budget) || data_budget_pressed(&store->small_read_budget));
 }
@@ -210,10 +243,33 @@ static void stream_check(struct task *task)
     timer_start(r->executor, &stream->check_timer, OBJECT_STREAM_CHECK_MS);
 }
 
+static void download_open(struct object_stream *stream, const struct meta_object_reply *reply, const struct s3_range *range,
+                          void (*on_ready)(void *data), void *data)
+{
+    struct request *r = stream->request;
+    const bool has_versions = reply->bucket.versioning != META_VERSIONING_UNSET;
+    const struct migration_range wanted = { .bucket_id = reply->bucket.id,
+                                            .key = r->s3.key,
+                                            .version_id = has_versions ? request_version_text(r, &reply->row) : SLICE_EMPTY,
+                                            .etag = reply->row.etag,
+                                            .first = range->offset,
+                                            .length = range->len,
+                                            .object_bytes = reply->row.size,
+                                            .executor = r->executor,
+                                            .on_ready = on_ready,
+                                            .data = data };
+    stream->download = migration_of(stream)->open(migration_of(stream), &wanted);
+    object_stream_unpin(stream);
+}
+
 void object_stream_open(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
                         const struct s3_range *range, void (*on_ready)(void *data), void *data)
 {
     struct request *r = stream->request;
+    if (migration_row_is_at_source(&reply->row)) {
+        download_open(stream, reply, range, on_ready, data);
+        return;
+    }
     struct object_reader_params params = {
         .session = stream->pin.session,
         .executor = r->executor,
@@ -239,7 +295,9 @@ static void stream_read(struct object_stream *stream, const struct meta_object_r
                         const struct s3_range *range)
 {
     object_stream_open(stream, reply, more, range, stream_ready, stream);
-    object_reader_lend(stream->reader);
+    if (stream->reader != NULL) {
+        object_reader_lend(stream->reader);
+    }
     stream->check_timer.task.run = stream_check;
     timer_start(stream->request->executor, &stream->check_timer, OBJECT_STREAM_CHECK_MS);
     stream_pump(stream);

@@ -33,6 +33,7 @@ struct object_stream {
     struct session_read pin;
     bool pinned;
     struct object_reader *reader;
+    struct migration_download *download; /* instead of a reader, if the object is at the source of a migration */
     request_step *start;         /* sends the head */
     uint64_t length;
     bool reading;                /* on_ready is due */
@@ -61,11 +62,14 @@ void object_stream_send(struct object_stream *stream, const struct meta_object_r
                         const struct s3_range *range, request_step *start);
 void object_stream_close(struct object_stream *stream);
 
-/* ---- for a handler that takes the bytes from stream->reader itself ---- */
+/* ---- for a handler that takes the bytes itself ---- */
 
 /* Instead of object_stream_send(), of data that are not inline. on_ready: as in object_reader.h. */
 void object_stream_open(struct object_stream *stream, const struct meta_object_reply *reply, const struct meta_query *more,
                         const struct s3_range *range, void (*on_ready)(void *data), void *data);
+bool object_stream_is_open(const struct object_stream *stream);
+/* Like object_reader_next(). */
+MUST_CHECK enum errc object_stream_next(struct object_stream *stream, struct slice *ret_bytes, struct buffer **ret_buffer);
 /* The reader has failed: the request ends. */
 void object_stream_fail(struct object_stream *stream, enum errc code);
 /* Asked every OBJECT_STREAM_CHECK_MS, with the bytes taken so far and whether more are at hand. True: its memory is needed, end it. */

@@ -129,7 +129,9 @@ void object_upload_settle(struct object_upload *upload, const struct request_cal
 {
     enum errc status = commit->op.status;
     bool refused = status == ERRC_OK && commit->op.result.outcome != META_OK;
-    if (refused || request_call_unheard(commit) || status == ERRC_LIMIT || status == ERRC_INVALID || status == ERRC_NO_SPACE) {
+    bool lacked_source = status == ERRC_UNAVAILABLE && commit->op.result.outcome == META_NOT_ARRIVED;
+    if (refused || lacked_source || request_call_unheard(commit) || status == ERRC_LIMIT || status == ERRC_INVALID ||
+        status == ERRC_NO_SPACE) {
         object_upload_drop(upload); /* decided against, or never proposed: nothing will refer to them */
         return;
     }
