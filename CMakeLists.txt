@@ -85,13 +85,15 @@ cairn_module(cairn_tools FOLDERS tools/cli tools/cli/buckets tools/cli/cluster t
 cairn_module(cairn_apply FOLDERS tools/cli/apply LINK cairn_tools PkgConfig::YAML)
 cairn_module(cairn_top FOLDERS tools/cli/top LINK cairn_tools PkgConfig::NCURSES)
 cairn_module(cairn_identity FOLDERS identity/store identity/federation identity/iam LINK cairn_service cairn_remote)
+cairn_module(cairn_user_import FOLDERS migration/users LINK cairn_identity PkgConfig::MINIZIP)
 cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_journal)
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_replication)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
                                   server/admin/migration server/console server/minio server/s3_port server/start
-             LINK cairn_migration cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote PkgConfig::ARGON2)
+             LINK cairn_migration cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
+                  PkgConfig::ARGON2)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 
 # What `cairn support dashboards` writes.

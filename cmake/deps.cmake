@@ -20,6 +20,8 @@ pkg_check_modules(NCURSES REQUIRED IMPORTED_TARGET ncurses)
 pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET hiredis)
 set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_COMPILE_OPTIONS "") # its -D would apply to all of our files
 set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${HIREDIS_PREFIX}/include)
+pkg_check_modules(MINIZIP REQUIRED IMPORTED_TARGET minizip)
+set_property(TARGET PkgConfig::MINIZIP PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${MINIZIP_PREFIX}/include) # it has a crypt.h of its own
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Before 0.17.1 libraft commits entries of an old term by counting replicas (Raft paper, figure 8).
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)
@@ -51,7 +53,8 @@ endif()
 set(CAIRN_LINKED_IN "raft ${RAFT_VERSION}")
 list(APPEND CAIRN_SHARED "argon2 ${ARGON2_VERSION}" "curl ${CURL_VERSION}" "hiredis ${HIREDIS_VERSION}" "icu ${ICU_VERSION}"
      "jansson ${JANSSON_VERSION}" "libisal ${ISAL_VERSION}" "libuv1 ${UV_VERSION}" "libxml2 ${LIBXML2_VERSION_STRING}"
-     "libyaml ${YAML_VERSION}" "ncurses ${NCURSES_VERSION}" "openssl ${OPENSSL_VERSION}" "rocksdb ${ROCKSDB_VERSION}" "xxhash ${XXHASH_VERSION}")
+     "libyaml ${YAML_VERSION}" "minizip ${MINIZIP_VERSION}" "ncurses ${NCURSES_VERSION}" "openssl ${OPENSSL_VERSION}"
+     "rocksdb ${ROCKSDB_VERSION}" "xxhash ${XXHASH_VERSION}")
 if(H2O_FOUND)
     list(APPEND CAIRN_SHARED "h2o 2.2")
 else()

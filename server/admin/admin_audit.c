@@ -104,7 +104,7 @@ static void json_append(const json_t *json, size_t flags, struct enc *out)
 
 void admin_audit_body(struct slice body, struct enc *out)
 {
-    static const char *const secrets[] = { "secret_key", "settings" }; /* of an imported key, and of a target */
+    static const char *const secrets[] = { "secret_key", "settings", "archive" }; /* of a key, a target and imported users */
     json_t *json = body.len > 0 ? json_loadb((const char *)body.data, body.len, 0, NULL) : NULL;
     if (!json_is_object(json)) {
         json_decref(json);

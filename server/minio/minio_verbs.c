@@ -87,7 +87,7 @@ const char *minio_verb_missing(struct slice name)
         { "pools", "not supported: 'cairn node drain' and 'cairn disk drain' move data off nodes and disks" },
         { "key/", "not supported: 'cairn kms key' manages keys" },
         { "site-replication", "not supported: 'cairn site' manages a standby site" },
-        { "import-iam", "not supported: 'cairn apply' creates users, groups and policies from a file" },
+        { "import-iam", "not supported: 'cairn migrate users FILE' imports this archive" },
         { "rebalance", "not supported: use 'cairn rebalance'" },
         { "update", "not supported: upgrade by installing a new package or image" },
     };

@@ -30,6 +30,7 @@ STATIC_PACKAGES = [
     StaticPackage("libjansson-dev", "jansson", "MIT"),
     StaticPackage("liblz4-dev", "lz4", "BSD-2-Clause", copyright_package="liblz4-1"),
     StaticPackage("liblzma-dev", "lzma", "LicenseRef-public-domain"),
+    StaticPackage("libminizip-dev", "minizip", "Zlib"),
     StaticPackage("libncurses-dev", "ncurses tinfo", "X11", copyright_package="libtinfo6"),
     StaticPackage("libnghttp2-dev", "nghttp2", "MIT"),
     StaticPackage("libraft-dev/bookworm-backports", "raft", "LGPL-3.0-only WITH LGPL-3.0-linking-exception"),

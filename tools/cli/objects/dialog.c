@@ -22,21 +22,26 @@ void dialog_say(const char *format, ...)
     mem_free(shown);
 }
 
-enum errc dialog_confirm(const struct command_call *call, const char *what, struct error *e)
+enum errc dialog_ask(const struct command_call *call, const char *otherwise, struct error *e)
 {
-    dialog_say("this removes %s", what);
     if (command_has(call, "--yes")) {
         return ERRC_OK;
     }
     if (!isatty(STDIN_FILENO)) {
-        return error_set(e, ERRC_INVALID, "nothing was removed: without a terminal, confirm with --yes");
+        return error_set(e, ERRC_INVALID, "%s: without a terminal, confirm with --yes", otherwise);
     }
     char reply[REPLY_BYTES];
     (void)fputs("Continue? [y/N] ", stderr);
     if (fgets(reply, sizeof(reply), stdin) != NULL && (strcasecmp(reply, "y\n") == 0 || strcasecmp(reply, "yes\n") == 0)) {
         return ERRC_OK;
     }
-    return error_set(e, ERRC_CANCELED, "nothing was removed");
+    return error_set(e, ERRC_CANCELED, "%s", otherwise);
+}
+
+enum errc dialog_confirm(const struct command_call *call, const char *what, struct error *e)
+{
+    dialog_say("this removes %s", what);
+    return dialog_ask(call, "nothing was removed", e);
 }
 
 const char *dialog_plural(uint64_t count)

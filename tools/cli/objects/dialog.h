@@ -6,7 +6,9 @@
 
 /* Prints "cairn: " and the text as one line. */
 __attribute__((format(printf, 1, 2))) void dialog_say(const char *format, ...);
-/* Says what is about to be removed, and asks unless --yes was given. CANCELED: declined. INVALID: there is no terminal. */
+/* Asks unless --yes was given. CANCELED: declined. INVALID: there is no terminal. The error's text begins with `otherwise`. */
+MUST_CHECK enum errc dialog_ask(const struct command_call *call, const char *otherwise, struct error *e);
+/* The same, after saying what is about to be removed. */
 MUST_CHECK enum errc dialog_confirm(const struct command_call *call, const char *what, struct error *e);
 const char *dialog_plural(uint64_t count); /* "s" or "" */
 

@@ -1,0 +1,121 @@
+#include "migration/users/import_users.h"
+
+#include "gateway/s3/s3_request.h"
+#include "identity/store/root_keys.h"
+#include "migration/users/import_keys.h"
+#include "migration/users/import_rights.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+/* A user that the account has made through IAM has another record name, but takes the name too. */
+static const struct identity *namesake_find(const struct import_step *step)
+{
+    const struct identity *user = identity_set_find(step->set, IDENTITY_USER, step->record.name);
+    return user != NULL ? user
+                        : identity_set_get(step->set, identity_term_in_account(step->record.account, IDENTITY_USER, step->record.name));
+}
+
+/* Keys are added to a user that exists only if they get the rights there that the archive gives them. */
+static bool existing_adopt(struct import_step *step, const struct identity *existing)
+{
+    if (!slice_equal(existing->account, step->record.account) || !import_rights_equal(existing, &step->record)) {
+        return false;
+    }
+    step->record = *existing;
+    return true;
+}
+
+/* Returns an outcome as import_step_report() takes it. */
+static enum errc user_plan(struct import_step *step, const char *name, json_t *notes, struct error *e)
+{
+    const json_t *entry = iam_archive_entry(step->options->archive, IAM_FILE_USERS, name);
+    struct identity_key key;
+    step->record = (struct identity){ .kind = IDENTITY_USER, .name = slice_str(name), .account = step->options->account };
+    if (strcasecmp(name, ACCOUNT_ROOT_NAME) == 0 || s3_name_starts(step->record.name, ROOT_KEY_HOLDER)) {
+        return error_set(e, ERRC_INVALID, "this name is reserved");
+    }
+    if (import_name_check(step, IAM_FILE_USERS, IDENTITY_USER, name, e) != ERRC_OK ||
+        import_keys_read_pair(step, name, entry, &key, e) != ERRC_OK || import_status_read(entry, &step->record.disabled, e) != ERRC_OK ||
+        import_rights_give(step, name, notes, e) != ERRC_OK) {
+        return ERRC_INVALID;
+    }
+    const struct identity *existing = namesake_find(step);
+    if (existing == NULL) {
+        return import_keys_add(step, &key, e);
+    }
+    const struct identity_key *own = import_keys_find(existing, &key);
+    if (own == NULL) {
+        return error_set(e, ERRC_CONFLICT, "a user with this name and other keys exists here");
+    }
+    if (own->disabled || own->expires_ms != 0 || own->policy.len > 0 || !existing_adopt(step, existing)) {
+        return error_set(e, ERRC_CONFLICT, "it exists here with other rights, another status or in another account");
+    }
+    return ERRC_EXISTS;
+}
+
+void import_users_decide(struct import_step *step, const char *name)
+{
+    struct error reason = ERROR_INIT;
+    json_t *notes = json_array();
+    const enum errc outcome = user_plan(step, name, notes, &reason);
+    json_t *details = import_step_report(step, "user", name, outcome, &reason);
+    if (outcome == ERRC_OK) {
+        import_details_rights(details, &step->record);
+        (void)json_array_extend(details, notes);
+    }
+    json_decref(notes);
+    if (outcome == ERRC_OK || outcome == ERRC_EXISTS) {
+        import_keys_decide(step, name);
+        return;
+    }
+    error_clear(&reason);
+    (void)error_set(&reason, ERRC_INVALID, "its user '%s' is skipped", name);
+    import_keys_skip(step, name, &reason);
+}
+
+static enum errc root_holder_plan(struct import_step *step, const char *parent, char name[USER_NAME_BYTES_MAX + 1], struct error *e)
+{
+    const struct slice account = step->options->account;
+    if (strcmp(parent, step->options->source_root) != 0) {
+        return error_set(e, ERRC_NOT_FOUND, "its user '%s' is not in the archive: if that is MinIO's root user, name it with --root-user",
+                         parent);
+    }
+    if (slice_equal_str(account, ACCOUNT_ROOT)) {
+        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER);
+    } else {
+        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER "-%.*s", (int)account.len, (const char *)account.data);
+    }
+    step->record = (struct identity){ .kind = IDENTITY_USER,
+                                      .name = import_step_keep(step, slice_str(name)),
+                                      .account = account,
+                                      .attached_count = 1,
+                                      .attached = { slice_str(ROOT_KEY_POLICY) } };
+    const struct identity *existing = namesake_find(step);
+    if (existing != NULL && !existing_adopt(step, existing)) {
+        return error_set(e, ERRC_CONFLICT, "the user '%s' is disabled here, or has other rights than " ROOT_KEY_POLICY, name);
+    }
+    return ERRC_OK;
+}
+
+void import_users_decide_parent(struct import_step *step, const char *name)
+{
+    struct error reason = ERROR_INIT;
+    char holder[USER_NAME_BYTES_MAX + 1] = "";
+    if (root_holder_plan(step, name, holder, &reason) != ERRC_OK) {
+        import_keys_skip(step, name, &reason);
+        return;
+    }
+    import_keys_decide(step, name);
+    if (step->writes && step->record.id.len == 0) {
+        import_details_rights(import_step_report(step, "user", holder, ERRC_OK, &reason), &step->record);
+    }
+}
+
+void import_users_decide_external(struct import_step *step, const char *name)
+{
+    struct error reason = ERROR_INIT;
+    const enum errc outcome =
+        error_set(&reason, ERRC_UNSUPPORTED, "the archive has no such user or group: for one of LDAP or OpenID, use 'cairn idp attach'");
+    (void)import_step_report(step, "mapping", name, outcome, &reason);
+}

@@ -1,0 +1,266 @@
+#include "migration/users/minio_policy.h"
+
+#include "gateway/access/policy/policy_document.h"
+#include "gateway/access/policy/policy_names.h"
+#include "gateway/access/policy/policy_review.h"
+#include "gateway/s3/s3_request.h"
+
+#define S3_ARN "arn:aws:s3:::"
+
+/* In MinIO, a statement with the first action also decides the requests for which AWS has the second. */
+static const struct {
+    const char *action, *implied;
+} implied_actions[] = {
+    { "s3:GetObjectVersion", "s3:GetObject" },
+    { "s3:GetObject", "s3:GetObjectVersion" },
+    { "s3:DeleteObject", "s3:DeleteObjectVersion" },
+    { "s3:GetObjectTagging", "s3:GetObjectVersionTagging" },
+    { "s3:PutObjectTagging", "s3:PutObjectVersionTagging" },
+    { "s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging" },
+};
+
+/* ---- comparison ---- */
+
+static bool values_equal(json_t *value, json_t *other);
+
+static bool list_has(const json_t *list, json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (values_equal(json_array_get(list, i), value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool list_covers(const json_t *list, const json_t *wanted)
+{
+    for (size_t i = 0; i < json_array_size(wanted); i++) {
+        if (!list_has(list, json_array_get(wanted, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* One side is always a valid policy or a part of one, which bounds the depth. */
+static bool values_equal(json_t *value, json_t *other)
+{
+    if (json_is_array(value) && json_is_array(other)) {
+        return list_covers(value, other) && list_covers(other, value);
+    }
+    if (!json_is_object(value) || !json_is_object(other)) {
+        return json_equal(value, other) != 0;
+    }
+    const char *name;
+    json_t *member;
+    json_object_foreach(value, name, member)
+    {
+        if (!values_equal(member, json_object_get(other, name))) {
+            return false;
+        }
+    }
+    return json_object_size(value) == json_object_size(other);
+}
+
+bool minio_policy_equal(struct slice text, struct slice other_text)
+{
+    if (text.len == 0 || other_text.len == 0) {
+        return text.len == other_text.len;
+    }
+    json_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
+    json_t *other = json_loadb((const char *)other_text.data, other_text.len, 0, NULL);
+    const bool is_equal = values_equal(document, other);
+    json_decref(document);
+    json_decref(other);
+    return is_equal;
+}
+
+/* ---- rewriting ---- */
+
+/* Turns a single value into a list of one. */
+static json_t *member_as_list(json_t *object, const char *name)
+{
+    json_t *value = json_object_get(object, name);
+    if (value != NULL && !json_is_array(value)) {
+        (void)json_object_set_new(object, name, json_pack("[O]", value));
+    }
+    return json_object_get(object, name);
+}
+
+/* MinIO expands variables whatever the version, spells Id as ID, and accepts a Sid twice. */
+static void form_adapt(json_t *document)
+{
+    json_t *statements = member_as_list(document, "Statement"), *seen = json_object();
+    (void)json_object_set_new(document, "Version", json_string("2012-10-17"));
+    (void)json_object_del(document, "ID");
+    for (size_t i = 0; i < json_array_size(statements); i++) {
+        json_t *statement = json_array_get(statements, i);
+        const char *sid = json_string_value(json_object_get(statement, "Sid"));
+        if (sid != NULL && json_object_get(seen, sid) != NULL) {
+            (void)json_object_del(statement, "Sid");
+        } else if (sid != NULL) {
+            (void)json_object_set_new(seen, sid, json_true());
+        }
+    }
+    json_decref(seen);
+}
+
+/* Takes the value. */
+static void list_extend(json_t *list, json_t *value, size_t statement_number, json_t *notes)
+{
+    if (!list_has(list, value)) {
+        (void)json_array_append(list, value);
+        (void)json_array_append_new(
+            notes, json_sprintf("statement %zu gains %s, which MinIO implies", statement_number, json_string_value(value)));
+    }
+    json_decref(value);
+}
+
+static bool actions_name(const struct policy_patterns *actions, const char *action)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        size_t steps = 0;
+        if (policy_text_matches(actions->items[i].text, slice_str(action), true, &steps)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a longer list allows less. */
+static bool list_restricts(const struct policy_statement *parsed, const struct policy_patterns *list)
+{
+    return (parsed->effect == POLICY_DENY) != list->negated;
+}
+
+static void actions_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
+{
+    json_t *actions = member_as_list(statement, parsed->actions.negated ? "NotAction" : "Action");
+    if (!list_restricts(parsed, &parsed->actions)) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(implied_actions) / sizeof(implied_actions[0]); i++) {
+        if (actions_name(&parsed->actions, implied_actions[i].action) && !actions_name(&parsed->actions, implied_actions[i].implied)) {
+            list_extend(actions, json_string(implied_actions[i].implied), number, notes);
+        }
+    }
+}
+
+static bool has_bucket_action(const struct policy_patterns *actions)
+{
+    for (size_t i = 0; i < actions->count; i++) {
+        unsigned kinds = POLICY_ON_NOTHING;
+        if (policy_action_kinds(actions->items[i].text, &kinds) && (kinds & POLICY_ON_BUCKET) != 0) {
+            return true;
+        }
+    }
+    return actions->negated;
+}
+
+/* MinIO matches a request for a bucket against "BUCKET/", so a pattern for all of a bucket's objects covers the bucket too. */
+static void resources_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
+{
+    json_t *resources = member_as_list(statement, parsed->resources.negated ? "NotResource" : "Resource");
+    const size_t count = has_bucket_action(&parsed->actions) ? json_array_size(resources) : 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *arn = json_string_value(json_array_get(resources, i)), *slash = strchr(arn, '/');
+        if (!slice_starts(slice_str(arn), slice_str(S3_ARN)) || slash == NULL || slash[1 + strspn(slash + 1, "*")] != '\0') {
+            continue;
+        }
+        /* Cut off at the slash, a pattern such as "*-logs" would match objects of other buckets. */
+        const size_t len = (size_t)(slash - arn), plain_len = strcspn(arn, "*?/");
+        const bool is_exact = plain_len == len || strcmp(arn + plain_len, "*/*") == 0;
+        if (len > strlen(S3_ARN) && (is_exact || list_restricts(parsed, &parsed->resources))) {
+            list_extend(resources, json_stringn(arn, len), number, notes);
+        }
+    }
+}
+
+/* In MinIO a user's id is the name. A condition that has both keys becomes invalid JSON, and is refused. */
+static void text_write(const json_t *document, struct enc *text)
+{
+    struct enc dump = ENC_INIT;
+    const size_t len = json_dumpb(document, NULL, 0, JSON_COMPACT);
+    (void)json_dumpb(document, (char *)enc_reserve(&dump, len), len, JSON_COMPACT);
+    enc_reset(text);
+    for (size_t at = 0; at < len; at++) {
+        const struct slice rest = slice_skip(enc_slice(&dump), at);
+        enc_u8(text, rest.data[0]);
+        if (slice_starts(rest, slice_str("{aws:userid}")) || slice_starts(rest, slice_str("\"aws:userid\":"))) {
+            enc_format(text, "aws:username");
+            at += strlen("aws:userid");
+        }
+    }
+    enc_free(&dump);
+}
+
+/* ---- checks ---- */
+
+static enum errc document_parse(const json_t *document, struct enc *text, struct policy **ret_policy, struct error *e)
+{
+    static const struct policy_scope scope = { .kind = POLICY_IDENTITY, .is_new = true, .is_strict = true, .takes_minio_forms = true };
+    text_write(document, text);
+    if (text->len > POLICY_TEXT_BYTES_MAX) {
+        return error_set(e, ERRC_INVALID, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
+    }
+    return policy_parse(enc_slice(text), &scope, ret_policy, e);
+}
+
+static enum errc statement_check(const struct policy_statement *statement, size_t number, struct error *e)
+{
+    for (size_t i = 0; i < statement->actions.count && statement->effect == POLICY_ALLOW; i++) {
+        if (s3_name_starts(statement->actions.items[i].text, "cairn:") || s3_name_starts(statement->actions.items[i].text, "iam:")) {
+            return error_set(e, ERRC_INVALID, "statement %zu allows cairn: or iam: actions, which MinIO does not have", number);
+        }
+    }
+    for (size_t i = 0; i < statement->resources.count && list_restricts(statement, &statement->resources); i++) {
+        if (s3_name_starts(statement->resources.items[i].text, "arn:minio:")) {
+            return error_set(e, ERRC_INVALID, "statement %zu excludes an arn:minio: resource, which would match nothing here", number);
+        }
+    }
+    for (size_t i = 0; i < statement->condition_count; i++) {
+        const struct slice key = statement->conditions[i].key;
+        if (!policy_key_known(key)) {
+            return error_set(e, ERRC_INVALID, "statement %zu has a condition key that Cairn lacks: %.*s", number, (int)key.len,
+                             (const char *)key.data);
+        }
+    }
+    return ERRC_OK;
+}
+
+static enum errc statements_adapt(json_t *document, struct enc *text, json_t *notes, struct error *e)
+{
+    struct policy *policy = NULL;
+    enum errc rc = document_parse(document, text, &policy, e);
+    for (size_t i = 0; rc == ERRC_OK && i < policy->statement_count; i++) {
+        json_t *statement = json_array_get(json_object_get(document, "Statement"), i);
+        actions_extend(statement, &policy->statements[i], i + 1, notes);
+        resources_extend(statement, &policy->statements[i], i + 1, notes);
+        rc = statement_check(&policy->statements[i], i + 1, e);
+    }
+    policy_destroy(policy);
+    return rc;
+}
+
+static void on_warning(void *notes, const struct policy_warning *warning)
+{
+    (void)json_array_append_new(notes, json_sprintf("statement %zu: %s", warning->statement, warning->text));
+}
+
+enum errc minio_policy_translate(const json_t *document, struct enc *text, json_t *notes, struct error *e)
+{
+    if (!json_is_object(document) || json_dumpb(document, NULL, 0, JSON_COMPACT) > POLICY_TEXT_BYTES_MAX) {
+        return error_set(e, ERRC_INVALID, "a policy must be a JSON object of at most %d bytes", POLICY_TEXT_BYTES_MAX);
+    }
+    json_t *copy = json_deep_copy(document);
+    struct policy *policy = NULL;
+    form_adapt(copy);
+    const bool is_valid = statements_adapt(copy, text, notes, e) == ERRC_OK && document_parse(copy, text, &policy, e) == ERRC_OK;
+    if (is_valid && notes != NULL) {
+        policy_review(policy, SLICE_EMPTY, on_warning, notes);
+    }
+    policy_destroy(policy);
+    json_decref(copy);
+    return is_valid ? ERRC_OK : ERRC_INVALID;
+}
