@@ -16,7 +16,7 @@ export DESTDIR
 # Not every shell expands the tilde in PREFIX=~/.local.
 install_prefix = $(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
-.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
+.PHONY: help deps install uninstall dist build serve cluster test test-full lint unit check fmt asan tsan fuzz clients clients-cluster clients-encryption operators master-key-test partners-test differential policy-differential timing durability soak chaos drill chaos-replication brokers watch-test code-test federation-test kms-test edge-test large iam-scale encryption-jobs lake-test planted bench bench-peers bench-growth bench-tail bench-latency bench-repair bench-tenants bench-jobs bench-migration bench-encryption bench-scaling bench-console deb image image-test cosi-image cosi-test velero-test kubernetes-test clean
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
 
@@ -179,6 +179,9 @@ bench-tenants: build ## one tenant's latency beside another's costliest requests
 
 bench-jobs: build ## a million keys under three lifecycle rules beside a load, and batches (10 minutes)
 	@tools/bench/jobs.py
+
+bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
+	@tools/bench/migration_bench.py $(ARGS)
 
 bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 minutes)
 	@tools/bench/encryption.py
