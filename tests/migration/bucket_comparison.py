@@ -24,7 +24,8 @@ def version_rows(s3, bucket="bucket", prefix="", page=1000):
 
 def version_content(s3, bucket, row):
     """Everything that a client can read of a listed version."""
-    listed = {"id": row["VersionId"], "time": row["LastModified"], "latest": row["IsLatest"], "marker": "Size" not in row}
+    time = row["LastModified"].replace(microsecond=0)  # Cairn lists whole seconds, as AWS does
+    listed = {"id": row["VersionId"], "time": time, "latest": row["IsLatest"], "marker": "Size" not in row}
     if listed["marker"]:
         return listed
     version = {"Bucket": bucket, "Key": row["Key"], "VersionId": row["VersionId"]}

@@ -63,6 +63,8 @@ def current(history):
 def elements(parent):
     """The children's texts by name, decoded where the listing encodes them."""
     texts = {child.tag.rpartition("}")[2]: child.text or "" for child in parent}
+    if "LastModified" in texts:
+        texts["LastModified"] = texts["LastModified"].partition(".")[0]  # Cairn lists whole seconds, as AWS does.
     return {name: urllib.parse.unquote_plus(text) if name in ("Key", "Prefix", "NextKeyMarker") else text for name, text in texts.items()}
 
 

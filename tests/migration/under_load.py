@@ -132,7 +132,7 @@ class Scenario:
     def await_state(self, passing, wanted):
         def progress():
             time.sleep(0.5)  # Each poll starts a process.
-            return [(row["bucket"], row["state"], [(row[job] or {}).get("seen") for job in ("copy", "verify")])
+            return [(row["bucket"], row["state"], [(row[job] or {}).get(count) for job in ("copy", "verify") for count in ("seen", "total")])
                     for row in self.target.verb("migrate", "status", "old")["migrations"]]
         self.wait_while_moving(wanted, progress, lambda rows: all(state != passing for _, state, _ in rows))
         equal([row for row in self.target.verb("migrate", "status", "old")["migrations"] if row["state"] != wanted], [], f"not {wanted}")
