@@ -32,7 +32,8 @@ uint64_t job_nonce(const struct job_run *job, const struct job_row *row)
 {
     uint8_t numbers[16], hash[SHA256_BYTES];
     store_le64(numbers, job->head.secret);
-    store_le64(numbers + 8, row->entry->row.seq);
+    const struct meta_row *version = &row->entry->row;
+    store_le64(numbers + 8, version->seq ^ (version->is_imported ? version->nonce : 0)); /* imports of different keys may share a seq */
     sha256_once(numbers, sizeof(numbers), hash);
     return load_le64(hash);
 }
