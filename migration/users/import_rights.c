@@ -50,7 +50,7 @@ static enum errc dependency_check(const struct import_step *step, enum errc outc
 /* The same text allows more if it was put through IAM or by an earlier release. */
 static bool policy_is_same(const struct identity *existing, struct slice text)
 {
-    return existing != NULL && existing->damage == ERRC_OK && !existing->star_is_iam && (existing->is_strict || existing->canned) &&
+    return existing->damage == ERRC_OK && !existing->star_is_iam && (existing->is_strict || existing->canned) &&
            minio_policy_equal(existing->text, text);
 }
 
@@ -62,11 +62,11 @@ static enum errc policy_name_choose(struct import_step *step, const char *name, 
                             iam_archive_spelling(step->options->archive, IAM_FILE_POLICIES, other_name) == NULL;
     const struct identity *namesake = identity_set_find(step->set, IDENTITY_POLICY, slice_str(name));
     const struct identity *renamed = may_rename ? identity_set_find(step->set, IDENTITY_POLICY, slice_str(other_name)) : NULL;
-    if (policy_is_same(renamed, policy->text)) {
+    if (renamed != NULL && policy_is_same(renamed, policy->text)) {
         policy->name = renamed->name;
         return ERRC_EXISTS;
     }
-    if (policy_is_same(namesake, policy->text)) {
+    if (namesake != NULL && policy_is_same(namesake, policy->text)) {
         policy->name = namesake->name;
         return ERRC_EXISTS;
     }

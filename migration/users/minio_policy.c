@@ -197,14 +197,17 @@ static void text_write(const json_t *document, struct enc *text)
 
 /* ---- checks ---- */
 
-static enum errc document_parse(const json_t *document, struct enc *text, struct policy **ret_policy, struct error *e)
+/* NULL after an error. */
+static struct policy *document_parse(const json_t *document, struct enc *text, struct error *e)
 {
     static const struct policy_scope scope = { .kind = POLICY_IDENTITY, .is_new = true, .is_strict = true, .takes_minio_forms = true };
     text_write(document, text);
     if (text->len > POLICY_TEXT_BYTES_MAX) {
-        return error_set(e, ERRC_INVALID, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
+        (void)error_set(e, ERRC_INVALID, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
+        return NULL;
     }
-    return policy_parse(enc_slice(text), &scope, ret_policy, e);
+    struct policy *policy = NULL;
+    return policy_parse(enc_slice(text), &scope, &policy, e) == ERRC_OK ? policy : NULL;
 }
 
 static enum errc statement_check(const struct policy_statement *statement, size_t number, struct error *e)
@@ -231,8 +234,8 @@ static enum errc statement_check(const struct policy_statement *statement, size_
 
 static enum errc statements_adapt(json_t *document, struct enc *text, json_t *notes, struct error *e)
 {
-    struct policy *policy = NULL;
-    enum errc rc = document_parse(document, text, &policy, e);
+    struct policy *policy = document_parse(document, text, e);
+    enum errc rc = policy != NULL ? ERRC_OK : ERRC_INVALID;
     for (size_t i = 0; rc == ERRC_OK && i < policy->statement_count; i++) {
         json_t *statement = json_array_get(json_object_get(document, "Statement"), i);
         actions_extend(statement, &policy->statements[i], i + 1, notes);
@@ -254,9 +257,9 @@ enum errc minio_policy_translate(const json_t *document, struct enc *text, json_
         return error_set(e, ERRC_INVALID, "a policy must be a JSON object of at most %d bytes", POLICY_TEXT_BYTES_MAX);
     }
     json_t *copy = json_deep_copy(document);
-    struct policy *policy = NULL;
     form_adapt(copy);
-    const bool is_valid = statements_adapt(copy, text, notes, e) == ERRC_OK && document_parse(copy, text, &policy, e) == ERRC_OK;
+    struct policy *policy = statements_adapt(copy, text, notes, e) == ERRC_OK ? document_parse(copy, text, e) : NULL;
+    const bool is_valid = policy != NULL;
     if (is_valid && notes != NULL) {
         policy_review(policy, SLICE_EMPTY, on_warning, notes);
     }

@@ -60,5 +60,5 @@ def assert_same_bucket(source, target, bucket="bucket", prefix="", ignore=()):
     equal(sorted(copies), sorted(originals), f"keys of {bucket}")
     for key, versions in originals.items():
         equal([row["id"] for row in copies[key]], [row["id"] for row in versions], f"versions of {key!r}")
-        for original, copy in zip(versions, copies[key]):
+        for original, copy in zip(versions, copies[key], strict=True):
             assert_same_version(original, copy, repr(key), ignore)

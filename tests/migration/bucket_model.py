@@ -43,7 +43,8 @@ class Version:
     def fits_row(self, row):
         known = {"LastModified": self.time, "ETag": self.etag, "VersionId": self.id if "VersionId" in row else None}
         size = None if row["kind"] == "DeleteMarker" else int(row["Size"])
-        return size == (None if self.body is None else len(self.body)) and all(value in (None, row.get(name)) for name, value in known.items())
+        own_size = None if self.body is None else len(self.body)
+        return size == own_size and all(value in (None, row.get(name)) for name, value in known.items())
 
     def fits_answer(self, answer, part):
         headers, tags = answer.headers, urllib.parse.parse_qsl(self.headers.get("x-amz-tagging", ""))
@@ -53,7 +54,8 @@ class Version:
                 and (ENCRYPTION in headers) == (ENCRYPTION in self.headers) and int(headers.get("x-amz-tagging-count", 0)) == len(tags))
 
     def __repr__(self):
-        return f"<{self.id} {'marker' if self.body is None else len(self.body)} {self.etag} {self.time} {self.headers} local={self.is_local}>"
+        size = "marker" if self.body is None else len(self.body)
+        return f"<{self.id} {size} {self.etag} {self.time} {self.headers} local={self.is_local}>"
 
 
 def current(history):
@@ -103,13 +105,15 @@ class BucketModel:
         before = self.histories[key][0]
         self.histories[key] = [before] if after is before else [before, after]
         answer = self.request(method, key, **request)
-        true(answer.status in statuses, f"{method} {self.bucket}/{key!r} {request.get('query')} {request.get('headers')}: {answer} for {before}")
+        true(answer.status in statuses,
+             f"{method} {self.bucket}/{key!r} {request.get('query')} {request.get('headers')}: {answer} for {before}")
         self.histories[key] = [after]
         return answer
 
     def put(self, key, headers=None, condition=None):
         body = self.random.randbytes(self.random.choices((0, 30, 3000, 200_000), (5, 60, 34, 1))[0])
-        version = Version(body, {"x-amz-meta-note": f"{self.random.random()}", **(headers or {})}, etag=f'"{hashlib.md5(body).hexdigest()}"')
+        version = Version(body, {"x-amz-meta-note": f"{self.random.random()}", **(headers or {})},
+                          etag=f'"{hashlib.md5(body).hexdigest()}"')
         after = [version, *self.histories[key][0]] if self.is_versioned else [version]
         answer = self.change(key, after, (200,), "PUT", body=body, needs_source=condition is not None,
                              headers={**version.headers, **(condition or {}), "content-md5": md5_base64(body)})
@@ -141,7 +145,8 @@ class BucketModel:
         if version := current(history):
             body = b"<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag><Tag><Key>b</Key><Value>2</Value></Tag></TagSet></Tagging>"
             tagged = dataclasses.replace(version, headers={**version.headers, "x-amz-tagging": "a=1&b=2"})
-            self.change(key, [tagged, *history[1:]], (200,), "PUT", query={"tagging": ""}, body=body, headers={"content-md5": md5_base64(body)})
+            self.change(key, [tagged, *history[1:]], (200,), "PUT", query={"tagging": ""}, body=body,
+                        headers={"content-md5": md5_base64(body)})
 
     # ---- reads ----
 
@@ -198,17 +203,20 @@ class BucketModel:
         self.observe_rows(folder, rows, lambda history: history[:1] if current(history) else [])
 
     def list_versions(self, folder, **more):
-        rows = self.listing({"versions": "", "prefix": folder}, {"key-marker": "NextKeyMarker", "version-id-marker": "NextVersionIdMarker"}, **more)
+        rows = self.listing({"versions": "", "prefix": folder},
+                            {"key-marker": "NextKeyMarker", "version-id-marker": "NextVersionIdMarker"}, **more)
         self.observe_rows(folder, rows, lambda history: history)
 
     def list_folders(self, folder):
-        rows = self.listing({"list-type": 2, "prefix": folder[:-2], "delimiter": "/"}, {"continuation-token": "NextContinuationToken"}, (1, 1000))
+        rows = self.listing({"list-type": 2, "prefix": folder[:-2], "delimiter": "/"},
+                            {"continuation-token": "NextContinuationToken"}, (1, 1000))
         equal([row["Prefix"] for row in rows], [name for name in self.folders if name.startswith(folder[:-2])], f"folders of {self.bucket}")
 
     # ---- the scenario's steps ----
 
     def source_headers(self):
-        kinds = [{}, {}, {"x-amz-tagging": "team=data"}, {ENCRYPTION: "AES256"}, {ENCRYPTION: "aws:kms", f"{ENCRYPTION}-aws-kms-key-id": KMS_KEY}]
+        kinds = [{}, {}, {"x-amz-tagging": "team=data"}, {ENCRYPTION: "AES256"},
+                 {ENCRYPTION: "aws:kms", f"{ENCRYPTION}-aws-kms-key-id": KMS_KEY}]
         locks = [{"x-amz-object-lock-legal-hold": "ON"},
                  {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": f"{days(2):%Y-%m-%dT%H:%M:%SZ}"}]
         return self.random.choice(kinds + locks if self.is_versioned else kinds)
@@ -242,7 +250,8 @@ class BucketModel:
         if choice < 0.25:
             self.random.choice((self.list_objects, self.list_versions, self.list_folders))(folder)
             return
-        key = self.new_key(folder) if self.random.random() < 0.05 else self.random.choice([key for key in self.folders[folder] if COLD not in key])
+        used_keys = [key for key in self.folders[folder] if COLD not in key]
+        key = self.new_key(folder) if self.random.random() < 0.05 else self.random.choice(used_keys)
         if choice < 0.7 or len(self.histories[key]) > 1:
             self.random.choice((self.get, self.get, self.get_version, self.get_range))(key)
             return

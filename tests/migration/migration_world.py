@@ -21,10 +21,9 @@ import threading
 import botocore.exceptions
 import botocore.handlers
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "events"))
 
-from replica_world import MIB, Link, Store, code_of, days, versioned  # noqa: F401
+from replica_world import MIB, Link, Store, code_of, days, versioned
 
 # isort: split
 import replica_world

@@ -102,7 +102,8 @@ class Scenario:
         self.source.s3.create_bucket(Bucket="plain")
         self.each_model(self.source, lambda model: model.fill(self.options.objects // len(self.models), self.source.s3))
         for command in ("user add old backup backup-secret", "policy attach old readwrite --user backup",
-                        f"user svcacct add old backup --access-key {BACKUP_KEYS[0]} --secret-key {BACKUP_KEYS[1]}", "cluster iam export old"):
+                        f"user svcacct add old backup --access-key {BACKUP_KEYS[0]} --secret-key {BACKUP_KEYS[1]}",
+                        "cluster iam export old"):
             self.source.mc("admin", *command.split())
         self.restic(self.source, "init")
         self.back_up(self.source, "before")
@@ -132,7 +133,8 @@ class Scenario:
     def await_state(self, passing, wanted):
         def progress():
             time.sleep(0.5)  # Each poll starts a process.
-            return [(row["bucket"], row["state"], [(row[job] or {}).get(count) for job in ("copy", "verify") for count in ("seen", "total")])
+            return [(row["bucket"], row["state"],
+                     [(row[job] or {}).get(count) for job in ("copy", "verify") for count in ("seen", "total")])
                     for row in self.target.verb("migrate", "status", "old")["migrations"]]
         self.wait_while_moving(wanted, progress, lambda rows: all(state != passing for _, state, _ in rows))
         equal([row for row in self.target.verb("migrate", "status", "old")["migrations"] if row["state"] != wanted], [], f"not {wanted}")

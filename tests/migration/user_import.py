@@ -82,7 +82,8 @@ def with_bucket(store):
 
 def rights(store, name, bucket="bucket"):
     s3 = S3("127.0.0.1", store.port, name, name + SECRET_END)
-    answers = {"read": s3.request("GET", f"/{bucket}/object"), "list": s3.request("GET", f"/{bucket}"), "write": s3.put(bucket, "new", b"x")}
+    answers = {"read": s3.request("GET", f"/{bucket}/object"), "list": s3.request("GET", f"/{bucket}"),
+               "write": s3.put(bucket, "new", b"x")}
     return " ".join(right for right, answer in answers.items() if answer.status != 403)
 
 
@@ -102,17 +103,20 @@ def it_plans_asks_and_repeats(world):
     keys = {**key("nightly", "backup", sessionPolicy=READ, name="night", description="one\ntwo", expiration="2099-01-01T02:00:00.5+02:00"),
             **key("stopped", "backup", status="off"), **key("ended", "backup", expiration="2020-01-01T00:00:00Z"),
             **key("of-root", target.keys[0])}
-    files = {"policies": {"readwrite": EVERYTHING, "readonly": READ}, "users": users("backup", "analyst"), "groups": {"team": group("analyst")},
+    files = {"policies": {"readwrite": EVERYTHING, "readonly": READ}, "users": users("backup", "analyst"),
+             "groups": {"team": group("analyst")},
              "user_mappings": mappings(backup="readwrite"), "group_mappings": mappings(team="readonly")}
     path = archive(world, **files, svcaccts=keys)
     has(target.text("migrate", "users", path, status=2), ["minio-readonly", "8 to create", "confirm with --yes"])
     has(answer_on_terminal(target, path, b"n\n"), "not needed.\nContinue? [y/N] cairn: nothing was imported")
     equal(target.verb("user", "list")["users"], [], "users before the answer is yes")
     has(answer_on_terminal(target, path, b"y\n"), "8 created, 1 already here, 0 skipped, 1 not needed")
-    equal([rights(target, name) for name in ("backup", "analyst", *keys)], ["read list write", "read", "read", "", "", "read list write"], "rights")
+    equal([rights(target, name) for name in ("backup", "analyst", *keys)],
+          ["read list write", "read", "read", "", "", "read list write"], "rights")
     shown = target.verb("key", "show", "nightly")
     equal((shown["name"], shown["description"], shown["expires"][:19]), ("night", "one", "2099-01-01T00:00:00"), "the key")
-    true(SECRET_END not in target.up.log and base64.b64encode(Path(path).read_bytes()).decode()[:24] not in target.up.log, "the log has the archive")
+    true(SECRET_END not in target.up.log and base64.b64encode(Path(path).read_bytes()).decode()[:24] not in target.up.log,
+         "the log has the archive")
 
     files["policies"]["readonly"] = policy(statement("Allow", "s3:GetBucketLocation s3:GetObject"))
     again = imported(target, archive(world, **files, svcaccts={**keys, **key("later", "analyst")}))
@@ -145,17 +149,21 @@ def a_skipped_policy_widens_nothing(world):
     operator = policy({"Effect": "Allow", "Action": ["cairn:*"], "Resource": ["*"]})
     path = archive(
         world, policies={"all": EVERYTHING, "guard": UNKNOWN_KEY, "operator": operator, "cairn/OnCall": READ},
-        users={**users("plain", "direct", "member", "dangling", "operator", "builtin", "escape\x1b[2J"), "secretless": {"status": "enabled"}},
+        users={**users("plain", "direct", "member", "dangling", "operator", "builtin", "escape\x1b[2J"),
+               "secretless": {"status": "enabled"}},
         groups={"guests": group("member")}, group_mappings=mappings(guests="guard"), stsuser_mappings=mappings(external="all"),
-        user_mappings=mappings(plain="all", direct="all,guard", member="all", dangling="readwrite", operator="operator", builtin="cairn/OnCall"),
+        user_mappings=mappings(plain="all", direct="all,guard", member="all", dangling="readwrite", operator="operator",
+                               builtin="cairn/OnCall"),
         svcaccts={**key("guarded", "plain", sessionPolicy=UNKNOWN_KEY), **key("lost", "plain", sessionPolicy=None),
-                  **key("empty", "plain", sessionPolicy=policy()), **key("undated", "plain", expiration=5), **key("unsure", "plain", status=""),
+                  **key("empty", "plain", sessionPolicy=policy()), **key("undated", "plain", expiration=5),
+                  **key("unsure", "plain", status=""),
                   **key("ldap", "plain", claims={"sa-policy": "inherited-policy", "ldapUser": "plain"}), **key("orphan", "deleted"),
                   **key("child", "direct")})
     items = imported(target, path, status=1)
     equal(with_action(items, "create"), ["policy all", "user plain"], f"of {items}")
     equal([row["access_key"] for row in target.verb("key", "list")["keys"]], ["plain"], "keys")
-    for name, cause in {"policy guard": "aws:groups", "user member": "'guests'", "key orphan": "--root-user", "mapping external": "idp"}.items():
+    causes = {"policy guard": "aws:groups", "user member": "'guests'", "key orphan": "--root-user", "mapping external": "idp"}
+    for name, cause in causes.items():
         has(items[name], cause)
     true("\x1b" not in target.text("migrate", "users", path, status=1), "a name reaches the terminal unescaped")
 
@@ -163,9 +171,11 @@ def a_skipped_policy_widens_nothing(world):
 def bad_archives_are_refused(world):
     target = Target(world)
     for files, cause in (({"groups": None}, "no groups.json"), ({"users": []}, "not a JSON object"), ({"users": b""}, "not valid JSON"),
-                         ({"users": b'{"a": {"secretKey" "%s"}}' % SECRET_END.encode()}, "line 1"), ({"users": b'{"a":{},"a":{}}'}, "twice"),
+                         ({"users": b'{"a": {"secretKey" "%s"}}' % SECRET_END.encode()}, "line 1"),
+                         ({"users": b'{"a":{},"a":{}}'}, "twice"),
                          ({"groups": {"team": {"members": "backup"}}}, "entry 1 of groups.json"), ({"copy/users": {}}, "more than one"),
-                         ({"user_mappings": {"backup": {"policy": ["deny"]}}}, "user_mappings.json"), ({"users": b" " * (9 << 20)}, "8 MiB"),
+                         ({"user_mappings": {"backup": {"policy": ["deny"]}}}, "user_mappings.json"),
+                         ({"users": b" " * (9 << 20)}, "8 MiB"),
                          ({"users": b"[" + b"{}," * 300_000}, "too many values"), ({"users": os.urandom(800 << 10)}, "750 KiB")):
         message = target.text("migrate", "users", archive(world, **{"users": users("backup"), **files}), "--yes", status=1)
         true(cause in message and SECRET_END not in message, f"{cause}: {message}")
@@ -232,7 +242,8 @@ def keys_may_do_what_they_did_in_minio(world):
                  "home": policy(statement("Allow", "s3:*", "bucket/${aws:username}/*")),
                  "away": {"ID": "x", "Statement": [{**allow, "Sid": "a"}, statement("Deny", "s3:*", "bucket/${aws:userid}/*", Sid="a")],
                           "Version": "2012-10-17"}}
-    holders = {**{name: name for name in documents}, "analyst": "readonly", "admin": "consoleAdmin", "left": "readwrite", "paused": "readwrite"}
+    holders = {**{name: name for name in documents},
+               "analyst": "readonly", "admin": "consoleAdmin", "left": "readwrite", "paused": "readwrite"}
     accounts = {"inherits": "fenced", "limited": f"careful --policy objects.json --expiry {days(30):%Y-%m-%d}", "stopped": "admin",
                 "of-left": "left", "of-root": source.keys[0], "cleared": "fenced --policy home.json"}
     for name, document in {**documents, "blank": {}}.items():
@@ -240,7 +251,8 @@ def keys_may_do_what_they_did_in_minio(world):
     for command in (*(f"policy create old {name} {name}.json" for name in documents),
                     *(f"user add old {name} {name}{SECRET_END}" for name in (*holders, "member")),
                     *(f"policy attach old {attached} --user {name}" for name, attached in holders.items()),
-                    *(f"user svcacct add old {rest} --access-key {name} --secret-key {name}{SECRET_END}" for name, rest in accounts.items()),
+                    *(f"user svcacct add old {rest} --access-key {name} --secret-key {name}{SECRET_END}"
+                      for name, rest in accounts.items()),
                     "group add old team member", "policy attach old home readonly --group team", "group add old idle paused",
                     "group disable old idle", "user disable old left", "user svcacct disable old stopped",
                     "user svcacct edit old cleared --policy blank.json", "cluster iam export old"):

@@ -92,7 +92,8 @@ def table_rows(source: MinioWithKey, load: Load, round_count: int, data: str) ->
     orders = [TOOLS[number % len(TOOLS):] + TOOLS[:number % len(TOOLS)] for number in range(round_count)]
     rounds = [{tool: measure(tool, source, load, data) for tool in order} for order in orders]
     return [f"| {load.object_count:,} of {load.size} | {round_count} | `{tool}` | {spread([one[tool].seconds for one in rounds])} "
-            f"| {spread([one[tool].seconds / one[TOOLS[0]].seconds for one in rounds])} | {max(one[tool].server_mib for one in rounds):.0f} |"
+            f"| {spread([one[tool].seconds / one[TOOLS[0]].seconds for one in rounds])} "
+            f"| {max(one[tool].server_mib for one in rounds):.0f} |"
             for tool in TOOLS]
 
 
