@@ -127,9 +127,13 @@ enum errc source_survey_count(const struct source_survey *survey, json_t *answer
 static bool is_absent(const struct s3_call *call)
 {
     static const char listing[] = "<ListBucketResult";
+    static const char no_ownership[] = "<ObjectOwnership></ObjectOwnership>"; /* from SeaweedFS */
     const struct slice body = enc_slice(&call->answer);
     if (call->status / 100 != 2) {
         return call->status == 404 || call->status == 405 || call->status == 501;
+    }
+    if (body.len > 0 && memmem(body.data, body.len, no_ownership, sizeof(no_ownership) - 1) != NULL) {
+        return true;
     }
     return body.len == 0 || (body.data[0] == '<' && memmem(body.data, body.len, listing, sizeof(listing) - 1) != NULL);
 }

@@ -136,7 +136,7 @@ static void list_run(struct task *task)
     (void)pthread_mutex_lock(&walk->lock);
     walk->is_listed = rc == ERRC_OK;
     if (rc != ERRC_OK && rc != ERRC_CANCELED) {
-        (void)error_set(&walk->failure, rc, "the bucket cannot be listed: %s", walk->lister.lane.error.text);
+        (void)error_set(&walk->failure, rc, "the source's bucket cannot be read: %s", walk->lister.lane.error.text);
     }
     (void)pthread_mutex_unlock(&walk->lock);
 }
@@ -184,6 +184,7 @@ static void walk_init(struct bucket_walk *walk, const struct key_order *order, c
     (void)pthread_cond_init(&walk->has_room, NULL);
     key_window_init(&walk->window);
     key_lister_init(&walk->lister, &walk->model, range->key, order->verifies || order->prunes);
+    walk->lister.checks_locks = true;
     key_lister_init(&walk->counter, &walk->model, range->outlook.counted_key, false);
 }
 

@@ -13,12 +13,6 @@ struct pruning {
     bool is_done;
 };
 
-/* A null version is the only one that the source can overwrite. */
-static bool version_is_due(const struct version_match *version)
-{
-    return version->row == NULL || (version->row->null_version && version_compare_row(version->entry, version->row) != NULL);
-}
-
 static void version_bring(struct key_work *work, const struct version_match *version, bool is_last)
 {
     struct version_copy copy = { .entry = version->entry, .import = version->import };
@@ -56,7 +50,7 @@ static void version_handle(struct key_work *work, const struct version_match *ve
         key_work_fail(work, version->entry, lane_error(work->lane, ERRC_UNSUPPORTED, "%s", version->refusal));
     } else if (version_match_is_superseded(version)) {
         key_work_note(work, version->entry, ROW_CHANGED, NULL);
-    } else if (version_is_due(version)) {
+    } else if (!version_match_is_copied(version)) {
         version_bring(work, version, is_last);
     } else if (work->order->refreshes) {
         version_refresh(work, version);

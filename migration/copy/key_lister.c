@@ -27,13 +27,29 @@ void key_lister_end(struct key_lister *lister)
     copy_lane_end(&lister->lane);
 }
 
+static enum errc locks_check(struct key_lister *lister, const struct source_page *history)
+{
+    struct copy_lane *lane = &lister->lane;
+    if (!lister->checks_locks || !lane->bucket.record.lock.enabled || history->count == 0 ||
+        history->entries[history->count - 1].is_marker) {
+        return ERRC_OK;
+    }
+    const struct source_request request = copy_lane_request(lane, &history->entries[history->count - 1]);
+    const enum errc rc = source_lock_rights(lane->source, &request, &lane->error);
+    lister->checks_locks = rc != ERRC_OK;
+    return rc;
+}
+
 static enum errc source_advance(struct copy_lane *lane, void *data)
 {
     struct key_lister *lister = data;
     struct window_item *item = window_item_create();
     lister->parallel = source_parallel(lane->source);
     lister->cursor.listing.bucket = lane->bucket.migration.source_bucket; /* the lane's text lasts for one step */
-    const enum errc rc = source_cursor_next(&lister->cursor, lane->source, &item->arena, &item->history, &lane->error);
+    enum errc rc = source_cursor_next(&lister->cursor, lane->source, &item->arena, &item->history, &lane->error);
+    if (rc == ERRC_OK) {
+        rc = locks_check(lister, &item->history);
+    }
     if (rc != ERRC_OK) {
         window_item_destroy(item);
         source_cursor_end(&lister->cursor);

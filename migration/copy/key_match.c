@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_uri.h"
 #include "gateway/s3/version_id.h"
+#include "migration/copy/version_compare.h"
 #include "migration/source/source_answer.h"
 #include "migration/source/source_cursor.h"
 
@@ -18,6 +19,12 @@ static void pairs_free(struct key_match *match)
     arena_done(&match->arena);
     match->versions = NULL;
     match->row_count = 0;
+}
+
+bool version_match_is_copied(const struct version_match *version)
+{
+    const struct meta_row *row = version->row;
+    return row != NULL && row->is_imported && (!row->null_version || version_compare_row(version->entry, row) == NULL);
 }
 
 void key_match_end(struct key_match *match)
@@ -39,13 +46,11 @@ static enum errc history_fetch(struct copy_lane *lane, struct key_match *match)
 
 static void versions_make(const struct copy_lane *lane, struct key_match *match)
 {
-    uint64_t place = 0;
     match->versions = mem_zalloc((match->history.count + 1) * sizeof(*match->versions));
     for (uint32_t i = 0; i < match->history.count; i++) {
         struct version_match *version = &match->versions[i];
         version->entry = &match->history.entries[i];
-        place = meta_import_place(version->entry->mtime_ms, place);
-        version->import = (struct meta_import){ .given = true, .place = place };
+        version->import.given = true;
         if (version_id_import(lane->copier->config.cipher, version->entry->version_id, &version->import.id) != ERRC_OK) {
             version->import.id = (struct meta_version_id){ .seq = 0 };
             version->refusal = "its version id has a form that Cairn cannot keep";
@@ -151,6 +156,24 @@ static void rows_pair(struct key_match *match)
     }
 }
 
+/* Equal times cannot order a new version against those that an earlier run has copied, so their places are taken as fixed. */
+static void places_choose(struct key_match *match)
+{
+    uint64_t newer = 0, older = 0;
+    for (uint32_t i = 0; i < match->history.count; i++) {
+        struct version_match *version = &match->versions[i];
+        newer = version_match_is_copied(version) ? version->row->seq : meta_import_place(version->entry->mtime_ms, newer);
+        version->import.place = newer;
+    }
+    for (uint32_t i = match->history.count; i-- > 0;) {
+        struct version_match *version = &match->versions[i];
+        if (!version_match_is_copied(version) && version->import.place <= older) {
+            version->import.place = older + 1;
+        }
+        older = version->import.place;
+    }
+}
+
 /* Probes are read with or after the rows, so a row that was deleted in between shows as removed, and never as missing. */
 static enum errc pairs_load(struct copy_lane *lane, struct key_match *match)
 {
@@ -164,6 +187,7 @@ static enum errc pairs_load(struct copy_lane *lane, struct key_match *match)
         rc = page_ask(lane, match, &call, only_probes, first);
     }
     rows_pair(match);
+    places_choose(match);
     return rc;
 }
 

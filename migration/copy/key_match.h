@@ -38,6 +38,8 @@ struct key_match {
 MUST_CHECK enum errc key_match_load(struct copy_lane *lane, void *data);
 void key_match_end(struct key_match *match);
 
+/* It has a copy here. That of a null version counts only until the source overwrites it. */
+bool version_match_is_copied(const struct version_match *version);
 /* It was deleted or overwritten through Cairn. */
 static inline bool version_match_is_superseded(const struct version_match *version)
 {

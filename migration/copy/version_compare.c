@@ -15,13 +15,18 @@ static bool etag_is_digest(const struct source_object *source)
            memcmp(bytes + sizeof(zeros), zeros, sizeof(zeros)) != 0;
 }
 
-/* A checksum decides alone, because a source may keep an ETag across a copy that changes the parts or the encryption. */
+/*
+ * A source may keep an ETag across a copy that changes the parts or the encryption, so a checksum overrules it. The ETag of a plain object
+ * must match in any case, because replication and `cairn batch verify` take it for the MD5.
+ */
 const char *version_compare_sums(const struct source_object *source, struct slice etag, const struct checksum_value *checksum)
 {
-    if (source->checksum.kind == checksum->kind && source->checksum.type == checksum->type) {
-        return checksum_equal(&source->checksum, checksum) ? NULL : "the bytes that the source sent do not match its checksum";
+    const bool has_checksum = source->checksum.kind == checksum->kind && source->checksum.type == checksum->type;
+    const bool is_plain = source->part_count == 0 && source->encryption == SSE_NONE;
+    if (has_checksum && !checksum_equal(&source->checksum, checksum)) {
+        return "the bytes that the source sent do not match its checksum";
     }
-    if (etag.len > 0 && etag_is_digest(source) && !s3_names_equal(source->etag, etag)) {
+    if ((is_plain || !has_checksum) && etag.len > 0 && etag_is_digest(source) && !s3_names_equal(source->etag, etag)) {
         return "the bytes that the source sent do not match its ETag";
     }
     return NULL;

@@ -1,5 +1,6 @@
 #include "migration/source/source_list.h"
 
+#include "migration/source/folder_order.h"
 #include "migration/source/source_answer.h"
 #include "migration/source/source_cursor.h"
 #include "remote/s3_link.h"
@@ -13,23 +14,6 @@ enum errc source_buckets(struct source *source, struct arena *arena, struct sour
     S3_CALL(call, "GET", SLICE_EMPTY, SLICE_EMPTY);
     const enum errc rc = source_call(source, &call, e);
     return rc == ERRC_OK ? source_answer_buckets(enc_slice(&call.answer), arena, ret, ret_count, e) : rc;
-}
-
-enum errc source_document(struct source *source, struct slice bucket, const char *subresource, struct arena *arena, struct slice *ret,
-                          struct error *e)
-{
-    S3_CALL(call, "GET", bucket, SLICE_EMPTY);
-    *ret = SLICE_EMPTY;
-    s3_call_param(&call, subresource, SLICE_EMPTY);
-    const enum errc rc = source_call(source, &call, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    if (s3_call_answer_text(&call, "MaxKeys").len > 0) { /* it has ignored the parameter, and listed the bucket */
-        return error_set(e, ERRC_UNSUPPORTED, "the source does not know ?%s", subresource);
-    }
-    *ret = enc_slice(&call.answer);
-    return source_answer_keep(arena, ret) ? ERRC_OK : error_set(e, ERRC_LIMIT, "the source's answer is too large");
 }
 
 /* ---- listings ---- */
@@ -53,13 +37,13 @@ static void listing_params(struct s3_call *call, const struct source_listing *li
     param_add(call, "max-keys", slice_str(limit));
     param_add(call, "prefix", listing->prefix);
     param_add(call, "delimiter", listing->delimiter);
-    if (listing->after_key.len > 0 && slice_starts(listing->after_key, listing->prefix)) { /* MinIO refuses any other marker */
+    if (listing->after_key.len > 0 && (listing->keeps_marker || slice_starts(listing->after_key, listing->prefix))) {
         param_add(call, listing->versions ? "key-marker" : "marker", listing->after_key);
         param_add(call, "version-id-marker", listing->versions ? listing->after_version : SLICE_EMPTY);
     }
 }
 
-static enum errc page_fetch(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
+enum errc source_page_fetch(struct source *source, const struct source_listing *listing, struct arena *arena, struct source_page *ret,
                             struct error *e)
 {
     S3_CALL(call, "GET", listing->bucket, SLICE_EMPTY);
@@ -72,6 +56,7 @@ static enum errc page_fetch(struct source *source, const struct source_listing *
     if (rc != ERRC_OK) {
         return rc;
     }
+    ret->has_folder_order = s3_name_starts(s3_call_answer_header(&call, "Server"), "SeaweedFS");
     if (listing->versions && memmem(call.answer.data, call.answer.len, "<ListBucketResult", strlen("<ListBucketResult")) != NULL) {
         return error_set(e, ERRC_UNSUPPORTED, "the source cannot list versions");
     }
@@ -85,7 +70,7 @@ static enum errc page_fetch_unversioned(struct source *source, struct source_lis
                                         struct error *e)
 {
     listing.versions = false;
-    const enum errc rc = page_fetch(source, &listing, arena, ret, e);
+    const enum errc rc = source_page_fetch(source, &listing, arena, ret, e);
     for (uint32_t i = 0; rc == ERRC_OK && i < ret->count; i++) {
         ret->entries[i].version_id = ret->entries[i].is_prefix ? SLICE_EMPTY : slice_str("null");
     }
@@ -122,7 +107,7 @@ static enum errc page_fetch_wider(struct source *source, const struct source_lis
     const bool has_moved = wider.after_key.len < listing->after_key.len;
     wider.after_version = has_moved ? SLICE_EMPTY : listing->after_version;
     do {
-        const enum errc rc = page_fetch(source, &wider, arena, ret, e);
+        const enum errc rc = source_page_fetch(source, &wider, arena, ret, e);
         if (rc != ERRC_OK) {
             return rc;
         }
@@ -153,10 +138,12 @@ enum errc source_list(struct source *source, const struct source_listing *listin
     if (is_past_prefix(asked.after_key, asked.prefix)) {
         return ERRC_OK;
     }
-    enum errc rc = page_fetch(source, &asked, arena, ret, &cause);
+    enum errc rc = source_page_fetch(source, &asked, arena, ret, &cause);
     if (rc == ERRC_UNSUPPORTED && asked.versions) {
         error_clear(&cause);
         rc = page_fetch_unversioned(source, asked, arena, ret, &cause);
+    } else if (rc == ERRC_OK && ret->has_folder_order) {
+        rc = folder_order_repair(source, &asked, arena, ret, &cause);
     } else if (rc == ERRC_NOT_FOUND) {
         error_clear(&cause);
         rc = page_fetch_wider(source, &asked, arena, ret, &cause);

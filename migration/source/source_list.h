@@ -1,5 +1,5 @@
 /*
- * source_list - the buckets, settings, objects and versions of a source. source.h describes the results.
+ * source_list - the buckets, objects and versions of a source. source.h describes the results.
  *
  * Memory: everything that is returned is in the caller's arena. LIMIT means that it is full.
  */
@@ -32,20 +32,19 @@ struct source_listing {
     bool versions; /* a source that cannot list versions is asked for its objects, which appear as null versions */
     struct slice after_key, after_version;
     uint32_t limit; /* 0: SOURCE_PAGE_ROWS_MAX */
+    bool keeps_marker; /* after_key is sent even if it precedes the prefix, which MinIO refuses */
 };
 
 struct source_page {
     struct source_entry *entries; /* keys and prefixes in byte order; each key's versions from the newest to the oldest */
     uint32_t count;
     bool is_truncated;
+    bool has_folder_order;               /* the service needs folder_order.h */
     struct slice next_key, next_version; /* after_key and after_version for the next page. Opaque: MinIO appends to the key */
 };
 
 MUST_CHECK enum errc source_buckets(struct source *source, struct arena *arena, struct source_bucket **ret, size_t *ret_count,
                                     struct error *e);
-/* The body of GET /BUCKET?SUBRESOURCE, such as "lifecycle". */
-MUST_CHECK enum errc source_document(struct source *source, struct slice bucket, const char *subresource, struct arena *arena,
-                                     struct slice *ret, struct error *e);
 MUST_CHECK enum errc source_list(struct source *source, const struct source_listing *listing, struct arena *arena,
                                  struct source_page *ret, struct error *e);
 /* All versions of one key, as one page. It is empty if the source has none. */

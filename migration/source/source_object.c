@@ -151,6 +151,26 @@ enum errc source_tags(struct source *source, const struct source_request *reques
     return rc == ERRC_OK ? source_answer_tags(enc_slice(&call.answer), arena, ret_tags, e) : rc;
 }
 
+static enum errc subresource_try(struct source *source, const struct source_request *request, const char *name)
+{
+    S3_CALL(call, name != NULL ? "GET" : "HEAD", request->bucket, request->key);
+    if (name != NULL) {
+        s3_call_param(&call, name, SLICE_EMPTY);
+    }
+    version_param(&call, request);
+    return source_call(source, &call, NULL);
+}
+
+enum errc source_lock_rights(struct source *source, const struct source_request *request, struct error *e)
+{
+    const bool is_denied =
+        subresource_try(source, request, "retention") == ERRC_DENIED || subresource_try(source, request, "legal-hold") == ERRC_DENIED;
+    if (is_denied && subresource_try(source, request, NULL) == ERRC_OK) {
+        return error_set(e, ERRC_DENIED, "the remote's keys need s3:GetObjectRetention and s3:GetObjectLegalHold, or locks would be lost");
+    }
+    return ERRC_OK;
+}
+
 /* ---- parts ---- */
 
 static bool sizes_add_up(const uint64_t *sizes, const struct source_object *object)
@@ -194,7 +214,11 @@ static enum errc part_measure(struct source *source, struct source_request reque
     request.part_number = number;
     request.etag = SLICE_EMPTY; /* some services answer with the part's */
     arena_init(&arena, HEAD_ARENA_BYTES);
-    const enum errc rc = source_head(source, &request, &arena, &part, &cause);
+    enum errc rc = source_head(source, &request, &arena, &part, &cause);
+    if (rc == ERRC_OK && part.length == part.size) { /* SeaweedFS heeds the number only in a GET */
+        rc = source_get(source, &request, &arena, &part, &cause);
+        source_download_end(source);
+    }
     arena_done(&arena);
     *ret_size = part.length;
     return rc == ERRC_OK ? ERRC_OK : error_set(e, rc == ERRC_CONFLICT ? ERRC_UNSUPPORTED : rc, "%s", cause.text);

@@ -44,6 +44,8 @@ MUST_CHECK enum errc source_get(struct source *source, const struct source_reque
 /* As in meta_attributes.tags. */
 MUST_CHECK enum errc source_tags(struct source *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
                                  struct error *e);
+/* DENIED: the remote's keys may read this version but not its retention or legal hold, which S3 then omits without an error. */
+MUST_CHECK enum errc source_lock_rights(struct source *source, const struct source_request *request, struct error *e);
 /* The sizes of the object's part_count parts. UNSUPPORTED: the source does not tell them. */
 MUST_CHECK enum errc source_parts(struct source *source, const struct source_request *request, const struct source_object *object,
                                   uint64_t *ret_sizes, struct error *e);

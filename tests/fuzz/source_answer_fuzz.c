@@ -1,0 +1,56 @@
+/* Fuzz target: what the source of a migration answers. Whatever is accepted can be stored, and sent to a client. */
+#include "gateway/request/object/object_record.h"
+#include "migration/source/source_answer.h"
+
+#include <stdlib.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void require(bool condition)
+{
+    if (!condition) {
+        abort();
+    }
+}
+
+static void page_try(struct slice input, struct arena *arena)
+{
+    struct source_page page;
+    if (source_answer_page(input, arena, &page, NULL) != ERRC_OK) {
+        return;
+    }
+    require(!page.is_truncated || page.next_key.len > 0);
+    for (uint32_t i = 0; i < page.count; i++) {
+        require(page.entries[i].key.len > 0 && page.entries[i].etag.len <= ETAG_BYTES_MAX);
+        require(i == 0 || slice_compare(page.entries[i - 1].key, page.entries[i].key) <= 0);
+    }
+}
+
+static void object_try(struct slice input, struct arena *arena)
+{
+    struct source_object object;
+    if (source_answer_object(input, arena, &object, NULL) == ERRC_OK) {
+        require(object.first + object.length <= object.size && object.part_count <= PARTS_MAX && object.etag.len <= ETAG_BYTES_MAX);
+        require(object_record_valid(&(const struct meta_body){ .headers = object.headers, .user_metadata = object.user_metadata }));
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const struct slice input = slice_of(data, size);
+    struct source_bucket *buckets;
+    struct slice tags;
+    struct arena arena;
+    uint64_t sizes[2], last;
+    size_t count;
+    arena_init(&arena, SOURCE_PAGE_ARENA_BYTES);
+    page_try(input, &arena);
+    object_try(input, &arena);
+    require(source_answer_tags(input, &arena, &tags, NULL) != ERRC_OK || !meta_is_envelope(tags));
+    require(source_answer_buckets(input, &arena, &buckets, &count, NULL) != ERRC_OK || count < size);
+    require(source_answer_parts(input, 2, sizes, &last) <= 2);
+    require(source_answer_refusal(404, input, input, NULL) != ERRC_OK);
+    require(slice_starts(input, source_key_plain_start(input)));
+    arena_done(&arena);
+    return 0;
+}

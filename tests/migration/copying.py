@@ -1,0 +1,486 @@
+#!/usr/bin/python3
+"""The jobs that copy and verify a bucket: from a real MinIO, Cairn and SeaweedFS, and from a mock that answers wrongly."""
+import base64
+import concurrent.futures
+import csv
+import dataclasses
+import json
+import os
+import random
+import re
+import subprocess
+import sys
+import time
+import urllib.parse
+
+sys.dont_write_bytecode = True
+
+from migration_world import (
+    KMS_KEY,
+    MIB,
+    ODD_KEYS,
+    CairnSource,
+    ClusterTarget,
+    ForeignSource,
+    Minio,
+    Target,
+    assert_same_bucket,
+    code_of,
+    days,
+    equal,
+    fill,
+    has,
+    put_parts,
+    run_cases,
+    true,
+    version_rows,
+    versioned,
+)
+
+# isort: split
+from conda import programs
+from counter import NeedsPrivilege
+from mock_source import Answer, MockSource, Version, document, refusal
+from ports import free_port
+from replica_world import replicate, rule
+from waiting import until
+
+PATH_KEYS = ("/leading", "a//b", "a/../b", "./c", "..", "a", "a/b")
+
+
+class SeaweedFs(ForeignSource):
+    def command(self):
+        identity = {"name": "root", "credentials": [{"accessKey": self.keys[0], "secretKey": self.keys[1]}], "actions": ["Admin"]}
+        with open(os.path.join(self.folder, "s3.json"), "w", encoding="utf-8") as file:
+            json.dump({"identities": [identity]}, file)
+        ports = [f"-{name}={free_port()}" for role in ("master", "volume", "filer") for name in (f"{role}.port", f"{role}.port.grpc")]
+        return [os.path.join(programs("seaweedfs"), "weed"), "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports,
+                "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-s3", f"-s3.port={self.port}",
+                f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0", "-s3.config=s3.json"]
+
+    def variables(self):
+        return {}
+
+
+def target_of(world, source, *settings, target_type=Target):
+    target = target_type(world)
+    target.connect(source, *settings)
+    target.s3.create_bucket(Bucket="reports")
+    return target
+
+
+def copy(target, *words, status=0):
+    return target.verb("migrate", "start", "old", "--wait", "--report", "s3://reports", *words, status=status)["migrations"][0]["copy"]
+
+
+def verify(target, *words, status=0):
+    return target.verb("migrate", "verify", "old", "--report", "s3://reports", *words, status=status)["migrations"][0]["verify"]
+
+
+def copy_when(target, what, condition):
+    def job():
+        return json.loads(target.run("migrate", "status", "--json").stdout)["migrations"][0]["copy"]
+    return until(lambda: f"{what}: {job()}", lambda: condition(found := job()) and found)
+
+
+def copy_end(target):
+    job = copy_when(target, "the end", lambda job: job["ended"])
+    equal((job["state"], job["failed"]), ("done", 0), f"the job: {job}")
+    return job
+
+
+def assert_report(target, job, wanted):
+    """`wanted` lists every line as (key, result, words of the reason)."""
+    files = target.s3.list_objects_v2(Bucket="reports", Prefix=job["report"]["prefix"] + "results/").get("Contents", [])
+    text = "".join(read(target, file["Key"], "reports").decode() for file in files)
+    lines = sorted((urllib.parse.unquote_plus(key), result, reason) for _, key, _, result, reason in csv.reader(text.splitlines()))
+    equal([line[:2] for line in lines], [line[:2] for line in sorted(wanted)], f"the report: {text}")
+    for line, (key, _, words) in zip(lines, sorted(wanted)):
+        has(line[2], [words], f"the reason for {key}")
+
+
+def assert_no_uploads(target):
+    """Those of a migration would be listed once it has finished."""
+    target.verb("migrate", "finish", "old", "--force")
+    equal(target.s3.list_multipart_uploads(Bucket="bucket").get("Uploads", []), [], "uploads")
+
+
+def put(store, key, body=b"text", bucket="bucket", **settings):
+    return store.s3.put_object(Bucket=bucket, Key=key, Body=body, **settings).get("VersionId")
+
+
+def put_many(store, keys, bucket="bucket"):
+    with concurrent.futures.ThreadPoolExecutor(1 if isinstance(store, SeaweedFs) else 8) as pool:  # it fails some concurrent PUTs
+        list(pool.map(lambda key: put(store, key, bucket=bucket), keys))
+
+
+def read(store, key, bucket="bucket", **settings):
+    return store.s3.get_object(Bucket=bucket, Key=key, **settings)["Body"].read()
+
+
+def tag(store, key, value):
+    store.s3.put_object_tagging(Bucket="bucket", Key=key, Tagging={"TagSet": [{"Key": "stage", "Value": value}]})
+
+
+def downloads(source, prefix=""):
+    return [path for method, path in source.link.requests
+            if method == "GET" and path.startswith(f"/bucket/{prefix}") and not re.search("tagging|attributes|retention|legal-hold", path)]
+
+
+def move_and_compare(source, target, buckets=("bucket",), ignore=()):
+    job = copy(target)
+    rows = list(version_rows(source.s3))
+    equal((job["done"], job["bytes"]), (len(rows), sum(row.get("Size", 0) for row in rows)), "versions and bytes")
+    assert_report(target, job, [])
+    equal(verify(target, "--bytes")["done"], len(rows), "verified versions")
+    assert_no_uploads(target)
+    source.link.assert_only_read()
+    for bucket in buckets:
+        assert_same_bucket(source.s3, target.s3, bucket, ignore=ignore)
+
+
+def fill_other_buckets(source):
+    for bucket in ("plain", "suspended", "void", "gaps"):
+        source.s3.create_bucket(Bucket=bucket)
+    put_many(source, ("d-1", "d.1", "d/", "d/1", "d0", *ODD_KEYS), "plain")
+    put_parts(source.s3, "gaps", "key", {2: os.urandom(5 * MIB), 5: os.urandom(5 * MIB + 1), 7: b"end"})
+    put_many(source, ("null-below", "null-above", "null-marker"), "suspended")
+    source.s3.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Enabled"})
+    put_many(source, ("null-below", "null-above", "null-marker"), "suspended")
+    source.s3.put_bucket_versioning(Bucket="suspended", VersioningConfiguration={"Status": "Suspended"})
+    put(source, "null-above", b"newer", "suspended")
+    source.s3.delete_object(Bucket="suspended", Key="null-marker")
+
+
+def everything_arrives_from_cairn(world):
+    source = CairnSource(world)
+    fill(source.s3)
+    fill_other_buckets(source)
+    put_many(source, PATH_KEYS)
+    put(source, "encrypted/dsse", os.urandom(MIB), ServerSideEncryption="aws:kms:dsse", Tagging="b=1&a=2", StorageClass="STANDARD_IA")
+    put_parts(source.s3, "bucket", "parts/kms", [os.urandom(5 * MIB), b"end"], ServerSideEncryption="aws:kms", Tagging="a=1")
+    target = target_of(world, source)
+    move_and_compare(source, target, ("bucket", "plain", "suspended", "gaps"))
+    head = target.s3.head_object(Bucket="bucket", Key="encrypted/dsse")
+    equal((head["ServerSideEncryption"], head["StorageClass"]), ("aws:kms:dsse", "STANDARD_IA"), "encryption and class")
+    target.stop()
+
+
+def everything_arrives_from_minio(world):
+    source = Minio(world)
+    fill(source.s3, kms_key=KMS_KEY)
+    fill_other_buckets(source)
+    put_parts(source.s3, "bucket", "parts/kms", [os.urandom(12 * MIB) for _ in range(6)], ServerSideEncryption="aws:kms",
+              SSEKMSKeyId=KMS_KEY, Tagging="a=1")
+    put_parts(source.s3, "bucket", "parts/empty", [b""])
+    target = target_of(world, source)
+    move_and_compare(source, target, ("bucket", "plain", "suspended"))
+    equal(read(target, "key", "gaps", PartNumber=3), b"end", "the last part, which MinIO does not serve by its position")
+
+
+def everything_arrives_from_seaweedfs(world):
+    source = SeaweedFs(world, "seaweed")
+    versioned(source.s3, lock=True)
+    source.s3.create_bucket(Bucket="plain")
+    for bucket in ("bucket", "plain"):
+        put_many(source, ("d-1", "d.1", "d/1", "d0", *ODD_KEYS[:4]), bucket)
+        for size in (0, 5000, 9 * MIB):
+            put(source, "sizes", os.urandom(size), bucket, Metadata={"color": "blue"}, Tagging="team=data", ContentType="text/plain")
+        source.s3.delete_object(Bucket=bucket, Key="d0")
+        source.s3.delete_object(Bucket=bucket, Key="d-1")
+        put(source, "d-1", bucket=bucket)
+        put_parts(source.s3, bucket, "parts", [os.urandom(size) for size in (5 * MIB + 7, 9 * MIB, 11)])
+    put(source, "locked", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=days(2), ObjectLockLegalHoldStatus="ON")
+    target = target_of(world, source)
+    move_and_compare(source, target, ("bucket", "plain"), ignore=["parts"])  # its HEAD ignores the part number
+    equal(len(read(target, "parts", PartNumber=2)), 9 * MIB, "the second part")
+
+
+def pages_lose_nothing(world, source):
+    """A page ends within the versions of "d/many". SeaweedFS fills its first page from "d/", and skips "d-"."""
+    versioned(source.s3)
+    keys = [f"d{separator}{number:03}" for separator, count in (("-", 10), ("/", 960), ("0", 10)) for number in range(count)] + ["d/many"] * 60
+    put_many(source, keys)
+    target = target_of(world, source)
+    equal(copy(target)["done"], len(keys), "versions")
+    equal(len([path for _, path in source.link.requests if path.startswith("/bucket/")]), len(keys), "requests for objects")
+    equal(verify(target)["done"], len(keys), "verified versions")
+    target.verb("migrate", "finish", "old")
+    equal([row["Key"] for row in version_rows(target.s3)], sorted(keys), "keys")
+
+
+def pages_of_minio_lose_nothing(world):
+    pages_lose_nothing(world, Minio(world))
+
+
+def pages_of_seaweedfs_lose_nothing(world):
+    pages_lose_nothing(world, SeaweedFs(world, "seaweed"))
+
+
+def small_pages_of_seaweedfs_are_in_order(world):
+    source, chance = SeaweedFs(world, "seaweed"), random.Random(1)
+    versioned(source.s3)
+    keys = sorted("a" + "".join(chance.choices(("-a", ".a", ".z", "/a", "/a", "0"), k=chance.randrange(4))) for _ in range(50))
+    put_many(source, keys)
+    target = target_of(world, source)
+    target.verb("migrate", "start", "old", "--paused")
+    equal([row["Key"] for row in version_rows(target.s3, page=3)], keys, "versions")
+    pages = target.s3.get_paginator("list_objects_v2").paginate(Bucket="bucket", PaginationConfig={"PageSize": 3})
+    equal([row["Key"] for page in pages for row in page.get("Contents", [])], sorted(set(keys)), "objects")
+
+
+def an_etag_that_is_no_md5_does_no_harm(world):
+    source, replica = Minio(world), CairnSource(world, name="replica")
+    versioned(source.s3)
+    versioned(replica.s3)
+    put(source, "key", ServerSideEncryption="aws:kms", SSEKMSKeyId=KMS_KEY)
+    target = target_of(world, source)
+    move_and_compare(source, target)
+    target.text("batch", "verify", "s3://bucket", "--wait")
+    target.connect(replica, name="replica")
+    with_kms = rule("replica", existing=True, more="<EncryptionConfiguration><ReplicaKmsKeyID>alias/aws/s3</ReplicaKmsKeyID>"
+                    "</EncryptionConfiguration>").replace("<ReplicaMod", "<SseKmsEncryptedObjects><Status>Enabled</Status>"
+                                                          "</SseKmsEncryptedObjects><ReplicaMod")
+    replicate(target.up.s3(), with_kms)
+    until(lambda: f"the replica: {target.shown()}", lambda: code_of(replica.s3.head_object, Bucket="bucket", Key="key") is None)
+
+
+def a_repeated_start_copies_the_difference(world, source_type=CairnSource):
+    source = source_type(world)
+    versioned(source.s3, lock=True)
+    ids = {key: put(source, key) for key in ("same", "newer", "tagged", "held", "retained", "lost", "marked")}
+    source.s3.create_bucket(Bucket="plain")
+    put_many(source, ("overwritten", "lost"), "plain")
+    target = target_of(world, source)
+    copy(target)
+    put(source, "newer", b"second")
+    put(source, "overwritten", b"second", "plain")
+    tag(source, "tagged", "late")
+    source.s3.put_object_legal_hold(Bucket="bucket", Key="held", LegalHold={"Status": "ON"})
+    source.s3.put_object_retention(Bucket="bucket", Key="retained", Retention={"Mode": "GOVERNANCE", "RetainUntilDate": days(1)})
+    source.s3.delete_object(Bucket="bucket", Key="lost", VersionId=ids["lost"])
+    source.s3.delete_object(Bucket="plain", Key="lost")
+    source.s3.delete_object(Bucket="bucket", Key="marked")
+    assert_report(target, verify(target, status=1), [
+        ("newer", "missing", "not been copied"), ("marked", "missing", "not been copied"), ("tagged", "differs", "tags"),
+        ("held", "differs", "legal hold"), ("retained", "differs", "retention"), ("lost", "extra", "no longer")])
+    source.link.requests.clear()
+    copy(target)
+    equal(len(downloads(source)), 1, "downloads")
+    assert_report(target, verify(target, status=1), [("lost", "extra", "no longer")])
+    assert_report(target, copy(target, "--prune"), [("lost", "done", "removed")])
+    verify(target, "--bytes")
+    target.verb("migrate", "finish", "old")
+    for bucket in ("bucket", "plain"):
+        assert_same_bucket(source.s3, target.s3, bucket)
+
+
+def a_repeated_start_from_minio(world):
+    a_repeated_start_copies_the_difference(world, Minio)
+
+
+def locks_that_cannot_be_read_stop_the_copy(world):
+    source = Minio(world)
+    versioned(source.s3, lock=True)
+    put(source, "key", ObjectLockLegalHoldStatus="ON")
+    statements = [{"Effect": effect, "Action": [action], "Resource": ["arn:aws:s3:::*"]}
+                  for effect, action in (("Allow", "s3:*"), ("Deny", "s3:GetObjectLegalHold"))]
+    statements.append({"Effect": "Allow", "Action": ["admin:*"]})
+    with open(os.path.join(world.base, "policy.json"), "w", encoding="utf-8") as file:
+        json.dump({"Version": "2012-10-17", "Statement": statements}, file)
+    source.mc("admin", "policy", "create", "old", "reader", "policy.json")
+    source.mc("admin", "user", "add", "old", "reader", "reader-secret")
+    source.mc("admin", "policy", "attach", "old", "reader", "--user", "reader")
+    source.keys = ("reader", "reader-secret")
+    has(copy(target_of(world, source), status=1)["why"], ["s3:GetObjectLegalHold"])
+
+
+def changes_made_here_are_no_differences(world):
+    source = CairnSource(world)
+    source.s3.create_bucket(Bucket="bucket")
+    put_many(source, ("deleted", "overwritten", "same", "tagged"))
+    target = target_of(world, source)
+    target.verb("migrate", "start", "old", "--paused")
+    target.s3.delete_object(Bucket="bucket", Key="deleted")
+    put_many(target, ("a-new", "overwritten", "z-new"))
+    target.verb("migrate", "resume", "old", "--wait")
+    tag(target, "tagged", "here")
+    copy(target, "--prune")
+    equal(sorted(downloads(source)), ["/bucket/same", "/bucket/tagged"], "downloads")
+    assert_report(target, verify(target, "--bytes"), [
+        ("a-new", "changed", "written"), ("deleted", "changed", "deleted"), ("overwritten", "changed", "overwritten"),
+        ("tagged", "changed", "tags"), ("z-new", "changed", "written")])
+
+
+def stalled_in_third_part(world):
+    source = CairnSource(world)
+    versioned(source.s3)
+    put(source, "first")
+    put_parts(source.s3, "bucket", "large", [os.urandom(5 * MIB), os.urandom(5 * MIB), b"end"], ServerSideEncryption="AES256")
+    put(source, "later")
+    target = target_of(world, source)
+    source.link.hold(lambda _, path: path.startswith("/bucket/large") and len(downloads(source, "large")) == 3)
+    target.verb("migrate", "start", "old")
+    until("the third part is asked for", lambda: source.link.held)
+    job = copy_when(target, "progress", lambda job: job["passed_bytes"] == 10 * MIB + 8 and job["total"] and job["seen"])
+    equal((job["seen"], job["total"], job["total_bytes"]), (1, 3, 10 * MIB + 11), "progress")
+    true(job["eta_seconds"] is not None, "the time left")
+    return source, target
+
+
+def a_crash_keeps_the_copied_parts(world):
+    source, target = stalled_in_third_part(world)
+    target.up.kill_group()
+    source.link.release()
+    target.start()
+    equal(copy_end(target)["done"], 3, "versions")
+    equal(len(downloads(source, "large")), 4, "downloads of parts")
+    assert_no_uploads(target)
+    assert_same_bucket(source.s3, target.s3)
+
+
+def an_overtaken_upload_is_aborted(world):
+    source, target = stalled_in_third_part(world)
+    target.stop()
+    source.link.release()
+    source.s3.delete_object(Bucket="bucket", Key="large", VersionId=source.s3.head_object(Bucket="bucket", Key="large")["VersionId"])
+    target.start()
+    copy_end(target)
+    assert_no_uploads(target)
+
+
+def abandoning_leaves_no_upload(world):
+    _, target = stalled_in_third_part(world)
+    target.verb("migrate", "abandon", "old", "--force")
+    until("no upload is left", lambda: "Uploads" not in target.s3.list_multipart_uploads(Bucket="bucket"))
+
+
+def an_outage_is_waited_out(world):
+    source, target = stalled_in_third_part(world)
+    source.link.cut()
+    source.link.release()
+    has(copy_when(target, "it waits", lambda job: job["waiting"])["waiting"], ["remote 'old'"])
+    source.link.cut(False)
+    copy_end(target)
+    has(target.up.log, ["migration_waits", "migration_continues"])
+    verify(target, "--bytes")
+
+
+def full_disks_are_waited_out(world):
+    for number in range(3):
+        folder = world.dir(f"target{number}")
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=600m", "tmpfs", folder], capture_output=True, check=False).returncode != 0:
+            raise NeedsPrivilege("a tmpfs cannot be mounted")
+        world.cleanup.callback(subprocess.run, ["umount", "--lazy", folder], check=False)
+    source, target = stalled_in_third_part(world)
+    for folder in target.dirs:
+        space = os.statvfs(folder)
+        subprocess.run(["fallocate", "-l", str(space.f_bavail * space.f_bsize - 16 * MIB), os.path.join(folder, "others")], check=True)
+    target.up.wait_status("full", lambda status: status["writes_refused"])
+    source.link.release()
+    copy_when(target, "it waits", lambda job: job["waiting"])
+    for folder in target.dirs:
+        os.remove(os.path.join(folder, "others"))
+    copy_end(target)
+    verify(target, "--bytes")
+
+
+def gateways_share_the_bandwidth(world):
+    """A slow machine only makes the copy slower, so the lower bound always holds. A gateway may count itself alone at first."""
+    source = CairnSource(world)
+    for bucket in ("one", "two", "three", "four"):
+        source.s3.create_bucket(Bucket=bucket)
+        put(source, "key", os.urandom(2 * MIB), bucket)
+    target = target_of(world, source, "bandwidth=1MiB", target_type=ClusterTarget)
+    began = time.monotonic()
+    copy(target)
+    true(time.monotonic() - began > 6.5, "8 MiB at 1 MiB a second")
+
+
+def flipped(answer):
+    return dataclasses.replace(answer, body=answer.body[:-1] + bytes([answer.body[-1] ^ 1]))
+
+
+def mock_bad_objects_are_reported(world):
+    body = os.urandom(300_000)
+    sse_c = b"<Error><Code>InvalidRequest</Code><Message>The object was stored using a form of Server Side Encryption.</Message></Error>"
+    bad = [
+        (Version("flipped", [body], spoil=flipped), "damaged", "ETag"),
+        (Version("flipped-small", [b"small"], spoil=flipped), "damaged", "ETag"),
+        (Version("flipped-part", [body, body], spoil=flipped), "damaged", "ETag"),
+        (Version("checksum", [body], headers={"x-amz-checksum-crc32": base64.b64encode(bytes(4)).decode()}), "damaged", "checksum"),
+        (Version("cut", [body], spoil=lambda a: Answer(200, body[:-9], {**a.headers, "Content-Length": len(body)})), "unavailable", "old"),
+        (Version("longer", [body], spoil=lambda a: Answer(200, body + b"!", a.headers)), "differs", "300001"),
+        (Version("no-ranges", [body, body], spoil=lambda a: Answer(200, body * 2, {**a.headers, "Content-Range": ""})), "damaged", "range"),
+        (Version("web-page", [body], spoil=lambda _: Answer(200, b"<html>")), "damaged", "invalid"),
+        (Version("denied", [body], spoil=lambda _: refusal(403, "AccessDenied")), "denied", "AccessDenied"),
+        (Version("failing", [body], spoil=lambda _: refusal(500, "InternalError")), "unavailable", "InternalError"),
+        (Version("phantom", [body], spoil=lambda _: refusal(404, "NoSuchVersion")), "missing", "NoSuchVersion"),
+        (Version("archived", [body], spoil=lambda _: refusal(403, "InvalidObjectState")), "unsupported", "InvalidObjectState"),
+        (Version("sse-c", [body], spoil=lambda _: Answer(400, sse_c)), "unsupported", "SSE-C"),
+        (Version("metadata", [body], headers={"x-amz-meta-long": "m" * 3000}), "unsupported", "2 KiB"),
+        (Version("id", [body], id="v" * 200), "unsupported", "version id"),
+        (Version("k" * 1025, [body]), "unsupported", "1024"),
+    ]
+    spoilers = iter([flipped, lambda _: refusal(503, "SlowDown")])
+    good = [Version("good", [body]), Version("recovers", [body], spoil=lambda answer: next(spoilers, lambda same: same)(answer))]
+    target = target_of(world, MockSource(world, good + [row[0] for row in bad]))
+    assert_report(target, copy(target, status=1), [(version.key, result, words) for version, result, words in bad])
+    equal(verify(target, status=1)["failed"], len(bad), "differences")
+    assert_no_uploads(target)
+    equal({row["Key"]: read(target, row["Key"]) == body for row in version_rows(target.s3)}, {"good": True, "recovers": True}, "the bucket")
+
+
+def mock_only_bytes_show_other_contents(world):
+    versions = [Version("large", [os.urandom(MIB), b"end"]), Version("small", [b"small"])]
+    source = MockSource(world, versions)
+    source.knows_parts = False
+    target = target_of(world, source)
+    assert_report(target, copy(target), [("large", "done", "not checked")])
+    versions[1].headers["x-amz-meta-color"] = "red"
+    assert_report(target, verify(target, status=1), [("small", "differs", "metadata")])
+    versions[1].headers.clear()
+    verify(target, "--bytes")
+    for version in versions:
+        version.spoil = flipped
+    verify(target)
+    assert_report(target, verify(target, "--bytes", status=1), [("large", "differs", "contents"), ("small", "differs", "contents")])
+
+
+def mock_aws_keeps_its_order_within_a_second(world):
+    ids = [base64.b64encode(os.urandom(24), b"._").decode() for _ in range(1100)]
+    versions = [Version("a key+", [] if number % 50 else [name.encode(), b"!"], name) for number, name in enumerate(ids)]
+    source = MockSource(world, versions[3:], page_rows=51)
+    target = target_of(world, source)
+    copy(target)
+    source.versions = versions
+    copy(target)
+    equal(verify(target, "--bytes")["done"], len(ids), "verified versions")
+    target.verb("migrate", "finish", "old")
+    equal([row["VersionId"] for row in version_rows(target.s3)], ids, "the order")
+    equal(read(target, "a key+", PartNumber=1), ids[0].encode(), "the first part")
+
+
+def mock_a_bad_listing_verifies_nothing(world):
+    source = MockSource(world, [Version("key", [b"text"])])
+    target = target_of(world, source)
+    copy(target)
+    stuck = document("ListVersionsResult", "<IsTruncated>true</IsTruncated><NextKeyMarker>a</NextKeyMarker>")
+    for answer in (Answer(200, b"<html/>"), document("ListVersionsResult"), stuck, refusal(403, "AccessDenied")):
+        source.intercept = lambda _, query, answer=answer: "versions" in query and answer
+        has(verify(target, status=1)["why"], ["cannot be read"])
+        target.text("migrate", "finish", "old", status=1)
+    source.intercept = lambda _, query: "versions" in query and document("ListVersionsResult", "<IsTruncated>false</IsTruncated>")
+    copy(target, "--prune")
+    assert_report(target, verify(target, status=1), [("key", "extra", "no longer")])
+
+
+CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everything_arrives_from_seaweedfs, pages_of_minio_lose_nothing,
+         pages_of_seaweedfs_lose_nothing, an_etag_that_is_no_md5_does_no_harm, a_repeated_start_copies_the_difference,
+         a_repeated_start_from_minio, changes_made_here_are_no_differences, a_crash_keeps_the_copied_parts, an_overtaken_upload_is_aborted,
+         abandoning_leaves_no_upload, an_outage_is_waited_out, full_disks_are_waited_out, gateways_share_the_bandwidth,
+         mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
+         mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order)
+
+if __name__ == "__main__":
+    run_cases("migration_copying", {case.__name__: case for case in CASES})
