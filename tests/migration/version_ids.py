@@ -2,11 +2,8 @@
 """Version ids and ETags of a real MinIO after its migration: wherever Cairn prints, parses or copies them."""
 import json
 import os
-import sys
 import urllib.error
 import urllib.request
-
-sys.dont_write_bytecode = True
 
 from migration_world import (
     KMS_KEY,
