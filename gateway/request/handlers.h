@@ -64,7 +64,7 @@ struct gateway_config {
     bool (*identities_are_current)(void *identities_data); /* no: accounts.refresh() first. NULL: they do not change */
     struct account_source accounts;       /* who canonical ids and addresses are; functions NULL: nobody is known */
     struct transform_caller *transform_caller; /* NULL: there are no transforms */
-    struct migration_caller *migration_caller; /* NULL: the sources of migrating buckets are unavailable */
+    struct migration_caller *migration_caller; /* may be NULL only if no bucket is ever migrated */
     struct edge_cache *edge_cache;        /* NULL: none, like the next (docs/features/caching.md) */
     struct edge_answers *edge_answers;
     struct fair_lane *costly_lane; /* request_offload.h. NULL: such work runs on the loops */

@@ -141,7 +141,9 @@ void object_marker_refuse(struct request *r, const struct meta_row *marker)
 {
     request_header_str(r, "x-amz-delete-marker", "true");
     request_header_version(r, "x-amz-version-id", marker);
-    request_header_time(r, "Last-Modified", marker->mtime_ms);
+    if (marker->mtime_ms != 0) { /* the source of a migration may not tell it */
+        request_header_time(r, "Last-Modified", marker->mtime_ms);
+    }
     request_header_str(r, "Allow", "DELETE");
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     (void)s3_fail(&r->err, S3_ERROR_METHOD_NOT_ALLOWED, NULL); /* returns the code that was given */
