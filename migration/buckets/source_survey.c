@@ -8,7 +8,7 @@
 #include "service/json_set.h"
 
 #define COUNT_NS        UINT64_C(2000000000)
-#define COUNT_PAGES_MAX 50
+#define COUNT_PAGES_MAX 10
 #define EXAMPLES_MAX    10
 
 enum errc source_survey_buckets(const struct source_survey *survey, json_t *answer, struct error *e)
@@ -181,7 +181,7 @@ static bool lacks_admin_api(const struct s3_call *call)
 
 enum errc source_survey_settings(const struct source_survey *survey, json_t *answer, struct error *e)
 {
-    bool may_have_quota = true;
+    bool may_have_quota = true, says_minio = false, lacks_ownership = false;
     for (const struct setting_kind *kind = setting_kinds; kind->name != NULL; kind++) {
         if (kind->subresource == NULL) {
             continue;
@@ -191,10 +191,15 @@ enum errc source_survey_settings(const struct source_survey *survey, json_t *ans
         s3_call_param(&call, kind->subresource, SLICE_EMPTY);
         const enum errc rc = setting_fetch(survey->source, &call, kind->name, answer, e);
         may_have_quota = may_have_quota && !lacks_admin_api(&call);
+        says_minio |= slice_starts(s3_call_answer_header(&call, "server"), slice_str("MinIO"));
+        lacks_ownership |= kind->document_kind == META_DOC_OWNERSHIP && call.status == 501;
         s3_call_end(&call);
         if (rc != ERRC_OK) {
             return rc;
         }
     }
-    return may_have_quota ? quota_fetch(survey, answer, e) : ERRC_OK;
+    const enum errc rc = may_have_quota ? quota_fetch(survey, answer, e) : ERRC_OK;
+    const bool acts_like_minio = lacks_ownership && json_object_get(json_object_get(answer, "quota"), "text") != NULL;
+    (void)json_object_set_new(answer, "is_minio", json_boolean(says_minio || acts_like_minio));
+    return rc;
 }

@@ -1,4 +1,5 @@
 /* The routes behind `cairn migrate plan`. The client asks bucket by bucket and adds up, so no request grows with the source. */
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/migration/bucket_plan.h"
@@ -39,6 +40,7 @@ static int largest_first(const void *left, const void *right)
 /* The bytes of objects that fit. A stripe needs different disks, so one that is much larger than the others cannot be filled. */
 static uint64_t room_of(const json_t *disks, unsigned k, unsigned m)
 {
+    ASSERT(k + m > 0);
     uint64_t *rooms = mem_zalloc((json_array_size(disks) + 1) * sizeof(*rooms));
     uint64_t rest = 0;
     size_t count = 0;

@@ -88,6 +88,7 @@ unsigned migration_view_step(const struct migration_view *view, enum meta_migrat
 static json_t *trouble_json(enum migration_state state, const json_t *job)
 {
     const long long failed = json_integer_value(json_object_get(job, "failed"));
+    const bool has_extra = json_object_get(json_object_get(job, "failures"), "extra") != NULL;
     json_t *why = json_object_get(job, "why");
     if (state >= MIGRATION_FINISHED) {
         return NULL;
@@ -99,7 +100,8 @@ static json_t *trouble_json(enum migration_state state, const json_t *job)
     case MIGRATION_PREPARING:
         return json_string("the start was interrupted, and the bucket cannot be used until it is repeated");
     case MIGRATION_DIFFERS:
-        return json_sprintf("%lld %s from the source", failed, failed == 1 ? "version differs" : "versions differ");
+        return json_sprintf("%lld %s from the source%s", failed, failed == 1 ? "version differs" : "versions differ",
+                            has_extra ? "; 'cairn migrate start --prune' deletes those that it no longer has" : "");
     case MIGRATION_INCOMPLETE:
         return failed > 0 ? json_sprintf("%lld %s could not be copied", failed, failed == 1 ? "version" : "versions")
                           : json_string("no complete copy is on record, so the start has to be repeated");

@@ -1,0 +1,374 @@
+#!/usr/bin/env python3
+"""`cairn migrate` as an operator uses it: the plan, the settings of buckets, refusals, and each way to end a migration.
+
+    tests/migration/commands.py [CASE...]
+"""
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+
+from migration_world import KMS_KEY, CairnSource, ClusterTarget, Minio, Target, equal, has, run_cases, true, until, versioned
+from mock_source import TIME, MockSource, document, refusal
+
+# isort: split
+from ports import free_port
+from s3http import S3
+
+RULES = [{"ID": "logs", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}},
+         {"ID": "later", "Status": "Disabled", "Filter": {"Prefix": "tmp/"}, "Expiration": {"Days": 1}}]
+
+
+def connected(world, *buckets, source_type=CairnSource, target_type=Target):
+    source, target = source_type(world), target_type(world)
+    target.connect(source)
+    for bucket in buckets:
+        versioned(source.s3, bucket)
+        source.s3.put_object(Bucket=bucket, Key="first", Body=b"12345")
+    return source, target
+
+
+def states(target, *words, status=0):
+    return {row["bucket"]: row["state"] for row in target.verb("migrate", *words, status=status)["migrations"]}
+
+
+def bucket_names(store):
+    return [bucket["Name"] for bucket in store.s3.list_buckets()["Buckets"]]
+
+
+def setting(store, name, bucket="photos"):
+    answer = getattr(store.s3, f"get_{name}")(Bucket=bucket)
+    del answer["ResponseMetadata"]
+    return answer
+
+
+def rule_states(store):
+    return {rule["ID"]: rule["Status"] for rule in setting(store, "bucket_lifecycle_configuration")["Rules"]}
+
+
+def notices(target):
+    return {notice["id"]: notice["text"] for notice in json.loads(target.run("status", "--json").stdout)["notices"]}
+
+
+def statement(effect, principal="*", keys="*"):
+    return {"Effect": effect, "Principal": {"AWS": [principal]}, "Action": ["s3:GetObject"], "Resource": [f"arn:aws:s3:::photos/{keys}"]}
+
+
+def policy_put(store, *statements):
+    store.s3.put_bucket_policy(Bucket="photos", Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+
+
+def hook_add(store):
+    """Nothing listens at its address."""
+    return store.verb("target", "add", "hook", "webhook", f"http://127.0.0.1:{free_port()}/")["arn"]
+
+
+def events_put(store, bucket="photos", arn=None):
+    rule = {"Id": "uploads", "QueueArn": arn or hook_add(store), "Events": ["s3:ObjectCreated:*"]}
+    store.s3.put_bucket_notification_configuration(Bucket=bucket, NotificationConfiguration={"QueueConfigurations": [rule]})
+
+
+def key_default_put(store, key):
+    rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key}}
+    store.s3.put_bucket_encryption(Bucket="photos", ServerSideEncryptionConfiguration={"Rules": [rule]})
+
+
+def common_settings_put(source):
+    versioned(source.s3, "photos", lock=True)
+    source.s3.put_object(Bucket="photos", Key="private/first", Body=b"12345")
+    lock = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 3}}}
+    source.s3.put_object_lock_configuration(Bucket="photos", ObjectLockConfiguration=lock)
+    source.s3.put_bucket_tagging(Bucket="photos", Tagging={"TagSet": [{"Key": "team", "Value": "media"}]})
+    source.s3.put_bucket_lifecycle_configuration(Bucket="photos", LifecycleConfiguration={"Rules": RULES})
+    key_default_put(source, KMS_KEY)
+
+
+def common_settings_check(source, target):
+    for name in ("bucket_versioning", "object_lock_configuration", "bucket_tagging"):
+        equal(setting(target, name), setting(source, name), name)
+    equal(target.verb("quota", "show", "bucket", "photos")["quotas"][0]["max_bytes"], 1 << 30, "the quota")
+    written = target.s3.put_object(Bucket="photos", Key="new", Body=b"1", ChecksumAlgorithm="CRC32")
+    equal(written["ServerSideEncryption"], "aws:kms", "the default encryption")
+    equal(rule_states(target), {"logs": "Disabled", "later": "Disabled"}, "the rules during the migration")
+    equal(states(target, "verify", "old"), {"photos": "verified"}, "verify")
+    equal(states(target, "finish", "old"), {"photos": "finished"}, "finish")
+    equal(setting(target, "bucket_lifecycle_configuration")["Rules"], RULES, "the rules afterwards")
+    equal(json.loads(target.run("status", "--json").stdout)["lifecycle_asleep"], [], "rules that do not act")
+    source.link.assert_only_read()
+
+
+def settings_arrive(world):
+    source, target = connected(world)
+    for store in (source, target):
+        store.verb("kms", "key", "create", KMS_KEY)
+    common_settings_put(source)
+    policy_put(source, statement("Allow", keys="public/*"))
+    events_put(source)
+    hook_add(target)
+    source.s3.put_bucket_cors(Bucket="photos", CORSConfiguration={"CORSRules": [{"AllowedMethods": ["GET"], "AllowedOrigins": ["*"]}]})
+    source.s3.put_public_access_block(Bucket="photos", PublicAccessBlockConfiguration={"RestrictPublicBuckets": True})
+    source.verb("quota", "set", "bucket", "photos", "--size", "1GiB")
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "start")
+    for name in ("bucket_policy", "bucket_cors", "public_access_block", "bucket_notification_configuration", "bucket_encryption"):
+        equal(setting(target, name), setting(source, name), name)
+    common_settings_check(source, target)
+
+
+def settings_arrive_from_minio(world):
+    source, target = connected(world, source_type=Minio)
+    common_settings_put(source)
+    source.mc("quota", "set", "old/photos", "--size", "1GiB")
+    policy_put(source, statement("Allow", "arn:aws:iam::000000000000:root"))
+    said = target.text("migrate", "start", "old", status=1)
+    has(said, KMS_KEY, "a missing key")
+    has(said, "--without policy", "a grant that MinIO ignores")
+    target.verb("kms", "key", "create", KMS_KEY)
+    policy_put(source, {**statement("Allow"), "Action": ["s3:Get*"]}, statement("Deny", keys="private/*"))
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "start")
+    version = source.s3.head_object(Bucket="photos", Key="private/first")["VersionId"]
+    for store in (source, target):
+        equal(anonymous_status(store, f"/photos/private/first?versionId={version}"), 403, "a denied key, by its version id")
+    common_settings_check(source, target)
+    equal(anonymous_status(target, "/photos/new?tagging"), 200, "what the policy allows")
+
+
+class MinioWithHook(Minio):
+    def variables(self):
+        return {**super().variables(), "MINIO_SITE_REGION": "us-east-1", "MINIO_NOTIFY_WEBHOOK_ENABLE_hook": "on",
+                "MINIO_NOTIFY_WEBHOOK_ENDPOINT_hook": f"{self.url}/minio/health/live"}
+
+
+def minios_own_forms(world):
+    source, target = MinioWithHook(world), Target(world, "--region", "eu-west-1")
+    target.connect(source)
+    source.mc("mb", "old/photos")
+    source.mc("version", "enable", "old/photos", "--excluded-prefixes", "tmp/")
+    source.mc("event", "add", "old/photos", "arn:minio:sqs:us-east-1:hook:webhook", "--suffix", ".jpg")
+    source.mc("anonymous", "set", "public", "old/photos/shared")
+    for options in (["--expire-days", "9"], ["--expire-delete-marker", "--noncurrent-expire-days", "3"],
+                    ["--expire-days", "5", "--prefix", "a/", "--tags", "a=1&b=2", "--size-gt", "1MiB"]):
+        source.mc("ilm", "rule", "add", "old/photos", *options)
+    hook_add(target)
+    plan = target.verb("migrate", "plan", "old")["buckets"][0]
+    equal([problem["setting"] for problem in plan["problems"] if problem["blocks"]], ["versioning"], f"the problems of {plan}")
+    equal(plan["settings"], ["versioning", "policy", "lifecycle", "events"], "what is carried over")
+    equal(states(target, "start", "old", "--without", "versioning", "--wait"), {"photos": "copied"}, "start")
+    equal(target.verb("target", "list")["targets"][0]["buckets"], ["photos"], "buckets with events")
+
+
+def anonymous_status(store, path):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", store.port)) as connection:
+        connection.request("GET", path)
+        return connection.getresponse().status
+
+
+def nothing_is_left_out_without_consent(world):
+    source, target = connected(world, "photos", "plain")
+    source.verb("user", "create", "analyst", "--account", "root")
+    source.verb("kms", "key", "create", KMS_KEY)
+    source.verb("class", "set", "COLD", "1+1")
+    policy_put(source, statement("Allow"), statement("Deny", "arn:aws:iam::000000000000:user/analyst"))
+    key_default_put(source, KMS_KEY)
+    events_put(source)
+    cold = {"ID": "cold", "Status": "Enabled", "Filter": {"Prefix": "old/"}, "Transitions": [{"Days": 9, "StorageClass": "COLD"}]}
+    source.s3.put_bucket_lifecycle_configuration(Bucket="photos", LifecycleConfiguration={"Rules": [*RULES, cold]})
+    source.s3.put_bucket_lifecycle_configuration(Bucket="plain", LifecycleConfiguration={"Rules": RULES})
+    source.s3.put_bucket_acl(Bucket="photos", ACL="public-read")
+    expected = ["policy", "acl", "encryption", "lifecycle", "events"]
+    plans = target.verb("migrate", "plan", "old")["buckets"]
+    equal([[problem["setting"] for problem in plan["problems"]] for plan in plans], [expected, []], "the problems")
+    has(target.text("migrate", "plan", "old"), "the rule 'cold' needs the storage class 'COLD'", "the plan")
+    has(target.text("migrate", "start", "old", "--without", ",".join(expected[1:]), status=1), "--without policy", "one is left")
+    request = json.dumps({"remote": "old", "bucket": "photos"}).encode()
+    equal(S3("127.0.0.1", target.up.admin_port, *target.keys).request("POST", "/admin/v1/migrations", "", request).status, 409, "the API")
+    equal(bucket_names(target), [], "buckets after the refusals")
+
+    rows = target.verb("migrate", "start", "old", "--paused", "--without", ",".join(expected))["migrations"]
+    equal([row["without"] for row in rows], [",".join(expected), None], "what the status remembers")
+    equal(anonymous_status(target, "/photos/first"), 403, "a grant whose denial stayed behind")
+    equal(target.s3.put_object(Bucket="photos", Key="new", Body=b"")["ServerSideEncryption"], "AES256", "the fallback")
+    equal(sorted(rule_states(target)), ["later", "logs"], "the other rules")
+    equal(len(setting(target, "bucket_lifecycle_configuration", "plain")["Rules"]), 2, "the other bucket's rules")
+
+
+def a_plan_counts_and_changes_nothing(world):
+    source, target = connected(world, "photos")
+    source.s3.put_object(Bucket="photos", Key="first", Body=b"123")
+    for _ in range(11):  # more than one request counts
+        source.s3.delete_objects(Bucket="photos", Delete={"Objects": [{"Key": f"gone/{number} ü"} for number in range(1000)]})
+    source.s3.create_bucket(Bucket="empty")
+    plan = target.verb("migrate", "plan", "old")
+    equal([(row["bucket"], row["settings"]) for row in plan["buckets"]], [("empty", []), ("photos", ["versioning"])], "the buckets")
+    equal([plan[name] for name in ("objects", "versions", "delete_markers", "bytes", "fits")], [1, 2, 11_000, 8, True], "the totals")
+    equal(bucket_names(target), [], "buckets here")
+    source.link.assert_only_read()
+
+
+def a_huge_source_with_refusals(world):
+    """The source is a mock."""
+    source, target = MockSource(world, []), Target(world)
+    target.connect(source)
+    rows = "".join(f"<Version><Key>{number:03}</Key><VersionId>null</VersionId><IsLatest>true</IsLatest><LastModified>{TIME}</LastModified>"
+                   f"<ETag>{'a' * 32}</ETag><Size>{1 << 42}</Size><StorageClass>GLACIER</StorageClass></Version>" for number in range(900))
+    answers = {"versions": document("ListVersionsResult", f"<IsTruncated>false</IsTruncated>{rows}"),
+               "policy": refusal(403, "AccessDenied"), "cors": document("CORSConfiguration", "<CORSRule>"),
+               "replication": document("ReplicationConfiguration", "<Rule/>")}
+    source.intercept = lambda _key, query: next((answers[name] for name in query if name in answers), None)
+    plan = target.verb("migrate", "plan", "old")
+    equal([plan[name] for name in ("bytes", "archived", "fits")], [900 << 42, 900, False], "the totals")
+    equal({problem["setting"]: problem["blocks"] for problem in plan["buckets"][0]["problems"]},
+          {"policy": True, "cors": True, "replication": False}, "the problems")
+    answers["versioning"] = refusal(403, "AccessDenied")
+    has(target.text("migrate", "start", "old", "--without", "versioning,policy,cors", status=1), "its versioning cannot be read", "start")
+    equal(bucket_names(target), [], "buckets here")
+
+
+def bad_requests_start_nothing(world):
+    source, target = connected(world, "free", "taken")
+    target.s3.create_bucket(Bucket="taken")
+    for words, message in ((["old"], "taken: the name is taken"), (["old", "free", "absent"], "no such bucket"), (["other"], "remote"),
+                           (["old", "free", "--account", "nobody"], "nobody"), (["old", "free", "--without", "all"], "--without"),
+                           (["old", "free", "--report", "s3://absent/"], "for the report"), (["old", "free", "No_Name"], "name")):
+        has(target.text("migrate", "start", *words, status=1), message, f"start {words}")
+    for command in ("verify", "finish", "pause", "abandon"):
+        has(target.text("migrate", command, "old", "taken", status=1), "has no migration", command)
+    source.link.cut()
+    target.text("migrate", "start", "old", "free", status=1)
+    equal(bucket_names(target), ["taken"], "buckets here")
+
+
+def many_buckets_are_listed(world):
+    names = [f"bucket-{number:02}" for number in range(53)]
+    _, target = connected(world, *names)
+    target.verb("migrate", "start", "old", "--paused")
+    equal([row["bucket"] for row in target.verb("migrate", "status")["migrations"]], names, "more than one page")
+    equal(states(target, "abandon", "old", "--force"), dict.fromkeys(names, "abandoned"), "a command for all of them")
+
+
+def another_account_owns_the_bucket(world):
+    _, target = connected(world, "photos")
+    tenant = target.verb("user", "create", "tenant", "--policy", "readwrite")
+    equal(states(target, "start", "old", "--account", "tenant", "--wait"), {"photos": "copied"}, "start")
+    equal(S3("127.0.0.1", target.port, tenant["access_key"], tenant["secret_key"]).get("photos", "first").body, b"12345", "its object")
+    has(target.text("migrate", "start", "old", "--account", "root", status=1), "another account", "a change of the owner")
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "a repeat without --account")
+
+
+def finish_needs_a_current_comparison(world, target_type=Target):
+    source, target = connected(world, "photos", target_type=target_type)
+    equal(states(target, "start", "old", "--paused"), {"photos": "paused"}, "start")
+    has(target.text("migrate", "finish", "old", status=1), "paused", "before the copy")
+    equal(states(target, "resume", "old", "--wait"), {"photos": "copied"}, "resume")
+    has(target.text("migrate", "finish", "old", status=1), "not been verified", "before a comparison")
+    equal(states(target, "verify", "old"), {"photos": "verified"}, "verify")
+    source.s3.put_object(Bucket="photos", Key="late", Body=b"late")
+    has(target.text("migrate", "finish", "old", status=1), "photos,late,", "a write after the comparison")
+    has(notices(target)["migration_trouble"], "1 version differs", "the status")
+    has(target.text("migrate", "finish", "old", "--no-recheck", status=1), "differs", "a known difference")
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "the repeat")
+    target.s3.create_bucket(Bucket="reports")
+    report = target.verb("migrate", "verify", "old", "--bytes", "--report", "s3://reports/m")["migrations"][0]["verify"]["report"]
+    target.s3.head_object(Bucket="reports", Key=report["prefix"] + "report.json")
+    source.link.cut()
+    has(target.text("migrate", "finish", "old", status=1), "--no-recheck", "without the source")
+    for words in (["finish", "old", "--no-recheck"], ["finish", "old"], ["start", "old", "photos"]):
+        equal(states(target, *words), {"photos": "finished"}, f"{words}")
+    equal(target.s3.get_object(Bucket="photos", Key="late")["Body"].read(), b"late", "the late object")
+    true("migrating" not in notices(target), "the status still mentions the migration")
+
+
+def the_same_in_a_cluster(world):
+    finish_needs_a_current_comparison(world, ClusterTarget)
+
+
+def abandoning_deletes_nothing(world):
+    source, target = connected(world, "photos", "forced")
+    source.s3.put_bucket_lifecycle_configuration(Bucket="photos", LifecycleConfiguration={"Rules": RULES})
+    target.verb("migrate", "start", "old", "--paused")
+    version = target.s3.put_object(Bucket="photos", Key="new", Body=b"new")["VersionId"]
+    equal(states(target, "finish", "old", "forced", "--force"), {"forced": "finished"}, "a forced finish")
+    has(target.text("migrate", "abandon", "old", status=1), "--force", "without consent")
+    equal(states(target, "abandon", "old", "--force"), {"photos": "abandoned"}, "abandon")
+    equal([row["Key"] for row in target.s3.list_objects_v2(Bucket="photos")["Contents"]], ["new"], "what is left")
+    equal(set(rule_states(target).values()), {"Disabled"}, "the rules")
+    until("the jobs have ended", lambda: all(job["ended"] for job in target.verb("job", "list")["jobs"]))
+    has(target.text("migrate", "start", "old", status=1), "abandoned", "a start")
+    target.s3.delete_object(Bucket="photos", Key="new", VersionId=version)
+    target.s3.delete_bucket(Bucket="photos")
+    equal(states(target, "start", "old", "--wait"), {"forced": "finished", "photos": "copied"}, "a new start")
+
+
+def a_remote_in_use_is_guarded(world):
+    source, target = connected(world, "photos")
+    target.verb("migrate", "start", "old", "--wait")
+    target.verb("migrate", "verify", "old")
+    secret = os.path.join(world.base, "secret")
+    with open(secret, "w", encoding="utf-8") as file:
+        file.write(source.keys[1] + "\n")
+    settings = [f"access-key={source.keys[0]}", f"secret-key=@{secret}", "--replace"]
+    direct = f"http://127.0.0.1:{source.port}"
+    has(target.text("remote", "remove", "old", "--force", status=1), "photos is migrating", "a removal")
+    has(target.text("remote", "add", "old", direct, *settings, status=1), "--moved", "another address")
+    target.verb("remote", "add", "old", source.link.url, "bandwidth=5MiB", *settings)
+    equal(states(target, "status"), {"photos": "verified"}, "after new settings")
+    target.verb("remote", "add", "old", direct, *settings, "--moved")
+    equal(states(target, "status"), {"photos": "copied"}, "after a new address")
+    target.verb("migrate", "verify", "old")
+    target.verb("migrate", "finish", "old")
+    target.verb("remote", "remove", "old")
+
+
+def a_silent_source_holds_up_nothing(world):
+    source, target = connected(world, "photos")
+    source.link.hold(lambda _method, path: "policy" in path)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        starts = [pool.submit(states, target, "start", "old", "--paused") for _ in range(2)]
+        until("both commands wait for the source", lambda: len(source.link.held) == 2)
+        equal(states(target, "status"), {}, "another command meanwhile")
+        source.link.release()
+        equal([start.result() for start in starts], [{"photos": "paused"}] * 2, "both starts")
+        equal(len(target.verb("job", "list")["jobs"]), 1, "jobs")
+        source.link.hold(lambda _method, _path: True)
+        plan = pool.submit(target.run, "migrate", "plan", "old")
+        until("the plan waits for the source", lambda: source.link.held)
+        target.stop()
+        equal(plan.result().returncode, 1, "a plan whose server stops")
+    source.link.release()
+    source.link.cut()
+    target.start()
+    target.verb("migrate", "resume", "old")
+    until("the status reports the source", lambda: "migration_trouble" in notices(target))
+    equal(states(target, "pause", "old"), {"photos": "paused"}, "pause")
+    source.link.cut(False)
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "a start resumes")
+
+
+def a_start_is_repeatable_after_crashes(world):
+    """Kills the server as soon as each bucket exists. Which step that interrupts varies, and the result must not."""
+    names = [f"bucket-{number}" for number in range(5)]
+    source, target = connected(world, *names)
+    arn = hook_add(source)
+    hook_add(target)
+    for name in names:
+        events_put(source, name, arn)
+        source.verb("quota", "set", "bucket", name, "--size", "1GiB")
+    for name in names:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            start, watcher = pool.submit(target.run, "migrate", "start", "old", name), S3("127.0.0.1", target.port, *target.keys)
+            while not start.done() and watcher.request("HEAD", f"/{name}").status == 404:
+                pass
+            target.up.kill_group()
+        target.start()
+    print("after the crashes:", states(target, "status"))
+    equal(states(target, "start", "old", "--wait"), dict.fromkeys(names, "copied"), "the repeat")
+    equal(states(target, "verify", "old"), dict.fromkeys(names, "verified"), "verify")
+    equal(len(target.verb("quota", "show")["quotas"]), len(names), "quotas")
+    equal(sorted(target.verb("target", "list")["targets"][0]["buckets"]), names, "buckets with events")
+
+
+run_cases("migration_commands", {case.__name__: case for case in (
+    settings_arrive, settings_arrive_from_minio, minios_own_forms, nothing_is_left_out_without_consent, a_plan_counts_and_changes_nothing,
+    a_huge_source_with_refusals, bad_requests_start_nothing, many_buckets_are_listed, another_account_owns_the_bucket,
+    finish_needs_a_current_comparison, the_same_in_a_cluster, abandoning_deletes_nothing, a_remote_in_use_is_guarded,
+    a_silent_source_holds_up_nothing, a_start_is_repeatable_after_crashes)})
