@@ -63,6 +63,14 @@ export const PAGES: Page[] = [
     load: () => import("./cluster"),
   },
   {
+    id: "migration",
+    title: "Migration",
+    icon: "download",
+    group: "Operations",
+    isVisible: () => can("cairn:StatusRead"),
+    load: () => import("./migration"),
+  },
+  {
     id: "usage",
     title: "Usage and cost",
     icon: "chart",

@@ -42,6 +42,7 @@ function link(label: string, path: string[], query = {}): Step {
 
 const SHOW_DISKS = link("Show disks", ["cluster"]);
 const SHOW_NODES = link("Show nodes", ["cluster"]);
+const SHOW_MIGRATIONS = link("Show migrations", ["migration"]);
 const FOLLOW_REPAIR = link("Follow repair", ["cluster", "jobs"]);
 /** By the ids of server/admin/cluster/status_advice.c. Other advice keeps its command. */
 const STEPS: Record<string, Step> = {
@@ -49,6 +50,8 @@ const STEPS: Record<string, Step> = {
   data_unreadable: link("Find affected objects", ["cluster", "redundancy"]),
   disks_in_doubt: link("Check the data", ["cluster", "redundancy"]),
   metadata_behind: link("Show cluster", ["cluster"]),
+  migrating: SHOW_MIGRATIONS,
+  migration_trouble: SHOW_MIGRATIONS,
   no_gateway: SHOW_NODES,
   repair_paused: { kind: "resume" },
   writes_refused: SHOW_DISKS,

@@ -1,0 +1,66 @@
+// A plan is gathered bucket by bucket, and each bucket is counted in parts.
+import { admin } from "../../api";
+
+export interface Source {
+  remote: string;
+  account?: string;
+  /** Empty for all of them. */
+  buckets: string[];
+}
+
+export interface BucketPlan {
+  bucket: string;
+  state: string | null;
+  refusal: string | null;
+  settings: string[];
+  problems: { setting: string; reason: string; blocks: boolean }[];
+}
+
+export interface Count {
+  objects: number;
+  versions: number;
+  bytes: number;
+  archived: number;
+  next: string | null;
+}
+
+export interface Plan {
+  buckets: BucketPlan[];
+  freeBytes: number;
+}
+
+export function canStart(plan: BucketPlan): boolean {
+  return plan.refusal === null && plan.state === null;
+}
+
+export function blockingSettings(plan: BucketPlan): string[] {
+  return [...new Set(plan.problems.filter(({ blocks }) => blocks).map(({ setting }) => setting))];
+}
+
+export async function loadPlan({ remote, account, buckets: named }: Source, signal: AbortSignal): Promise<Plan> {
+  const names = named.length > 0 ? named : await admin.list<string>("migrations/source", "buckets", { remote }, signal);
+  const buckets = [];
+  for (const bucket of new Set(names)) buckets.push(await admin.get<BucketPlan>("migrations/plan", { remote, bucket, account }, signal));
+  return { buckets, freeBytes: (await admin.get<{ free_bytes: number }>("migrations/room", {}, signal)).free_bytes };
+}
+
+/** Reports the sum so far after each part. */
+export async function countBucket(remote: string, bucket: string, signal: AbortSignal, onCount: (sum: Count) => void): Promise<void> {
+  const sum: Count = { objects: 0, versions: 0, bytes: 0, archived: 0, next: null };
+  do {
+    const part = await admin.get<Count>("migrations/count", { remote, bucket, after: sum.next ?? undefined }, signal);
+    for (const name of ["objects", "versions", "bytes", "archived"] as const) sum[name] += part[name];
+    sum.next = part.next;
+    onCount({ ...sum });
+  } while (sum.next !== null);
+}
+
+export async function startBuckets({ remote, account }: Source, plans: BucketPlan[], paused: boolean): Promise<void> {
+  const requests = plans.map((plan) => ({ remote, account, paused, bucket: plan.bucket, without: blockingSettings(plan) }));
+  for (const request of requests) {
+    const now = await admin.post<BucketPlan>("migrations", { ...request, dry_run: true });
+    const obstacle = now.refusal ?? now.problems.find(({ blocks }) => blocks)?.reason;
+    if (obstacle) throw new Error(`Nothing was started, because the plan for ${now.bucket} has changed: ${obstacle}`);
+  }
+  for (const request of requests) await admin.post("migrations", request);
+}
