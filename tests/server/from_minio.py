@@ -27,6 +27,7 @@ from process import freeze
 from waiting import PATIENCE_SECONDS, until
 
 PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
+SAME_DISKS_PAGE = os.path.join(ROOT, "docs", "start", "minio-same-disks.md")
 TYPED_S = 300
 API = "/minio/admin/v3/"
 SEALED = ("add-user", "add-service-account", "update-service-account", "idp/builtin/policy/attach", "idp/builtin/policy/detach")
@@ -391,15 +392,31 @@ def path_with(world, *folders):
     return os.pathsep.join([commands, *folders, os.environ["PATH"]])
 
 
+def blocks_of(page, count):
+    with open(page, encoding="utf-8") as file:
+        blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.S | re.M)
+    equal(len(blocks), count, "blocks of the page")
+    return blocks
+
+
 def the_afternoon(world):
+    guide_follow(world, blocks_of(PAGE, 5))
+    true(os.path.isdir(os.path.join(world.base, "old", "photos")), "the old data is gone")
+
+
+def on_the_same_disks(world):
+    main = blocks_of(PAGE, 5)
+    guide_follow(world, [*main[:2], *blocks_of(SAME_DISKS_PAGE, 2), "cairn remote remove old; systemctl stop minio", main[4]])
+    equal(os.listdir(os.path.join(world.base, "old")), [".minio.sys"], "what MinIO still has")
+
+
+def guide_follow(world, blocks):
     """The page's blocks as they stand there; only ports and folders are others, and systemctl ends the process that we have started."""
     path = path_with(world, programs("minio-client"), programs("minio-server"))
-    old, new = free_ports(2)
+    old, new, admin = free_ports(3)
     env = {**world.environment(), "PATH": path, "MC_QUIET": "1", "MC_NO_COLOR": "1"}
     with open(os.path.join(world.base, "minio.env"), "w", encoding="utf-8") as file:
         file.write("".join(f"{name}={value}\n" for name, value in KEYS.items()))
-    with open(os.path.join(world.base, "app.secret"), "w", encoding="utf-8") as file:
-        file.write("apps-secret\n")
     with open(os.path.join(world.base, "app-data.json"), "w", encoding="utf-8") as file:
         reads = {"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::photos/*"}
         json.dump({"Version": "2012-10-17", "Statement": [reads]}, file)
@@ -411,32 +428,31 @@ def the_afternoon(world):
     try:
         type_in(world, f"""
             set -a; . {world.base}/minio.env; set +a
-            minio server --address 127.0.0.1:{old} {world.base}/old & echo $! > minio.pid
+            MINIO_UPDATE=off minio server --address 127.0.0.1:{old} {world.base}/old & echo $! > minio.pid
             until mc alias set filled http://127.0.0.1:{old} "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD"; do sleep 0.2; done
             mc mb filled/photos filled/site; mc version enable filled/photos; mc anonymous set download filled/site
             mc admin policy create filled app-data app-data.json
+            mc admin user add filled app apps-secret; mc admin policy attach filled app-data --user app
+            echo draft > a; mc cp a filled/photos/2026/a
             echo picture > a; mc cp --attr "Cache-Control=max-age=5;x-amz-meta-who=me" --tags "a=1" a filled/photos/2026/a
             mc cp -r {ROOT}/docs/man filled/site/""", env)
-        with open(PAGE, encoding="utf-8") as file:
-            blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.S | re.M)
-        equal(len(blocks), 4, "blocks of the page")
         text = "\n".join(blocks)
-        for written, here in (("/etc/default/minio", f"{world.base}/minio.env"), ("/srv/cairn/", f"{world.base}/data/"),
-                              ("--address :", "--address 127.0.0.1:"), ("9100", str(new)), ("9000", str(old)),
-                              ("mc diff old new", "mc diff old new | tee differences")):
-            true(written in text, f"the page has no {written}")
-            text = text.replace(written, here)
+        here = {"/etc/default/minio": f"{world.base}/minio.env", "/srv/cairn/": f"{world.base}/data/",
+                "--address ": f"--admin-listen 127.0.0.1:{admin} --address 127.0.0.1",
+                ":9100": f":{new}", ":9101": f":{admin}", ":9000": f":{old}"}
+        equal([written for written in here if written not in text], [], "what the page lacks")
+        text = re.sub("|".join(here), lambda found: here[found[0]], text)
         type_in(world, text, env)
-        equal(os.path.getsize(os.path.join(world.base, "differences")), 0, "what mc diff finds")
         type_in(world, f"until curl -fs http://127.0.0.1:{old}/minio/health/ready; do sleep 0.1; done", env)
         s3 = S3("127.0.0.1", old, *KEYS.values())
         got = s3.get("photos", "2026/a")
         equal((got.status, got.body), (200, b"picture\n"), "an object")
         equal((got.headers.get("x-amz-meta-who"), got.headers.get("cache-control")), ("me", "max-age=5"), "its metadata")
         has(s3.request("GET", "/photos", "versioning").body.decode(), "Enabled", "versioning")
+        equal(len(s3.request("GET", "/photos", "versions").values("VersionId")), 2, "versions")
+        true(not got.headers.get("server", "").startswith("MinIO"), "MinIO still answers")
         app = S3("127.0.0.1", old, "app", "apps-secret")
         equal((app.get("photos", "2026/a").status, app.put("photos", "b", b"").status), (200, 403), "a user's key and policy")
-        true(os.path.isdir(os.path.join(world.base, "old", ".minio.sys")), "the old data is gone")
         page = ["curl", "-fs", "-o", "/dev/null", f"http://127.0.0.1:{old}/site/man/cairn.1"]
         equal(subprocess.run(page, check=False).returncode, 0, "a stranger")
     finally:
@@ -523,7 +539,8 @@ def gateways_make_default_users_together(world):
     equal(sorted(made), sorted(names), "users that were made")
 
 
-HELPERS = ("get", "start", "token", "admin", "policies_of", "type_in", "shells_end", "path_with", "health_without_metadata")
+HELPERS = ("get", "start", "token", "admin", "policies_of", "type_in", "shells_end", "path_with", "health_without_metadata",
+           "blocks_of", "guide_follow")
 CASES = {name: value for name, value in list(globals().items())
          if callable(value) and getattr(value, "__module__", "") == "__main__" and name not in HELPERS}
 
