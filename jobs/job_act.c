@@ -32,7 +32,8 @@ uint64_t job_nonce(const struct job_run *job, const struct job_row *row)
 {
     uint8_t numbers[16], hash[SHA256_BYTES];
     store_le64(numbers, job->head.secret);
-    store_le64(numbers + 8, row->entry->row.seq);
+    const struct meta_row *version = &row->entry->row;
+    store_le64(numbers + 8, version->seq ^ (version->is_imported ? version->nonce : 0)); /* imports of different keys may share a seq */
     sha256_once(numbers, sizeof(numbers), hash);
     return load_le64(hash);
 }
@@ -118,6 +119,14 @@ void job_act_propose(struct job_act *act, const struct meta_command *command, jo
     act->next = next;
     act->asked_ns = env_now_ns(caller->env);
     job_call_step(caller, &act->call, fences, run_fences(run_of(act->run), fences), command, command_answered, act);
+}
+
+void job_act_propose_unfenced(struct job_act *act, const struct meta_command *command, job_step *next)
+{
+    const struct job_caller *caller = &act->run->shop->caller;
+    act->next = next;
+    act->asked_ns = env_now_ns(caller->env);
+    job_call_propose(caller, &act->call, command, command_answered, act);
 }
 
 static enum job_result result_of(enum meta_outcome outcome)

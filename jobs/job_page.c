@@ -20,6 +20,11 @@ void page_free(struct job_page *page)
     *page = (struct job_page){ .count = 0 };
 }
 
+void page_set_more(struct job_page *page, bool more)
+{
+    page->more = more;
+}
+
 void *job_page_alloc(struct job_run *job, size_t bytes)
 {
     void *memory = arena_zalloc(&run_of(job)->page.arena, bytes);
@@ -94,8 +99,12 @@ static bool piece_take(struct run *run, const struct meta_job *piece)
         if (page->piece_keys++ >= run->range.seq && page->count < most) {
             page->listed[page->count] = listed;
             page->entries[page->count++] = (struct meta_list_entry){
-                .key = listed.key, .latest = !listed.has_version,
-                .row = { .seq = listed.version.seq, .nonce = listed.version.nonce, .null_version = listed.version.null_version },
+                .key = listed.key,
+                .latest = !listed.has_version,
+                .row = { .seq = listed.version.seq,
+                         .nonce = listed.version.nonce,
+                         .null_version = listed.version.null_version,
+                         .foreign_id = listed.foreign_id },
             };
         }
     }
@@ -207,6 +216,7 @@ static void looked_up(struct job_act *act)
         *row = reply->row;
         row->etag = kept(act->run, row->etag);
         row->storage_class = kept(act->run, row->storage_class);
+        row->foreign_id = kept(act->run, row->foreign_id);
         row->owner = kept(act->run, row->owner);
     }
     job_act_end(act, ROW_DONE);

@@ -103,11 +103,24 @@ static FIELDS(job_head,
     PART(job_head, counts, job_counts),
     BYTES(job_head, samples, JOB_SAMPLES_BYTES_MAX));
 
+static FIELDS(job_outlook,
+    FLAGS,
+    FLAG(job_outlook, is_counted),
+    UINT(job_outlook, rows),
+    UINT(job_outlook, bytes),
+    BYTES(job_outlook, counted_key, KEY_BYTES_MAX),
+    UINT(job_outlook, passed_bytes),
+    UINT(job_outlook, moving_bytes),
+    BYTES(job_outlook, waiting, ERROR_TEXT_BYTES));
+
 static FIELDS(job_range,
     PART(job_range, lease, job_lease),
     FLAGS,
     FLAG(job_range, done),
     FLAG(job_range, at_uploads),
+    FLAG(job_range, has_outlook),
+    WHEN(job_range, has_outlook, 1, 1),
+    PART(job_range, outlook, job_outlook),
     BYTES(job_range, first, KEY_BYTES_MAX),
     BYTES(job_range, last, KEY_BYTES_MAX),
     BYTES(job_range, key, KEY_BYTES_MAX),
@@ -203,18 +216,42 @@ void job_rows_sum(const struct job_rows *job, struct job_counts *ret_counts, str
     }
 }
 
+struct job_head job_rows_head(const struct job_rows *job, struct enc *samples)
+{
+    struct job_head head = job->head;
+    job_rows_sum(job, &head.counts, samples);
+    head.samples = enc_slice(samples);
+    if (job->range_count == 0 || !job->ranges[0].has_outlook) {
+        return head;
+    }
+    const struct job_outlook *outlook = &job->ranges[0].outlook; /* such a job has one range */
+    head.passed_bytes = outlook->passed_bytes + outlook->moving_bytes;
+    head.waiting = head.state == JOB_RUNNING ? outlook->waiting : SLICE_EMPTY;
+    if (outlook->is_counted) {
+        head.total = outlook->rows;
+        head.total_bytes = outlook->bytes;
+    }
+    return head;
+}
+
 /* ---- lists ---- */
 
-enum entry_form { ENTRY_CURRENT, ENTRY_NULL, ENTRY_VERSION };
+enum entry_form { ENTRY_CURRENT, ENTRY_NULL, ENTRY_VERSION, ENTRY_FOREIGN };
 
 void job_entry_append(struct enc *piece, const struct job_entry *in)
 {
     enum entry_form form = !in->has_version ? ENTRY_CURRENT : in->version.null_version ? ENTRY_NULL : ENTRY_VERSION;
+    if (form == ENTRY_VERSION && in->foreign_id.len > 0) {
+        form = ENTRY_FOREIGN;
+    }
     enc_u8(piece, (uint8_t)form);
     enc_bytes(piece, in->key);
-    if (form == ENTRY_VERSION) {
+    if (form >= ENTRY_VERSION) {
         enc_uint(piece, in->version.seq);
         enc_u64(piece, in->version.nonce);
+    }
+    if (form == ENTRY_FOREIGN) {
+        enc_bytes(piece, in->foreign_id);
     }
 }
 
@@ -225,10 +262,14 @@ bool job_entry_next(struct dec *piece, struct job_entry *ret)
     }
     uint8_t form = dec_u8(piece);
     *ret = (struct job_entry){ .key = dec_bytes(piece), .has_version = form != ENTRY_CURRENT, .version.null_version = form == ENTRY_NULL };
-    if (form == ENTRY_VERSION) {
+    if (form >= ENTRY_VERSION) {
         ret->version.seq = dec_uint(piece);
         ret->version.nonce = dec_u64(piece);
     }
-    piece->failed = piece->failed || form > ENTRY_VERSION || ret->key.len == 0 || ret->key.len > KEY_BYTES_MAX;
+    if (form == ENTRY_FOREIGN) {
+        ret->foreign_id = dec_bytes(piece);
+        piece->failed = piece->failed || ret->foreign_id.len == 0 || ret->foreign_id.len > META_FOREIGN_ID_BYTES_MAX;
+    }
+    piece->failed = piece->failed || form > ENTRY_FOREIGN || ret->key.len == 0 || ret->key.len > KEY_BYTES_MAX;
     return !piece->failed;
 }

@@ -4,6 +4,7 @@
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/request_seal.h"
+#include "gateway/request/request_migration.h"
 #include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_time.h"
 
@@ -140,7 +141,9 @@ void object_marker_refuse(struct request *r, const struct meta_row *marker)
 {
     request_header_str(r, "x-amz-delete-marker", "true");
     request_header_version(r, "x-amz-version-id", marker);
-    request_header_time(r, "Last-Modified", marker->mtime_ms);
+    if (marker->mtime_ms != 0) { /* the source of a migration may not tell it */
+        request_header_time(r, "Last-Modified", marker->mtime_ms);
+    }
     request_header_str(r, "Allow", "DELETE");
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     (void)s3_fail(&r->err, S3_ERROR_METHOD_NOT_ALLOWED, NULL); /* returns the code that was given */
@@ -161,7 +164,8 @@ static void attributes_asked(struct request *r)
 {
     const struct attributes_state *state = r->state;
     const struct request_call *call = r->calls;
-    if (request_call_failed(r, call)) {
+    const enum migration_work work = r->s3.operation == S3_OPERATION_PUT_OBJECT_ACL ? MIGRATION_PULL : MIGRATION_DESCRIBE;
+    if (request_call_failed(r, call) || request_migration_awaits(r, work, r->access.version_id, attributes_asked)) {
         return;
     }
     const struct meta_object_reply *reply = &call->op.object;
@@ -202,8 +206,7 @@ static void attributes_decided(struct request *r)
     }
     const struct meta_result *result = &call->op.result;
     if (result->outcome == META_NO_KEY && result->delete_marker) {
-        struct meta_row marker = { .seq = result->seq, .nonce = result->nonce, .null_version = result->null_version,
-                                   .mtime_ms = result->mtime_ms };
+        const struct meta_row marker = meta_result_row(result);
         object_marker_refuse(r, &marker);
         return;
     }
@@ -234,7 +237,7 @@ static void attributes_propose(struct request *r)
 static void seal_asked(struct request *r)
 {
     struct meta_attributes *attributes = &((struct attributes_state *)r->state)->command.version_set.attributes;
-    if (request_call_failed(r, r->calls)) {
+    if (request_call_failed(r, r->calls) || request_migration_awaits(r, MIGRATION_PULL, r->access.version_id, seal_asked)) {
         return;
     }
     if (meta_is_envelope(r->calls->op.object.body.user_metadata)) {

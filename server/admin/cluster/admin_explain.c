@@ -154,7 +154,7 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
     char checksum[2 * CHECKSUM_BYTES_MAX];
     static const char *const kinds[] = { "none (0 bytes)", "inline in the metadata record", "extents",
                                          "parts of a multipart upload" };
-    version_id_encode(server->admin.version_cipher, meta_row_public_seq(&object->row), object->row.nonce, object->row.null_version, version);
+    version_id_of_row(server->admin.version_cipher, &object->row, version);
     s3_time_iso(object->row.mtime_ms, modified);
     (void)json_object_set_new(json, "version_id", json_string(version));
     (void)json_object_set_new(json, "size", json_integer((json_int_t)object->row.size));
@@ -186,7 +186,7 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
                               .range_length = UINT64_MAX };
     if (admin_param(query, "version-id") != NULL) {
         ask.has_version = true;
-        if (version_id_decode(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
+        if (version_id_find(server->admin.version_cipher, slice_str(admin_param(query, "version-id")), &ask.version) != ERRC_OK) {
             return server_fail(e, 400, "the version id is invalid");
         }
     }
@@ -194,6 +194,8 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     unsigned status = 200;
     if (meta_call_query(&server->context, &call, &ask, e) != ERRC_OK) {
         status = 503;
+    } else if (call.op.object.outcome == META_NOT_ARRIVED || call.op.object.outcome == META_MIGRATING) {
+        status = server_fail(e, 409, "the key has not arrived from the migration's source yet: see 'cairn migrate status'");
     } else if (call.op.object.outcome != META_OK) {
         status = server_fail(e, 404, call.op.object.outcome == META_NO_BUCKET ? "no such bucket" : "no such object");
     } else {

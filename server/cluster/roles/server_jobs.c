@@ -10,6 +10,9 @@
 #include "jobs/job_identities.h"
 #include "jobs/job_planner.h"
 #include "jobs/job_worker.h"
+#include "migration/copy/copier.h"
+#include "migration/copy/migration_job.h"
+#include "migration/source/source.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
@@ -130,13 +133,15 @@ static void start_there(void *data)
     }
     if (alone || server->voter == NULL) {
         jobs->cipher = server_version_cipher(server);
-        jobs->worker = job_worker_start(&(const struct job_worker_config){ .store = &server->store,
-                                                                           .executor = server->completions,
-                                                                           .cipher = jobs->cipher,
-                                                                           .alone = alone,
-                                                                           .accounts = { account_find, accounts_refresh, server },
-                                                                           .directory = { identities_look_up, jobs },
-                                                                           .name = alone ? "server" : server->cluster->identity.name });
+        jobs->worker =
+            job_worker_start(&(const struct job_worker_config){ .store = &server->store,
+                                                                .executor = server->completions,
+                                                                .cipher = jobs->cipher,
+                                                                .alone = alone,
+                                                                .guests = { &migration_job, &migration_verify_job, server->context.copier },
+                                                                .accounts = { account_find, accounts_refresh, server },
+                                                                .directory = { identities_look_up, jobs },
+                                                                .name = alone ? "server" : server->cluster->identity.name });
     }
 }
 
@@ -144,6 +149,11 @@ struct server_jobs *server_jobs_start(struct server *server)
 {
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
     jobs->server = server;
+    server->context.sources = source_pool_create(&server->context);
+    server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
+                                                                          .store = &server->store,
+                                                                          .accounts = { account_find, accounts_refresh, server },
+                                                                          .cipher = server_version_cipher(server) });
     wait_run(server->completions, start_there, jobs);
     return jobs;
 }
@@ -184,7 +194,7 @@ static void kinds_write(struct enc *text, const char *name, const char *help, co
     metric_text_family(text, name, "counter", help);
     for (unsigned kind = JOB_LIFECYCLE; kind < JOB_KIND_END; kind++) {
         if (atomic_load(&values[kind]) > 0) {
-            enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_of(kind)->name, (unsigned long long)atomic_load(&values[kind]));
+            enc_format(text, "%s{kind=\"%s\"} %llu\n", name, job_kind_name(kind), (unsigned long long)atomic_load(&values[kind]));
         }
     }
 }
@@ -202,7 +212,7 @@ static void worker_write(const struct job_metrics *metrics, struct enc *text)
         for (unsigned result = 0; result < ROW_RESULT_COUNT; result++) {
             uint64_t count = atomic_load(&metrics->results[kind][result]);
             if (count > 0) {
-                enc_format(text, "cairn_job_rows_total{kind=\"%s\",result=\"%s\"} %llu\n", job_kind_of(kind)->name, job_result_word(result),
+                enc_format(text, "cairn_job_rows_total{kind=\"%s\",result=\"%s\"} %llu\n", job_kind_name(kind), job_result_word(result),
                            (unsigned long long)count);
             }
         }
@@ -225,6 +235,8 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
     }
     if (metrics != NULL) {
         worker_write(metrics, text);
+        copier_metrics_write(jobs->server->context.copier, text);
+        source_pool_metrics_write(jobs->server->context.sources, text);
     }
 }
 
@@ -251,6 +263,13 @@ static void stop_there(void *data)
     }
 }
 
+void server_jobs_hurry(struct server_jobs *jobs)
+{
+    if (jobs != NULL) {
+        source_pool_stop(jobs->server->context.sources);
+    }
+}
+
 void server_jobs_stop(struct server_jobs *jobs)
 {
     if (jobs != NULL) {
@@ -260,6 +279,8 @@ void server_jobs_stop(struct server_jobs *jobs)
         if (jobs->lookups != NULL) {
             executor_destroy(jobs->lookups);
         }
+        copier_destroy(jobs->server->context.copier);
+        source_pool_destroy(jobs->server->context.sources);
         block_cipher_destroy(jobs->cipher);
         mem_free(jobs);
     }
