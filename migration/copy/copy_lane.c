@@ -163,7 +163,7 @@ enum errc copy_lane_attempt(struct copy_lane *lane, lane_step *step, void *data)
 static void waiting_set(struct copy_lane *lane, bool is_waiting)
 {
     struct lane_crew *crew = lane->crew;
-    if (!is_waiting && !lane->is_waiting) {
+    if (crew == NULL || (!is_waiting && !lane->is_waiting)) {
         return;
     }
     (void)pthread_mutex_lock(&crew->lock);

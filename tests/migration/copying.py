@@ -9,11 +9,8 @@ import os
 import random
 import re
 import subprocess
-import sys
 import time
 import urllib.parse
-
-sys.dont_write_bytecode = True
 
 from migration_world import (
     KMS_KEY,
@@ -59,7 +56,7 @@ class SeaweedFs(ForeignSource):
                 f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0", "-s3.config=s3.json"]
 
     def variables(self):
-        return {}
+        return {"TMPDIR": self.folder}  # for its log files
 
 
 def target_of(world, source, *settings, target_type=Target):
@@ -95,7 +92,7 @@ def assert_report(target, job, wanted):
     text = "".join(read(target, file["Key"], "reports").decode() for file in files)
     lines = sorted((urllib.parse.unquote_plus(key), result, reason) for _, key, _, result, reason in csv.reader(text.splitlines()))
     equal([line[:2] for line in lines], [line[:2] for line in sorted(wanted)], f"the report: {text}")
-    for line, (key, _, words) in zip(lines, sorted(wanted)):
+    for line, (key, _, words) in zip(lines, sorted(wanted), strict=True):
         has(line[2], [words], f"the reason for {key}")
 
 
@@ -199,7 +196,8 @@ def everything_arrives_from_seaweedfs(world):
 def pages_lose_nothing(world, source):
     """A page ends within the versions of "d/many". SeaweedFS fills its first page from "d/", and skips "d-"."""
     versioned(source.s3)
-    keys = [f"d{separator}{number:03}" for separator, count in (("-", 10), ("/", 960), ("0", 10)) for number in range(count)] + ["d/many"] * 60
+    keys = [f"d{separator}{number:03}" for separator, count in (("-", 10), ("/", 960), ("0", 10)) for number in range(count)]
+    keys += ["d/many"] * 60
     put_many(source, keys)
     target = target_of(world, source)
     equal(copy(target)["done"], len(keys), "versions")
