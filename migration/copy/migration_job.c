@@ -2,7 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/io/log.h"
-#include "migration/copy/bucket_walk.h"
+#include "migration/copy/source_walk.h"
 
 #define TICK_MS         20
 #define TICKS_EACH_PAGE 25
@@ -10,7 +10,7 @@
 #define HOLDERS_MAX     64
 
 struct migration_run {
-    struct bucket_walk *walk; /* NULL before the first page, and in the closing */
+    struct source_walk *walk; /* NULL before the first page, and in the closing */
     struct job_act *act;      /* of the current page */
     struct timer timer;
     unsigned ticks;
@@ -34,14 +34,14 @@ static void waiting_log(struct job_run *run, struct slice cause)
     state->is_waiting = cause.len > 0;
 }
 
-static void page_hand_in(struct job_run *run, struct bucket_walk *walk)
+static void page_hand_in(struct job_run *run, struct source_walk *walk)
 {
     struct job_feed feed;
     struct job_outlook outlook;
     if (job_feed_should_leave(run)) {
-        bucket_walk_drain(walk);
+        source_walk_drain(walk);
     }
-    const char *failure = bucket_walk_collect(walk, &feed, &outlook);
+    const char *failure = source_walk_collect(walk, &feed, &outlook);
     job_feed_take(run, &feed, &outlook);
     waiting_log(run, outlook.waiting);
     if (failure != NULL) {
@@ -55,7 +55,7 @@ static void tick_run(struct task *task)
     struct job_run *run = state->act->run;
     if (job_is_over(run)) {
         job_act_end(state->act, ROW_DONE);
-    } else if (++state->ticks < TICKS_EACH_PAGE && !bucket_walk_is_over(state->walk)) {
+    } else if (++state->ticks < TICKS_EACH_PAGE && !source_walk_is_over(state->walk)) {
         timer_start(run->shop->caller.executor, &state->timer, TICK_MS);
     } else {
         page_hand_in(run, state->walk);
@@ -104,9 +104,9 @@ static void jobs_answered(struct job_act *act)
     if (state->walk == NULL) {
         const struct key_order order = order_of(&run->head);
         state->walk =
-            bucket_walk_start(run->shop->guests.data, run->head.source.bucket_id, &order, job_feed_range(run), processes_count(act));
+            source_walk_start(run->shop->guests.data, run->head.source.bucket_id, &order, job_feed_range(run), processes_count(act));
     } else {
-        bucket_walk_share(state->walk, processes_count(act));
+        source_walk_share(state->walk, processes_count(act));
     }
     state->act = act;
     state->ticks = 0;
@@ -126,7 +126,7 @@ static void migration_end(struct job_run *run)
     struct copier *copier = run->shop->guests.data;
     (void)atomic_fetch_sub(&copier->waiting_jobs, state->is_waiting);
     if (state->walk != NULL) {
-        bucket_walk_release(state->walk);
+        source_walk_release(state->walk);
     }
 }
 

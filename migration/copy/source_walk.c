@@ -1,4 +1,4 @@
-#include "migration/copy/bucket_walk.h"
+#include "migration/copy/source_walk.h"
 
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -11,10 +11,10 @@
 
 struct walk_task {
     struct task task;
-    struct bucket_walk *walk;
+    struct source_walk *walk;
 };
 
-struct bucket_walk {
+struct source_walk {
     struct copy_lane model; /* from which each thread makes its lane */
     struct lane_crew crew;
     struct key_order order;
@@ -32,17 +32,17 @@ struct bucket_walk {
     struct job_outlook count;
     uint8_t counted_key[KEY_BYTES_MAX];
 
-    /* what bucket_walk_collect() has returned */
+    /* what source_walk_collect() has returned */
     uint8_t shown_key[KEY_BYTES_MAX];
     char shown_waiting[ERROR_TEXT_BYTES];
 };
 
-static struct bucket_walk *walk_of(struct task *task)
+static struct source_walk *walk_of(struct task *task)
 {
     return container_of(task, struct walk_task, task)->walk;
 }
 
-static void walk_post(struct bucket_walk *walk, struct executor *executor, struct walk_task *task, void (*run)(struct task *task))
+static void walk_post(struct source_walk *walk, struct executor *executor, struct walk_task *task, void (*run)(struct task *task))
 {
     *task = (struct walk_task){ .task.run = run, .walk = walk };
     executor_post(executor, &task->task);
@@ -50,7 +50,7 @@ static void walk_post(struct bucket_walk *walk, struct executor *executor, struc
 
 /* ---- lanes ---- */
 
-static struct window_item *item_await(struct bucket_walk *walk)
+static struct window_item *item_await(struct source_walk *walk)
 {
     struct window_item *item = NULL;
     (void)pthread_mutex_lock(&walk->lock);
@@ -61,7 +61,7 @@ static struct window_item *item_await(struct bucket_walk *walk)
     return item;
 }
 
-static void item_finish(struct bucket_walk *walk, struct window_item *item)
+static void item_finish(struct source_walk *walk, struct window_item *item)
 {
     (void)pthread_mutex_lock(&walk->lock);
     key_window_finish(&walk->window, item);
@@ -74,7 +74,7 @@ static void item_finish(struct bucket_walk *walk, struct window_item *item)
 /* A key that was canceled stays unfinished, so the position never passes it. */
 static void lane_run(struct task *task)
 {
-    struct bucket_walk *walk = walk_of(task);
+    struct source_walk *walk = walk_of(task);
     struct copy_lane lane = walk->model;
     for (struct window_item *item; (item = item_await(walk)) != NULL;) {
         struct key_work work = { .lane = &lane, .order = &walk->order, .match = { .key = item->key, .history = item->history } };
@@ -94,7 +94,7 @@ static void lane_run(struct task *task)
     copy_lane_end(&lane);
 }
 
-static void lanes_start(struct bucket_walk *walk, unsigned parallel)
+static void lanes_start(struct source_walk *walk, unsigned parallel)
 {
     struct env *env = copy_lane_env(&walk->model);
     const unsigned count = parallel * LANES_EACH_CONNECTION < LANES_MAX ? parallel * LANES_EACH_CONNECTION : LANES_MAX;
@@ -107,7 +107,7 @@ static void lanes_start(struct bucket_walk *walk, unsigned parallel)
 /* ---- listing and counting ---- */
 
 /* False: the walk drains. */
-static bool item_offer(struct bucket_walk *walk, struct window_item *item)
+static bool item_offer(struct source_walk *walk, struct window_item *item)
 {
     (void)pthread_mutex_lock(&walk->lock);
     key_window_add(&walk->window, item);
@@ -122,7 +122,7 @@ static bool item_offer(struct bucket_walk *walk, struct window_item *item)
 
 static void list_run(struct task *task)
 {
-    struct bucket_walk *walk = walk_of(task);
+    struct source_walk *walk = walk_of(task);
     struct window_item *item;
     enum errc rc;
     while ((rc = key_lister_next(&walk->lister, &item)) == ERRC_OK && item != NULL) {
@@ -152,7 +152,7 @@ static struct slice key_keep(uint8_t room[KEY_BYTES_MAX], struct slice key)
 
 static void count_run(struct task *task)
 {
-    struct bucket_walk *walk = walk_of(task);
+    struct source_walk *walk = walk_of(task);
     struct window_item *item;
     enum errc rc;
     while ((rc = key_lister_next(&walk->counter, &item)) == ERRC_OK && item != NULL) {
@@ -172,7 +172,7 @@ static void count_run(struct task *task)
 
 /* ---- on the job worker's executor ---- */
 
-static void walk_init(struct bucket_walk *walk, const struct key_order *order, const struct job_range *range)
+static void walk_init(struct source_walk *walk, const struct key_order *order, const struct job_range *range)
 {
     walk->order = *order;
     walk->order.bucket.data = memcpy(walk->bucket, order->bucket.data, order->bucket.len);
@@ -188,14 +188,14 @@ static void walk_init(struct bucket_walk *walk, const struct key_order *order, c
     key_lister_init(&walk->counter, &walk->model, range->outlook.counted_key, false);
 }
 
-struct bucket_walk *bucket_walk_start(struct copier *copier, uint64_t bucket_id, const struct key_order *order,
+struct source_walk *source_walk_start(struct copier *copier, uint64_t bucket_id, const struct key_order *order,
                                       const struct job_range *range, unsigned process_count)
 {
     struct env *env = copier->config.process->env;
-    struct bucket_walk *walk = mem_zalloc(sizeof(*walk));
+    struct source_walk *walk = mem_zalloc(sizeof(*walk));
     walk->model = (struct copy_lane){ .copier = copier, .bucket_id = bucket_id, .stops = &walk->crew.stops, .crew = &walk->crew };
     walk_init(walk, order, range);
-    bucket_walk_share(walk, process_count);
+    source_walk_share(walk, process_count);
     walk->listers = env->vt->executor_create(env, "migrate-list", 2);
     walk_post(walk, walk->listers, &walk->list_task, list_run);
     if (!range->outlook.is_counted) {
@@ -204,12 +204,12 @@ struct bucket_walk *bucket_walk_start(struct copier *copier, uint64_t bucket_id,
     return walk;
 }
 
-void bucket_walk_share(struct bucket_walk *walk, unsigned process_count)
+void source_walk_share(struct source_walk *walk, unsigned process_count)
 {
     atomic_store(&walk->crew.process_count, process_count);
 }
 
-void bucket_walk_drain(struct bucket_walk *walk)
+void source_walk_drain(struct source_walk *walk)
 {
     (void)pthread_mutex_lock(&walk->lock);
     walk->drains = true;
@@ -218,7 +218,7 @@ void bucket_walk_drain(struct bucket_walk *walk)
     (void)pthread_mutex_unlock(&walk->lock);
 }
 
-bool bucket_walk_is_over(struct bucket_walk *walk)
+bool source_walk_is_over(struct source_walk *walk)
 {
     (void)pthread_mutex_lock(&walk->lock);
     const bool begins_nothing = walk->drains || (walk->is_listed && list_empty(&walk->window.queue));
@@ -228,7 +228,7 @@ bool bucket_walk_is_over(struct bucket_walk *walk)
 }
 
 /* Returns how many threads wait. */
-static unsigned waiting_show(struct bucket_walk *walk, struct job_outlook *outlook)
+static unsigned waiting_show(struct source_walk *walk, struct job_outlook *outlook)
 {
     (void)pthread_mutex_lock(&walk->crew.lock);
     const unsigned count = walk->crew.waiting_count;
@@ -238,7 +238,7 @@ static unsigned waiting_show(struct bucket_walk *walk, struct job_outlook *outlo
     return count;
 }
 
-const char *bucket_walk_collect(struct bucket_walk *walk, struct job_feed *ret_feed, struct job_outlook *ret_outlook)
+const char *source_walk_collect(struct source_walk *walk, struct job_feed *ret_feed, struct job_outlook *ret_outlook)
 {
     *ret_feed = (struct job_feed){ .is_last = false };
     (void)pthread_mutex_lock(&walk->lock);
@@ -257,7 +257,7 @@ const char *bucket_walk_collect(struct bucket_walk *walk, struct job_feed *ret_f
 
 static void end_run(struct task *task)
 {
-    struct bucket_walk *walk = walk_of(task);
+    struct source_walk *walk = walk_of(task);
     executor_destroy(walk->listers);
     if (walk->lanes != NULL) {
         executor_destroy(walk->lanes);
@@ -272,12 +272,12 @@ static void end_run(struct task *task)
     mem_free(walk);
 }
 
-void bucket_walk_release(struct bucket_walk *walk)
+void source_walk_release(struct source_walk *walk)
 {
     struct copier *copier = walk->model.copier;
     struct env *env = copier->config.process->env;
     atomic_store(&walk->crew.stops, true);
-    bucket_walk_drain(walk);
+    source_walk_drain(walk);
     if (copier->reaper == NULL) {
         copier->reaper = env->vt->executor_create(env, "migrate-end", 1);
     }
