@@ -17,6 +17,7 @@
 #include "gateway/request/request_migration.h"
 
 #define CACHED_DOCUMENTS (ACCESS_DOCUMENTS | META_DOC_BIT(META_DOC_NOTIFICATION))
+#define PRESUMED_SEQ     UINT64_MAX /* a real null version has the imported_seq 0 */
 
 static void check_decide(struct request *r);
 
@@ -167,13 +168,15 @@ static bool object_presume(struct request *r, struct access_check *check)
     if (check->needs[check->at].object_acl == 0 || access_wants(r->auth.principal, check->documents, POLICY_WANTS_EXISTING_TAGS)) {
         return false;
     }
-    access_check_found(check, &(struct meta_object_reply){ .bucket = check->bucket, .row.is_imported = true });
+    /* The row needs a printable id, because a request that fails during the decision is recorded with it. */
+    const struct meta_row row = { .is_imported = true, .null_version = true, .imported_seq = PRESUMED_SEQ };
+    access_check_found(check, &(struct meta_object_reply){ .bucket = check->bucket, .row = row });
     return true;
 }
 
 static bool object_is_presumed(const struct access_check *check)
 {
-    return check->object.exists && migration_row_is_at_source(&check->row) && check->row.nonce == 0 && !check->row.null_version;
+    return migration_row_is_at_source(&check->row) && check->row.null_version && check->row.imported_seq == PRESUMED_SEQ;
 }
 
 static void object_asked(struct request *r)
@@ -645,7 +648,7 @@ void access_operation(struct request *r, request_step *next)
 
 void access_again(struct request *r, request_step *next)
 {
-    if (r->access.has_object) {
+    if (r->access.has_object || object_is_presumed(&r->access)) {
         r->access.has_object = false;
         operation_check(r, next);
     } else {
