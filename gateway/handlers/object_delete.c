@@ -8,6 +8,7 @@
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/replica_request.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 
 #include "gateway/s3/s3_time.h"
 
@@ -73,6 +74,9 @@ static void delete_decided(struct request *r)
     bool absent = outcome == META_NO_VERSION || (outcome == META_NO_KEY && state->conditions.if_match.len == 0);
     if (outcome != META_OK && !absent) {
         object_write_refused(r, &state->conditions, outcome);
+        return;
+    }
+    if (result->seq == 0 && request_migration_id_refused(r, &r->bucket, state->version_text)) {
         return;
     }
     if (result->outcome == META_OK && result->delete_marker) {

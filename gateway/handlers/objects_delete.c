@@ -71,6 +71,12 @@ static struct meta_conditions entry_conditions(const struct s3_delete_entry *ent
                                      .mtime_s = entry->modified_ms / 1000 };
 }
 
+static void entry_refuse_id(struct s3_deleted_entry *result)
+{
+    result->error = S3_ERROR_INVALID_ARGUMENT;
+    result->message = "Invalid version id specified";
+}
+
 /* An outcome as the entry of the answer. Message stays the default. */
 static void entry_decided(struct request *r, const struct delete_slot *slot, const struct meta_result *result)
 {
@@ -90,6 +96,10 @@ static void entry_decided(struct request *r, const struct delete_slot *slot, con
         ret->error = outcome_to_s3(outcome);
         ret->message = outcome == META_QUOTA ? quota_check_limit_message(r, result) : outcome_message(outcome);
         request_cause_outcome(r, outcome);
+        return;
+    }
+    if (result->seq == 0 && request_migration_id_is_invalid(r, &r->bucket, wanted->version_id)) {
+        entry_refuse_id(ret);
         return;
     }
     if (result->outcome != META_OK || !result->delete_marker) {
@@ -204,8 +214,7 @@ static bool entry_command(struct request *r, struct delete_slot *slot, const str
     if (entry->version_id.len > 0) {
         delete->has_version = true;
         if (version_id_find(request_cipher(r), entry->version_id, &delete->version) != ERRC_OK) {
-            result->error = S3_ERROR_INVALID_ARGUMENT;
-            result->message = "Invalid version id specified";
+            entry_refuse_id(result);
             return false;
         }
         if (object_conditions_any(&delete->conditions)) {

@@ -9,6 +9,7 @@
  */
 #include "gateway/handlers/listing_rows.h"
 #include "gateway/request/operations.h"
+#include "gateway/request/request_migration.h"
 
 #include "common/base/assert.h"
 
@@ -128,7 +129,7 @@ static void foreign_marker_check(struct request *r)
 {
     const struct versions_state *state = r->state;
     struct meta_version_ref own;
-    const bool was_migrated = (r->bucket.documents & (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))) != 0;
+    const bool was_migrated = request_migration_created(&r->bucket);
     if (!state->params.has_id_marker || was_migrated || version_id_decode(request_cipher(r), state->params.id_marker, &own) == ERRC_OK) {
         versions_ask(r);
         return;

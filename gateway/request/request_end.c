@@ -389,6 +389,8 @@ void request_fail_outcome(struct request *r, enum meta_outcome outcome)
     }
     if ((outcome == META_NO_KEY || outcome == META_NO_VERSION) && !access_may_list(r)) {
         code = S3_ERROR_ACCESS_DENIED; /* whether it is there is not everybody's business */
+    } else if (outcome == META_NO_VERSION && request_migration_id_refused(r, &r->bucket, r->access.version_id)) {
+        return;
     }
     request_cause_outcome(r, outcome);
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "gateway/request/gateway_state.h"
+#include "gateway/s3/foreign_id.h"
 
 struct migration_wait {
     struct migration_order order;
@@ -116,5 +117,27 @@ bool request_migration_recommits(struct request *r, struct meta_op *op)
         return false;
     }
     order_place(r, op, (struct migration_order){ .work = MIGRATION_COMMIT, .bucket_id = r->bucket.id });
+    return true;
+}
+
+bool request_migration_created(const struct meta_bucket *bucket)
+{
+    return (bucket->documents & (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))) != 0;
+}
+
+bool request_migration_id_is_invalid(const struct request *r, const struct meta_bucket *bucket, struct slice version_id)
+{
+    /* Replication may repeat the delete of a migrated version. */
+    return r->replica == NULL && !request_migration_created(bucket) && foreign_id_form(version_id) == FOREIGN_ID_TOKEN;
+}
+
+bool request_migration_id_refused(struct request *r, const struct meta_bucket *bucket, struct slice version_id)
+{
+    if (!request_migration_id_is_invalid(r, bucket, version_id)) {
+        return false;
+    }
+    r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
+    (void)s3_fail_argument(&r->err, "Invalid version id specified", "versionId", version_id);
+    request_fail(r);
     return true;
 }

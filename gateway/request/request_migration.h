@@ -26,6 +26,13 @@ bool request_migration_awaits(struct request *r, enum migration_work work, struc
  */
 bool request_migration_recommits(struct request *r, struct meta_op *op);
 
+/* Whether the bucket was created by a migration, finished or not. */
+bool request_migration_created(const struct meta_bucket *bucket);
+/* For an id that names no version in the bucket. True: the answer is InvalidArgument, because only a migration accepts its form. */
+bool request_migration_id_is_invalid(const struct request *r, const struct meta_bucket *bucket, struct slice version_id);
+/* The same, but true also means that the request has ended. */
+bool request_migration_id_refused(struct request *r, const struct meta_bucket *bucket, struct slice version_id);
+
 /* Logs the failure of an order or download, and returns it as a client may see it: without the source's address or words. */
 struct error request_migration_error(struct request *r, const struct error *cause);
 

@@ -4,9 +4,9 @@
 #include "common/base/bytes.h"
 #include "common/base/digest.h"
 #include "common/base/hex.h"
+#include "gateway/s3/foreign_id.h"
 
 #define FOREIGN_SEQ_TAG (UINT64_C(1) << 63) /* above every seq */
-#define TOKEN_BYTES_MIN 31
 
 /*   block, before encryption
  *   +--------------------+--------------------+
@@ -66,55 +66,13 @@ enum errc version_id_decode(const struct block_cipher *cipher, struct slice text
     return ERRC_OK;
 }
 
-static bool is_alnum(uint8_t c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-/* A UUID (MinIO), a ULID of 26 characters (versitygw), or 32 of letters, digits, '.' and '_' (AWS). */
-static bool is_foreign(struct slice text)
-{
-    bool is_uuid = text.len == 36;
-    bool has_dots = text.len == 32;
-    if (!is_uuid && !has_dots && text.len != 26) {
-        return false;
-    }
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = text.data[i];
-        bool is_dash = is_uuid && (i == 8 || i == 13 || i == 18 || i == 23);
-        if (is_dash ? c != '-' : !is_alnum(c) && !(has_dots && (c == '.' || c == '_'))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Random text in a variant of base64, such as Ceph's 31 characters and the longer ids in AWS's documentation. */
-static bool is_token(struct slice text)
-{
-    const char *symbols = text.len == TOKEN_BYTES_MIN ? "._-" : "._+/=";
-    bool has_lower = false, has_upper = false;
-    if (text.len < TOKEN_BYTES_MIN || text.len > META_FOREIGN_ID_BYTES_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < text.len; i++) {
-        const uint8_t c = text.data[i];
-        if (!is_alnum(c) && (c == '\0' || strchr(symbols, c) == NULL)) {
-            return false;
-        }
-        has_lower = has_lower || (c >= 'a' && c <= 'z');
-        has_upper = has_upper || (c >= 'A' && c <= 'Z');
-    }
-    return has_lower && has_upper;
-}
-
 enum errc version_id_find(const struct block_cipher *cipher, struct slice text, struct meta_version_ref *ret_version)
 {
     uint8_t hash[SHA256_BYTES];
     if (version_id_decode(cipher, text, ret_version) == ERRC_OK) {
         return ERRC_OK;
     }
-    if (!is_foreign(text) && !is_token(text)) {
+    if (text.len > META_FOREIGN_ID_BYTES_MAX || foreign_id_form(text) == FOREIGN_ID_NONE) {
         return ERRC_INVALID;
     }
     sha256_once(text.data, text.len, hash);

@@ -32,6 +32,7 @@ import sites
 from changes import lines
 from inventory import ended
 from jobs import batch, counts, list_write, report_lines
+from mock_source import MockSource, Version
 from waiting import until
 
 BUCKET, KEY = {"Bucket": "bucket"}, {"Bucket": "bucket", "Key": "key"}
@@ -91,6 +92,39 @@ def requests_use_them(world):
     versioned(s3, "ordinary")
     equal(code_of(lambda: s3.list_object_versions(Bucket="ordinary", KeyMarker="key", VersionIdMarker=UNKNOWN)), "InvalidArgument",
           "a foreign marker in an ordinary bucket")
+
+
+def long_ids_need_a_migration(world):
+    """The source is a mock, because no store that runs here has such ids."""
+    def answers(bucket, version):
+        named = {"Key": "key", "VersionId": version}
+        codes = [code_of(call, Bucket=bucket, **named) for call in (s3.get_object, s3.get_object_tagging, s3.delete_object_tagging)]
+        codes.append(code_of(s3.copy_object, **BUCKET, Key="copy", CopySource={"Bucket": bucket, **named}))
+        return set(codes), code_of(s3.delete_object, Bucket=bucket, **named)
+
+    def batch_errors(bucket, version):
+        answer = s3.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": "key", "VersionId": version}]})
+        return [row["Code"] for row in answer.get("Errors", [])]
+
+    target, ids = Target(world), [f"{number}{'aB' * 20}+/" for number in range(3)]
+    s3 = target.s3
+    target.connect(MockSource(world, [Version("key", [b"content"], version) for version in ids[:2]]))
+    target.verb("migrate", "start", "old", "--paused")
+    complete(target)
+    equal((answers("bucket", ids[2]), batch_errors("bucket", ids[2])), (({"NoSuchVersion"}, None), []), "a migrated bucket")
+    versioned(s3, "versioned")
+    s3.create_bucket(Bucket="plain")
+    s3.put_object(Bucket="plain", Key="key")
+    for bucket in ("versioned", "plain"):
+        equal((answers(bucket, ids[2]), batch_errors(bucket, ids[2])), (({"InvalidArgument"}, "InvalidArgument"), ["InvalidArgument"]),
+              bucket)
+    partner = Store(world, "partner")
+    versioned(partner.s3)
+    target.remote("partner", partner.url, partner.keys)
+    replica_world.replicate(target.up.s3(), replica_world.rule("partner", everything=True, existing=True))
+    s3 = partner.s3
+    until("both versions are replicated", lambda: ids_of(s3) == ids[:2])
+    equal((answers("bucket", ids[0]), batch_errors("bucket", ids[1])), (({None}, None), []), "replicas in an ordinary bucket")
 
 
 def anonymous_status(target, version):
@@ -198,7 +232,8 @@ def salvage_restores_them(world):
         true(len(restored) >= 50 and restored <= set(ids_of(source.s3, bucket="archive")), f"ids of packed objects: {restored}")
 
 
-CASES = (requests_use_them, policies_see_them, events_and_jobs_show_them, copies_keep_them, salvage_restores_them)
+CASES = (requests_use_them, long_ids_need_a_migration, policies_see_them, events_and_jobs_show_them, copies_keep_them,
+         salvage_restores_them)
 
 if __name__ == "__main__":
     run_cases("migration_ids", {case.__name__: case for case in CASES})

@@ -39,6 +39,9 @@ static void source_absent(struct request *r, const struct copy_source *source)
 {
     enum meta_outcome outcome = (enum meta_outcome)source->reply.outcome;
     bool marker = source->reply.row.delete_marker && (outcome == META_OK || outcome == META_NO_KEY);
+    if (outcome == META_NO_VERSION && request_migration_id_refused(r, &source->reply.bucket, source->from.version_id)) {
+        return;
+    }
     r->err = (struct s3_error_info)S3_ERROR_INFO_INIT;
     if (marker && source->has_version) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST, "The source of a copy request may not refer to a delete marker by version id.");
