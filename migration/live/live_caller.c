@@ -50,6 +50,14 @@ static void on_order_done(struct live_step *step)
     order->done(order);
 }
 
+static enum live_queue order_queue(const struct live_order *live)
+{
+    if (live->order->work == MIGRATION_PULL || live_commit_key_to_pull(&live->command).len > 0) {
+        return LIVE_QUEUE_COPIES;
+    }
+    return live->order->work == MIGRATION_LIST ? LIVE_QUEUE_LISTINGS : LIVE_QUEUE_READS;
+}
+
 static void order_begin(struct migration_caller *caller, struct migration_order *order)
 {
     struct live_order *live = mem_zalloc(sizeof(*live));
@@ -60,7 +68,7 @@ static void order_begin(struct migration_caller *caller, struct migration_order 
                                                          : meta_query_decode(order->message, &live->arena, &live->query);
     live->step = (struct live_step){ .lane = &live_of(caller)->lane,
                                      .bucket_id = order->bucket_id,
-                                     .may_copy = order->work == MIGRATION_PULL || live_commit_key_to_pull(&live->command).len > 0,
+                                     .queue = order_queue(live),
                                      .executor = order->executor,
                                      .work = rc == ERRC_OK ? order_work : order_refuse,
                                      .done = on_order_done };

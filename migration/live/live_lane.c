@@ -3,7 +3,7 @@
 #include "common/base/digest.h"
 #include "gateway/access/principal.h"
 
-#define THREADS           128
+#define THREADS           160
 #define QUEUE_THREADS     32
 #define QUEUE_STEPS_MAX   4096
 #define QUEUE_WAIT_NS_MAX UINT64_C(20000000000)
@@ -47,9 +47,10 @@ static void step_return(struct live_step *step, enum errc rc)
 static void on_turn(struct fair_call *turn)
 {
     struct live_step *step = container_of(turn, struct live_step, turn);
+    const bool has_begun = step->source != NULL; /* a client would lose a download that is cut off halfway */
     if (atomic_load(&step->lane->stops)) {
         step_return(step, ERRC_CANCELED);
-    } else if (env_now_ns(step->lane->process->env) - step->queued_ns > QUEUE_WAIT_NS_MAX) {
+    } else if (!has_begun && env_now_ns(step->lane->process->env) - step->queued_ns > QUEUE_WAIT_NS_MAX) {
         step_return(step, error_set(&step->error, ERRC_UNAVAILABLE, "the source of the migration has not answered earlier requests"));
     } else {
         step_return(step, step->work(step, &step->error));
@@ -60,7 +61,7 @@ static void step_queue(struct live_step *step)
 {
     uint8_t queue[SHA256_BYTES];
     sha256_once(step->migration.remote.data, step->migration.remote.len, queue);
-    queue[0] = step->may_copy;
+    queue[0] = (uint8_t)step->queue;
     step->turn = (struct fair_call){ .run = on_turn, .places = 1 };
     step->queued_ns = env_now_ns(step->lane->process->env);
     if (atomic_load(&step->lane->stops)) {

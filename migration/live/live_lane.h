@@ -19,11 +19,14 @@ struct live_lane {
     atomic_uint download_count;
 };
 
+/* Each remote has one of each, so that slow steps do not delay quick ones. */
+enum live_queue { LIVE_QUEUE_READS, LIVE_QUEUE_LISTINGS, LIVE_QUEUE_COPIES };
+
 struct live_step {
     /* The owner sets these, and zeroes the rest. */
     struct live_lane *lane;
     uint64_t bucket_id;
-    bool may_copy; /* such steps have a queue of their own, so that reads do not wait for them */
+    enum live_queue queue;
     struct executor *executor;
     enum errc (*work)(struct live_step *step, struct error *e);
     void (*done)(struct live_step *step); /* `error` has the result. `work` may not have run */

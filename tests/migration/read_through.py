@@ -415,6 +415,19 @@ def a_silent_source_delays_no_other(world):
     silent.link.release()
 
 
+def slow_listings_delay_no_read(world):
+    source = source_with(CairnSource(world), "key")
+    target = paused(world, source)
+    source.link.hold(lambda _, path: "max-keys" in path)
+    with ThreadPoolExecutor(32) as pool:
+        listings = [pool.submit(target.up.s3().request, "GET", "/bucket") for _ in range(32)]
+        until("the listings have all of their threads", lambda: len(source.link.held) == 32)
+        equal(read(target.s3, "key"), b"key", "a read from the same source")
+        source.link.release()
+    equal({listing.result().status for listing in listings}, {200}, "the listings")
+    target.stop()
+
+
 # ---- authorization ----
 
 def refused_callers_never_reach_the_source(world):
@@ -510,7 +523,7 @@ CASES = {case.__name__: case for case in (
     applications_switch_at_the_start, reads_from_minio, reads_from_cairn, a_download_keeps_to_its_clients_pace, listings_without_versions,
     listings_with_versions, listings_with_suspended_versioning, a_listing_passes_pages_of_deleted_keys, a_bucket_is_emptied_page_by_page,
     a_listing_outlasts_the_copy, conditions_see_the_source, the_locks_of_the_source_hold, changes_fetch_their_object,
-    bucket_changes_are_refused_with_the_cause, a_lost_source_gives_503, a_silent_source_delays_no_other,
+    bucket_changes_are_refused_with_the_cause, a_lost_source_gives_503, a_silent_source_delays_no_other, slow_listings_delay_no_read,
     refused_callers_never_reach_the_source, odd_keys_name_no_other_object, websites_archives_and_transforms,
     encryption_protects_what_has_not_arrived, a_caching_gateway_keeps_nothing_of_the_source)}
 
