@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/typed_text.h"
+#include "gateway/access/identity_record.h"
 #include "migration/users/zip_reader.h"
 
 #include <ctype.h>
@@ -126,6 +127,24 @@ static enum errc file_index(struct iam_archive *archive, enum iam_file file, str
     return ERRC_OK;
 }
 
+static void single_keys_index(struct iam_archive *archive)
+{
+    const char *parent;
+    json_t *names;
+    void *next;
+    archive->single_keys = json_object();
+    json_object_foreach_safe(archive->keys_by_parent, next, parent, names)
+    {
+        if (json_array_size(names) <= IDENTITY_KEYS_MAX || iam_archive_entry(archive, IAM_FILE_USERS, parent) != NULL) {
+            continue;
+        }
+        for (size_t i = 0; i < json_array_size(names); i++) {
+            (void)json_object_set_new(archive->single_keys, json_string_value(json_array_get(names, i)), json_true());
+        }
+        (void)json_object_del(archive->keys_by_parent, parent);
+    }
+}
+
 /* ---- files ---- */
 
 /* An upper bound, because it also counts inside strings. */
@@ -186,6 +205,7 @@ enum errc iam_archive_open(struct iam_archive *archive, struct slice zip, struct
             return error_wrap(e, "cannot read this as an archive of 'mc admin cluster iam export'");
         }
     }
+    single_keys_index(archive);
     return ERRC_OK;
 }
 
@@ -197,5 +217,6 @@ void iam_archive_close(struct iam_archive *archive)
     }
     json_decref(archive->groups_by_user);
     json_decref(archive->keys_by_parent);
+    json_decref(archive->single_keys);
     json_decref(archive->mapped_policies);
 }

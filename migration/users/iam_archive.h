@@ -32,6 +32,7 @@ struct iam_archive {
     json_t *spellings[IAM_FILE_COUNT]; /* by name in lower case: the first name that is spelled so */
     json_t *groups_by_user;            /* of arrays of names */
     json_t *keys_by_parent;            /* of arrays of names */
+    json_t *single_keys;               /* a set, instead of keys_by_parent: those of a parent such as root, if they do not fit one user */
     json_t *mapped_policies;           /* a set */
 };
 

@@ -187,18 +187,22 @@ static void key_describe(const struct import_step *step, const struct identity_k
     }
 }
 
+void import_keys_decide_one(struct import_step *step, const char *name)
+{
+    struct identity_key key = { .disabled = true };
+    struct error reason = ERROR_INIT;
+    const enum errc outcome = key_plan(step, name, &key, &reason);
+    json_t *details = import_step_report(step, "key", name, outcome, &reason);
+    if (outcome == ERRC_OK) {
+        key_describe(step, &key, details);
+    }
+}
+
 void import_keys_decide(struct import_step *step, const char *parent)
 {
     const json_t *names = json_object_get(step->options->archive->keys_by_parent, parent);
     for (size_t i = 0; i < json_array_size(names); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        struct identity_key key = { .disabled = true };
-        struct error reason = ERROR_INIT;
-        const enum errc outcome = key_plan(step, name, &key, &reason);
-        json_t *details = import_step_report(step, "key", name, outcome, &reason);
-        if (outcome == ERRC_OK) {
-            key_describe(step, &key, details);
-        }
+        import_keys_decide_one(step, json_string_value(json_array_get(names, i)));
     }
 }
 

@@ -12,6 +12,7 @@ const struct identity_key *import_keys_find(const struct identity *user, const s
 /* Adds a key to the record, unless that is full or somebody has the access key. */
 MUST_CHECK enum errc import_keys_add(struct import_step *step, const struct identity_key *key, struct error *e);
 
+void import_keys_decide_one(struct import_step *step, const char *name);
 /* Each reports every service account of the parent. */
 void import_keys_decide(struct import_step *step, const char *parent);
 void import_keys_skip(struct import_step *step, const char *parent, const struct error *reason);

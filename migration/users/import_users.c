@@ -1,5 +1,7 @@
 #include "migration/users/import_users.h"
 
+#include "common/base/bytes.h"
+#include "common/base/digest.h"
 #include "gateway/s3/s3_request.h"
 #include "identity/store/root_keys.h"
 #include "migration/users/import_keys.h"
@@ -74,17 +76,41 @@ void import_users_decide(struct import_step *step, const char *name)
     import_keys_skip(step, name, &reason);
 }
 
-static enum errc root_holder_plan(struct import_step *step, const char *parent, char name[USER_NAME_BYTES_MAX + 1], struct error *e)
+static void shared_holder_name(struct slice account, char name[USER_NAME_BYTES_MAX + 1])
+{
+    if (slice_equal_str(account, ACCOUNT_ROOT)) {
+        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER);
+    } else {
+        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER "-%.*s", (int)account.len, (const char *)account.data);
+    }
+}
+
+/* An earlier import, of fewer keys, may have given the key to the shared holder. */
+static void single_holder_name(const struct import_step *step, const char *access_key, char name[USER_NAME_BYTES_MAX + 1])
+{
+    uint8_t hash[SHA256_BYTES];
+    const struct identity *owner = identity_set_key_owner(step->set, slice_str(access_key));
+    shared_holder_name(step->options->account, name);
+    if (owner == NULL || !slice_equal_str(owner->name, name)) {
+        sha256_once(access_key, strlen(access_key), hash);
+        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER "-%016llx", (unsigned long long)load_be64(hash));
+    }
+}
+
+static void holder_report(struct import_step *step, const char *name)
+{
+    const struct error none = ERROR_INIT;
+    if (step->writes && step->record.id.len == 0) {
+        import_details_rights(import_step_report(step, "user", name, ERRC_OK, &none), &step->record);
+    }
+}
+
+static enum errc root_holder_plan(struct import_step *step, const char *parent, const char *name, struct error *e)
 {
     const struct slice account = step->options->account;
     if (strcmp(parent, step->options->source_root) != 0) {
         return error_set(e, ERRC_NOT_FOUND, "its user '%s' is not in the archive: if that is MinIO's root user, name it with --root-user",
                          parent);
-    }
-    if (slice_equal_str(account, ACCOUNT_ROOT)) {
-        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER);
-    } else {
-        (void)snprintf(name, USER_NAME_BYTES_MAX + 1, ROOT_KEY_HOLDER "-%.*s", (int)account.len, (const char *)account.data);
     }
     step->record = (struct identity){ .kind = IDENTITY_USER,
                                       .name = import_step_keep(step, slice_str(name)),
@@ -101,15 +127,28 @@ static enum errc root_holder_plan(struct import_step *step, const char *parent, 
 void import_users_decide_parent(struct import_step *step, const char *name)
 {
     struct error reason = ERROR_INIT;
-    char holder[USER_NAME_BYTES_MAX + 1] = "";
+    char holder[USER_NAME_BYTES_MAX + 1];
+    shared_holder_name(step->options->account, holder);
     if (root_holder_plan(step, name, holder, &reason) != ERRC_OK) {
         import_keys_skip(step, name, &reason);
         return;
     }
     import_keys_decide(step, name);
-    if (step->writes && step->record.id.len == 0) {
-        import_details_rights(import_step_report(step, "user", holder, ERRC_OK, &reason), &step->record);
+    holder_report(step, holder);
+}
+
+void import_users_decide_single_key(struct import_step *step, const char *name)
+{
+    const char *parent = iam_archive_text(iam_archive_entry(step->options->archive, IAM_FILE_KEYS, name), "parent");
+    struct error reason = ERROR_INIT;
+    char holder[USER_NAME_BYTES_MAX + 1];
+    single_holder_name(step, name, holder);
+    if (root_holder_plan(step, parent, holder, &reason) != ERRC_OK) {
+        (void)import_step_report(step, "key", name, ERRC_INVALID, &reason);
+        return;
     }
+    import_keys_decide_one(step, name);
+    holder_report(step, holder);
 }
 
 void import_users_decide_external(struct import_step *step, const char *name)

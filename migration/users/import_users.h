@@ -7,6 +7,8 @@
 import_decide import_users_decide;
 /* For a parent of service accounts that is not among the archive's users: root, or somebody unknown. */
 import_decide import_users_decide_parent;
+/* For a service account in single_keys, which gets a user of its own. */
+import_decide import_users_decide_single_key;
 /* For a mapping whose user or group is not in the archive. */
 import_decide import_users_decide_external;
 

@@ -17,6 +17,7 @@ static const struct {
     { "s3:GetObjectTagging", "s3:GetObjectVersionTagging" },
     { "s3:PutObjectTagging", "s3:PutObjectVersionTagging" },
     { "s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging" },
+    { "s3:ListBucket", "s3:ListBucketVersions" },
 };
 
 /* ---- comparison ---- */
@@ -137,7 +138,10 @@ static bool list_restricts(const struct policy_statement *parsed, const struct p
 static void actions_extend(json_t *statement, const struct policy_statement *parsed, size_t number, json_t *notes)
 {
     json_t *actions = member_as_list(statement, parsed->actions.negated ? "NotAction" : "Action");
-    if (!list_restricts(parsed, &parsed->actions)) {
+    /* A bucket policy's grants stay as they are written: whoever publishes objects rarely means their old versions too. */
+    const bool grants_to_user = parsed->effect == POLICY_ALLOW && json_object_get(statement, "Principal") == NULL &&
+                                json_object_get(statement, "NotPrincipal") == NULL;
+    if (!grants_to_user && !list_restricts(parsed, &parsed->actions)) {
         return;
     }
     for (size_t i = 0; i < sizeof(implied_actions) / sizeof(implied_actions[0]); i++) {

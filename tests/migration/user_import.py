@@ -214,6 +214,18 @@ def many_users_join_an_account_of_a_cluster(world):
         equal((rights(target, name, "theirs"), rights(target, name)), ("read list write", ""), name)
 
 
+def root_keeps_any_number_of_keys(world):
+    target, keys = with_bucket(Target(world)), key("early", "old-root")
+    imported(target, archive(world, svcaccts=keys), "--root-user", "old-root")
+    for number in range(20):
+        keys |= key(f"key{number}", "old-root")
+    path = archive(world, svcaccts=keys | key("reader", "old-root", sessionPolicy=READ))
+    equal(with_action(imported(target, path, status=1), "create"), [], "without --root-user")
+    equal(with_action(imported(target, path, "--root-user", "old-root"), "exists"), ["key early"], "what was here")
+    equal(({rights(target, name) for name in keys}, rights(target, "reader")), ({"read list write"}, "read"), "rights")
+    equal(with_action(imported(target, path, "--root-user", "old-root"), "create"), [], "a second import")
+
+
 def allowed_requests(store, name):
     def attempt(method, path, query, version=""):
         status = s3.request(method, path, query + version).status
@@ -223,22 +235,27 @@ def allowed_requests(store, name):
 
     root, s3, allowed = S3("127.0.0.1", store.port, *store.keys), S3("127.0.0.1", store.port, name, name + SECRET_END), set()
     for bucket in ("/bucket", "/other"):
-        for query in ("list-type=2", "versioning="):
+        for query in ("list-type=2", "versioning=", "versions="):
             attempt("GET", bucket, query)
         for path in (f"{bucket}/object", f"{bucket}/{name}/object"):
             version = root.request("PUT", path).headers["x-amz-version-id"]
             for method, query in (("GET", ""), ("GET", "tagging="), ("PUT", ""), ("DELETE", "")):
                 attempt(method, path, query)
-            for method, query in (("GET", "versionId="), ("GET", "tagging=&versionId="), ("DELETE", "versionId=")):
+            for method, query in (("GET", "versionId="), ("GET", "tagging=&versionId="), ("DELETE", "tagging=&versionId="),
+                                  ("DELETE", "versionId=")):
                 attempt(method, path, query, version)
     return allowed
 
 
 def keys_may_do_what_they_did_in_minio(world):
     source, target, allow = Minio(world), Target(world), statement("Allow", "s3:*")
+    usual = statement("Allow", "s3:ListBucket s3:GetObject s3:DeleteObject s3:GetObjectTagging s3:DeleteObjectTagging")
     documents = {"objects": policy(statement("Allow", "s3:*", "bucket/*")),
                  "fenced": policy(allow, statement("Deny", "s3:*", "other/*")),
                  "careful": policy(allow, statement("Deny", "s3:DeleteObject s3:GetObject s3:GetObjectTagging")),
+                 "usual": policy(usual),
+                 "keeper": policy(usual, statement("Deny", "s3:DeleteObjectVersion"), statement("Deny", "s3:ListBucket", "other")),
+                 "historian": policy(statement("Allow", "s3:GetObjectVersion")),
                  "home": policy(statement("Allow", "s3:*", "bucket/${aws:username}/*")),
                  "away": {"ID": "x", "Statement": [{**allow, "Sid": "a"}, statement("Deny", "s3:*", "bucket/${aws:userid}/*", Sid="a")],
                           "Version": "2012-10-17"}}
@@ -265,14 +282,14 @@ def keys_may_do_what_they_did_in_minio(world):
         before, after = allowed_requests(source, name), allowed_requests(target, name)
         equal(bool(before), name not in ("left", "paused", "stopped", "of-left"), f"whether MinIO lets {name} in")
         equal(after - before, set(), f"what {name} gained")
-        equal({request for request in before - after if "versionId" not in request}, set(), f"what {name} lost")
+        equal(before - after, set(), f"what {name} lost")
     source.mc("admin", "cluster", "iam", "export", "old")
     equal(with_action(imported(target, "old-iam-info.zip", "--root-user", source.keys[0]), "create"), [], "a second export")
 
 
 CASES = {case.__name__: case for case in (
     it_plans_asks_and_repeats, what_exists_is_left_alone, a_skipped_policy_widens_nothing, bad_archives_are_refused,
-    many_users_join_an_account_of_a_cluster, keys_may_do_what_they_did_in_minio)}
+    many_users_join_an_account_of_a_cluster, root_keeps_any_number_of_keys, keys_may_do_what_they_did_in_minio)}
 
 if __name__ == "__main__":
     run_cases("migration users", CASES)
