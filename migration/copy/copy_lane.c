@@ -60,7 +60,7 @@ enum errc copy_lane_outcome(struct copy_lane *lane, uint8_t outcome)
     case META_BUCKET_STATE:
         return bucket_state_explain(lane);
     case META_QUOTA:
-        return lane_error(lane, ERRC_LIMIT, "a quota is used up");
+        return lane_error(lane, ERRC_LIMIT, "a quota is used up: see 'cairn quota show'");
     case META_LOCKED:
         return lane_error(lane, ERRC_INVALID, "the copy's retention or legal hold forbids the change");
     case META_STAND_BY:

@@ -115,7 +115,8 @@ static struct source_remote *remote_confirm(struct source_pool *pool, const stru
         remote_retire(remote);
     }
     if (target == NULL) {
-        (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s'", (int)name.len, (const char *)name.data);
+        (void)error_set(e, ERRC_INVALID, "there is no remote named '%.*s': see 'cairn remote list'", (int)name.len,
+                        (const char *)name.data);
         return NULL;
     }
     return remote_add(pool, target, e);
@@ -178,8 +179,7 @@ void source_pool_metrics_write(struct source_pool *pool, struct enc *text)
                        atomic_load(&pool->bytes));
 }
 
-static enum errc source_open_fresh(struct source_pool *pool, struct slice name, const atomic_bool *stops, struct source **ret,
-                                   struct error *e)
+enum errc source_open_fresh(struct source_pool *pool, struct slice name, const atomic_bool *stops, struct source **ret, struct error *e)
 {
     META_CALL(call);
     struct target_list list;

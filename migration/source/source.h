@@ -38,6 +38,9 @@ void source_pool_metrics_write(struct source_pool *pool, struct enc *text);
  */
 MUST_CHECK enum errc source_open(struct source_pool *pool, struct slice remote, const atomic_bool *stops, struct source **ret,
                                  struct error *e);
+/* The same without that cache, for a command that may follow a change of the remote. */
+MUST_CHECK enum errc source_open_fresh(struct source_pool *pool, struct slice name, const atomic_bool *stops, struct source **ret,
+                                       struct error *e);
 /* Also ends a download. Does not block. NULL is fine. */
 void source_close(struct source *source);
 unsigned source_parallel(const struct source *source);

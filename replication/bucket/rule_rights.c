@@ -114,6 +114,36 @@ static enum reason destination_check(struct lane *lane, struct slice owner)
     return reason;
 }
 
+/* The source of a migration is only read, whoever put the rule and whichever remote leads there. A migrating bucket keeps its name. */
+static enum reason migration_source_refuse(struct lane *lane)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS,
+                                      .bucket = lane->errand->far_bucket,
+                                      .from = META_DOC_BIT(META_DOC_MIGRATION) };
+    META_CALL(bucket);
+    META_CALL(setting);
+    enum reason reason = lane_ask(lane, &bucket, &query);
+    if (reason != REASON_NONE || bucket.op.documents.outcome != META_OK || !meta_bucket_is_migrating(&bucket.op.documents.bucket)) {
+        return reason;
+    }
+    reason = lane_ask(lane, &setting, &(struct meta_query){ .type = META_QRY_SETTING, .name = slice_str(REMOTES_SETTING) });
+    if (reason != REASON_NONE) {
+        return reason;
+    }
+    struct meta_migration migration;
+    struct target_list remotes;
+    char service[REMOTE_SERVICE_BYTES];
+    if (meta_migration_decode(job_document_found(&bucket.op.documents, META_DOC_MIGRATION), &migration) != ERRC_OK ||
+        target_list_decode(setting.op.setting.value, &setting.arena, &remotes) != ERRC_OK) {
+        return lane_fail(lane, REASON_SOURCE, "a migration's record or the list of remotes cannot be read");
+    }
+    const struct target *source = target_list_find(&remotes, migration.remote);
+    if (source != NULL && slice_equal_str(remote_service(source, service), lane->partner->service)) {
+        return lane_fail(lane, REASON_DENIED, "the destination is the source of a migration: see 'cairn migrate status'");
+    }
+    return REASON_NONE;
+}
+
 /* Its keys are root's at the standby. After a promotion, a tenant's rule could write into any bucket there. */
 static enum reason standby_refuse(struct lane *lane)
 {
@@ -190,6 +220,9 @@ enum reason rule_rights_open(struct rule_rights *rights, struct lane *lane, uint
     }
     const struct slice author = job_document_found(reply, META_DOC_REPLICATION_AUTHOR);
     reason = destination_check(lane, reply->bucket.owner);
+    if (reason == REASON_NONE) {
+        reason = migration_source_refuse(lane);
+    }
     if (reason == REASON_NONE) {
         reason = principals_read(rights, lane, author);
     }

@@ -8,14 +8,20 @@ import contextlib
 import http.client
 import json
 import os
+import zipfile
 
-from migration_world import KMS_KEY, CairnSource, ClusterTarget, Minio, Target, equal, has, run_cases, true, until, versioned
+from migration_world import KMS_KEY, CairnSource, ClusterTarget, Minio, Target, client, equal, has, run_cases, true, until, versioned
 from mock_source import TIME, MockSource, document, refusal
 
 # isort: split
+from cluster import BINARY
+from past_program import program_of
 from ports import free_port
+from replica_world import replicate, rules_put
+from replica_world import rule as replication_rule
 from s3http import S3
 
+RELEASED = "34b47c5"
 RULES = [{"ID": "logs", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}},
          {"ID": "later", "Status": "Disabled", "Filter": {"Prefix": "tmp/"}, "Expiration": {"Days": 1}}]
 
@@ -319,6 +325,137 @@ def a_remote_in_use_is_guarded(world):
     target.verb("remote", "remove", "old")
 
 
+def tenant_keys(target):
+    tenant = target.verb("user", "create", "tenant", "--policy", "readwrite")
+    return tenant["access_key"], tenant["secret_key"]
+
+
+def tenants_cannot_write_to_the_source(world):
+    source, target = connected(world, "photos", "spare")
+    keys = tenant_keys(target)
+    tenant, raw = client(target.port, *keys), S3("127.0.0.1", target.port, *keys)
+    versioned(tenant, "theirs")
+    replicate(raw, replication_rule("old", "spare"), bucket="theirs")
+    has(target.text("migrate", "start", "old", "photos", status=1), "another account's bucket theirs", "a remote that a tenant uses")
+    tenant.delete_bucket_replication(Bucket="theirs")
+    has(target.text("migrate", "plan", "old"), "restricts the remote", "the plan")
+    has(target.text("remote", "list"), "Accounts   all", "after the refusal and the plan")
+
+    target.connect(source, name="other")
+    has(target.text("migrate", "start", "old", "photos", "--wait"), "restricting the remote 'old'", "the start")
+    replace = ["remote", "add", "old", source.link.url, f"access-key={source.keys[0]}", f"secret-key={source.keys[1]}", "--replace"]
+    target.verb(*replace)
+    for accounts in ("*", "tenant"):
+        has(target.text(*replace, "--accounts", accounts, status=1), "only root's account", "opening the remote")
+    for bucket in ("photos", "spare"):
+        equal(rules_put(raw, replication_rule("old", bucket), bucket="theirs").code, "InvalidRequest", f"a rule for {bucket}")
+    replicate(raw, replication_rule("other", "spare"), bucket="theirs")
+    tenant.put_object(Bucket="theirs", Key="new", Body=b"new")
+    until("another remote still replicates", lambda: source.s3.list_objects_v2(Bucket="spare")["KeyCount"] == 2)
+    target.verb("migrate", "finish", "old", "--force")
+    target.verb(*replace, "--accounts", "*")
+
+
+def no_rule_writes_to_a_migrating_source(world):
+    """Imported users are in root's account, and a second remote can lead to the same store."""
+    source, target = connected(world, "photos")
+    target.connect(source, name="other")
+    target.verb("migrate", "start", "old", "--paused")
+    user = target.verb("user", "create", "backup", "--account", "root", "--policy", "readwrite")
+    raw = S3("127.0.0.1", target.port, user["access_key"], user["secret_key"])
+    for remote in ("old", "other"):
+        versioned(target.s3, remote)
+        replicate(raw, replication_rule(remote, "photos", everything=True), bucket=remote)
+        target.s3.put_object(Bucket=remote, Key="first", Body=b"overwritten")
+        until("the rule is held", lambda bucket=remote: "source of a migration" in target.text("replication", "status", bucket))
+    source.link.assert_only_read()
+
+
+def verify_writes_a_full_report(world):
+    source, target = connected(world, "photos")
+    target.verb("migrate", "start", "old", "--wait")
+    late = [f"late-{number:03}" for number in range(300)]
+    source.s3.delete_objects(Bucket="photos", Delete={"Objects": [{"Key": key} for key in late]})
+    target.s3.put_object(Bucket="photos", Key="new", Body=b"new")
+
+    def verify(*options):
+        return target.verb("migrate", "verify", "old", *options, status=1)["migrations"][0]["verify"]["report"]
+
+    report = verify()
+    bucket, prefix = report["bucket"], report["prefix"]
+    files = {row["Key"]: target.s3.get_object(Bucket=bucket, Key=row["Key"])["Body"].read().decode()
+             for row in target.s3.list_objects_v2(Bucket=bucket, Prefix=prefix)["Contents"]}
+    equal(json.loads(files.pop(prefix + "report.json"))["failed"], len(late), "the summary")
+    rows = [line.split(",") for text in files.values() for line in text.splitlines()]
+    equal({row[1]: row[3] for row in rows}, {**dict.fromkeys(late, "missing"), "new": "changed"}, "the findings")
+    has(target.text("migrate", "status"), f"s3://{bucket}/{prefix}", "the status")
+    equal(anonymous_status(target, f"/{bucket}/{prefix}report.json"), 403, "an anonymous read")
+
+    bucket_remove(target, bucket)
+    equal(verify()["bucket"], bucket, "after the bucket was deleted")
+    bucket_remove(target, bucket)
+    client(target.port, *tenant_keys(target)).create_bucket(Bucket=bucket)
+    has(target.text("migrate", "verify", "old", status=1), "belongs to another account", "a tenant has the name")
+    target.s3.create_bucket(Bucket="reports")
+    equal([verify("--report", "s3://reports")["bucket"], verify()["bucket"]], ["reports"] * 2, "a chosen place is kept")
+
+
+def bucket_remove(store, bucket):
+    for row in store.s3.list_objects_v2(Bucket=bucket)["Contents"]:
+        store.s3.delete_object(Bucket=bucket, Key=row["Key"])
+    store.s3.delete_bucket(Bucket=bucket)
+
+
+def mistakes_have_a_way_out(world):
+    source, target = CairnSource(world), Target(world)
+    source.s3.create_bucket(Bucket="photos")
+    source.s3.put_object(Bucket="photos", Key="first", Body=bytes(2000))
+    tenant_keys(target)
+    target.verb("quota", "set", "account", "tenant", "--size", "1KiB")
+    target.remote("old", source.link.url, (source.keys[0], "a-wrong-secret"))
+    has(target.text("migrate", "plan", "old", status=1), "SignatureDoesNotMatch", "a wrong key")
+    target.connect(source, "--replace")
+    has(target.text("migrate", "plan", "old"), "The data fits", "directly after the key was corrected")
+    plan = target.verb("migrate", "plan", "old", "--account", "tenant")
+    equal([plan[name] for name in ("fits", "free_bytes", "limited_by_quota")], [False, 1024, True], "an account with a quota")
+    target.verb("migrate", "start", "old", "--wait")
+    source.s3.delete_object(Bucket="photos", Key="first")
+    has(target.text("migrate", "verify", "old", status=1), "cairn migrate start old photos --prune", "the next step")
+
+
+def all_starts_are_refused(world, source, target, cause):
+    archive = os.path.join(world.base, "users.zip")
+    with zipfile.ZipFile(archive, "w") as packed:
+        packed.writestr("iam-assets/users.json", json.dumps({"backup": {"secretKey": "backup-secret", "status": "enabled"}}))
+        for name in ("policies", "groups", "svcaccts", "user_mappings", "group_mappings"):
+            packed.writestr(f"iam-assets/{name}.json", "{}")
+    for words in (["plan", "old"], ["plan", "old", "photos"], ["start", "old"], ["start", "old", "photos"], ["users", archive, "--yes"]):
+        has(target.text("migrate", *words, status=1), cause, f"{words}")
+    equal([bucket_names(target), target.verb("user", "list")["users"], source.link.requests], [[], [], []], "buckets, users and requests")
+    equal(states(target, "status"), {}, "the status")
+
+
+def an_unfinished_upgrade_refuses(world):
+    source, target = connected(world, "photos", target_type=lambda world: ClusterTarget(
+        world, binary=program_of(RELEASED), voters=1, nodes=3, gateways=1))
+    voter, *others = (process["name"] for process in target.cluster.state()["processes"])
+    target.cluster.tool("restart", voter, "--binary", BINARY)
+    target.cluster.cli("status", "--wait", "60s")
+    all_starts_are_refused(world, source, target, "need level 11")
+    for name in others:
+        target.cluster.tool("restart", name, "--binary", BINARY)
+    until("the level has risen", lambda: target.run("migrate", "plan", "old").returncode == 0)
+    equal(states(target, "start", "old", "--wait"), {"photos": "copied"}, "after the upgrade")
+
+
+def a_standby_refuses(world):
+    source, standby = connected(world, "photos")
+    primary = Target(world, name="primary")
+    primary.remote("far", standby.url, standby.keys)
+    primary.verb("site", "add", "far")
+    all_starts_are_refused(world, source, standby, "this site is a standby")
+
+
 def a_silent_source_holds_up_nothing(world):
     source, target = connected(world, "photos")
     source.link.hold(lambda _method, path: "policy" in path)
@@ -371,4 +508,5 @@ run_cases("migration_commands", {case.__name__: case for case in (
     settings_arrive, settings_arrive_from_minio, minios_own_forms, nothing_is_left_out_without_consent, a_plan_counts_and_changes_nothing,
     a_huge_source_with_refusals, bad_requests_start_nothing, many_buckets_are_listed, another_account_owns_the_bucket,
     finish_needs_a_current_comparison, the_same_in_a_cluster, abandoning_deletes_nothing, a_remote_in_use_is_guarded,
-    a_silent_source_holds_up_nothing, a_start_is_repeatable_after_crashes)})
+    tenants_cannot_write_to_the_source, no_rule_writes_to_a_migrating_source, verify_writes_a_full_report, mistakes_have_a_way_out,
+    an_unfinished_upgrade_refuses, a_standby_refuses, a_silent_source_holds_up_nothing, a_start_is_repeatable_after_crashes)})

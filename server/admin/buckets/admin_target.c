@@ -13,6 +13,7 @@
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
 #include "server/admin/migration/migration_view.h"
+#include "server/admin/migration/source_guard.h"
 #include "server/admin/security/account_sets.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/server.h"
@@ -224,8 +225,8 @@ static unsigned target_place(struct targets *targets, const struct target *targe
     struct target_list *list = &targets->list;
     struct target *place = target_list_find(list, target->name);
     if (place != NULL && (!replaces || !slice_equal(place->kind, target->kind))) {
-        return identity_fail(e, 409, "a %.*s %s with this name already exists: --replace changes its URL and settings, but not its kind",
-                             (int)place->kind.len, (const char *)place->kind.data, targets->book->noun);
+        return identity_fail(e, 409, "a %s with this name already exists: --replace changes its URL and settings, but not its kind (%.*s)",
+                             targets->book->noun, (int)place->kind.len, (const char *)place->kind.data);
     }
     if (place == NULL && list->count == TARGETS_MAX) {
         return identity_fail(e, 409, "there are %d %ss already: remove some", TARGETS_MAX, targets->book->noun);
@@ -283,13 +284,17 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     return http_status_of(service_level_check(query->process, "default remotes", LEVEL_TENANTS, e));
 }
 
-/* Another store at the new address would answer 404 for objects that have not arrived. */
-static unsigned address_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
-                                     struct error *e)
+/* Buckets may be migrating from the remote. Another store at a new address would answer 404 for objects that have not arrived. */
+static unsigned source_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
+                                    struct error *e)
 {
     const struct target *replaced = target_list_find(remotes, added->name);
-    if (replaced == NULL || slice_equal(replaced->place, added->place) || !json_is_true(json_object_get(query->body, "replace"))) {
+    if (replaced == NULL || !json_is_true(json_object_get(query->body, "replace"))) {
         return 200;
+    }
+    const unsigned status = slice_equal(replaced->accounts, added->accounts) ? 200 : source_guard_accounts_check(query->server, added, e);
+    if (status != 200 || slice_equal(replaced->place, added->place)) {
+        return status;
     }
     if (json_is_true(json_object_get(query->body, "moved"))) {
         return migrations_verifications_forget(query->server, added->name, e);
@@ -322,7 +327,7 @@ static unsigned target_add(const struct admin_query *query, const struct target_
         status = default_choose(query, &targets.list, &target, e);
     }
     if (status == 200 && kind == &remote_kind) {
-        status = address_change_check(query, &targets.list, &target, e);
+        status = source_change_check(query, &targets.list, &target, e);
     }
     char service[REMOTE_SERVICE_BYTES];
     if (status == 200 && kind == &remote_kind && voter_level(query->server->voter) >= LEVEL_TENANTS) {

@@ -5,6 +5,7 @@
 #include "migration/copy/migration_job.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/report_place.h"
 #include "server/server.h"
 #include "service/job_call.h"
 
@@ -17,14 +18,17 @@ static bool flag_of(const struct admin_query *query, const char *name)
 
 static unsigned view_find(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
-    const unsigned status = migration_view_read(query->server, slice_str(identity_body_text(query, "bucket")), view, e);
+    unsigned status = admin_site_writes_check(query->server, e);
+    if (status == 200) {
+        status = migration_view_read(query->server, slice_str(identity_body_text(query, "bucket")), view, e);
+    }
     if (status != 200) {
         return status;
     }
     if (view->record.phase == 0 || !slice_equal_str(view->record.remote, identity_body_text(query, "remote"))) {
         return server_fail(e, 404, "the bucket has no migration from this remote: see 'cairn migrate status'");
     }
-    return admin_site_writes_check(query->server, e);
+    return 200;
 }
 
 static unsigned action_run(const struct admin_query *query, migration_action *action, json_t **ret_json, struct error *e)
@@ -90,14 +94,18 @@ static unsigned verify_begin(const struct admin_query *query, struct migration_v
     if (view->record.phase != META_MIGRATION_LIVE || view->state == MIGRATION_COPYING) {
         return state_refuse(view, e);
     }
-    const unsigned status = migration_report_read(query->server, json_object_get(query->body, "report"), &order.report, e);
+    unsigned status = report_place_read(query->server, json_object_get(query->body, "report"), &order.report, e);
     if (status != 200) {
         return status;
     }
     if (migration_job_serves(view->verify, &order)) {
         return migration_jobs_pause(view, false, e);
     }
-    return migration_jobs_begin(view, &order, e);
+    char report_bucket[BUCKET_NAME_BYTES_MAX + 1];
+    if (order.report.bucket_id == 0) {
+        status = report_place_choose(view, report_bucket, &order.report, e);
+    }
+    return status == 200 ? migration_jobs_begin(view, &order, e) : status;
 }
 
 unsigned admin_migration_verify(const struct admin_query *query, json_t **ret_json, struct error *e)

@@ -1,7 +1,9 @@
 /* The routes behind `cairn migrate plan`. The client asks bucket by bucket and adds up, so no request grows with the source. */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/events/account_use.h"
 #include "gateway/s3/s3_name.h"
+#include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/source_errand.h"
 #include "server/server.h"
@@ -73,7 +75,8 @@ unsigned admin_migration_room(const struct admin_query *query, json_t **ret_json
 
 unsigned admin_migration_source(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return source_errand_ask(query, admin_param_or(query, "remote", ""), "", source_survey_buckets, ret_json, e);
+    const unsigned status = bucket_plan_store_check(query->server, e);
+    return status == 200 ? source_errand_ask(query, admin_param_or(query, "remote", ""), "", source_survey_buckets, ret_json, e) : status;
 }
 
 unsigned admin_migration_count(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -85,6 +88,19 @@ unsigned admin_migration_count(const struct admin_query *query, json_t **ret_jso
     return source_errand_ask(query, admin_param_or(query, "remote", ""), bucket, source_survey_count, ret_json, e);
 }
 
+/* Only for the account that the request is about: an earlier start may have given this bucket to another. */
+static unsigned quota_room_add(const struct bucket_plan *plan, json_t *answer, struct error *e)
+{
+    struct meta_quota quota = { .scope = META_QUOTA_ACCOUNT, .name = slice_str(plan->owner) };
+    if (quota_rows_get(plan->query->server, &quota, e) != ERRC_OK) {
+        return 503;
+    }
+    if (quota.most.bytes != META_QUOTA_NONE && (plan->account != NULL || account_is_root(quota.name))) {
+        json_number_set(answer, "quota_free_bytes", quota.most.bytes > quota.used.bytes ? quota.most.bytes - quota.used.bytes : 0);
+    }
+    return 200;
+}
+
 static unsigned plan_answer(const struct bucket_plan *plan, json_t **ret_json, struct error *e)
 {
     META_CALL(call); /* the plan's copy of the bucket has no counters */
@@ -93,7 +109,7 @@ static unsigned plan_answer(const struct bucket_plan *plan, json_t **ret_json, s
     }
     *ret_json = bucket_plan_json(plan);
     json_number_set(*ret_json, "bytes_here", plan->has_started && call.op.buckets.count > 0 ? call.op.buckets.buckets[0].bytes : 0);
-    return 200;
+    return quota_room_add(plan, *ret_json, e);
 }
 
 unsigned admin_migration_plan(const struct admin_query *query, json_t **ret_json, struct error *e)

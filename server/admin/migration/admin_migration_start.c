@@ -1,9 +1,10 @@
 /* The route that starts the migration of one bucket, or repeats its copy. README.md has the steps and what a crash leaves. */
 #include "identity/store/users_change.h"
-#include "server/admin/buckets/admin_site.h"
+#include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/report_place.h"
 #include "server/server.h"
 
 struct start {
@@ -55,7 +56,7 @@ static unsigned request_read(struct start *start, json_t *body, struct error *e)
     }
     start->order = (struct migration_order){ .kind = JOB_MIGRATE, .is_paused = is_paused, .prunes = prunes };
     start->is_dry_run = is_dry_run;
-    return migration_report_read(start->server, report, &start->order.report, e);
+    return report_place_read(start->server, report, &start->order.report, e);
 }
 
 /* Settings that the operator agreed to go without no longer block. Returns one that still does, or NULL. */
@@ -197,7 +198,10 @@ static unsigned start_run(struct start *start, json_t **ret_json, struct error *
     if (blocker != NULL) {
         return identity_fail(e, 409, "the setting '%s' cannot be carried over: see 'cairn migrate plan'", blocker);
     }
-    const unsigned status = plan->has_started ? repeated_start(start, e) : first_start(start, e);
+    unsigned status = plan->restricts_remote ? admin_remote_reserve(start->server, plan->remote, e) : 200;
+    if (status == 200) {
+        status = plan->has_started ? repeated_start(start, e) : first_start(start, e);
+    }
     return status == 200 ? migration_view_answer(start->server, slice_str(plan->bucket), ret_json, e) : status;
 }
 
@@ -205,9 +209,6 @@ unsigned admin_migration_start(const struct admin_query *query, json_t **ret_jso
 {
     struct start start = { .server = query->server, .plan.query = query };
     unsigned status = request_read(&start, query->body, e);
-    if (status == 200) {
-        status = admin_site_writes_check(query->server, e);
-    }
     if (status == 200) {
         status = bucket_plan_make(&start.plan, e);
     }

@@ -5,8 +5,10 @@
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
 #include "kms/kms_use.h"
+#include "server/admin/buckets/admin_site.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/migration/source_errand.h"
+#include "server/admin/migration/source_guard.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -43,7 +45,8 @@ static const char *name_refusal(const struct bucket_plan *plan)
         return NULL;
     }
     if (here->record.phase == 0 || !slice_equal_str(here->record.remote, plan->remote)) {
-        return "the name is taken: a bucket with this name already exists here";
+        return "the name is taken: a bucket with this name already exists here. Delete it, or migrate only the other buckets by naming "
+               "them";
     }
     if (here->state == MIGRATION_ABANDONED) {
         return "the name is taken by an abandoned migration: delete that bucket to start again";
@@ -114,9 +117,15 @@ static unsigned settings_make(struct bucket_plan *plan, struct error *e)
     return status;
 }
 
+unsigned bucket_plan_store_check(struct server *server, struct error *e)
+{
+    const unsigned status = http_status_of(service_level_check(&server->context, "migrations", META_MIGRATION_LEVEL, e));
+    return status == 200 ? admin_site_writes_check(server, e) : status;
+}
+
 unsigned bucket_plan_make(struct bucket_plan *plan, struct error *e)
 {
-    unsigned status = http_status_of(service_level_check(plan->query->process, "migrations", META_MIGRATION_LEVEL, e));
+    unsigned status = bucket_plan_store_check(plan->query->server, e);
     if (status == 200) {
         status = migration_view_read(plan->query->server, slice_str(plan->bucket), &plan->here, e);
     }
@@ -132,17 +141,22 @@ unsigned bucket_plan_make(struct bucket_plan *plan, struct error *e)
         return 200;
     }
     plan->has_started = plan->here.record.phase > META_MIGRATION_PREPARING;
-    return plan->has_started ? 200 : settings_make(plan, e);
+    if (plan->has_started) {
+        return 200;
+    }
+    status = source_guard_plan(plan, e);
+    return status == 200 && plan->refusal.code == ERRC_OK ? settings_make(plan, e) : status;
 }
 
 json_t *bucket_plan_json(const struct bucket_plan *plan)
 {
     const struct carried_settings *settings = &plan->settings;
-    return json_pack("{s:o,s:s?,s:o?,s:o,s:o}", "bucket", json_safe_text(slice_str(plan->bucket)), "state",
+    return json_pack("{s:o,s:s?,s:o?,s:o,s:o,s:b}", "bucket", json_safe_text(slice_str(plan->bucket)), "state",
                      plan->has_started ? migration_state_word(plan->here.state) : NULL, "refusal",
                      plan->refusal.code != ERRC_OK ? json_safe_text(slice_str(plan->refusal.text)) : NULL, "settings",
                      settings->names != NULL ? json_incref(settings->names) : json_array(), "problems",
-                     settings->problems != NULL ? json_incref(settings->problems) : json_array());
+                     settings->problems != NULL ? json_incref(settings->problems) : json_array(), "restricts_remote",
+                     plan->restricts_remote);
 }
 
 void bucket_plan_end(struct bucket_plan *plan)

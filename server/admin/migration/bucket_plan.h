@@ -17,6 +17,7 @@ struct bucket_plan {
     char owner[CANONICAL_ID_BYTES + 1];
     struct error refusal; /* if it is set, the bucket cannot be migrated */
     bool has_started;     /* its settings were carried over before, and are not read again */
+    bool restricts_remote; /* other accounts may use the remote, and the start ends that */
     struct carried_settings settings;
 
     struct identity_set *identities;
@@ -24,6 +25,8 @@ struct bucket_plan {
     struct target_list targets;
 };
 
+/* 409 if no migration can start in this store. */
+unsigned bucket_plan_store_check(struct server *server, struct error *e);
 /* Returns the HTTP status, which may be SOURCE_ERRAND_PENDING. The plan is to be ended in any case. */
 unsigned bucket_plan_make(struct bucket_plan *plan, struct error *e);
 json_t *bucket_plan_json(const struct bucket_plan *plan);

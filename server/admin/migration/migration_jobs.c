@@ -1,38 +1,11 @@
 #include "server/admin/migration/migration_jobs.h"
 
 #include "common/base/mem.h"
-#include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
-#include "jobs/own_object.h"
 #include "migration/copy/migration_job.h"
 #include "server/server.h"
 
 #define PAGE_ROWS 250
-
-unsigned migration_report_read(struct server *server, json_t *report, struct job_place *ret, struct error *e)
-{
-    const char *bucket = "", *prefix = "";
-    META_CALL(call);
-    if (report == NULL) {
-        return 200;
-    }
-    if (json_unpack(report, "{s:s,s?s!}", "bucket", &bucket, "prefix", &prefix) != 0 || !s3_bucket_name_valid(slice_str(bucket)) ||
-        strlen(prefix) > KEY_BYTES_MAX) {
-        return server_fail(e, 400, "the report needs a valid bucket name, and may have a prefix");
-    }
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket = slice_str(bucket), .from = META_DOC_BIT(META_DOC_SNAPSHOT) };
-    if (meta_call_query(&server->context, &call, &query, e) != ERRC_OK) {
-        return 503;
-    }
-    if (call.op.documents.outcome != META_OK) {
-        return identity_fail(e, 404, "there is no bucket '%s' for the report: create it with 'cairn mb'", bucket);
-    }
-    if (own_bucket_is_read_only(&call.op.documents)) {
-        return server_fail(e, 409, "the bucket for the report is a read-only snapshot");
-    }
-    *ret = (struct job_place){ call.op.documents.bucket.id, slice_str(bucket), slice_str(prefix) };
-    return 200;
-}
 
 static unsigned state_set(struct server *server, const struct job_rows *job, enum job_state state, struct error *e)
 {

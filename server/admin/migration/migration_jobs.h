@@ -12,8 +12,6 @@ struct migration_order {
     struct job_place report;
 };
 
-/* Reads the "report" of a request, which may be NULL. The place borrows from it. */
-unsigned migration_report_read(struct server *server, json_t *report, struct job_place *ret, struct error *e);
 /* The job, which may be NULL, has not ended and already does what is ordered. */
 bool migration_job_serves(const struct admin_job_view *job, const struct migration_order *order);
 /* Starts the job in place of the bucket's others, and records it. A comparison leaves a paused copy alone. */

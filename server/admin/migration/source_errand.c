@@ -63,7 +63,7 @@ static void errand_run(struct task *task)
     struct source_survey survey = { .env = server->env, .bucket = slice_str(errand->bucket), .after = slice_str(errand->after) };
     struct error e = ERROR_INIT;
     json_t *answer = json_object();
-    e.code = source_open(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
+    e.code = source_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
     if (e.code == ERRC_OK) {
         e.code = errand->question(&survey, answer, &e);
         source_close(survey.source);

@@ -84,15 +84,20 @@ void migrate_format_plan(const json_t *plan)
     const json_t *rows = json_object_get(plan, "buckets");
     const int width = column_width(rows, "bucket");
     char needed[FORMAT_AMOUNT_BYTES], room[FORMAT_AMOUNT_BYTES];
-    bool blocks = false;
+    bool blocks = false, restricts_remote = false;
     (void)printf("%-*s     OBJECTS    VERSIONS     MARKERS        SIZE  SETTINGS\n", width, "BUCKET");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         plan_row_print(json_array_get(rows, i), width);
     }
-    (void)printf("\nThe data %s: %s to copy, and room for about %s.\n", format_flag(plan, "fits") ? "fits" : "does not fit",
-                 format_bytes(format_number(plan, "needed_bytes"), needed), format_bytes(format_number(plan, "free_bytes"), room));
+    (void)printf("\nThe data %s: %s to copy, and room for about %s%s.\n", format_flag(plan, "fits") ? "fits" : "does not fit",
+                 format_bytes(format_number(plan, "needed_bytes"), needed), format_bytes(format_number(plan, "free_bytes"), room),
+                 format_flag(plan, "limited_by_quota") ? " in the account's quota" : "");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         blocks |= problems_print(json_array_get(rows, i));
+        restricts_remote |= format_flag(json_array_get(rows, i), "restricts_remote");
+    }
+    if (restricts_remote) {
+        (void)puts("note     the start restricts the remote to root's account, so that other accounts cannot replicate to the source");
     }
     if (blocks) {
         (void)puts("Solve each problem, or accept it with 'cairn migrate start --without SETTING'.");
@@ -141,10 +146,24 @@ static void details_print(const json_t *row)
         (void)printf("  %s\n", json_string_value(json_array_get(samples, i)));
     }
     if (json_is_object(report)) {
-        (void)printf("%s: the report is in s3://%s/%s\n", bucket, format_text(report, "bucket"), format_text(report, "prefix"));
+        (void)printf("%s: the report %s in s3://%s/%s\n", bucket, has_text(job, "ended") ? "is" : "will be", format_text(report, "bucket"),
+                     format_text(report, "prefix"));
     } else if (!has_text(row, "ended") && format_number(job, "failed") > (long long)json_array_size(samples)) {
-        (void)printf("%s: for the full list, use --report s3://BUCKET/PREFIX\n", bucket);
+        (void)printf("%s: for the full list, repeat the start with --report s3://BUCKET/PREFIX\n", bucket);
     }
+}
+
+static void step_print(const json_t *row, const char *command, bool names_bucket)
+{
+    const json_t *verify = json_object_get(row, "verify");
+    const char *remote = format_text(row, "remote"), *bucket = format_text(row, "bucket");
+    if (migrate_state_is(row, "differs") &&
+        format_number(json_object_get(verify, "failures"), "extra") == format_number(verify, "failed")) {
+        (void)printf("To delete the extra versions here: cairn migrate start %s %s --prune\n", remote, bucket);
+        (void)printf("To keep them: cairn migrate finish %s %s --force\n", remote, bucket);
+        return;
+    }
+    (void)printf("Next: cairn migrate %s %s%s%s\n", command, remote, names_bucket ? " " : "", names_bucket ? bucket : "");
 }
 
 /* For the migration that is least advanced. */
@@ -157,9 +176,7 @@ static void next_step_print(const json_t *rows)
         for (size_t i = 0; i < json_array_size(rows); i++) {
             const json_t *row = json_array_get(rows, i);
             if (migrate_state_is(row, steps[step][0])) {
-                const bool names_bucket = json_array_size(rows) == 1 || strcmp(steps[step][1], "start") == 0;
-                (void)printf("Next: cairn migrate %s %s%s%s\n", steps[step][1], format_text(row, "remote"), names_bucket ? " " : "",
-                             names_bucket ? format_text(row, "bucket") : "");
+                step_print(row, steps[step][1], json_array_size(rows) == 1 || strcmp(steps[step][1], "start") == 0);
                 return;
             }
         }

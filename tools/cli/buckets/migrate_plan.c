@@ -130,6 +130,11 @@ static enum errc bucket_add(const struct command_call *call, const char *bucket,
     }
     const long long missing = format_number(row, "bytes") - format_number(row, "bytes_here");
     counts_add(plan, row);
+    json_t *quota_room = json_object_get(row, "quota_free_bytes");
+    if (quota_room != NULL && json_integer_value(quota_room) < format_number(plan, "free_bytes")) {
+        (void)json_object_set(plan, "free_bytes", quota_room);
+        (void)json_object_set_new(plan, "limited_by_quota", json_true());
+    }
     number_add(plan, "needed_bytes", missing > 0 && !migrate_state_is(row, "finished") ? missing : 0);
     return ERRC_OK;
 }
@@ -139,6 +144,7 @@ static enum errc plan_fill(const struct command_call *call, json_t *plan, struct
     json_t *names = json_array();
     (void)json_object_set_new(plan, "remote", json_string(call->arguments[0]));
     (void)json_object_set_new(plan, "buckets", json_array());
+    (void)json_object_set_new(plan, "limited_by_quota", json_false());
     enum errc rc = migrate_source_buckets(call, names, e);
     for (size_t i = 0; rc == ERRC_OK && i < json_array_size(names); i++) {
         rc = bucket_add(call, json_string_value(json_array_get(names, i)), plan, e);

@@ -191,6 +191,11 @@ static bool rows_wait(struct migrate *m)
     struct error e = ERROR_INIT;
     json_t *told = json_object();
     unsigned away = 0;
+    if (shows && rows_count(m, migrate_is_working) > 0) {
+        dialog_say("%s", command_is(m->call, "finish")
+                             ? "comparing both sides once more; if you press Ctrl-C, the migration is not finished"
+                             : "if you press Ctrl-C, the server continues: see 'cairn migrate status'");
+    }
     while (rows_count(m, migrate_is_working) > 0 && away < AWAY_POLLS && e.code != ERRC_NOT_FOUND) {
         troubles_tell(m, told);
         if (shows) {
@@ -240,6 +245,11 @@ static bool obstacles_tell(const json_t *plan)
     return blocks;
 }
 
+static bool restricts_remote(const json_t *plan)
+{
+    return format_flag(plan, "restricts_remote");
+}
+
 static bool start_run(struct migrate *m)
 {
     struct error e = ERROR_INIT;
@@ -251,6 +261,10 @@ static bool start_run(struct migrate *m)
     if (!dry_run_all(m, ROUTES) || rows_count(m, obstacles_tell) > 0) {
         dialog_say("nothing was started");
         return false;
+    }
+    if (rows_count(m, restricts_remote) > 0) {
+        dialog_say("restricting the remote '%s' to root's account, so that other accounts cannot replicate to the source",
+                   m->call->arguments[0]);
     }
     if (!post_all(m, ROUTES)) {
         dialog_say("%zu of %zu buckets were started: repeat the command to continue", json_array_size(m->rows), json_array_size(m->names));
