@@ -39,6 +39,7 @@ def plan_and_start(world, page, source):
     expect(dialog).to_have_count(0)
     button(page, "Show plan").click()
     expect(page.get_by_text("The data fits")).to_be_visible()
+    expect(page.get_by_text("The start restricts the remote")).to_be_visible()
     expect(page.get_by_role("checkbox", name="taken")).to_be_disabled()
     expect(button(page, "Migrate 2 buckets")).to_be_disabled()
     page.get_by_label("Migrate without what cannot be carried over").check()
@@ -58,7 +59,18 @@ def copy_and_finish(world, page, source):
     row.get_by_role("link").click()
     expect(page.get_by_role("dialog")).to_contain_text("photos,late,")
     page.keyboard.press("Escape")
-    for scope, name in ((row, "Copy again"), (row, "Verify"), (page, "Start comparison"), (row, "Finish"), (page, "Finish migration")):
+    for scope, name in ((row, "Copy again"), (row, "Verify"), (page, "Start comparison"), (row, "Finish")):
+        button(scope, name).click()
+    source.s3().request("DELETE", "/photos/first")
+    button(page, "Finish migration").click()
+    expect(page.get_by_role("dialog")).to_contain_text("The migration was not finished: 1 version differs")
+    world.check(page, "migration-finish")
+    button(page, "Cancel").click()
+    expect(row).to_contain_text("Differs")
+    button(page, "Actions for photos").click()
+    page.get_by_role("menuitem", name="Copy and prune").click()
+    page.get_by_label("to confirm").fill("photos")
+    for scope, name in ((page, "Copy and prune"), (row, "Verify"), (page, "Start comparison"), (row, "Finish"), (page, "Finish migration")):
         button(scope, name).click()
     expect(row).to_contain_text("Finished")
     button(page, "Actions for site").click()

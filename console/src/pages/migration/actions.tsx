@@ -1,23 +1,28 @@
 import { useState } from "preact/hooks";
 import { can } from "../../api";
-import { formatRelative } from "../../lib";
 import { Checkbox, confirm, FormDialog, type MenuItem, TextField } from "../../ui";
 import { change } from "../cluster/load";
 import { isWorking, type Migration } from "./model";
 
 const UNCOPIED_LOSS = "Clients of Cairn will no longer see what has not arrived, and the migration cannot be continued.";
 
-function finish({ remote, bucket, state, verify }: Migration) {
-  const force = state !== "verified";
+function finishAnyway({ remote, bucket }: Migration) {
   return confirm({
     title: `Finish the migration of ${bucket}?`,
-    loss: force
-      ? `No current comparison shows that the copy is complete. ${UNCOPIED_LOSS} The lifecycle rules are enabled.`
-      : `The last comparison began ${formatRelative(verify?.began)}. If anyone may have written to the source since, verify again first. Cairn will stop using the source, and enable the lifecycle rules.`,
+    loss: `No current comparison shows that the copy is complete. ${UNCOPIED_LOSS} The lifecycle rules are enabled.`,
     confirmLabel: "Finish migration",
-    danger: force,
-    typeToConfirm: force ? bucket : undefined,
-    action: () => change("migrations/finish", { remote, bucket, force }),
+    typeToConfirm: bucket,
+    action: () => change("migrations/finish", { remote, bucket, force: true }),
+  });
+}
+
+function prune({ remote, bucket }: Migration) {
+  return confirm({
+    title: `Delete the extra versions in ${bucket}?`,
+    loss: "Copied versions that the source no longer has are deleted here for good. What was written through Cairn stays.",
+    confirmLabel: "Copy and prune",
+    typeToConfirm: bucket,
+    action: () => change("migrations", { remote, bucket, prune: true }),
   });
 }
 
@@ -32,20 +37,22 @@ function abandon({ remote, bucket }: Migration) {
 }
 
 /** The usual next step comes first. */
-export function migrationActions(migration: Migration, openVerify: () => void): MenuItem[] {
+export function migrationActions(migration: Migration, openVerify: () => void, openFinish: () => void): MenuItem[] {
   const { remote, bucket, state } = migration;
   if (!can("cairn:SiteWrite") || migration.ended) return [];
   const send = (action: string) => () => change("migrations/state", { remote, bucket, action });
   const without = migration.without?.split(",");
   const copy: MenuItem = { label: "Copy again", icon: "refresh", onSelect: () => change("migrations", { remote, bucket, without }) };
   const verify: MenuItem = { label: "Verify", icon: "search", onSelect: openVerify };
-  const end: MenuItem = { label: "Finish", icon: "check", onSelect: () => finish(migration) };
+  const end: MenuItem = { label: "Finish", icon: "check", onSelect: openFinish };
   const giveUp: MenuItem = { label: "Abandon", icon: "close", danger: true, onSelect: () => abandon(migration) };
   if (isWorking(migration)) return [{ label: "Pause", icon: "pause", onSelect: send("pause") }, giveUp];
   if (state === "paused") return [{ label: "Resume", icon: "play", onSelect: send("resume") }, giveUp];
   if (state === "preparing") return [copy, giveUp];
   if (state === "verified") return [end, verify, copy, giveUp];
-  const forcedEnd = { ...end, label: "Finish anyway", danger: true };
+  const forcedEnd = { ...end, label: "Finish anyway", danger: true, onSelect: () => finishAnyway(migration) };
+  const pruning: MenuItem = { label: "Copy and prune", icon: "refresh", danger: true, onSelect: () => prune(migration) };
+  if (migration.verify?.failures.extra) return [copy, verify, pruning, forcedEnd, giveUp];
   return state === "copied" ? [verify, copy, forcedEnd, giveUp] : [copy, verify, forcedEnd, giveUp];
 }
 
@@ -73,7 +80,7 @@ export function VerifyDialog({ migration: { remote, bucket }, onClose }: { migra
       <TextField
         label="Location of the full report"
         placeholder="Optional, such as reports/migration"
-        hint="An existing bucket and a prefix."
+        hint="An existing bucket and a prefix. The default is the previous location, or a bucket that Cairn creates for reports."
         value={place}
         onChange={setPlace}
       />

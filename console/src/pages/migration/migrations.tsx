@@ -19,6 +19,7 @@ import {
 import { useReport } from "../cluster/load";
 import { ConditionBadge } from "../cluster/parts";
 import { migrationActions, VerifyDialog } from "./actions";
+import { FinishDialog } from "./finish";
 import { isWorking, type Migration, type MigrationJob, STATES } from "./model";
 
 const TROUBLES_SHOWN = 3;
@@ -98,7 +99,12 @@ export function Migrations({ openBucket }: { openBucket?: string }) {
   const dialog = useDialog();
   const open = migrations.data?.find(({ bucket }) => bucket === openBucket);
   const troubled = migrations.data?.filter(({ trouble }) => trouble) ?? [];
-  const actionsOf = (row: Migration) => migrationActions(row, () => dialog.open(<VerifyDialog migration={row} onClose={dialog.close} />));
+  const actionsOf = (row: Migration) =>
+    migrationActions(
+      row,
+      () => dialog.open(<VerifyDialog migration={row} onClose={dialog.close} />),
+      () => dialog.open(<FinishDialog migration={row} onClose={dialog.close} />),
+    );
   const planButton = can("cairn:SiteWrite") && (
     <Button variant="primary" href={href(["migration", "new"])}>
       Plan a migration

@@ -7,6 +7,7 @@ export interface MigrationJob {
   bytes: number;
   changed: number;
   failed: number;
+  failures: { extra?: number };
   eta_seconds: number | null;
   samples: (string | null)[];
   report: { bucket: string; prefix: string } | null;

@@ -13,6 +13,8 @@ export interface BucketPlan {
   state: string | null;
   refusal: string | null;
   settings: string[];
+  restricts_remote: boolean;
+  quota_free_bytes?: number;
   problems: { setting: string; reason: string; blocks: boolean }[];
 }
 
@@ -27,6 +29,7 @@ export interface Count {
 export interface Plan {
   buckets: BucketPlan[];
   freeBytes: number;
+  isLimitedByQuota: boolean;
 }
 
 export function canStart(plan: BucketPlan): boolean {
@@ -41,7 +44,9 @@ export async function loadPlan({ remote, account, buckets: named }: Source, sign
   const names = named.length > 0 ? named : await admin.list<string>("migrations/source", "buckets", { remote }, signal);
   const buckets = [];
   for (const bucket of new Set(names)) buckets.push(await admin.get<BucketPlan>("migrations/plan", { remote, bucket, account }, signal));
-  return { buckets, freeBytes: (await admin.get<{ free_bytes: number }>("migrations/room", {}, signal)).free_bytes };
+  const onDisks = (await admin.get<{ free_bytes: number }>("migrations/room", {}, signal)).free_bytes;
+  const freeBytes = buckets.reduce((least, plan) => Math.min(least, plan.quota_free_bytes ?? least), onDisks);
+  return { buckets, freeBytes, isLimitedByQuota: freeBytes < onDisks };
 }
 
 /** Reports the sum so far after each part. */

@@ -37,9 +37,9 @@ function Findings({ plan, count }: { plan: BucketPlan; count?: Count }) {
   );
 }
 
-function Fit({ counts, freeBytes }: { counts: (Count | undefined)[]; freeBytes: number }) {
+function Fit({ counts, plan: { freeBytes, isLimitedByQuota } }: { counts: (Count | undefined)[]; plan: Plan }) {
   const bytes = counts.reduce((sum, count) => sum + (count?.bytes ?? 0), 0);
-  const amounts = `${formatBytes(bytes)} to copy, and room for about ${formatBytes(freeBytes)}.`;
+  const amounts = `${formatBytes(bytes)} to copy, and room for about ${formatBytes(freeBytes)}${isLimitedByQuota ? " in the account's quota" : ""}.`;
   if (bytes > freeBytes) return <Notice tone="danger">The data does not fit: {amounts}</Notice>;
   if (counts.some((count) => count?.next !== null)) return <Notice>The count is not complete yet: at least {amounts}</Notice>;
   return <Notice tone="ok">The data fits: {amounts}</Notice>;
@@ -102,7 +102,10 @@ function PlanForm({ source, plan }: { source: Source; plan: Plan }) {
         ]}
       />
       <ErrorNotice error={counting.error} />
-      {chosen.length > 0 && <Fit counts={chosen.map((row) => counts.get(row))} freeBytes={plan.freeBytes} />}
+      {chosen.length > 0 && <Fit counts={chosen.map((row) => counts.get(row))} plan={plan} />}
+      {chosen.some((row) => row.restricts_remote) && (
+        <Notice>The start restricts the remote to root's account, so that other accounts cannot replicate to the source.</Notice>
+      )}
       {chosen.map((row) => (
         <Findings key={row.bucket} plan={row} count={counts.get(row)} />
       ))}
