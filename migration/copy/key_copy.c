@@ -116,12 +116,32 @@ static void rows_prune(struct key_work *work)
 
 /* ---- the key ---- */
 
-static enum errc arrival_mark(struct copy_lane *lane, void *key)
+/* MinIO lists no "a/b" while the object "a" exists. Marking such a key as arrived would turn its reads into 404. */
+static enum errc absence_confirm(struct copy_lane *lane, struct slice key)
+{
+    const struct source_request request = { .bucket = lane->bucket.migration.source_bucket, .key = key };
+    struct source_object object;
+    struct arena arena;
+    arena_init(&arena, HEAD_ARENA_BYTES);
+    const enum errc rc = source_head(lane->source, &request, &arena, &object, &lane->error);
+    arena_done(&arena);
+    if (rc == ERRC_OK) {
+        return lane_error(lane, ERRC_CONFLICT, "the source has this key but does not list it");
+    }
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
+}
+
+static enum errc arrival_mark(struct copy_lane *lane, void *data)
 {
     META_CALL(call);
+    const struct key_match *match = data;
+    const enum errc rc = match->history.count == 0 ? absence_confirm(lane, match->key) : ERRC_OK;
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     const struct meta_command command = {
         .type = META_CMD_MIGRATION_PUT,
-        .migration_put = { .bucket_id = lane->bucket_id, .step = META_MIGRATION_ARRIVED, .key_count = 1, .keys = key },
+        .migration_put = { .bucket_id = lane->bucket_id, .step = META_MIGRATION_ARRIVED, .key_count = 1, .keys = &match->key },
     };
     return copy_lane_propose(lane, &call, &command);
 }
@@ -139,7 +159,7 @@ void key_copy_round(struct key_work *work)
         version_handle(work, &match->versions[i], i + 1 == match->history.count);
     }
     if (work->failure.code == ERRC_OK && !match->has_arrived && (match->history.count > 0 || match->is_listed)) {
-        const enum errc rc = copy_lane_persist(work->lane, arrival_mark, &match->key);
+        const enum errc rc = copy_lane_persist(work->lane, arrival_mark, match);
         if (rc != ERRC_OK) {
             key_work_fail(work, NULL, rc);
         }

@@ -27,17 +27,34 @@ void key_lister_end(struct key_lister *lister)
     copy_lane_end(&lister->lane);
 }
 
-static enum errc locks_check(struct key_lister *lister, const struct source_page *history)
+/* A right that this object leaves open is tried again on the next key. */
+static enum errc rights_check(struct key_lister *lister, const struct source_page *history)
 {
     struct copy_lane *lane = &lister->lane;
-    if (!lister->checks_locks || !lane->bucket.record.lock.enabled || history->count == 0 ||
-        history->entries[history->count - 1].is_marker) {
+    uint32_t at = 0;
+    while (at < history->count && history->entries[at].is_marker) {
+        at++;
+    }
+    if (at == history->count) {
         return ERRC_OK;
     }
-    const struct source_request request = copy_lane_request(lane, &history->entries[history->count - 1]);
-    const enum errc rc = source_lock_rights(lane->source, &request, &lane->error);
-    lister->checks_locks = rc != ERRC_OK;
-    return rc;
+    const struct source_request request = copy_lane_request(lane, &history->entries[at]);
+    if (lister->checks_locks && lane->bucket.record.lock.enabled) {
+        const enum source_right retention = source_right_try(lane->source, &request, "retention");
+        const enum source_right hold = source_right_try(lane->source, &request, "legal-hold");
+        if (retention == SOURCE_RIGHT_DENIED || hold == SOURCE_RIGHT_DENIED) {
+            return lane_error(lane, ERRC_DENIED,
+                              "the remote's keys need s3:GetObjectRetention and s3:GetObjectLegalHold, or locks would be lost");
+        }
+        lister->checks_locks = retention == SOURCE_RIGHT_UNKNOWN || hold == SOURCE_RIGHT_UNKNOWN;
+    }
+    const enum source_right tags = lister->checks_tags ? source_right_try(lane->source, &request, "tagging") : SOURCE_RIGHT_GRANTED;
+    if (tags == SOURCE_RIGHT_DENIED) {
+        return lane_error(lane, ERRC_DENIED,
+                          "the remote's keys need s3:GetObjectTagging and s3:GetObjectVersionTagging, or tags would be lost");
+    }
+    lister->checks_tags = tags == SOURCE_RIGHT_UNKNOWN;
+    return ERRC_OK;
 }
 
 static enum errc source_advance(struct copy_lane *lane, void *data)
@@ -48,7 +65,7 @@ static enum errc source_advance(struct copy_lane *lane, void *data)
     lister->cursor.listing.bucket = lane->bucket.migration.source_bucket; /* the lane's text lasts for one step */
     enum errc rc = source_cursor_next(&lister->cursor, lane->source, &item->arena, &item->history, &lane->error);
     if (rc == ERRC_OK) {
-        rc = locks_check(lister, &item->history);
+        rc = rights_check(lister, &item->history);
     }
     if (rc != ERRC_OK) {
         window_item_destroy(item);

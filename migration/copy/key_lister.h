@@ -13,6 +13,7 @@ struct key_lister {
     struct copy_lane lane;
     unsigned parallel; /* the remote's setting, once a key was returned */
     bool checks_locks; /* the caller may set it: the right to read locks is tried on the first object */
+    bool checks_tags;  /* likewise */
 
     struct source_cursor cursor;
     struct enc source_key;     /* the last that the cursor has returned */

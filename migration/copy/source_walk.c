@@ -185,6 +185,7 @@ static void walk_init(struct source_walk *walk, const struct key_order *order, c
     key_window_init(&walk->window);
     key_lister_init(&walk->lister, &walk->model, range->key, order->verifies || order->prunes);
     walk->lister.checks_locks = true;
+    walk->lister.checks_tags = order->verifies;
     key_lister_init(&walk->counter, &walk->model, range->outlook.counted_key, false);
 }
 

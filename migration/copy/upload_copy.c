@@ -441,10 +441,21 @@ static bool is_worth_resuming(const struct copy_lane *lane, enum errc rc)
            (rc == ERRC_CANCELED && !lane->has_ended);
 }
 
+/* Some sources count the tags only in the answer to a GET, so a HEAD without a count proves nothing. */
+static enum errc tags_fetch(struct copy_lane *lane, struct version_copy *copy)
+{
+    const enum errc rc = version_copy_tags(lane, copy);
+    if (copy->object.tag_count == 0 && (rc == ERRC_UNSUPPORTED || rc == ERRC_DENIED || rc == ERRC_NOT_FOUND)) {
+        error_clear(&lane->error);
+        return ERRC_OK;
+    }
+    return rc;
+}
+
 enum errc upload_copy_run(struct copy_lane *lane, struct version_copy *copy)
 {
     struct upload_copy upload = { .version = copy, .row = version_copy_row(lane, copy) };
-    enum errc rc = copy->object.tag_count > 0 ? version_copy_tags(lane, copy) : ERRC_OK;
+    enum errc rc = tags_fetch(lane, copy);
     if (rc != ERRC_OK) {
         return rc;
     }

@@ -42,6 +42,20 @@ static enum errc too_many(struct error *e)
     return error_set(e, ERRC_LIMIT, "a key at the source has too many versions");
 }
 
+/* MinIO starts a key again if the marker's version was deleted. IsLatest alone is no proof, and would drop the newest versions. */
+static bool page_restarts_key(const struct source_page *page, const struct enc *entries)
+{
+    const struct source_entry *known = (const void *)entries->data;
+    for (size_t k = 0; k < entries->len / sizeof(*known); k++) {
+        for (uint32_t i = 0; i < page->count && slice_equal(page->entries[i].key, known[k].key); i++) {
+            if (slice_equal(page->entries[i].version_id, known[k].version_id)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static enum errc history_collect(struct source_cursor *cursor, struct source *source, struct arena *arena, struct enc *entries,
                                  struct error *e)
 {
@@ -61,7 +75,7 @@ static enum errc history_collect(struct source_cursor *cursor, struct source *so
         if (entry.is_prefix) {
             return error_set(e, ERRC_CORRUPT, "the source lists a common prefix in place of versions");
         }
-        if (cursor->at == 0 && entry.is_latest) { /* MinIO starts a key again if the marker's version was deleted */
+        if (cursor->at == 0 && entry.is_latest && page_restarts_key(&cursor->page, entries)) {
             enc_reset(entries);
         }
         key = entries->len == 0 ? arena_copy(arena, entry.key) : key;

@@ -161,14 +161,13 @@ static enum errc subresource_try(struct source *source, const struct source_requ
     return source_call(source, &call, NULL);
 }
 
-enum errc source_lock_rights(struct source *source, const struct source_request *request, struct error *e)
+enum source_right source_right_try(struct source *source, const struct source_request *request, const char *subresource)
 {
-    const bool is_denied =
-        subresource_try(source, request, "retention") == ERRC_DENIED || subresource_try(source, request, "legal-hold") == ERRC_DENIED;
-    if (is_denied && subresource_try(source, request, NULL) == ERRC_OK) {
-        return error_set(e, ERRC_DENIED, "the remote's keys need s3:GetObjectRetention and s3:GetObjectLegalHold, or locks would be lost");
+    const enum errc rc = subresource_try(source, request, subresource);
+    if (rc == ERRC_DENIED) {
+        return subresource_try(source, request, NULL) == ERRC_OK ? SOURCE_RIGHT_DENIED : SOURCE_RIGHT_UNKNOWN;
     }
-    return ERRC_OK;
+    return rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED ? SOURCE_RIGHT_UNKNOWN : SOURCE_RIGHT_GRANTED;
 }
 
 /* ---- parts ---- */

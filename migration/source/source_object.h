@@ -44,8 +44,9 @@ MUST_CHECK enum errc source_get(struct source *source, const struct source_reque
 /* As in meta_attributes.tags. */
 MUST_CHECK enum errc source_tags(struct source *source, const struct source_request *request, struct arena *arena, struct slice *ret_tags,
                                  struct error *e);
-/* DENIED: the remote's keys may read this version but not its retention or legal hold, which S3 then omits without an error. */
-MUST_CHECK enum errc source_lock_rights(struct source *source, const struct source_request *request, struct error *e);
+/* DENIED: the remote's keys may read this version but not this subresource, which S3 then omits from the headers without an error. */
+enum source_right { SOURCE_RIGHT_UNKNOWN, SOURCE_RIGHT_GRANTED, SOURCE_RIGHT_DENIED };
+enum source_right source_right_try(struct source *source, const struct source_request *request, const char *subresource);
 /* The sizes of the object's part_count parts. UNSUPPORTED: the source does not tell them. */
 MUST_CHECK enum errc source_parts(struct source *source, const struct source_request *request, const struct source_object *object,
                                   uint64_t *ret_sizes, struct error *e);

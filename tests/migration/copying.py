@@ -473,12 +473,36 @@ def mock_a_bad_listing_verifies_nothing(world):
     assert_report(target, verify(target, status=1), [("key", "extra", "no longer")])
 
 
+def mock_nothing_is_lost_silently(world):
+    versions = [Version("key", [b"%d" % number], f"{number:032x}") for number in range(1, 6)] + [Version("parts", [b"one", b"two"])]
+    source, hidden = MockSource(world, versions, page_rows=2), Version("key/hidden", [b"hidden"])
+
+    def quirks(key, query):
+        """Each page begins with a "latest" version, no header counts the tags, and one key is in no listing."""
+        if "versions" in query:
+            return Answer(body=re.sub(rb"<IsLatest>\w+", b"<IsLatest>true", source.listing(query).body, count=1))
+        if key == "parts" and "tagging" in query:
+            return document("Tagging", "<TagSet><Tag><Key>color</Key><Value>red</Value></Tag></TagSet>")
+        return key == hidden.key and "tagging" not in query and hidden.answer(0, None)
+    source.intercept = quirks
+    target = target_of(world, source)
+    equal(copy(target)["done"], len(versions), "copied versions")
+    equal(target.s3.get_object_tagging(Bucket="bucket", Key="parts")["TagSet"], [{"Key": "color", "Value": "red"}], "the tags")
+    equal(target.up.s3().request("DELETE", "/bucket/key/hidden", "tagging=").status, 503, "a change of the key that is not listed")
+    equal(target.s3.head_object(Bucket="bucket", Key=hidden.key)["ContentLength"], 6, "its size afterwards")
+    verify(target)
+    failures = iter([refusal(503, "SlowDown")])
+    source.intercept = lambda _, query: "tagging" in query and next(failures, refusal(403, "AccessDenied"))
+    has(verify(target, status=1)["why"], ["s3:GetObjectTagging"])
+
+
 CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everything_arrives_from_seaweedfs, pages_of_minio_lose_nothing,
          pages_of_seaweedfs_lose_nothing, an_etag_that_is_no_md5_does_no_harm, a_repeated_start_copies_the_difference,
          a_repeated_start_from_minio, changes_made_here_are_no_differences, a_crash_keeps_the_copied_parts, an_overtaken_upload_is_aborted,
          abandoning_leaves_no_upload, an_outage_is_waited_out, full_disks_are_waited_out, gateways_share_the_bandwidth,
          mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
-         mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order)
+         mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order,
+         mock_nothing_is_lost_silently)
 
 if __name__ == "__main__":
     run_cases("migration_copying", {case.__name__: case for case in CASES})

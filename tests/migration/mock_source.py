@@ -125,6 +125,8 @@ class MockSource:
         version = next((one for one in self.versions if one.key == key and query.get("versionId", one.id) == one.id), None)
         if version is None or not version.parts:
             return refusal(404, "NoSuchKey")
+        if "tagging" in query:
+            return document("Tagging", "<TagSet/>")
         if "attributes" in query:
             return document("GetObjectAttributesResponse", f"<ObjectParts><PartsCount>{len(version.parts)}</PartsCount></ObjectParts>")
         answer = version.answer(int(query.get("partNumber", 0)) if self.knows_parts else 0, headers["Range"])
