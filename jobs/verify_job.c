@@ -2,6 +2,7 @@
 
 #include "common/base/checksum.h"
 #include "common/base/hex.h"
+#include "gateway/keys/version_etag.h"
 #include "jobs/batch_job.h"
 #include "jobs/job_bytes.h"
 #include "jobs/job_key.h"
@@ -10,7 +11,7 @@ struct sums {
     uint64_t bytes;
     struct checksum md5, stored; /* kind NONE: there is nothing to compare it with */
     uint8_t etag[MD5_BYTES];
-    bool is_encrypted; /* decryption authenticates the bytes, and the ETag of a migrated object may only look like an MD5 */
+    bool has_md5; /* in its ETag */
 };
 
 static void bytes_take(struct job_act *act, struct slice bytes)
@@ -49,8 +50,7 @@ static void unpacked(struct job_act *act)
     struct sums *sums = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
     const struct meta_checksum *stored = &reply->body.checksum;
-    if (!sums->is_encrypted && reply->row.etag.len == 2 * MD5_BYTES &&
-        hex_decode((const char *)reply->row.etag.data, reply->row.etag.len, sums->etag)) {
+    if (sums->has_md5 && hex_decode((const char *)reply->row.etag.data, reply->row.etag.len, sums->etag)) {
         checksum_init(&sums->md5, CHECKSUM_MD5);
     }
     if (stored->algorithm != CHECKSUM_NONE && stored->algorithm < CHECKSUM_KIND_COUNT && stored->type == 0) {
@@ -59,10 +59,18 @@ static void unpacked(struct job_act *act)
     job_bytes_read(act, bytes_take, all_read);
 }
 
+/* In a bucket with imports, a renamed version still has its source's ETag, but no longer counts as imported. */
+static bool etag_is_md5(const struct meta_object_reply *reply)
+{
+    struct key_wrap wrap;
+    return key_wrap_find(reply->body.user_metadata, &wrap) && version_etag_is_md5(&reply->row, wrap.mode) &&
+           (wrap.mode == SSE_NONE || reply->row.seq < META_IMPORT_PLACE_END);
+}
+
 static void asked(struct job_act *act)
 {
     struct sums *sums = act->state;
-    sums->is_encrypted = meta_is_envelope(act->call.op.object.body.user_metadata);
+    sums->has_md5 = etag_is_md5(&act->call.op.object);
     job_key_unpack(act, unpacked);
 }
 

@@ -27,18 +27,20 @@ static struct enc *row_add(struct rows *rows, enum meta_job_kind kind, uint64_t 
     return &rows->values[rows->count++];
 }
 
-static bool version_read(struct server *server, struct slice text, struct job_entry *entry)
+/* Only a bucket with imports, or with replicas of them, has another store's ids. Its sequence numbers leave room for those. */
+static bool version_read(struct server *server, const struct job_head *head, struct slice text, struct job_entry *entry)
 {
     if (version_id_decode(server->admin.version_cipher, text, &entry->version) == ERRC_OK) {
         return true;
     }
     entry->foreign_id = text;
-    return voter_level(server->voter) >= META_MIGRATION_LEVEL &&
+    return head->below_seq >= META_IMPORT_PLACE_END && voter_level(server->voter) >= META_MIGRATION_LEVEL &&
            version_id_find(server->admin.version_cipher, text, &entry->version) == ERRC_OK;
 }
 
-static unsigned entry_read(struct server *server, json_t *json, uint64_t number, struct job_entry *ret, struct error *e)
+static unsigned entry_read(struct server *server, json_t *json, const struct job_head *head, struct job_entry *ret, struct error *e)
 {
+    const uint64_t number = head->total + 1;
     const char *key, *version = "";
     if (json_unpack(json, "{s:s,s?s!}", "key", &key, "version_id", &version) != 0) {
         return server_fail(e, 400,
@@ -49,7 +51,7 @@ static unsigned entry_read(struct server *server, json_t *json, uint64_t number,
         return identity_fail(e, 400, "key number %llu of the list is empty, longer than 1024 bytes, or invalid",
                              (unsigned long long)number);
     }
-    if (ret->has_version && !version_read(server, slice_str(version), ret)) {
+    if (ret->has_version && !version_read(server, head, slice_str(version), ret)) {
         return identity_fail(e, 400,
                              "key number %llu of the list has an invalid version id: the third column must be empty or a version id of "
                              "this store, not '%.40s'",
@@ -64,7 +66,7 @@ static unsigned pieces_make(struct server *server, uint64_t job, const json_t *k
     uint64_t in_piece = 0;
     for (size_t i = 0; i < json_array_size(keys); i++, in_piece++) {
         struct job_entry entry;
-        unsigned status = entry_read(server, json_array_get(keys, i), ++rows->head.total, &entry, e);
+        unsigned status = entry_read(server, json_array_get(keys, i), &rows->head, &entry, e);
         if (status != 200) {
             return status;
         }
@@ -77,6 +79,7 @@ static unsigned pieces_make(struct server *server, uint64_t job, const json_t *k
             in_piece = 0;
         }
         job_entry_append(piece, &entry);
+        rows->head.total++;
     }
     return 200;
 }

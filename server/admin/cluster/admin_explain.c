@@ -172,6 +172,16 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
     (void)json_object_set_new(json, "data", json_string(object->body.data_kind < 4 ? kinds[object->body.data_kind] : "-"));
 }
 
+/* Another store's id that names no version is a mistake, unless the bucket was migrated. */
+static bool has_stray_id(const struct admin_query *query, const struct meta_object_reply *reply)
+{
+    struct meta_version_ref version;
+    const char *id = admin_param(query, "version-id");
+    return id != NULL && reply->outcome != META_OK &&
+           (reply->bucket.documents & (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))) == 0 &&
+           version_id_decode(query->server->admin.version_cipher, slice_str(id), &version) != ERRC_OK;
+}
+
 static unsigned explain(const struct admin_query *query, const struct meta_cluster_reply *map, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
@@ -194,6 +204,8 @@ static unsigned explain(const struct admin_query *query, const struct meta_clust
     unsigned status = 200;
     if (meta_call_query(&server->context, &call, &ask, e) != ERRC_OK) {
         status = 503;
+    } else if (has_stray_id(query, &call.op.object)) {
+        status = server_fail(e, 400, "the version id is invalid");
     } else if (call.op.object.outcome == META_NOT_ARRIVED || call.op.object.outcome == META_MIGRATING) {
         status = server_fail(e, 409, "the key has not arrived from the migration's source yet: see 'cairn migrate status'");
     } else if (call.op.object.outcome != META_OK) {
