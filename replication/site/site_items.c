@@ -19,7 +19,8 @@
 /* The others name targets and remotes of their own site, or have a site write objects of its own. */
 #define KINDS_MIRRORED                                                                                                                     \
     ((META_DOC_BIT(META_DOC_OPAQUE_ETAGS + 1) - META_DOC_BIT(META_DOC_POLICY)) | META_DOC_BIT(META_DOC_ABAC) |                             \
-     META_DOC_BIT(META_DOC_SNAPSHOT))
+     META_DOC_BIT(META_DOC_SNAPSHOT) | META_DOC_BIT(META_DOC_MIGRATED))
+#define KINDS_OF_MIGRATION (META_DOC_BIT(META_DOC_MIGRATION) | META_DOC_BIT(META_DOC_MIGRATED))
 
 /* ---- lists ---- */
 
@@ -343,10 +344,28 @@ static unsigned limits_take(struct service_context *process, struct slice accoun
 
 /* ---- documents: the kind's byte and the id are the name ---- */
 
+/* A standby cannot continue a migration. It gets a finished record without a finish time, which tells it that objects are missing. */
+static void running_migration_add(struct slice record, struct site_items *ret)
+{
+    const uint8_t name = META_DOC_MIGRATED;
+    struct meta_migration migration;
+    struct enc value = ENC_INIT;
+    if (meta_migration_decode(record, &migration) == ERRC_OK) { /* otherwise the standby refuses the empty value */
+        migration.phase = META_MIGRATION_FINISHED;
+        meta_migration_encode(&value, &migration);
+    }
+    site_items_add(ret, slice_of(&name, 1), enc_slice(&value));
+    enc_free(&value);
+}
+
 static void documents_add(const struct meta_documents_reply *page, struct site_items *ret)
 {
     struct enc name = ENC_INIT;
     for (uint32_t i = 0; i < page->count; i++) {
+        if (page->documents[i].kind == META_DOC_MIGRATION) {
+            running_migration_add(page->documents[i].value, ret);
+            continue;
+        }
         enc_reset(&name);
         enc_u8(&name, page->documents[i].kind);
         enc_raw(&name, page->documents[i].name.data, page->documents[i].name.len);
@@ -357,8 +376,9 @@ static void documents_add(const struct meta_documents_reply *page, struct site_i
 
 static unsigned documents_read(struct service_context *process, const struct site_place *place, struct site_items *ret, struct error *e)
 {
-    for (uint32_t left = KINDS_MIRRORED; left != 0;) {
-        const uint32_t kind = left & -left;
+    for (uint32_t left = KINDS_MIRRORED | KINDS_OF_MIGRATION; left != 0;) {
+        const uint32_t lowest = left & -left;
+        const uint32_t kind = (lowest & KINDS_OF_MIGRATION) != 0 ? KINDS_OF_MIGRATION : lowest; /* one may turn into the other */
         META_PAGES(pages, .type = META_QRY_DOCUMENTS, .bucket = place->bucket_id == 0 ? place->bucket : SLICE_EMPTY,
                    .bucket_id = place->bucket_id, .from = kind);
         const struct meta_documents_reply *page = &pages.call.op.documents;
@@ -376,6 +396,15 @@ static unsigned documents_read(struct service_context *process, const struct sit
     return 200;
 }
 
+static unsigned migration_level_check(struct service_context *process, struct slice bucket, struct error *e)
+{
+    unsigned level = 0;
+    if (meta_level_read(process, &level, e) != ERRC_OK) {
+        return 503;
+    }
+    return level >= META_MIGRATION_LEVEL ? 200 : refuse(e, "the migrated bucket", bucket, "needs level 11 at the standby: upgrade it");
+}
+
 static unsigned document_take(struct service_context *process, struct slice bucket, struct slice name, const struct slice *value,
                               struct error *e)
 {
@@ -383,7 +412,11 @@ static unsigned document_take(struct service_context *process, struct slice buck
     if (name.data[0] >= META_DOC_COUNT || (KINDS_MIRRORED & META_DOC_BIT(name.data[0])) == 0 || name.len > 1 + META_DOCUMENT_NAME_MAX) {
         return refuse(e, "a configuration of the bucket", bucket, "is of a kind that the standby does not support: upgrade the standby");
     }
-    unsigned status = http_status_of(meta_call_bucket(process, &call, bucket, e));
+    unsigned status = name.data[0] == META_DOC_MIGRATED ? migration_level_check(process, bucket, e) : 200;
+    if (status != 200) {
+        return status;
+    }
+    status = http_status_of(meta_call_bucket(process, &call, bucket, e));
     if (status == 200 && call.op.buckets.count == 0) {
         status = refuse(e, "the bucket", bucket, "does not exist");
     } else if (status == 200) {

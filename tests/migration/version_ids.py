@@ -43,6 +43,10 @@ def ids_of(s3, **listing):
     return [row["VersionId"] for row in version_rows(s3, **listing)]
 
 
+def states(store):
+    return [row["state"] for row in store.verb("migrate", "status")["migrations"]]
+
+
 def paused(world):
     """The source's key has three versions and then a delete marker. Their ids are returned oldest first."""
     source, target = Minio(world), Target(world)
@@ -92,6 +96,9 @@ def requests_use_them(world):
     versioned(s3, "ordinary")
     equal(code_of(lambda: s3.list_object_versions(Bucket="ordinary", KeyMarker="key", VersionIdMarker=UNKNOWN)), "InvalidArgument",
           "a foreign marker in an ordinary bucket")
+    has(target.text("explain", "ordinary", "key", "--version-id", UNKNOWN, status=1), ["version id is invalid"], "explain there")
+    listed = list_write(world, f"ordinary,key,{UNKNOWN}\n")
+    has(target.text("batch", "delete", "--from", listed, status=1), ["invalid version id"], "a job's list there")
 
 
 def long_ids_need_a_migration(world):
@@ -204,6 +211,19 @@ def copies_keep_them(world):
         true(store.verb("fsck")["clean"], "fsck")
     for prefix in ("sizes", "revived", "parts/", "encrypted/"):
         assert_same_bucket(source.s3, partner.s3, prefix=prefix)
+    standby.verb("site", "promote")
+    equal(states(standby), ["finished"], "the migration after a promotion")
+
+
+def a_promotion_must_be_forced(world):
+    target, standby = paused(world)[1], Store(world, "standby")
+    sites.join(target, standby)
+    sites.reached(target)
+    equal(states(standby), ["incomplete"], "the migration at the standby")
+    sites.refused(standby, ["bucket was still migrating", "--force"], "site", "promote")
+    standby.verb("site", "promote", "--force")
+    equal(states(standby), ["abandoned"], "the migration afterwards")
+    true(standby.verb("fsck")["clean"], "fsck")
 
 
 def salvage_restores_them(world):
@@ -233,7 +253,7 @@ def salvage_restores_them(world):
 
 
 CASES = (requests_use_them, long_ids_need_a_migration, policies_see_them, events_and_jobs_show_them, copies_keep_them,
-         salvage_restores_them)
+         a_promotion_must_be_forced, salvage_restores_them)
 
 if __name__ == "__main__":
     run_cases("migration_ids", {case.__name__: case for case in CASES})

@@ -153,10 +153,18 @@ enum errc apply_document_expect(struct apply *a, uint64_t bucket, const struct m
     return rc;
 }
 
+/* A standby site keeps the record of the primary's migration as a finished one, which does not act. */
+static bool is_ended_migration(const struct meta_document *document)
+{
+    struct meta_migration migration;
+    return document->kind == META_DOC_MIGRATED && document->name.len == 0 &&
+           meta_migration_decode(document->value, &migration) == ERRC_OK && migration.phase == META_MIGRATION_FINISHED;
+}
+
 enum errc apply_document_put(struct apply *a, const struct meta_document_put *cmd)
 {
     struct key key;
-    if (!apply_document_valid(&cmd->document)) {
+    if (!apply_document_valid(&cmd->document) && !is_ended_migration(&cmd->document)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }

@@ -32,8 +32,11 @@ static void import_check(struct apply *a, const struct stack *stack, const struc
 }
 
 /* The source has overwritten its null version. An older one comes from a copier that was overtaken. */
-static bool null_is_newer(const struct meta_row *row, const struct meta_row *there)
+static bool null_is_newer(const struct apply *a, const struct meta_row *row, const struct meta_row *there)
 {
+    if (a->cause == META_CAUSE_SALVAGE && apply_row_is_later(a, there, row)) { /* it would become a second null version, below that one */
+        return false;
+    }
     if (row->mtime_ms != there->mtime_ms) {
         return row->mtime_ms > there->mtime_ms;
     }
@@ -50,7 +53,7 @@ static enum errc winner_decide(struct apply *a, const struct stack *stack, const
     if (rc == ERRC_OK) {
         rc = stack_find(a, stack, &version, &found, &there);
     }
-    if (found && there.is_imported && !(row->null_version && null_is_newer(row, &there))) {
+    if (found && there.is_imported && !(row->null_version && null_is_newer(a, row, &there))) {
         apply_outcome(a, META_EXISTS);
     } else if (trace != 0 || (found && !there.is_imported)) {
         apply_outcome(a, META_SUPERSEDED);

@@ -37,6 +37,8 @@ static unsigned phase_needed(const struct apply *a)
     case META_CMD_REPLICATION_PUT: /* other stores order versions by their arrival, which is arbitrary for imports */
         return a->command->replication_put.what == META_REPLICATION_RULES && a->command->replication_put.count > 0 ? META_MIGRATION_FINISHED
                                                                                                                    : 0;
+    case META_CMD_DOCUMENT_PUT:
+        return a->command->document_put.document.kind == META_DOC_MIGRATED ? META_MIGRATION_FINISHED : 0;
     case META_CMD_JOB_PUT:
     case META_CMD_VERSION_EXPIRE:
         return META_MIGRATION_FINISHED;

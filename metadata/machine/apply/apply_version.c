@@ -421,9 +421,9 @@ enum errc stack_place(struct apply *a, struct stack *stack, struct meta_row *row
 {
     enum errc rc;
     /* Imports come in any order, and each needs its place. A standby may get a key's newer versions before any import. */
-    const bool expects_imports = row->is_imported || (apply_is_mirrors(a) && machine_level(a->m) >= META_MIGRATION_LEVEL);
+    const bool expects_imports = row->is_imported || (a->bucket->bucket.documents & META_DOC_BIT(META_DOC_MIGRATED)) != 0;
     if (expects_imports && a->bucket->counts.next_seq < SEQ_ABOVE_IMPORTS) {
-        a->bucket->counts.next_seq = SEQ_ABOVE_IMPORTS;
+        a->bucket->counts.next_seq += SEQ_ABOVE_IMPORTS; /* added, so that a rebuilt bucket does not repeat its lost numbers */
     }
     if (stack->exists && apply_row_is_later(a, &stack->current.row, row)) {
         rc = stack_insert(a, stack, row);

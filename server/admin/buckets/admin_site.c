@@ -6,6 +6,7 @@
 #include "replication/site/site_link.h"
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
+#include "server/admin/migration/migration_view.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -129,9 +130,14 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     if (state.role != META_SITE_STAND_BY) {
         return server_fail(e, 409, "this site is not a standby: use --admin and the keys of the site that should take over");
     }
-    if (report.cursor_ms == 0 && !json_is_true(json_object_get(query->body, "force"))) {
+    const bool is_forced = json_is_true(json_object_get(query->body, "force"));
+    if (report.cursor_ms == 0 && !is_forced) {
         return server_fail(e, 409,
                            "the first copy has not finished, so any data may be missing here. Use --force to promote this site anyway");
+    }
+    status = is_forced ? 200 : migrations_promotion_check(server, report.cursor_ms, e);
+    if (status != 200) {
+        return status;
     }
     state.role = META_SITE_PROMOTED;
     state.since_ms = env_wall_ms(server->env);
@@ -139,6 +145,7 @@ unsigned admin_site_promote(const struct admin_query *query, json_t **ret_json, 
     if (status == 200) {
         LOG_WARN(log_event("site_promoted"),
                  log_text("note", "this site now accepts writes from clients, and no longer from the former primary site"));
+        status = migrations_promotion_end(server, report.cursor_ms, e);
     }
     return status == 200 ? admin_site(query, ret_json, e) : status;
 }

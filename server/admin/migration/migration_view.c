@@ -11,10 +11,14 @@
 #define PAGE_ROWS    50
 #define TROUBLED_MAX 20
 
-static unsigned job_read(struct server *server, uint64_t number, struct admin_job_view **ret_job, struct error *e)
+/* After a rebuild of the metadata, or at a standby site, the number may belong to an unrelated job. */
+static unsigned job_read(const struct migration_view *view, enum job_kind_number kind, uint64_t number, struct admin_job_view **ret_job,
+                         struct error *e)
 {
-    const unsigned status = admin_job_get(server, number, ret_job, e);
-    if (status != 404) {
+    const unsigned status = admin_job_get(view->server, number, ret_job, e);
+    const bool is_unrelated =
+        status == 200 && ((*ret_job)->job.head.kind != kind || (*ret_job)->job.head.source.bucket_id != view->bucket.id);
+    if (status != 404 && !is_unrelated) {
         return status;
     }
     admin_job_end(*ret_job);
@@ -26,6 +30,11 @@ static unsigned job_read(struct server *server, uint64_t number, struct admin_jo
 static const struct job_head *head_of(const struct admin_job_view *job)
 {
     return job != NULL ? &job->job.head : NULL;
+}
+
+static bool runs_at_primary(const struct meta_migration *record)
+{
+    return record->phase == META_MIGRATION_FINISHED && record->finished_ms == 0;
 }
 
 unsigned migration_view_read(struct server *server, struct slice bucket, struct migration_view *view, struct error *e)
@@ -50,12 +59,18 @@ unsigned migration_view_read(struct server *server, struct slice bucket, struct 
         migration_notes_decode(view->record.detail, &view->notes) != ERRC_OK) {
         return identity_fail(e, 500, "the migration record of the bucket %.*s cannot be read", S3_SHOWN(bucket));
     }
-    unsigned status = job_read(server, view->notes.copy_job, &view->copy, e);
+    unsigned status = job_read(view, JOB_MIGRATE, view->notes.copy_job, &view->copy, e);
     if (status == 200) {
-        status = job_read(server, view->notes.verify_job, &view->verify, e);
+        status = job_read(view, JOB_MIGRATE_VERIFY, view->notes.verify_job, &view->verify, e);
+    }
+    if (status == 200 && view->copy == NULL) { /* numbers start again after a rebuild, so this one could hide a later comparison */
+        view->notes.copy_job = 0;
     }
     view->state =
         migration_state_of(view->record.phase, &view->notes, head_of(view->copy), head_of(view->verify), env_wall_ms(server->env));
+    if (runs_at_primary(&view->record)) {
+        view->state = MIGRATION_INCOMPLETE;
+    }
     return status;
 }
 
@@ -118,7 +133,9 @@ static json_t *view_json(const struct migration_view *view)
     const bool is_verify_newer = view->verify != NULL && view->notes.verify_job > view->notes.copy_job;
     json_t *copy = view->copy != NULL ? admin_job_json(view->server, &view->copy->job) : NULL;
     json_t *verify = is_verify_newer ? admin_job_json(view->server, &view->verify->job) : NULL;
-    json_t *trouble = trouble_json(view->state, is_verify_newer && view->state >= MIGRATION_COPIED ? verify : copy);
+    json_t *trouble = runs_at_primary(&view->record)
+                          ? json_string("the primary site has not finished it, so objects may be missing here")
+                          : trouble_json(view->state, is_verify_newer && view->state >= MIGRATION_COPIED ? verify : copy);
     return json_pack("{s:o,s:o,s:s,s:o?,s:o,s:o,s:o?,s:o?,s:o?}", "bucket", json_safe_text(view->bucket.name), "remote",
                      json_safe_text(view->record.remote), "state", migration_state_word(view->state), "trouble", trouble, "started",
                      identity_time_json(view->record.started_ms), "ended", identity_time_json(view->record.finished_ms), "without",
@@ -149,6 +166,7 @@ struct walk {
     unsigned (*visit)(struct walk *walk, struct migration_view *view, struct error *e);
     json_t *json;
     const char *remedy;
+    uint64_t cursor_ms; /* of a standby site */
 };
 
 static unsigned bucket_visit(struct walk *walk, const struct meta_bucket *bucket, struct error *e)
@@ -249,4 +267,54 @@ static unsigned verification_forget(struct walk *walk, struct migration_view *vi
 unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e)
 {
     return walk_run(&(struct walk){ server, remote, .visit = verification_forget }, e);
+}
+
+/* ---- the promotion of a standby site ---- */
+
+static bool is_mirrored(const struct walk *walk, const struct migration_view *view)
+{
+    return view->record.finished_ms != 0 && view->record.finished_ms < walk->cursor_ms;
+}
+
+static unsigned unmirrored_refuse(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    if (is_mirrored(walk, view)) {
+        return 200;
+    }
+    return identity_fail(e, 409,
+                         "the bucket %.*s was still migrating, so objects of any age may be missing here: see 'cairn migrate status'. "
+                         "Use --force to promote anyway",
+                         S3_SHOWN(view->bucket.name));
+}
+
+unsigned migrations_promotion_check(struct server *server, uint64_t cursor_ms, struct error *e)
+{
+    return walk_run(&(struct walk){ server, .includes_ended = true, .visit = unmirrored_refuse, .cursor_ms = cursor_ms }, e);
+}
+
+static unsigned unmirrored_abandon(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    struct enc notes = ENC_INIT, record = ENC_INIT;
+    if (is_mirrored(walk, view)) {
+        return 200;
+    }
+    view->notes.is_abandoned = true;
+    migration_notes_encode(&notes, &view->notes);
+    struct meta_migration ended = view->record;
+    ended.detail = enc_slice(&notes);
+    ended.finished_ms = env_wall_ms(walk->server->env);
+    meta_migration_encode(&record, &ended);
+    const struct meta_command command = {
+        .type = META_CMD_DOCUMENT_PUT,
+        .document_put = { .bucket_id = view->bucket.id, .document = { META_DOC_MIGRATED, SLICE_EMPTY, enc_slice(&record) } },
+    };
+    const enum errc rc = meta_call_require(&walk->server->context, &command, "the end of the migration", e);
+    enc_free(&notes);
+    enc_free(&record);
+    return http_status_of(rc);
+}
+
+unsigned migrations_promotion_end(struct server *server, uint64_t cursor_ms, struct error *e)
+{
+    return walk_run(&(struct walk){ server, .includes_ended = true, .visit = unmirrored_abandon, .cursor_ms = cursor_ms }, e);
 }

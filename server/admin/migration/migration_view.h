@@ -36,5 +36,9 @@ MUST_CHECK enum errc migrations_status_add(struct server *server, json_t *status
 unsigned migrations_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e);
 /* Before a remote gets another address: comparisons with the old one no longer count. */
 unsigned migrations_verifications_forget(struct server *server, struct slice remote, struct error *e);
+/* At a standby site: 409 if a migration had not finished before its cursor. */
+unsigned migrations_promotion_check(struct server *server, uint64_t cursor_ms, struct error *e);
+/* Records those migrations as abandoned, once the site is promoted. */
+unsigned migrations_promotion_end(struct server *server, uint64_t cursor_ms, struct error *e);
 
 #endif

@@ -419,6 +419,16 @@ static void replica_send(struct world *w, const struct version *version)
     assert_true(outcome == META_OK || outcome == META_EXISTS);
 }
 
+static void mirrored_record_put(struct world *w)
+{
+    struct enc record = ENC_INIT;
+    meta_migration_encode(
+        &record, &(struct meta_migration){ .phase = META_MIGRATION_FINISHED, .remote = slice_str("old"), .source_bucket = slice_str("b") });
+    const struct meta_document_put put = { .bucket_id = w->bucket, .document = { .kind = META_DOC_MIGRATED, .value = enc_slice(&record) } };
+    assert_int_equal(outcome_of(w, (struct meta_command){ .type = META_CMD_DOCUMENT_PUT, .document_put = put }), META_OK);
+    enc_free(&record);
+}
+
 static void a_standby_keeps_the_order_of_imports(void **state)
 {
     (void)state;
@@ -427,6 +437,7 @@ static void a_standby_keeps_the_order_of_imports(void **state)
         struct history *model = &w.model[0];
         world_open(&w, META_VERSIONING_ENABLED, META_MIGRATION_LIVE);
         w.bucket = fixture_bucket(&w.f, "destination", META_VERSIONING_ENABLED);
+        mirrored_record_put(&w);
         const struct meta_setting_put site = { slice_str(META_SETTING_SITE), slice_of((const uint8_t[]){ 1, META_SITE_STAND_BY }, 2) };
         assert_int_equal(outcome_of(&w, (struct meta_command){ .type = META_CMD_SETTING_PUT, .setting_put = site }), META_OK);
         w.seed = seed;
