@@ -434,6 +434,16 @@ const struct setting_kind setting_kinds[] = {
     { .name = NULL },
 };
 
+/* No S3 request finds these keys, so a comparison cannot warn about them. */
+static void unlisted_keys_note(struct carried_settings *settings)
+{
+    static const struct setting_kind listing = { .name = "listing" };
+    struct carry carry = { .kind = &listing, .out = settings };
+    problem_add(&carry, false,
+                "MinIO does not list a key 'a/b' while an object 'a' exists, so such keys would stay behind unreported. "
+                "Check for them before you finish: docs/start/minio-unlisted-keys.md");
+}
+
 enum errc carried_settings_make(const json_t *found, const struct carry_scope *scope, struct carried_settings *ret, struct error *e)
 {
     *ret = (struct carried_settings){ .names = json_array(), .problems = json_array() };
@@ -455,6 +465,9 @@ enum errc carried_settings_make(const json_t *found, const struct carry_scope *s
         if (carry.is_carried) {
             (void)json_array_append_new(ret->names, json_string(kind->name));
         }
+    }
+    if (json_is_true(json_object_get(found, "is_minio"))) {
+        unlisted_keys_note(ret);
     }
     return ERRC_OK;
 }

@@ -158,6 +158,7 @@ def minios_own_forms(world):
     hook_add(target)
     plan = target.verb("migrate", "plan", "old")["buckets"][0]
     equal([problem["setting"] for problem in plan["problems"] if problem["blocks"]], ["versioning"], f"the problems of {plan}")
+    equal(plan["problems"][-1]["setting"], "listing", "the note about keys that MinIO does not list")
     equal(plan["settings"], ["versioning", "policy", "lifecycle", "events"], "what is carried over")
     equal(states(target, "start", "old", "--without", "versioning", "--wait"), {"photos": "copied"}, "start")
     equal(target.verb("target", "list")["targets"][0]["buckets"], ["photos"], "buckets with events")

@@ -28,6 +28,7 @@ from waiting import PATIENCE_SECONDS, until
 
 PAGE = os.path.join(ROOT, "docs", "start", "from-minio.md")
 SAME_DISKS_PAGE = os.path.join(ROOT, "docs", "start", "minio-same-disks.md")
+UNLISTED_KEYS_PAGE = os.path.join(ROOT, "docs", "start", "minio-unlisted-keys.md")
 TYPED_S = 300
 API = "/minio/admin/v3/"
 SEALED = ("add-user", "add-service-account", "update-service-account", "idp/builtin/policy/attach", "idp/builtin/policy/detach")
@@ -406,7 +407,15 @@ def the_afternoon(world):
 
 def on_the_same_disks(world):
     main = blocks_of(PAGE, 5)
-    guide_follow(world, [*main[:2], *blocks_of(SAME_DISKS_PAGE, 2), "cairn remote remove old; systemctl stop minio", main[4]])
+    check = blocks_of(UNLISTED_KEYS_PAGE, 1)[0].replace("/mnt/disk{1..4}/minio", f"{world.base}/old")
+    hidden_key = f"""
+        mc mb old/nested
+        for key in a/b a a-c ab/c; do echo data | mc pipe old/nested/$key; done
+        if all_keys_are_listed nested > unlisted || all_keys_are_listed absent; then exit 1; fi
+        test "$(cat unlisted)" = {world.base}/old/nested/a/b/
+        mc rb --force old/nested"""
+    guide_follow(world, [*main[:2], check, hidden_key, *blocks_of(SAME_DISKS_PAGE, 2), "cairn remote remove old; systemctl stop minio",
+                         main[4]])
     equal(os.listdir(os.path.join(world.base, "old")), [".minio.sys"], "what MinIO still has")
 
 
