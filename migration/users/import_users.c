@@ -105,7 +105,7 @@ static void holder_report(struct import_step *step, const char *name)
     }
 }
 
-static enum errc root_holder_plan(struct import_step *step, const char *parent, const char *name, struct error *e)
+static enum errc root_holder_plan(struct import_step *step, const char *parent, const char *holder, struct error *e)
 {
     const struct slice account = step->options->account;
     if (strcmp(parent, step->options->source_root) != 0) {
@@ -113,13 +113,13 @@ static enum errc root_holder_plan(struct import_step *step, const char *parent, 
                          parent);
     }
     step->record = (struct identity){ .kind = IDENTITY_USER,
-                                      .name = import_step_keep(step, slice_str(name)),
+                                      .name = import_step_keep(step, slice_str(holder)),
                                       .account = account,
                                       .attached_count = 1,
                                       .attached = { slice_str(ROOT_KEY_POLICY) } };
     const struct identity *existing = namesake_find(step);
     if (existing != NULL && !existing_adopt(step, existing)) {
-        return error_set(e, ERRC_CONFLICT, "the user '%s' is disabled here, or has other rights than " ROOT_KEY_POLICY, name);
+        return error_set(e, ERRC_CONFLICT, "the user '%s' is disabled here, or has other rights than " ROOT_KEY_POLICY, holder);
     }
     return ERRC_OK;
 }
