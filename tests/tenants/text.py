@@ -92,7 +92,7 @@ def other_commands():
     lists = "metadata disk bucket class lifecycle transform target remote journal user key policy group role account idp quota rate node"
     return [
         *([name, "list"] for name in lists.split()),
-        *([name, "status"] for name in ("repair", "scrub", "rebalance", "replication", "site", "kms", "ca", "master-key")),
+        *([name, "status"] for name in ("repair", "scrub", "rebalance", "replication", "site", "kms", "ca", "master-key", "migrate")),
         *([name, "show", KEY] for name in ("bucket", "user", "key", "policy", "role", "account", "idp")),
         ["status"], ["top", "--once", "--interval", "1s"], ["durability"], ["fsck"], ["usage"], ["session", "list-revoked"],
         ["support", "bundle"], ["token", "create", "--role", "gateway"], ["explain", "lake", "absent" + KEY],
