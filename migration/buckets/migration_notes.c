@@ -4,12 +4,14 @@
 
 #define NOTES_VERSION 1
 
+enum { NOTES_ABANDONED = 1, NOTES_DOUBTS_CONTENTS = 2 };
+
 void migration_notes_encode(struct enc *enc, const struct migration_notes *in)
 {
     enc_u8(enc, NOTES_VERSION);
     enc_uint(enc, in->copy_job);
     enc_uint(enc, in->verify_job);
-    enc_u8(enc, in->is_abandoned);
+    enc_u8(enc, (uint8_t)((in->is_abandoned ? NOTES_ABANDONED : 0) | (in->doubts_contents ? NOTES_DOUBTS_CONTENTS : 0)));
     enc_bytes(enc, in->held_rules);
     enc_bytes(enc, in->left_out);
 }
@@ -22,7 +24,9 @@ enum errc migration_notes_decode(struct slice bytes, struct migration_notes *ret
     }
     ret->copy_job = dec_uint(&dec);
     ret->verify_job = dec_uint(&dec);
-    ret->is_abandoned = dec_u8(&dec) != 0;
+    const unsigned flags = dec_u8(&dec);
+    ret->is_abandoned = (flags & NOTES_ABANDONED) != 0;
+    ret->doubts_contents = (flags & NOTES_DOUBTS_CONTENTS) != 0;
     ret->held_rules = dec_bytes(&dec);
     ret->left_out = dec_bytes(&dec);
     return dec_done(&dec) ? ERRC_OK : ERRC_CORRUPT;

@@ -158,7 +158,8 @@ static enum errc subresource_try(struct source *source, const struct source_requ
         s3_call_param(&call, name, SLICE_EMPTY);
     }
     version_param(&call, request);
-    return source_call(source, &call, NULL);
+    const enum errc rc = source_call(source, &call, NULL);
+    return call.status == 500 ? ERRC_UNAVAILABLE : rc; /* unlike a 400, it does not show that the request was authorized */
 }
 
 enum source_right source_right_try(struct source *source, const struct source_request *request, const char *subresource)

@@ -445,6 +445,44 @@ def mock_only_bytes_show_other_contents(world):
     assert_report(target, verify(target, "--bytes", status=1), [("large", "differs", "contents"), ("small", "differs", "contents")])
 
 
+def mock_other_contents_are_not_forgotten(world):
+    version = Version("key", [b"contents"])
+    source = MockSource(world, [version])
+    target = target_of(world, source)
+    copy(target)
+    version.spoil = flipped
+    verify(target, "--bytes", status=1)
+    source.intercept = lambda _key, _query: refusal(503, "SlowDown")
+    verify(target, "--no-wait")
+    target.verb("migrate", "start", "old", "bucket")  # This cancels the waiting comparison.
+    source.intercept = lambda _key, _query: None
+    copy(target)
+    assert_report(target, verify(target, status=1), [("key", "differs", "contents")])
+    target.text("migrate", "finish", "old", status=1)
+    version.spoil = None
+    verify(target)
+    version.spoil = flipped
+    verify(target)  # After a clean comparison, the contents are no longer read.
+
+
+def mock_a_failed_probe_grants_no_right(world):
+    source = MockSource(world, [Version("first", [b"one"]), Version("second", [b"two"])])
+    target = target_of(world, source)
+    copy(target)
+    failures = iter([refusal(500, "InternalError")])
+    source.intercept = lambda _, query: "tagging" in query and next(failures, refusal(403, "AccessDenied"))
+    has(verify(target, status=1)["why"], ["s3:GetObjectTagging"])
+
+
+def mock_keys_and_errors_are_escaped(world):
+    hostile = "\x1b[2J\x9b\u202e\nFORGED"
+    target = target_of(world, MockSource(world, [Version(hostile, [b"one"], spoil=lambda _: refusal(403, hostile))]))
+    for words in (["start", "old", "--wait"], ["verify", "old"], ["status", "--wait"]):
+        text = target.text("migrate", *words, status=1)
+        has(text, "FORGED")
+        equal(re.findall("[\x1b\x9b\u202e]|^FORGED", text, re.M), [], f"unescaped text of {words}")
+
+
 def mock_aws_keeps_its_order_within_a_second(world):
     ids = [base64.b64encode(os.urandom(24), b"._").decode() for _ in range(1100)]
     versions = [Version("a key+", [] if number % 50 else [name.encode(), b"!"], name) for number, name in enumerate(ids)]
@@ -502,7 +540,8 @@ CASES = (everything_arrives_from_cairn, everything_arrives_from_minio, everythin
          abandoning_leaves_no_upload, an_outage_is_waited_out, full_disks_are_waited_out, gateways_share_the_bandwidth,
          mock_bad_objects_are_reported, mock_only_bytes_show_other_contents, mock_aws_keeps_its_order_within_a_second,
          mock_a_bad_listing_verifies_nothing, locks_that_cannot_be_read_stop_the_copy, small_pages_of_seaweedfs_are_in_order,
-         mock_nothing_is_lost_silently)
+         mock_nothing_is_lost_silently, mock_other_contents_are_not_forgotten, mock_a_failed_probe_grants_no_right,
+         mock_keys_and_errors_are_escaped)
 
 if __name__ == "__main__":
     run_cases("migration_copying", {case.__name__: case for case in CASES})

@@ -82,15 +82,14 @@ static bool compares_bytes(const struct admin_job_view *verify)
 }
 
 /* A quicker comparison must not hide what one of the contents has found. */
-static bool contents_are_in_doubt(const struct admin_job_view *verify)
+static bool contents_are_in_doubt(const struct migration_view *view)
 {
-    return compares_bytes(verify) && verify->job.head.state != JOB_CANCELED && !migration_job_is_clean(&verify->job.head);
+    return view->notes.doubts_contents || (compares_bytes(view->verify) && view->verify->job.head.ended_ms == 0);
 }
 
 static unsigned verify_begin(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
-    struct migration_order order = { .kind = JOB_MIGRATE_VERIFY,
-                                     .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view->verify) };
+    struct migration_order order = { .kind = JOB_MIGRATE_VERIFY, .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view) };
     if (view->record.phase != META_MIGRATION_LIVE || view->state == MIGRATION_COPYING) {
         return state_refuse(view, e);
     }

@@ -3,6 +3,7 @@
 #include "common/messages/metadata_targets.h"
 #include "gateway/s3/s3_name.h"
 #include "identity/store/users_change.h"
+#include "migration/copy/migration_job.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -30,6 +31,17 @@ static unsigned job_read(const struct migration_view *view, enum job_kind_number
 static const struct job_head *head_of(const struct admin_job_view *job)
 {
     return job != NULL ? &job->job.head : NULL;
+}
+
+/* The notes are stored whenever they stop naming this job, so its result outlives it. */
+static void contents_judge(struct migration_notes *notes, const struct job_head *verify)
+{
+    if (verify == NULL || verify->ended_ms == 0 || (verify->number & MIGRATION_VERIFY_BYTES) == 0) {
+        return;
+    }
+    if (verify->state != JOB_CANCELED || verify->counts.results[ROW_DIFFERS] > 0) {
+        notes->doubts_contents = !migration_job_is_clean(verify);
+    }
 }
 
 static bool runs_at_primary(const struct meta_migration *record)
@@ -66,6 +78,7 @@ unsigned migration_view_read(struct server *server, struct slice bucket, struct 
     if (status == 200 && view->copy == NULL) { /* numbers start again after a rebuild, so this one could hide a later comparison */
         view->notes.copy_job = 0;
     }
+    contents_judge(&view->notes, head_of(view->verify));
     view->state =
         migration_state_of(view->record.phase, &view->notes, head_of(view->copy), head_of(view->verify), env_wall_ms(server->env));
     if (runs_at_primary(&view->record)) {
