@@ -2,7 +2,7 @@
  * copy_lane - what one thread needs to copy or verify keys of a migrating bucket, and its rules for trying again.
  *
  * A function that takes a lane leaves its failure in lane->error. To the results of migration/source/source.h it adds:
- *   TIMEOUT   this cluster cannot do it now: too few voters or disks, or a key service is away
+ *   TIMEOUT   this cluster cannot do it now: too few voters or disks, or a key service is offline
  *   NO_SPACE  the disks are full
  *   LIMIT     a quota is used up
  *   INVALID   this cluster refuses it

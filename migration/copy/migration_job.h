@@ -11,16 +11,6 @@
 
 extern const struct job_kind migration_job, migration_verify_job;
 
-/* The head for job_submit_begin(), of JOB_MIGRATE or JOB_MIGRATE_VERIFY. It borrows the names. The caller may add `report`. */
-static inline struct job_head migration_job_head(enum job_kind_number kind, const struct meta_bucket *bucket, struct slice remote,
-                                                 bool compares_bytes)
-{
-    return (struct job_head){ .kind = (uint8_t)kind,
-                              .source = { .bucket_id = bucket->id, .bucket = bucket->name },
-                              .text = remote,
-                              .number = compares_bytes ? MIGRATION_VERIFY_BYTES : 0 };
-}
-
 /* The job has gone through the whole bucket, and no version has failed or differs. */
 static inline bool migration_job_is_clean(const struct job_head *head)
 {

@@ -99,7 +99,9 @@ static enum errc piece_store(struct version_copy *copy, struct piece_copy *piece
     if (rc != ERRC_OK) {
         return rc;
     }
-    row.etag = row.etag.len > 0 ? row.etag : slice_str(etag);
+    if (row.etag.len == 0) {
+        row.etag = slice_str(etag);
+    }
     struct meta_command command = put_make(copy, piece, row);
     return put_commit(copy, piece, &command);
 }

@@ -188,7 +188,6 @@ enum errc source_answer_buckets(struct slice xml, struct arena *arena, struct so
     for (const struct s3_xml_node *node = s3_xml_child(list, "Bucket"); node != NULL; node = s3_xml_again(node)) {
         struct source_bucket *bucket = &(*ret)[(*ret_count)++];
         bucket->name = s3_xml_child_text(node, "Name");
-        (void)s3_time_parse_iso(s3_xml_child_text(node, "CreationDate"), &bucket->created_ms); /* it may stay unknown */
         if (!source_answer_keep(arena, &bucket->name)) {
             return too_large(e);
         }

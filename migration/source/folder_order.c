@@ -175,7 +175,9 @@ static enum errc etag_correct(struct source *source, struct slice bucket, struct
                                             .key = entry->key,
                                             .version_id = entry->is_latest ? SLICE_EMPTY : entry->version_id };
     const enum errc rc = source_head(source, &request, arena, &object, &cause);
-    entry->etag = rc == ERRC_OK ? object.etag : entry->etag;
+    if (rc == ERRC_OK) {
+        entry->etag = object.etag;
+    }
     return rc == ERRC_UNAVAILABLE || rc == ERRC_CANCELED ? error_set(e, rc, "%s", cause.text) : ERRC_OK;
 }
 

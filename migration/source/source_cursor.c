@@ -78,7 +78,9 @@ static enum errc history_collect(struct source_cursor *cursor, struct source *so
         if (cursor->at == 0 && entry.is_latest && page_restarts_key(&cursor->page, entries)) {
             enc_reset(entries);
         }
-        key = entries->len == 0 ? arena_copy(arena, entry.key) : key;
+        if (entries->len == 0) {
+            key = arena_copy(arena, entry.key);
+        }
         entry.key = key;
         if (key.data == NULL || entries->len > SOURCE_HISTORY_ARENA_BYTES || !source_answer_keep_version(arena, &entry)) {
             return too_many(e);

@@ -14,7 +14,6 @@
 
 struct source_bucket {
     struct slice name;
-    uint64_t created_ms;
 };
 
 struct source_entry {

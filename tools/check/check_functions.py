@@ -16,7 +16,7 @@ SEAM = ("open openat creat close read write pread pwrite preadv pwritev fsync fd
         "pthread_create pthread_mutex_lock pthread_cond_wait socket connect accept send recv").split()
 HEAP = "malloc calloc realloc free strdup strndup".split()
 HEAP_FREE = ("common/base/mem.c", "tests/", "remote/", "tools/", "server/", "main.c",
-             "identity/", "kms/", "migration/", "replication/", "secrets/", "service/", "common/io/kv_rocksdb.c",
+             "identity/", "kms/", "replication/", "secrets/", "service/", "common/io/kv_rocksdb.c",
              "metadata/voter/raft_core.c", "common/http/")
 # memcmp and strcmp stop at the first difference: not where secrets are compared.
 SECRET = ("memcmp", "strcmp", "strncmp")

@@ -375,7 +375,9 @@ unsigned admin_batch_begin(const struct admin_query *query, json_t **ret_json, s
         status = bucket_clone_make(b.server, b.source.id, b.head.target.bucket, is_snapshot, &b.head.target.bucket_id, e);
     }
     admin_job_author_set(query, &b.head);
-    status = status == 200 ? admin_job_submit(b.server, &b.head, &number, e) : status;
+    if (status == 200) {
+        status = admin_job_submit(b.server, &b.head, &number, e);
+    }
     enc_free(&b.text);
     if (status != 200) {
         return status;

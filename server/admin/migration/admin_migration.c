@@ -89,7 +89,8 @@ static bool contents_are_in_doubt(const struct migration_view *view)
 
 static unsigned verify_begin(const struct admin_query *query, struct migration_view *view, struct error *e)
 {
-    struct migration_order order = { .kind = JOB_MIGRATE_VERIFY, .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view) };
+    struct migration_job_order order = { .kind = JOB_MIGRATE_VERIFY,
+                                         .compares_bytes = flag_of(query, "bytes") || contents_are_in_doubt(view) };
     if (view->record.phase != META_MIGRATION_LIVE || view->state == MIGRATION_COPYING) {
         return state_refuse(view, e);
     }

@@ -57,7 +57,9 @@ static uint64_t room_of(const json_t *disks, unsigned k, unsigned m)
     uint64_t depth = rest;
     for (size_t skipped = 0; skipped < width; rest -= rooms[skipped++]) {
         const uint64_t limit = rest / (width - skipped);
-        depth = limit < depth ? limit : depth;
+        if (limit < depth) {
+            depth = limit;
+        }
     }
     mem_free(rooms);
     return depth * width / (k + m) * k;

@@ -10,7 +10,7 @@
 struct start {
     struct server *server;
     struct bucket_plan plan;
-    struct migration_order order;
+    struct migration_job_order order;
     json_t *without;
     bool is_dry_run;
     struct enc left_out;
@@ -54,7 +54,7 @@ static unsigned request_read(struct start *start, json_t *body, struct error *e)
     if (!is_valid) {
         return server_fail(e, 400, "--without must list settings by the names that 'cairn migrate plan' shows");
     }
-    start->order = (struct migration_order){ .kind = JOB_MIGRATE, .is_paused = is_paused, .prunes = prunes };
+    start->order = (struct migration_job_order){ .kind = JOB_MIGRATE, .is_paused = is_paused, .prunes = prunes };
     start->is_dry_run = is_dry_run;
     return report_place_read(start->server, report, &start->order.report, e);
 }

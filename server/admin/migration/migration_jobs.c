@@ -51,12 +51,12 @@ unsigned migration_jobs_cancel(const struct migration_view *view, struct error *
     return others_cancel(view, 0, e);
 }
 
-static uint64_t flags_of(const struct migration_order *order)
+static uint64_t flags_of(const struct migration_job_order *order)
 {
     return (order->prunes ? MIGRATION_PRUNE : 0) | (order->compares_bytes ? MIGRATION_VERIFY_BYTES : 0);
 }
 
-bool migration_job_serves(const struct admin_job_view *job, const struct migration_order *order)
+bool migration_job_serves(const struct admin_job_view *job, const struct migration_job_order *order)
 {
     if (!migration_job_is_open(job) || job->job.head.number != flags_of(order)) {
         return false;
@@ -65,13 +65,15 @@ bool migration_job_serves(const struct admin_job_view *job, const struct migrati
     return wanted->bucket_id == 0 || (has->bucket_id == wanted->bucket_id && slice_equal(has->prefix, wanted->prefix));
 }
 
-unsigned migration_jobs_begin(struct migration_view *view, const struct migration_order *order, struct error *e)
+unsigned migration_jobs_begin(struct migration_view *view, const struct migration_job_order *order, struct error *e)
 {
     const bool copies = order->kind == JOB_MIGRATE;
-    struct job_head head = migration_job_head(order->kind, &view->bucket, view->record.remote, order->compares_bytes);
-    head.number = flags_of(order);
-    head.report = order->report;
-    head.state = order->is_paused ? JOB_PAUSED : JOB_RUNNING;
+    const struct job_head head = { .kind = (uint8_t)order->kind,
+                                   .source = { .bucket_id = view->bucket.id, .bucket = view->bucket.name },
+                                   .text = view->record.remote,
+                                   .number = flags_of(order),
+                                   .report = order->report,
+                                   .state = order->is_paused ? JOB_PAUSED : JOB_RUNNING };
     unsigned status = others_cancel(view, copies ? 0 : view->notes.copy_job, e);
     if (status == 200) {
         status = admin_job_submit(view->server, &head, copies ? &view->notes.copy_job : &view->notes.verify_job, e);

@@ -25,7 +25,7 @@ struct migration_view {
 /* Also succeeds if there is no such bucket or migration. */
 unsigned migration_view_read(struct server *server, struct slice bucket, struct migration_view *view, struct error *e);
 void migration_view_end(struct migration_view *view);
-/* Reads the migration anew, as the admin API shows it. */
+/* Reads the migration again, as the admin API shows it. */
 unsigned migration_view_answer(struct server *server, struct slice bucket, json_t **ret_json, struct error *e);
 /* Each step also stores view->notes. */
 unsigned migration_view_step(const struct migration_view *view, enum meta_migration_step step, struct error *e);

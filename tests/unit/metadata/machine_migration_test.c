@@ -321,7 +321,9 @@ static void current_check(struct world *w, unsigned key)
     assert_true(slice_equal(is_final ? reply.row.etag : current_etag(&w->source[key]), current_etag(&w->model[key])));
     assert_int_equal((list.probes.data[0] & META_PROBE_FINAL) != 0, is_final);
     for (uint32_t i = 0; i < list.count; i++) {
-        listed = slice_equal_str(list.entries[i].key, keys[key]) ? list.entries[i].row.etag : listed;
+        if (slice_equal_str(list.entries[i].key, keys[key])) {
+            listed = list.entries[i].row.etag;
+        }
     }
     assert_true(slice_equal(listed, reply.row.etag));
 }

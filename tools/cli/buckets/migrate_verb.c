@@ -13,7 +13,7 @@
 #define ROUTES          "/admin/v1/migrations"
 #define POLL_US         250000
 #define POLL_US_PER_ROW 5000
-#define AWAY_POLLS      240 /* at least a minute: another voter leads long before */
+#define FAILED_POLLS_MAX 240 /* at least a minute: another voter leads long before */
 
 /* The functions that return a bool have printed the reason when they return false. */
 struct migrate {
@@ -190,24 +190,24 @@ static bool rows_wait(struct migrate *m)
     const bool shows = isatty(STDERR_FILENO) && !m->call->json;
     struct error e = ERROR_INIT;
     json_t *told = json_object();
-    unsigned away = 0;
+    unsigned failed_polls = 0;
     if (shows && rows_count(m, migrate_is_working) > 0) {
         dialog_say("%s", command_is(m->call, "finish")
                              ? "comparing both sides once more; if you press Ctrl-C, the migration is not finished"
                              : "if you press Ctrl-C, the server continues: see 'cairn migrate status'");
     }
-    while (rows_count(m, migrate_is_working) > 0 && away < AWAY_POLLS && e.code != ERRC_NOT_FOUND) {
+    while (rows_count(m, migrate_is_working) > 0 && failed_polls < FAILED_POLLS_MAX && e.code != ERRC_NOT_FOUND) {
         troubles_tell(m, told);
         if (shows) {
             migrate_format_progress(m->rows);
         }
         (void)usleep((useconds_t)(POLL_US + POLL_US_PER_ROW * json_array_size(m->rows)));
         error_clear(&e);
-        away = rows_read(m, &e) == ERRC_OK ? 0 : away + 1;
+        failed_polls = rows_read(m, &e) == ERRC_OK ? 0 : failed_polls + 1;
         (void)fputs(shows ? "\r\033[K" : "", stderr);
     }
     json_decref(told);
-    return away == 0 || fail(&e);
+    return failed_polls == 0 || fail(&e);
 }
 
 static bool is_stuck(const json_t *row)
