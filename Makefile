@@ -42,7 +42,7 @@ serve: deps build ## deps, build, start an S3 server on six directories under ./
 cluster: deps build ## deps, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
-test: ## deps, build, run the linters and the quick tier of tests (10 to 25 minutes on two cores)
+test: ## deps, build, run the linters and the quick tier of tests (at least ten minutes on two cores)
 	@exec tests/run.sh quick
 
 test-full: ## deps, build, run every test (hours), or some parts of them: PART="core servers" (docs/internals/testing.md)
