@@ -41,7 +41,9 @@ static void setting_try(const char *name, const json_t *found)
     struct carried_settings settings;
     struct error e = ERROR_INIT;
     const enum errc rc = carried_settings_make(found, &scope, &settings, &e);
-    const bool is_silent = rc == ERRC_OK && settings.document_count == 0 && json_array_size(settings.problems) == 0;
+    /* Every MinIO bucket gets a note about its listing, which says nothing about this setting. */
+    const size_t note_count = json_is_true(json_object_get(found, "is_minio")) ? 1 : 0;
+    const bool is_silent = rc == ERRC_OK && settings.document_count == 0 && json_array_size(settings.problems) <= note_count;
     if (is_silent && strcmp(name, "policy") == 0) {
         abort();
     }
