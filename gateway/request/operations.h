@@ -47,6 +47,7 @@ request_step bucket_archive;     /* bucket_archive.c */
 request_step bucket_watch;       /* bucket_watch.c */
 request_step object_copy;        /* object_copy.c */
 request_step object_rename;      /* object_rename.c */
+request_step object_restore;     /* object_restore.c */
 request_step object_encryption_update; /* object_encryption.c */
 request_step upload_create;      /* upload_create.c */
 request_step upload_part;        /* upload_part.c */

@@ -134,7 +134,7 @@ enum s3_resource {
     X(DELETE_BUCKET_INTELLIGENT_TIERING, "DeleteBucketIntelligentTieringConfiguration", "DELETE", BUCKET, "intelligent-tiering", "id", "", 4, true, "s3:PutIntelligentTieringConfiguration") \
     X(LIST_BUCKET_INTELLIGENT_TIERING, "ListBucketIntelligentTieringConfigurations", "GET", BUCKET, "intelligent-tiering", "", "", 4, true, "s3:GetIntelligentTieringConfiguration") \
     X(SELECT_OBJECT_CONTENT, "SelectObjectContent", "POST", OBJECT, "select", "select-type", "", 4, false, "s3:GetObject") \
-    X(RESTORE_OBJECT, "RestoreObject", "POST", OBJECT, "restore", "", "", 4, false, "s3:RestoreObject") \
+    X(RESTORE_OBJECT, "RestoreObject", "POST", OBJECT, "restore", "", "", 4, true, "s3:RestoreObject") \
     X(RENAME_OBJECT, "RenameObject", "PUT", OBJECT, "renameObject", "", "", 5, true, "s3:PutObject") \
     X(APPEND_OBJECT, "AppendObject", "PUT", OBJECT, "", "", "x-amz-write-offset-bytes", 5, false, "s3:PutObject") \
     X(PUT_OBJECT_ANNOTATION, "PutObjectAnnotation", "PUT", OBJECT, "annotation", "annotationName", "", 5, false, "s3:PutObjectAnnotation") \

@@ -87,6 +87,19 @@ static void result_common_prefixes(struct enc *out, const struct s3_list_result 
     }
 }
 
+static void result_restore_status(struct enc *out, const struct s3_list_entry *entry)
+{
+    if (!entry->has_restore_status) {
+        return;
+    }
+    s3_xml_open(out, "RestoreStatus");
+    s3_xml_element_bool(out, "IsRestoreInProgress", entry->is_restoring);
+    if (entry->restored_until_ms != 0) {
+        result_time(out, "RestoreExpiryDate", entry->restored_until_ms);
+    }
+    s3_xml_close(out, "RestoreStatus");
+}
+
 static void result_contents(struct enc *out, const struct s3_list_result *result, bool with_owner)
 {
     for (size_t i = 0; i < result->entry_count; i++) {
@@ -104,6 +117,7 @@ static void result_contents(struct enc *out, const struct s3_list_result *result
             result_account(out, "Owner", &entry->owner);
         }
         s3_xml_element(out, "StorageClass", entry->storage_class);
+        result_restore_status(out, entry);
         s3_xml_close(out, "Contents");
     }
 }
@@ -172,6 +186,7 @@ static void result_version(struct enc *out, const struct s3_list_entry *entry, b
         result_algorithm(out, entry->checksum_kind, entry->checksum_type);
         s3_xml_element_u64(out, "Size", entry->bytes);
         s3_xml_element(out, "StorageClass", entry->storage_class);
+        result_restore_status(out, entry);
     }
     result_account(out, "Owner", &entry->owner);
     s3_xml_close(out, element);

@@ -51,6 +51,8 @@ struct s3_list_entry {
     enum checksum_kind checksum_kind;
     enum checksum_type checksum_type;
     struct s3_owner owner;
+    bool has_restore_status, is_restoring;
+    uint64_t restored_until_ms; /* 0: left out */
     /* versions */
     struct slice version_id;
     bool is_latest;
