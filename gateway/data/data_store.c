@@ -33,6 +33,7 @@ void data_store_init(struct data_store *store, struct env *env, const struct dat
     store->session = session;
     store->map = map;
     store->repair = NULL;
+    store->tiers = NULL;
     store->shard_failed = NULL;
     store->ended = false;
     data_budget_init(&store->write_budget, config->write_budget_bytes);

@@ -38,6 +38,7 @@ struct data_repair_hook {
 };
 
 struct key_service; /* gateway/keys/key_service.h */
+struct tier_io;     /* gateway/data/tier_io.h */
 
 struct data_store {
     struct env *env;
@@ -49,6 +50,7 @@ struct data_store {
     struct data_budget small_read_budget; /* of pieces up to SMALL_READ_BYTES: they do not queue behind large downloads */
     struct data_repair_hook *repair; /* may be NULL */
     struct key_service *keys;        /* NULL in a process without the cluster's secret */
+    struct tier_io *tiers;           /* likewise */
     /* A call to a disk has failed, for the log; on the caller's executor. May be NULL. */
     void (*shard_failed)(void *data, struct disk_id disk, const struct rpc_call *call);
     void *shard_failed_data;

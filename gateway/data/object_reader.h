@@ -7,6 +7,7 @@
  * the others; only when fewer than k of a stripe's cells can be had does the stream fail, before any wrong byte:
  * UNAVAILABLE when disks are away, CORRUPT when they are there and the bytes are not. A version that is deleted while it is read is read on
  * for some minutes, then UNAVAILABLE, too: nothing else may be freed meanwhile (metadata/README.md, "Sessions").
+ * A tiered extent is read from its bundle: UNAVAILABLE when the remote fails, has lost the bundle or returns wrong bytes.
  *
  * Thread: the executor given at open (serial) calls everything and gets on_ready.
  * Memory: views of the nodes' reply buffers, no copy; counted in the budget. What is opened is a copy, of one cell at a time.
@@ -36,6 +37,7 @@ struct object_reader_params {
     const struct object_seal *seal;   /* of a sealed version; borrowed. NULL: bytes come as they are stored, and a sealed extent fails */
     struct edge_cache *cache;         /* NULL: none. Only for bytes that go to a client, and are stored nowhere */
     uint64_t nonce;                   /* with a cache: of the version */
+    bool is_for_client;               /* as in struct tier_call */
     void (*on_ready)(void *data);     /* once after WOULD_BLOCK, never inside a call */
     void *data;
 };
@@ -51,7 +53,11 @@ MUST_CHECK enum errc object_reader_next(struct object_reader *reader, struct sli
  */
 void object_reader_lend(struct object_reader *reader);
 void object_reader_repay(struct object_reader *reader);
+/* Whether other readers wait for memory that this one holds of a tier's share. */
+bool object_reader_holds_up_tier(const struct object_reader *reader);
 const struct error *object_reader_error(const struct object_reader *reader);
+/* After a failure: a tier has answered, but not with the bytes that were stored there. */
+bool object_reader_found_tier_damage(const struct object_reader *reader);
 /* At any time, once; no callback runs afterwards. Calls under way end behind the scenes. */
 void object_reader_close(struct object_reader *reader);
 
