@@ -154,6 +154,17 @@ static bool query_advance(struct meta_query *query, const struct meta_op *page)
             query->name = page->identities.identities[page->identities.count - 1].access_key;
         }
         return page->identities.count > 0;
+    case META_QRY_TIER_USAGE:
+        if (page->tier_usage.count > 0) {
+            query->bucket_id = page->tier_usage.usages[page->tier_usage.count - 1].bucket_id;
+        }
+        return page->tier_usage.truncated;
+    case META_QRY_BUNDLES:
+        if (page->bundles.count > 0) {
+            query->extent = page->bundles.bundles[page->bundles.count - 1].id;
+        }
+        return page->bundles.truncated;
+    case META_QRY_TIERED_ROWS:
     case META_QRY_GROUP_EXTENTS:
     case META_QRY_EXTENT_ROWS:
         if (page->repair.count > 0) {

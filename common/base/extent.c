@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 
 #define CLASS_M_STOPGAP 0x80u
+#define CLASS_M_TWIN    0x40u
 #define CLASS_K_PACKED 0x80u /* bit of the encoded class_k: `packed` stands at the end (level 2) */
 #define OFFSET_HAS_KEY (UINT64_C(1) << 27) /* bit of the encoded offset of a reference: a wrapped key stands at its end (level 10) */
 
@@ -35,8 +36,38 @@ void extent_transform_decode(struct dec *dec, struct extent_transform *ret_trans
     }
 }
 
+static void tiered_encode(struct enc *enc, const struct extent *extent)
+{
+    enc_raw(enc, extent->id.bytes, ID_BYTES);
+    enc_u8(enc, MATRIX_TIERED);
+    extent_transform_encode(enc, &extent->transform);
+    enc_uint(enc, extent->logical_bytes);
+    enc_uint(enc, extent->stored_bytes);
+    enc_u64(enc, extent->remote.tier);
+    enc_raw(enc, extent->remote.bundle.bytes, ID_BYTES);
+    enc_uint(enc, extent->remote.offset);
+    enc_uint(enc, extent->references);
+}
+
+/* What follows the matrix. */
+static void tiered_decode(struct dec *dec, struct extent *extent)
+{
+    extent_transform_decode(dec, &extent->transform);
+    extent->logical_bytes = dec_uint(dec);
+    extent->stored_bytes = dec_uint(dec);
+    extent->remote.tier = dec_u64(dec);
+    dec_copy(dec, extent->remote.bundle.bytes, ID_BYTES);
+    extent->remote.offset = dec_uint(dec);
+    extent->references = dec_uint32(dec);
+    dec->failed = dec->failed || extent->logical_bytes > EXTENT_BYTES_MAX || extent->stored_bytes > EXTENT_BYTES_MAX;
+}
+
 void extent_encode(struct enc *enc, const struct extent *extent)
 {
+    if (extent_is_tiered(extent)) {
+        tiered_encode(enc, extent);
+        return;
+    }
     ASSERT(extent_code_valid(&extent->code));
     ASSERT(extent->stored_bytes <= EXTENT_BYTES_MAX || extent->transform.kind != 0);
     enc_raw(enc, extent->id.bytes, ID_BYTES);
@@ -52,7 +83,7 @@ void extent_encode(struct enc *enc, const struct extent *extent)
     enc_raw(enc, extent->position, (size_t)extent->code.k + extent->code.m);
     enc_uint(enc, extent->missing);
     enc_u8(enc, (uint8_t)(extent->class_k | (extent->packed > 0 ? CLASS_K_PACKED : 0)));
-    enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0)));
+    enc_u8(enc, (uint8_t)(extent->class_m | (extent->is_stopgap ? CLASS_M_STOPGAP : 0) | (extent->is_twin ? CLASS_M_TWIN : 0)));
     enc_uint(enc, extent->references);
     if (extent->packed > 0) {
         enc_uint(enc, extent->packed);
@@ -70,6 +101,11 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     struct extent extent = { 0 };
     dec_copy(dec, extent.id.bytes, ID_BYTES);
     extent.code.matrix = dec_u8(dec);
+    if (extent_is_tiered(&extent)) {
+        tiered_decode(dec, &extent);
+        *ret_extent = extent;
+        return;
+    }
     extent.code.k = dec_u8(dec);
     extent.code.m = dec_u8(dec);
     uint64_t cell_bytes = dec_uint(dec);
@@ -89,7 +125,8 @@ void extent_decode(struct dec *dec, struct extent *ret_extent)
     uint8_t class_k = dec_u8(dec);
     extent.class_k = class_k & (uint8_t)~CLASS_K_PACKED;
     const uint8_t class_m = dec_u8(dec);
-    extent.class_m = class_m & (uint8_t)~CLASS_M_STOPGAP;
+    extent.class_m = class_m & (uint8_t) ~(CLASS_M_STOPGAP | CLASS_M_TWIN);
+    extent.is_twin = (class_m & CLASS_M_TWIN) != 0;
     extent.is_stopgap = (class_m & CLASS_M_STOPGAP) != 0;
     extent.references = dec_uint32(dec);
     if ((class_k & CLASS_K_PACKED) != 0) {

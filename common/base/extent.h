@@ -21,6 +21,7 @@
 enum extent_matrix {
     MATRIX_COPIES = 1, /* k = 1: every shard is the data itself */
     MATRIX_CAUCHY = 2, /* gf_gen_cauchy1_matrix of isa-l, rows k..k+m-1 are parity */
+    MATRIX_TIERED = 3, /* no shards: the rest of the code is 0, and extent_code_valid() is false. From level 11 on */
 };
 
 struct extent_code {
@@ -65,6 +66,13 @@ struct wrapped_key {
     uint8_t bytes[WRAPPED_KEY_BYTES];
 };
 
+/* Where the stored bytes of a tiered extent are (docs/formats/tiering.md). */
+struct extent_remote {
+    uint64_t tier; /* storage_tier.id */
+    struct extent_id bundle;
+    uint64_t offset; /* of its first block in the bundle */
+};
+
 /* The extent as the metadata service knows it (table `extent index`) and as a reader needs it. */
 struct extent {
     struct extent_id id;
@@ -72,15 +80,26 @@ struct extent {
     struct extent_transform transform;
     uint64_t logical_bytes;
     uint64_t stored_bytes;
-    uint32_t group;                         /* placement group */
-    uint32_t epoch;                         /* of this record: repair publishes by compare-and-set on it */
-    uint8_t position[CODE_SHARDS_MAX];      /* shard index -> position in the placement group */
+    union {
+        struct {
+            uint32_t group;                    /* placement group */
+            uint32_t epoch;                    /* of this record: repair publishes by compare-and-set on it */
+            uint8_t position[CODE_SHARDS_MAX]; /* shard index -> position in the placement group */
+        };
+        struct extent_remote remote; /* MATRIX_TIERED. Of the fields below, such an extent has only `references` */
+    };
     uint32_t missing;                       /* bit i: shard i is not there (never written, lost, or being rebuilt) */
     uint8_t class_k, class_m;               /* the code that its bucket's class asks for */
     bool is_stopgap;                        /* whole copies only because disks were offline: it is to be recoded. From level 11 on */
+    bool is_twin;                           /* only in an object reply: it stands in for a tiered extent */
     uint32_t references;                    /* versions and parts that use it */
     uint32_t packed;                        /* small objects put together in it (upkeep/pack_layout.h); 0: not so */
 };
+
+static inline bool extent_is_tiered(const struct extent *extent)
+{
+    return extent->code.matrix == MATRIX_TIERED;
+}
 
 /* A part of an object's data: `length` bytes at `offset` (logical) of an extent. */
 struct extent_ref {

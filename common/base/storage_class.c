@@ -8,6 +8,8 @@
 
 #define VERSION 1
 
+enum tier_flag { TIER_ARCHIVAL = 1, TIER_HAS_PRICE = 2 };
+
 enum errc storage_class_code_parse(const char *text, uint8_t *ret_k, uint8_t *ret_m, struct error *e)
 {
     char *end = NULL;
@@ -55,7 +57,32 @@ const struct storage_class *storage_classes_find(const struct storage_classes *l
     return NULL;
 }
 
-enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m)
+const struct storage_class *storage_classes_find_tier(const struct storage_classes *list, uint64_t tier)
+{
+    for (unsigned i = 0; i < list->count && tier != 0; i++) {
+        if (list->classes[i].tier.id == tier) {
+            return &list->classes[i];
+        }
+    }
+    return NULL;
+}
+
+bool storage_classes_have_tier(const struct storage_classes *list)
+{
+    for (unsigned i = 0; i < list->count; i++) {
+        if (storage_class_is_remote(&list->classes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool storage_tier_same_place(const struct storage_tier *a, const struct storage_tier *b)
+{
+    return strcmp(a->remote, b->remote) == 0 && strcmp(a->bucket, b->bucket) == 0 && strcmp(a->prefix, b->prefix) == 0;
+}
+
+static enum errc class_put(struct storage_classes *list, struct slice name, const struct storage_class *unnamed)
 {
     ASSERT(storage_class_name_valid(name));
     unsigned at = 0;
@@ -69,9 +96,20 @@ enum errc storage_classes_set(struct storage_classes *list, struct slice name, u
         memmove(&list->classes[at + 1], &list->classes[at], (list->count - at) * sizeof(list->classes[0]));
         list->count++;
     }
-    list->classes[at] = (struct storage_class){ .k = k, .m = m };
+    list->classes[at] = *unnamed;
     memcpy(list->classes[at].name, name.data, name.len);
     return ERRC_OK;
+}
+
+enum errc storage_classes_set(struct storage_classes *list, struct slice name, uint8_t k, uint8_t m)
+{
+    return class_put(list, name, &(struct storage_class){ .k = k, .m = m });
+}
+
+enum errc storage_classes_set_tier(struct storage_classes *list, struct slice name, const struct storage_tier *tier)
+{
+    ASSERT(tier->id != 0);
+    return class_put(list, name, &(struct storage_class){ .tier = *tier });
 }
 
 bool storage_classes_remove(struct storage_classes *list, struct slice name)
@@ -86,14 +124,52 @@ bool storage_classes_remove(struct storage_classes *list, struct slice name)
     return false;
 }
 
+static void tier_encode(struct enc *enc, const struct storage_tier *tier)
+{
+    enc_u64(enc, tier->id);
+    enc_bytes(enc, slice_str(tier->remote));
+    enc_bytes(enc, slice_str(tier->bucket));
+    enc_bytes(enc, slice_str(tier->prefix));
+    enc_u8(enc, (uint8_t)((tier->is_archival ? TIER_ARCHIVAL : 0) | (tier->has_price ? TIER_HAS_PRICE : 0)));
+    enc_uint(enc, tier->keep_deleted_ms);
+    enc_uint(enc, tier->price_nanos);
+}
+
+/* Into an array that is all zero. */
+static void text_decode(struct dec *dec, char *text, size_t size)
+{
+    const struct slice bytes = dec_bytes(dec);
+    if (bytes.len > 0 && bytes.len < size) {
+        memcpy(text, bytes.data, bytes.len);
+    }
+    dec->failed = dec->failed || strlen(text) != bytes.len;
+}
+
+static bool tier_decode(struct dec *dec, struct storage_tier *tier)
+{
+    tier->id = dec_u64(dec);
+    text_decode(dec, tier->remote, sizeof(tier->remote));
+    text_decode(dec, tier->bucket, sizeof(tier->bucket));
+    text_decode(dec, tier->prefix, sizeof(tier->prefix));
+    const uint8_t flags = dec_u8(dec);
+    tier->is_archival = (flags & TIER_ARCHIVAL) != 0;
+    tier->has_price = (flags & TIER_HAS_PRICE) != 0;
+    tier->keep_deleted_ms = dec_uint(dec);
+    tier->price_nanos = dec_uint(dec);
+    return tier->id != 0 && flags <= (TIER_ARCHIVAL | TIER_HAS_PRICE) && tier->remote[0] != '\0' && tier->bucket[0] != '\0';
+}
+
 void storage_classes_encode(struct enc *enc, const struct storage_classes *in)
 {
-    enc_u8(enc, VERSION);
+    enc_u8(enc, storage_classes_have_tier(in) ? STORAGE_CLASSES_WITH_TIERS : VERSION);
     enc_uint(enc, in->count);
     for (unsigned i = 0; i < in->count; i++) {
         enc_bytes(enc, slice_str(in->classes[i].name));
         enc_u8(enc, in->classes[i].k);
         enc_u8(enc, in->classes[i].m);
+        if (storage_class_is_remote(&in->classes[i])) {
+            tier_encode(enc, &in->classes[i].tier);
+        }
     }
 }
 
@@ -107,11 +183,11 @@ enum errc storage_classes_decode(struct slice bytes, struct storage_classes *ret
     struct storage_classes list = { .count = 0 };
     struct dec dec = dec_of(bytes);
     uint8_t version = dec_u8(&dec);
-    if (!dec.failed && version > VERSION) {
+    if (!dec.failed && version > STORAGE_CLASSES_WITH_TIERS) {
         return ERRC_FORMAT;
     }
     uint64_t count = dec_uint(&dec);
-    bool valid = version == VERSION && count <= STORAGE_CLASSES_MAX;
+    bool valid = count <= STORAGE_CLASSES_MAX;
     for (uint64_t i = 0; valid && i < count; i++) {
         struct storage_class *class = &list.classes[i];
         struct slice name = dec_bytes(&dec);
@@ -120,11 +196,15 @@ enum errc storage_classes_decode(struct slice bytes, struct storage_classes *ret
             memcpy(class->name, name.data, name.len);
             class->k = dec_u8(&dec);
             class->m = dec_u8(&dec);
-            valid = code_valid(class);
+            if (class->k == 0 && class->m == 0) {
+                valid = tier_decode(&dec, &class->tier) && storage_classes_find_tier(&list, class->tier.id) == NULL;
+            } else {
+                valid = code_valid(class);
+            }
             list.count++;
         }
     }
-    if (!valid || !dec_done(&dec)) {
+    if (!valid || !dec_done(&dec) || version != (storage_classes_have_tier(&list) ? STORAGE_CLASSES_WITH_TIERS : VERSION)) {
         return ERRC_CORRUPT;
     }
     *ret = list;

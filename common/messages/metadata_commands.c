@@ -6,6 +6,7 @@
 #include "common/base/checksum.h"
 #include "common/base/level.h"
 #include "common/base/revision.h"
+#include "common/base/storage_class.h"
 #include "common/messages/metadata_parts.h"
 
 #include <string.h>
@@ -55,6 +56,7 @@ static void new_row_encode(struct enc *enc, const void *part)
 {
     struct meta_row row = *(const struct meta_row *)part;
     row.has_attributes = row.has_time_id = row.is_salvaged = row.is_imported = false;
+    row.is_tiered = row.is_archived = row.is_restoring = false;
     row.replication = (struct meta_row_replication){ .alias = 0 };
     meta_row_encode(enc, &row);
 }
@@ -66,6 +68,7 @@ static void new_row_decode(struct dec *dec, void *part)
     const struct meta_row_replication *replication = &ret->replication;
     dec->failed = dec->failed || ret->has_attributes || ret->is_imported || meta_row_has_alias(ret) ||
                   (replication->pending | replication->failed | replication->copied) != 0 || replication->by_rule;
+    dec->failed = dec->failed || ret->is_tiered || ret->is_archived || ret->is_restoring;
 }
 
 static const struct fields new_row_fields = { .encode = new_row_encode, .decode = new_row_decode, .least_bytes = 13 };
@@ -388,6 +391,35 @@ static FIELDS(migration_put,
     ARRAY_AS(meta_migration_put, key_count, keys, META_ARRIVALS_MAX, struct slice, object_key));
 static FIELDS(imported_replica, IMPLIED(meta_replica, is_imported), BYTES(meta_replica, foreign_id, META_FOREIGN_ID_BYTES_MAX));
 
+/* ---- tiers ---- */
+
+static FIELDS(bundle_put,
+    U8(meta_bundle_put, step, 0, META_BUNDLE_FORGET),
+    RAW(meta_bundle_put, id.bytes),
+    U64(meta_bundle_put, tier),
+    UINT(meta_bundle_put, bucket_id),
+    UINT(meta_bundle_put, bytes),
+    BOOL(meta_bundle_put, is_unsure),
+    UINT(meta_bundle_put, now_ms),
+    UINT(meta_bundle_put, horizon));
+static FIELDS(backup_put,
+    U8(meta_backup_put, step, 0, META_BACKUP_FORGET),
+    BYTES_IN(meta_backup_put, name, 1, META_BACKUP_NAME_BYTES_MAX),
+    UINT(meta_backup_put, oldest_index));
+static FIELDS(version_restore,
+    U8(meta_version_restore, step, 0, META_RESTORE_CANCEL),
+    UINT(meta_version_restore, bucket_id),
+    BYTES(meta_version_restore, key, KEY_BYTES_MAX),
+    UINT(meta_version_restore, seq),
+    U64(meta_version_restore, nonce),
+    UINT(meta_version_restore, days),
+    U8(meta_version_restore, speed, 0, UINT8_MAX),
+    UINT(meta_version_restore, until_ms),
+    RAW(meta_version_restore, tiered.bytes),
+    UINT(meta_version_restore, session),
+    UINT(meta_version_restore, map_revision),
+    ARRAY(meta_version_restore, extent_count, extents, 1, extent));
+
 /* ---- sessions, extents, garbage ---- */
 
 static FIELDS(session_open,
@@ -648,6 +680,7 @@ static const struct later_field {
     LATER_FIELD(DOCUMENT_PUT, 11, BYTES(meta_document_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(NOTIFICATION_PUT, 11, BYTES(meta_notification_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, if_revision, REVISION_BYTES_MAX)),
+    LATER_FIELD(VERSION_MOVE, 11, U64(meta_version_move, tier)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 
@@ -674,12 +707,41 @@ static bool uses_migration(const struct meta_command *in)
            has_document(in, META_DOC_MIGRATED);
 }
 
+static bool has_tiered_extent(const struct extent *extents, uint32_t count)
+{
+    for (uint32_t i = 0; extents != NULL && i < count; i++) {
+        if (extent_is_tiered(&extents[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool uses_tiers(const struct meta_command *in)
+{
+    switch (in->type) {
+    case META_CMD_VERSION_MOVE:
+        return has_tiered_extent(in->version_move.extents, in->version_move.extent_count);
+    case META_CMD_OBJECT_ADOPT:
+    case META_CMD_VERSION_ADOPT:
+        return has_tiered_extent(in->object_put.extents, in->object_put.extent_count);
+    case META_CMD_SETTING_PUT:
+        return slice_equal_str(in->setting_put.name, STORAGE_CLASSES_SETTING) && in->setting_put.value.len > 0 &&
+               in->setting_put.value.data[0] == STORAGE_CLASSES_WITH_TIERS;
+    default:
+        return false;
+    }
+}
+
 /* The highest level among the table rows that the command uses. From level 11 on, that includes the command inside a job step. */
 static unsigned level_of_rows(const struct meta_command *in)
 {
     unsigned level = has_document(in, META_DOC_SNAPSHOT) ? LEVEL_TENANTS : commands[in->type].level;
     if (level < META_MIGRATION_LEVEL && uses_migration(in)) {
         level = META_MIGRATION_LEVEL;
+    }
+    if (level < META_TIER_LEVEL && uses_tiers(in)) {
+        level = META_TIER_LEVEL;
     }
     if (in->type == META_CMD_JOB_STEP && is_leveled(in->job_step.command)) {
         const unsigned nested = meta_command_level(in->job_step.command);
@@ -913,5 +975,5 @@ enum errc meta_command_decode(struct slice bytes, struct arena *arena, struct me
     if (rc == ERRC_OK && ret->type == META_CMD_JOB_STEP && level_of_rows(ret) >= META_COMMAND_LEVELED_FROM) {
         return ERRC_CORRUPT; /* its head hides the level of the command inside */
     }
-    return rc == ERRC_OK && head.level_bits != level_bits(ret) ? ERRC_CORRUPT : rc;
+    return rc == ERRC_OK && (head.level_bits != level_bits(ret) || uses_tiers(ret)) ? ERRC_CORRUPT : rc;
 }

@@ -53,9 +53,12 @@ struct meta_origin {
     X(ABORT,     15, "abort")                                                                  \
     X(REBUILT,   16, "rebuilt")   /* the metadata came from a backup: changes are missing here */ \
     X(ENCRYPTION, 17, "encryption") /* its key is wrapped otherwise. From level 10 on */ \
-    X(ABSENT,    18, "absent")    /* a delete found no such key. From level 11 on, like the next two */ \
+    X(ABSENT,    18, "absent")    /* a delete found no such key. From level 11 on, like the rest */    \
     X(GET,       19, "get")                                                                    \
-    X(HEAD,      20, "head")
+    X(HEAD,      20, "head")                                                                   \
+    X(RESTORE_POST, 21, "restore-post")                                                        \
+    X(RESTORED,  22, "restored")                                                               \
+    X(RESTORE_EXPIRED, 23, "restore-expired")
 enum meta_change_what {
 #define X(name, number, word) META_CHANGE_##name = (number),
     META_CHANGES(X)
@@ -84,16 +87,17 @@ struct meta_change {
     uint64_t version_seq, version_nonce; /* meta_row_public_seq() */
     uint64_t size;
     struct slice etag;             /* of a part: its 16 bytes */
-    struct slice detail;           /* PART, PART_COPY, ABORT: the upload's id; CLASS: the new one */
+    struct slice detail;           /* PART, PART_COPY, ABORT: the upload's id; CLASS and those of a restore: the class */
     struct slice principal, address, request_id, host_id;
     bool has_foreign_id;     /* from level 11 on */
     struct slice foreign_id; /* as in meta_row */
+    uint64_t restored_until_ms; /* RESTORED */
 };
 
 /* Nothing has changed: the entry is there for notifications, and feeds and replication skip it. */
 static inline bool meta_change_is_only_event(const struct meta_change *change)
 {
-    return change->what == META_CHANGE_ABSENT || change->what == META_CHANGE_GET || change->what == META_CHANGE_HEAD;
+    return change->what >= META_CHANGE_ABSENT && change->what <= META_CHANGE_RESTORE_EXPIRED;
 }
 
 /* Of one bucket; it outlives the bucket until its last change is gone. */

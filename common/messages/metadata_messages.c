@@ -71,6 +71,11 @@ static FIELDS(row_owed,
     FLAG(meta_row, has_time_id),
     FLAG(meta_row, is_salvaged),
     FLAG(meta_row, is_imported),
+    FLAG(meta_row, is_tiered),
+    FLAG(meta_row, is_archived),
+    FLAG(meta_row, is_restoring),
+    WHEN(meta_row, is_archived, 1, 1),
+    UINT(meta_row, restored_until_ms),
     WHEN(meta_row, is_imported, 1, 1),
     SAME(row_import),
     WHEN(meta_row, is_salvaged, 1, 1),
@@ -92,6 +97,7 @@ static void row_encode(struct enc *enc, const void *part)
         (in->storage_class.len > 0 ? ROW_CLASS : 0u) | (in->owner.len > 0 ? ROW_OWNER : 0u) | (in->has_attributes ? ROW_ATTRIBUTES : 0u) |
         (in->replication.alias != 0 ? ROW_REPLICA : 0u) | (in->has_time_id || in->is_salvaged || in->is_imported ? ROW_OWED : 0u) |
         ((in->replication.pending | in->replication.failed | in->replication.copied) != 0 || in->replication.by_rule ? ROW_OWED : 0u);
+    flags |= in->is_tiered || in->is_archived || in->is_restoring ? ROW_OWED : 0u;
     enc_u8(enc, (uint8_t)flags);
     fields_encode(enc, &row_always_fields, in);
     for (unsigned i = 0, left = flags & ROW_OPTIONAL; left != 0; left &= ~(unsigned)row_optional[i++].flag) {
@@ -221,6 +227,8 @@ FIELDS(meta_change,
     FLAG(meta_change, has_foreign_id),
     WHEN(meta_change, has_foreign_id, 1, 1),
     BYTES(meta_change, foreign_id, META_FOREIGN_ID_BYTES_MAX),
+    WHEN(meta_change, what, META_CHANGE_RESTORED, META_CHANGE_RESTORED),
+    UINT(meta_change, restored_until_ms),
     UINT(meta_change, part_number),
     BYTES(meta_change, key, KEY_BYTES_MAX),
     UINT(meta_change, version_seq),
@@ -451,6 +459,58 @@ FIELDS(meta_part,
     BYTES(meta_part, etag_md5, 16),
     PART(meta_part, checksum, meta_checksum));
 
+FIELDS(meta_bundle,
+    RAW(meta_bundle, id.bytes),
+    U64(meta_bundle, tier),
+    UINT(meta_bundle, bucket_id),
+    U8(meta_bundle, state, META_BUNDLE_OPEN, META_BUNDLE_CONDEMNED),
+    BOOL(meta_bundle, is_unsure),
+    BOOL(meta_bundle, awaits_salvage),
+    UINT(meta_bundle, bytes),
+    UINT(meta_bundle, live_extents),
+    UINT(meta_bundle, live_bytes),
+    UINT(meta_bundle, dead_index),
+    UINT(meta_bundle, dead_ms));
+
+FIELDS(meta_backup,
+    BYTES(meta_backup, name, META_BACKUP_NAME_BYTES_MAX),
+    UINT(meta_backup, oldest_index),
+    UINT(meta_backup, noted_ms));
+
+FIELDS(meta_tier_total,
+    U64(meta_tier_total, tier),
+    UINT(meta_tier_total, bundles),
+    UINT(meta_tier_total, bytes),
+    UINT(meta_tier_total, live_extents),
+    UINT(meta_tier_total, live_bytes),
+    UINT(meta_tier_total, open_bundles),
+    UINT(meta_tier_total, dead_bundles),
+    UINT(meta_tier_total, dead_bytes));
+
+FIELDS(meta_tier_usage,
+    UINT(meta_tier_usage, bucket_id),
+    BYTES(meta_tier_usage, storage_class, 64),
+    UINT(meta_tier_usage, versions),
+    UINT(meta_tier_usage, bytes),
+    UINT(meta_tier_usage, restoring),
+    UINT(meta_tier_usage, restoring_bytes),
+    UINT(meta_tier_usage, restored),
+    UINT(meta_tier_usage, restored_bytes));
+
+FIELDS(meta_restore,
+    UINT(meta_restore, id),
+    UINT(meta_restore, bucket_id),
+    BYTES(meta_restore, key, KEY_BYTES_MAX),
+    UINT(meta_restore, seq),
+    U64(meta_restore, nonce),
+    UINT(meta_restore, size),
+    BYTES(meta_restore, storage_class, 64),
+    UINT(meta_restore, days),
+    U8(meta_restore, speed, 0, UINT8_MAX),
+    UINT(meta_restore, requested_ms),
+    UINT(meta_restore, offset),
+    UINT(meta_restore, until_ms));
+
 #define X(part)                                                \
     void part##_encode(struct enc *enc, const struct part *in) \
     {                                                          \
@@ -522,7 +582,7 @@ bool meta_extent_smaller(const struct extent *extent)
 uint64_t meta_extent_stripes(const struct extent *extent)
 {
     uint64_t stripe_bytes = (uint64_t)extent->code.k * extent->code.cell_bytes;
-    return (extent->stored_bytes + stripe_bytes - 1) / stripe_bytes;
+    return extent_is_tiered(extent) ? 0 : (extent->stored_bytes + stripe_bytes - 1) / stripe_bytes;
 }
 
 void meta_pairs_append(struct enc *enc, struct slice name, struct slice value)

@@ -24,6 +24,7 @@
 #include "common/messages/metadata_migration.h"
 #include "common/messages/metadata_quotas.h"
 #include "common/messages/metadata_replication.h"
+#include "common/messages/metadata_tiers.h"
 
 #define KEY_BYTES_MAX 1024
 #define BUCKET_NAME_BYTES_MAX 63
@@ -183,8 +184,12 @@ struct meta_row {
     struct meta_row_replication replication; /* from level 8 on */
     bool has_time_id; /* its public id has mtime_ms in place of seq, because its shards record that. From level 11 on */
     bool is_salvaged; /* its public id has lost_seq, and any id with its nonce names it. Likewise */
+    bool is_imported; /* a migration copied it, or the original of this replica. From level 11 on, like the rest */
+    bool is_tiered;   /* it was moved to the tier of storage_class. During a move, any version may have extents of both kinds */
+    bool is_archived; /* with is_tiered: clients can read it only while it is restored */
+    bool is_restoring;
+    uint64_t restored_until_ms; /* 0: it is not restored */
     uint64_t lost_seq;
-    bool is_imported;        /* a migration copied it, or the original of this replica. From level 11 on, like the next two */
     uint64_t imported_seq;   /* not 0: it stands for seq in the public id, which is that of the source */
     struct slice foreign_id; /* not empty: the text of that id */
 };
@@ -369,7 +374,10 @@ struct meta_body {
     X(HISTORY_RESUME,    50,    11,    meta_history_resume,    history_resume)    \
     X(LIMITS_PUT,        51,    11,    meta_limits_put,        limits_put)        \
     X(JOURNAL_READS,     52,    11,    meta_journal_reads,     journal_reads)     \
-    X(MIGRATION_PUT,     53,    11,    meta_migration_put,     migration_put)
+    X(MIGRATION_PUT,     53,    11,    meta_migration_put,     migration_put)     \
+    X(BUNDLE_PUT,        54,    11,    meta_bundle_put,        bundle_put)        \
+    X(BACKUP_PUT,        55,    11,    meta_backup_put,        backup_put)        \
+    X(VERSION_RESTORE,   56,    11,    meta_version_restore,   version_restore)
 /* clang-format on */
 
 enum meta_command_type {
@@ -481,7 +489,9 @@ void meta_version_digest(const struct meta_attributes *attributes, const struct 
                          uint8_t ret_digest[META_VERSION_DIGEST_BYTES]);
 
 /* The bytes of one reference of a version, from `offset` of the object on, stand in a new extent from now on; or its row names another
- * class; or both. NO_VERSION; PRECONDITION: other tags; STALE: no such reference, or as meta_object_put says of new extents. */
+ * class; or both. NO_VERSION; PRECONDITION: other tags; STALE: no such reference, or as meta_object_put says of new extents.
+ * A tiered extent may also replace all bytes of an inline version. It needs no `session`, but an OPEN bundle of this bucket: else STALE.
+ * Unless it is `adopted`, sets_class gives STALE while a reference is not in `tier`. */
 struct meta_version_move {
     uint64_t bucket_id;
     struct slice key;
@@ -494,6 +504,7 @@ struct meta_version_move {
     struct slice storage_class;
     uint32_t extent_count;         /* 0 or 1 */
     const struct extent *extents;
+    uint64_t tier; /* with sets_class: that of storage_class, else STALE; 0: the data is local. From level 11 on */
 };
 
 struct meta_object_put {
@@ -815,6 +826,11 @@ enum meta_query_type {
                                empty page is the end; answer: meta_identities_reply */
     META_QRY_LIMITS,        /* of the accounts after the canonical id `name`; an empty page is the end; answer: meta_identities_reply,
                                whose records are meta_limits. Voters of level 10 answer FORMAT */
+    META_QRY_TIERS,         /* answer: meta_tiers_reply. This and the rest: metadata_tiers.h */
+    META_QRY_TIER_USAGE,    /* of the buckets after `bucket_id`; answer: meta_tier_usage_reply */
+    META_QRY_BUNDLES,       /* answer: meta_bundles_reply */
+    META_QRY_TIERED_ROWS,   /* like EXTENT_ROWS, which has only the extents with shards, for the tiered ones */
+    META_QRY_RESTORES,      /* answer: meta_restores_reply */
 };
 
 struct meta_query {
@@ -826,6 +842,7 @@ struct meta_query {
     struct meta_version_ref version;
     bool want_body;                /* OBJECT: false = only the row */
     bool want_data;                /* OBJECT: inline bytes or extents of [range_first, range_first + range_length) */
+    bool skips_twins;              /* answer with tiered extents even if they have twins. Voters of level 10 answer INVALID */
     uint64_t range_first, range_length; /* cut to the object's end */
     uint8_t upload_id[16];
     uint16_t part_number;          /* OBJECT: only this part's data, of a finished object from 1 on; LIST_PARTS: marker */
@@ -1008,7 +1025,8 @@ uint64_t meta_extent_stripes(const struct extent *extent);
     X(meta_identities_reply) X(meta_setting_reply) X(meta_status) X(meta_leader)               \
     X(meta_tokens_reply) X(meta_documents_reply) X(meta_inline_reply) X(meta_jobs_reply)        \
     X(meta_quotas_reply) X(meta_usage_reply) X(meta_changes_reply) X(meta_journals_reply)     \
-    X(meta_identity_find_reply)
+    X(meta_identity_find_reply) X(meta_tiers_reply) X(meta_tier_usage_reply)                  \
+    X(meta_bundles_reply) X(meta_restores_reply)
 #define X(message)                                                    \
     void message##_encode(struct enc *enc, const struct message *in); \
     MUST_CHECK enum errc message##_decode(struct slice bytes, struct arena *arena, struct message *ret);
@@ -1025,7 +1043,8 @@ void meta_command_stamp(uint8_t *command, size_t len, uint64_t leader_ms);
 #define META_PARTS(X)                                                                        \
     X(meta_row) X(meta_bucket) X(meta_attributes) X(meta_checksum) X(meta_disk) X(meta_node) \
     X(meta_token) X(meta_group) X(meta_part_ref) X(meta_upload) X(meta_part)               \
-    X(meta_journal) X(meta_reader) X(meta_change) X(meta_lag) X(meta_replica)
+    X(meta_journal) X(meta_reader) X(meta_change) X(meta_lag) X(meta_replica)             \
+    X(meta_bundle) X(meta_backup) X(meta_tier_total) X(meta_tier_usage) X(meta_restore)
 #define X(part)                                                 \
     void part##_encode(struct enc *enc, const struct part *in); \
     void part##_decode(struct dec *dec, struct part *ret);

@@ -13,6 +13,7 @@ static FIELDS(meta_query,
     FLAG(meta_query, want_body),
     FLAG(meta_query, want_data),
     FLAG(meta_query, marker_inclusive),
+    FLAG(meta_query, skips_twins),
     BYTES(meta_query, bucket, BUCKET_NAME_BYTES_MAX),
     UINT(meta_query, bucket_id),
     BYTES(meta_query, key, KEY_BYTES_MAX),
@@ -237,6 +238,24 @@ static FIELDS(meta_gc_item,
     RAW(meta_gc_item, part_id));
 static FIELDS(meta_gc_reply, ARRAY(meta_gc_reply, count, items, REPLY_ROWS_MAX, meta_gc_item));
 static FIELDS(meta_repair_reply, ARRAY(meta_repair_reply, count, extents, REPLY_ROWS_MAX, extent));
+
+/* ---- about tiers ---- */
+
+static FIELDS(meta_tiers_reply,
+    BYTES(meta_tiers_reply, classes, BYTES_ANY),
+    BOOL(meta_tiers_reply, awaits_salvage),
+    ARRAY(meta_tiers_reply, total_count, totals, REPLY_ROWS_MAX, meta_tier_total),
+    ARRAY(meta_tiers_reply, usage_count, usages, REPLY_ROWS_MAX, meta_tier_usage),
+    ARRAY(meta_tiers_reply, backup_count, backups, META_BACKUPS_MAX, meta_backup));
+static FIELDS(meta_tier_usage_reply,
+    ARRAY(meta_tier_usage_reply, count, usages, REPLY_ROWS_MAX, meta_tier_usage),
+    BOOL(meta_tier_usage_reply, truncated));
+static FIELDS(meta_bundles_reply,
+    ARRAY(meta_bundles_reply, count, bundles, REPLY_ROWS_MAX, meta_bundle),
+    BOOL(meta_bundles_reply, truncated));
+static FIELDS(meta_restores_reply,
+    ARRAY(meta_restores_reply, count, restores, REPLY_ROWS_MAX, meta_restore),
+    BOOL(meta_restores_reply, truncated));
 
 /* ---- about the cluster ---- */
 

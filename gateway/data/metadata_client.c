@@ -94,6 +94,7 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_RETIRED:
     case META_QRY_GC:            return meta_gc_reply_decode(r, op->arena, &op->gc);
     case META_QRY_GROUP_EXTENTS:
+    case META_QRY_TIERED_ROWS:
     case META_QRY_EXTENT_ROWS:
     case META_QRY_SPARSE:
     case META_QRY_REPAIR:        return meta_repair_reply_decode(r, op->arena, &op->repair);
@@ -107,6 +108,10 @@ static enum errc query_decode(struct meta_op *op, struct slice r)
     case META_QRY_DOCUMENTS:     return meta_documents_reply_decode(r, op->arena, &op->documents);
     case META_QRY_TOKENS:        return meta_tokens_reply_decode(r, op->arena, &op->tokens);
     case META_QRY_INLINE:        return meta_inline_reply_decode(r, op->arena, &op->inlined);
+    case META_QRY_TIERS:         return meta_tiers_reply_decode(r, op->arena, &op->tiers);
+    case META_QRY_TIER_USAGE:    return meta_tier_usage_reply_decode(r, op->arena, &op->tier_usage);
+    case META_QRY_BUNDLES:       return meta_bundles_reply_decode(r, op->arena, &op->bundles);
+    case META_QRY_RESTORES:      return meta_restores_reply_decode(r, op->arena, &op->restores);
     case META_QRY_JOBS:          return meta_jobs_reply_decode(r, op->arena, &op->jobs);
     case META_QRY_QUOTAS:        return meta_quotas_reply_decode(r, op->arena, &op->quotas);
     case META_QRY_USAGE:         return meta_usage_reply_decode(r, op->arena, &op->usage);

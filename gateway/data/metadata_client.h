@@ -72,7 +72,7 @@ struct meta_op {
         struct meta_extent_reply extent;     /* EXTENT */
         struct meta_exist_reply exist;       /* EXTENTS_EXIST */
         struct meta_gc_reply gc;             /* GC */
-        struct meta_repair_reply repair;     /* REPAIR, GROUP_EXTENTS, EXTENT_ROWS, SPARSE */
+        struct meta_repair_reply repair;     /* REPAIR, GROUP_EXTENTS, EXTENT_ROWS, SPARSE, TIERED_ROWS */
         struct meta_inline_reply inlined;    /* INLINE */
         struct meta_sessions_reply sessions; /* SESSIONS */
         struct meta_cluster_reply cluster;   /* CLUSTER */
@@ -87,6 +87,10 @@ struct meta_op {
         struct meta_usage_reply usage;       /* USAGE */
         struct meta_changes_reply changes;   /* CHANGES */
         struct meta_journals_reply journals; /* JOURNALS */
+        struct meta_tiers_reply tiers;       /* TIERS */
+        struct meta_tier_usage_reply tier_usage;
+        struct meta_bundles_reply bundles;
+        struct meta_restores_reply restores;
         uint64_t session_horizon;            /* meta_session_renew */
     };
 

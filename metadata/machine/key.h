@@ -53,6 +53,15 @@
  *   30 IDENTITY_TERMS_OF name of an identity             its terms
  *   31 OWNED_BUCKET     esc(owner), name                 the bucket's id. A row with neither says that the table is complete
  *   32 TRACE            u64 bucket, esc(key)[, u64 seq, u64 nonce]   while it migrates: the key has arrived, or a version changed here
+ *   33 TIERED           extent id                        an extent without shards
+ *   34 BUNDLE           bundle id
+ *   35 BUNDLE_IDLE      bundle id                        nothing: it is not LIVE
+ *   36 TIER_TOTAL       u64 tier                         sums over its bundles
+ *   37 TIER_USAGE       u64 bucket, class                sums over tiered versions; bucket 0: of all buckets
+ *   38 BACKUP           name                             a destination of metadata backups
+ *   39 RESTORE          u64 expiry, u64 bucket, esc(key), ~seq   expiry 0: pending
+ *   3a TWIN             tiered extent id                 its local copy, and how many restores hold that
+ *   3b TWIN_HOLD        u64 restore, tiered extent id    nothing
  */
 #ifndef METADATA_MACHINE_KEY_H
 #define METADATA_MACHINE_KEY_H
@@ -110,6 +119,15 @@ enum key_table {
     TABLE_IDENTITY_TERMS_OF,
     TABLE_OWNED_BUCKET,
     TABLE_TRACE,
+    TABLE_TIERED,
+    TABLE_BUNDLE,
+    TABLE_BUNDLE_IDLE,
+    TABLE_TIER_TOTAL,
+    TABLE_TIER_USAGE,
+    TABLE_BACKUP,
+    TABLE_RESTORE,
+    TABLE_TWIN,
+    TABLE_TWIN_HOLD,
 };
 
 #define KEY_BYTES_ENCODED_MAX (1 + 8 + 2 * KEY_BYTES_MAX + 2 + 16 + 8)

@@ -108,6 +108,8 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_REPLICATION_PUT:
     case META_CMD_VERSION_REWRAP:
         return GROWTH_ESSENTIAL;
+    case META_CMD_VERSION_RESTORE:
+        return command->version_restore.step <= META_RESTORE_TWIN ? GROWTH_ORDINARY : GROWTH_NONE;
     case META_CMD_MIGRATION_PUT:
         return command->migration_put.step == META_MIGRATION_ARRIVED ? GROWTH_ESSENTIAL : GROWTH_NONE;
     case META_CMD_IDENTITY_PUT:
@@ -142,6 +144,8 @@ static enum machine_growth command_growth(struct machine *machine, const struct 
     case META_CMD_JOB_STEP:
     case META_CMD_VERSION_EXPIRE:
     case META_CMD_VERSION_MOVE:
+    case META_CMD_BUNDLE_PUT: /* tiering is a way out of full disks */
+    case META_CMD_BACKUP_PUT:
     case META_CMD_QUOTA_PUT:
     case META_CMD_LIMITS_PUT:
     case META_CMD_READER_PUT:

@@ -307,6 +307,11 @@ MUST_CHECK enum errc apply_version_copy(struct apply *a, const struct meta_versi
 MUST_CHECK enum errc apply_version_move(struct apply *a, const struct meta_version_move *cmd);
 MUST_CHECK enum errc apply_version_rewrap(struct apply *a, const struct meta_version_rewrap *cmd);
 
+/* ---- apply_bundle.c, apply_backup.c, apply_restore.c; tier_rows.h has the rest ---- */
+MUST_CHECK enum errc apply_bundle_put(struct apply *a, const struct meta_bundle_put *cmd);
+MUST_CHECK enum errc apply_backup_put(struct apply *a, const struct meta_backup_put *cmd);
+MUST_CHECK enum errc apply_version_restore(struct apply *a, const struct meta_version_restore *cmd);
+
 /* ---- apply_expire.c ---- */
 MUST_CHECK enum errc apply_version_expire(struct apply *a, const struct meta_version_expire *cmd);
 

@@ -91,6 +91,7 @@ enum gc_kind {
     GC_BUCKET = 6,   /* drop the uploads of a deleted bucket */
     GC_BODY = 7,     /* drop the body of a deleted version, then what it names: goes on as GC_REFS or GC_LIST */
     GC_TRACES = 8,   /* drop the traces of a finished migration; stored like GC_BUCKET */
+    GC_HOLDS = 9,    /* release the twins of an ended restore, whose id is `bucket`, from the extent `id` on; stored like GC_UPLOAD */
 };
 
 struct gc_record {

@@ -252,6 +252,8 @@ static bool is_for_jobs(const struct meta_command *cmd)
     case META_CMD_VERSION_COPY:
     case META_CMD_VERSION_MOVE:
     case META_CMD_VERSION_REWRAP:
+    case META_CMD_VERSION_RESTORE:
+    case META_CMD_BUNDLE_PUT:
     case META_CMD_USAGE_PUT: return cmd->request.number == 0 && !cmd->replica.given;
     default: return false;
     }
