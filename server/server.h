@@ -68,6 +68,7 @@ struct server_admin {
     struct quota_watch *quotas;        /* of a voter */
     struct name_watch *names;          /* likewise */
     struct site_watch *site;           /* likewise */
+    struct tier_watch *tiers;          /* likewise */
     struct rights_watch *rights;
     atomic_uint verbs;                 /* begun and not yet ended there */
     atomic_uint runs;                  /* of admin_turn.h; the admin thread must outlive their timers */
