@@ -59,7 +59,8 @@ enum job_state { JOB_PREPARING, JOB_RUNNING, JOB_PAUSED, JOB_DONE, JOB_FAILED, J
     X(DENIED,       "denied",       true)  \
     X(UNSUPPORTED,  "unsupported",  true)  \
     X(DIFFERS,      "differs",      true)  \
-    X(EXTRA,        "extra",        true)
+    X(EXTRA,        "extra",        true)  \
+    X(ARCHIVED,     "archived",     true)
 enum job_result {
 #define X(name, word, fails) ROW_##name,
     JOB_RESULTS(X)
