@@ -89,10 +89,11 @@ cairn_module(cairn_user_import FOLDERS migration/users LINK cairn_identity PkgCo
 cairn_module(cairn_kms FOLDERS kms kms/external LINK cairn_identity)
 cairn_module(cairn_replication FOLDERS replication/bucket replication/site LINK cairn_identity cairn_journal)
 cairn_module(cairn_migration FOLDERS migration/source migration/copy migration/live migration/buckets LINK cairn_replication)
+cairn_module(cairn_tiering FOLDERS tiering LINK cairn_migration)
 cairn_module(cairn_server FOLDERS server server/config server/datadir server/cluster server/cluster/keys server/cluster/roles server/fsck
                                   server/metrics server/admin server/admin/buckets server/admin/cluster server/admin/live server/admin/security
                                   server/admin/migration server/console server/minio server/s3_port server/start
-             LINK cairn_migration cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
+             LINK cairn_tiering cairn_kms cairn_upkeep cairn_functions cairn_metadata cairn_storage_node cairn_remote cairn_user_import
                   PkgConfig::ARGON2)
 cairn_module(cairn_key_tools FOLDERS tools/cli/keys LINK cairn_tools cairn_server)
 

@@ -45,7 +45,7 @@ struct bundle_builder {
 /* One reference of a version that moves. Nothing is borrowed after bundle_extent_begin(). */
 struct bundle_source {
     struct slice key;
-    const struct meta_object_reply *version; /* asked with want_body; bucket.id, row, body, parts_count and attributes are used */
+    const struct meta_object_reply *version; /* the answer that has `from`, to a query with want_body and skips_twins */
     const struct meta_data_extent *from;     /* as it was answered. NULL: the version is inline */
     uint64_t wall_ms;                        /* now */
 };
@@ -79,6 +79,7 @@ struct bundle_entry {
     uint64_t moved_ms;
     uint64_t seq, public_seq; /* of the version, and in its id */
     uint16_t parts_count;
+    struct slice part_md5, part_checksum;
     struct slice record; /* an encoded OBJECT_PUT without data */
 };
 

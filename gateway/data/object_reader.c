@@ -17,7 +17,9 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/data/bundle.h"
 #include "gateway/data/read_unit.h"
+#include "gateway/data/tier_io.h"
 #include "gateway/data/unit_opener.h"
 
 #define UNIT_BYTES_MAX (2u << 20)     /* data of one unit */
@@ -26,6 +28,12 @@
 #define MORE_ARENA_BYTES (1u << 20)
 #define PIN_MS 180000                 /* metadata/README.md, "Sessions" */
 #define DELETED_MS 600000
+
+/* A request to a tier takes long and may cost money, so its units are large, and several are under way. */
+#define TIER_UNIT_BLOCKS       63 /* with their checksums, they fit a buffer of 4 MiB */
+#define TIER_SMALL_UNIT_BLOCKS 7  /* for the first bytes of a long range, and when the tier has many readers */
+#define TIER_WINDOW_BYTES      (15u << 20)
+#define TIER_WAIT_CHECK_MS     1000
 
 struct object_reader {
     struct data_store *store;
@@ -44,9 +52,14 @@ struct object_reader {
     bool ready_posted;
     struct task ready_task;
     struct data_budget_wait budget_wait;
+    struct data_budget *awaited; /* by budget_wait */
     bool waits_for_budget;
+    struct timer tier_timer; /* while that is a tier's */
+    bool found_tier_damage;
     bool lends;
     uint64_t lent_bytes, lent_small_bytes; /* of the two budgets, for units that have been handed out whole */
+    struct data_budget *lent_tier;         /* NULL: nothing of a tier's budget is lent */
+    uint64_t lent_tier_bytes;
     struct timer tick_timer;
     unsigned locate_retries;
     bool locating;                    /* the next extent's group is unknown: tried again at the tick */
@@ -278,11 +291,51 @@ static void unit_begin(struct object_reader *reader, struct read_unit *unit)
     read_unit_start(unit);
 }
 
+static struct data_budget *unit_budget(const struct object_reader *reader, const struct read_unit *unit)
+{
+    if (extent_is_tiered(unit->extent)) {
+        return tier_io_read_budget(reader->store->tiers, unit->extent->remote.tier, reader->params.is_for_client);
+    }
+    return data_store_read_budget(reader->store, unit->budget_bytes);
+}
+
+static void tier_repay(struct object_reader *reader)
+{
+    if (reader->lent_tier != NULL) {
+        data_budget_give(reader->lent_tier, reader->lent_tier_bytes);
+    }
+    reader->lent_tier = NULL;
+    reader->lent_tier_bytes = 0;
+}
+
+static void tier_lend(struct object_reader *reader, struct data_budget *budget, uint64_t bytes)
+{
+    if (reader->lent_tier != budget) { /* the version is moving from one tier to another */
+        tier_repay(reader);
+    }
+    reader->lent_tier = budget;
+    reader->lent_tier_bytes += bytes;
+}
+
+/* When the reads that hold the budget fail, those that wait for it would only time out in their turn. */
+static void on_tier_wait(struct task *task)
+{
+    struct object_reader *reader = container_of(task, struct object_reader, tier_timer.task);
+    if (tier_io_is_failing(reader->store->tiers, reader->pending->extent->remote.tier, TIER_GET, TIER_WAIT_CHECK_MS)) {
+        reader_fail(reader, ERRC_UNAVAILABLE, "the remote of its storage class is unavailable");
+        reader_look(reader);
+    } else {
+        timer_start(reader->params.executor, &reader->tier_timer, TIER_WAIT_CHECK_MS);
+    }
+}
+
 static void unit_drop(struct object_reader *reader, struct read_unit *unit)
 {
-    struct data_budget *budget = data_store_read_budget(reader->store, unit->budget_bytes);
+    struct data_budget *budget = unit_budget(reader, unit);
     if (!reader->lends || unit->end != reader->at) {
         data_budget_give(budget, unit->budget_bytes);
+    } else if (extent_is_tiered(unit->extent)) {
+        tier_lend(reader, budget, unit->budget_bytes);
     } else if (budget == &reader->store->read_budget) {
         reader->lent_bytes += unit->budget_bytes;
     } else {
@@ -298,18 +351,39 @@ static void budget_granted(struct task *task)
         container_of(container_of(task, struct data_budget_wait, task), struct object_reader, budget_wait);
     reader->waits_for_budget = false;
     if (reader->ended) {
-        data_budget_give(data_store_read_budget(reader->store, reader->budget_wait.bytes), reader->budget_wait.bytes);
+        data_budget_give(reader->awaited, reader->budget_wait.bytes);
         reader_free(reader);
         return;
     }
+    timer_stop(reader->params.executor, &reader->tier_timer);
     unit_begin(reader, reader->pending);
     reader_plan(reader);
     reader_look(reader);
 }
 
-/* Bytes of the next unit: to the end of a stripe, at most UNIT_BYTES_MAX of data and READ_CALL_BYTES_MAX of a shard. */
-static uint64_t unit_length(const struct extent_code *code, uint64_t offset, uint64_t left)
+/* Half of a tier's budget is kept for small first units, so that a few slow clients cannot take it all. */
+static bool tier_is_crowded(const struct object_reader *reader, const struct extent *extent)
 {
+    struct data_budget *budget = tier_io_read_budget(reader->store->tiers, extent->remote.tier, reader->params.is_for_client);
+    return data_budget_used(budget) >= budget->limit_bytes / 2;
+}
+
+static uint64_t tier_unit_length(const struct object_reader *reader, const struct extent *extent, uint64_t offset, uint64_t left)
+{
+    const uint64_t skip = offset % BUNDLE_BLOCK_BYTES;
+    const bool begins_long_range = reader->planned == reader->params.first && skip + left > (uint64_t)TIER_UNIT_BLOCKS * BUNDLE_BLOCK_BYTES;
+    const bool is_small = reader->params.is_for_client && (begins_long_range || tier_is_crowded(reader, extent));
+    const uint64_t length = (uint64_t)(is_small ? TIER_SMALL_UNIT_BLOCKS : TIER_UNIT_BLOCKS) * BUNDLE_BLOCK_BYTES - skip;
+    return length < left ? length : left;
+}
+
+/* Bytes of the next unit: to the end of a stripe, at most UNIT_BYTES_MAX of data and READ_CALL_BYTES_MAX of a shard. */
+static uint64_t unit_length(const struct object_reader *reader, const struct extent *extent, uint64_t offset, uint64_t left)
+{
+    if (extent_is_tiered(extent)) {
+        return tier_unit_length(reader, extent, offset, left);
+    }
+    const struct extent_code *code = &extent->code;
     uint64_t stripe_bytes = (uint64_t)code->k * code->cell_bytes;
     uint64_t stripes = UNIT_BYTES_MAX / stripe_bytes;
     uint64_t stripes_max = READ_CALL_BYTES_MAX / code->cell_bytes;
@@ -357,15 +431,15 @@ struct stretch {
 };
 
 /* Sealed bytes are read in whole units, which end where stripes do. */
-static struct stretch stretch_of(const struct extent *extent, uint64_t offset, uint64_t left)
+static struct stretch stretch_of(const struct object_reader *reader, const struct extent *extent, uint64_t offset, uint64_t left)
 {
     if (extent->transform.kind == TRANSFORM_NONE) {
-        uint64_t length = unit_length(&extent->code, offset, left);
+        uint64_t length = unit_length(reader, extent, offset, left);
         return (struct stretch){ offset, length, length };
     }
     uint64_t first = offset / SEALED_TEXT_BYTES * SEALED_UNIT_BYTES;
     uint64_t end = (offset + left + SEALED_TEXT_BYTES - 1) / SEALED_TEXT_BYTES * SEALED_UNIT_BYTES;
-    uint64_t length = unit_length(&extent->code, first, (end < extent->stored_bytes ? end : extent->stored_bytes) - first);
+    uint64_t length = unit_length(reader, extent, first, (end < extent->stored_bytes ? end : extent->stored_bytes) - first);
     uint64_t got = sealed_logical_bytes(first + length) - offset;
     return (struct stretch){ first, length, got < left ? got : left };
 }
@@ -388,7 +462,7 @@ static bool seal_fits(const struct object_reader *reader, const struct extent *e
     if (extent->transform.kind != TRANSFORM_SEALED) {
         return seal == NULL || seal->is_small;
     }
-    bool has_units = extent->code.cell_bytes % SEALED_UNIT_BYTES == 0 ||
+    bool has_units = extent_is_tiered(extent) || extent->code.cell_bytes % SEALED_UNIT_BYTES == 0 ||
                      extent->stored_bytes <= (uint64_t)extent->code.k * extent->code.cell_bytes;
     return seal != NULL && !seal->is_small && has_units && extent->stored_bytes == sealed_stored_bytes(extent->logical_bytes);
 }
@@ -417,10 +491,11 @@ static bool plan_unit(struct object_reader *reader)
     }
     reader->locate_retries = 0;
     unit->span = reader->params.span;
+    unit->is_for_client = reader->params.is_for_client;
     uint64_t in_ref = reader->planned - here->object_offset;
     uint64_t left = here->length - in_ref;
     left = left < reader->end - reader->planned ? left : reader->end - reader->planned;
-    const struct stretch stretch = stretch_of(&here->extent, here->offset + in_ref, left);
+    const struct stretch stretch = stretch_of(reader, &here->extent, here->offset + in_ref, left);
     read_unit_want_range(unit, stretch.first, stretch.length);
     unit->first = reader->planned;
     unit->end = reader->planned + stretch.logical_bytes;
@@ -428,7 +503,7 @@ static bool plan_unit(struct object_reader *reader)
         unit->cached = cached_of(reader, here, &stretch);
     }
     unit->budget_bytes = read_unit_bytes(unit);
-    struct data_budget *budget = data_store_read_budget(reader->store, unit->budget_bytes);
+    struct data_budget *budget = unit_budget(reader, unit);
     if (!list_empty(&reader->units)) {
         if (!data_budget_try(budget, unit->budget_bytes)) {
             read_unit_free(unit);
@@ -444,6 +519,10 @@ static bool plan_unit(struct object_reader *reader)
     reader->budget_wait.task.run = budget_granted;
     if (!data_budget_take(budget, unit->budget_bytes, &reader->budget_wait)) {
         reader->waits_for_budget = true;
+        reader->awaited = budget;
+        if (extent_is_tiered(unit->extent)) {
+            timer_start(reader->params.executor, &reader->tier_timer, TIER_WAIT_CHECK_MS);
+        }
         return false;
     }
     unit_begin(reader, unit);
@@ -484,6 +563,18 @@ static void pin_run(struct task *task)
     reader_look(reader);
 }
 
+static bool window_has_room(const struct object_reader *reader)
+{
+    if (list_empty(&reader->units)) {
+        return true;
+    }
+    const struct extent *head = unit_head(reader)->extent, *last = container_of(reader->units.prev, struct read_unit, node)->extent;
+    if (!extent_is_tiered(head)) {
+        return reader->unit_bytes < reader->store->config.read_window_bytes;
+    }
+    return extent_is_tiered(last) && reader->unit_bytes < TIER_WINDOW_BYTES && !tier_is_crowded(reader, last);
+}
+
 static void reader_plan(struct object_reader *reader)
 {
     if (reader->status == ERRC_OK && reader->planned < reader->end && !session_read_alive(reader->store->session, &reader->pin)) {
@@ -491,9 +582,7 @@ static void reader_plan(struct object_reader *reader)
     }
     pin_move(reader);
     while (reader->status == ERRC_OK && reader->planned < reader->end && !reader->pin_due && !reader->waits_for_budget &&
-           !reader->more_busy && !reader->locating &&
-           (list_empty(&reader->units) || reader->unit_bytes < reader->store->config.read_window_bytes) &&
-           plan_unit(reader)) {
+           !reader->more_busy && !reader->locating && window_has_room(reader) && plan_unit(reader)) {
     }
     tick_arm(reader);
 }
@@ -519,6 +608,7 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
     list_init(&reader->retired);
     reader->ready_task.run = ready_run;
     reader->tick_timer.task.run = tick_run;
+    reader->tier_timer.task.run = on_tier_wait;
     if (params->more != NULL) {
         reader->more = *params->more;
         reader->more.bucket = SLICE_EMPTY; /* by id: the name is not ours to keep */
@@ -577,6 +667,19 @@ static enum errc seal_fail(struct object_reader *reader)
     return reader->status;
 }
 
+static enum errc head_fail(struct object_reader *reader, const struct read_unit *head)
+{
+    if (!extent_is_tiered(head->extent)) {
+        reader_fail(reader, head->status, head->status == ERRC_UNAVAILABLE ? "too few disks answer" : "too few good shards");
+        return reader->status;
+    }
+    reader->found_tier_damage = head->status == ERRC_CORRUPT;
+    reader_fail(reader, ERRC_UNAVAILABLE,
+                reader->found_tier_damage ? "its data is missing or damaged at the remote of its storage class"
+                                          : "the remote of its storage class is unavailable");
+    return reader->status;
+}
+
 static enum errc piece_next(struct object_reader *reader, struct slice *ret_bytes, struct buffer **ret_buffer)
 {
     ASSERT(!reader->waits || reader->ready_posted);
@@ -588,9 +691,7 @@ static enum errc piece_next(struct object_reader *reader, struct slice *ret_byte
         return ERRC_OK;
     }
     if (head != NULL && head->state == UNIT_FAILED) {
-        reader_fail(reader, head->status, head->status == ERRC_UNAVAILABLE ? "too few disks answer"
-                                                                           : "too few good shards");
-        return reader->status;
+        return head_fail(reader, head);
     }
     if (head == NULL || head->state == UNIT_READING) {
         if (head == NULL && reader->status != ERRC_OK) {
@@ -651,6 +752,19 @@ void object_reader_repay(struct object_reader *reader)
         data_budget_give(&reader->store->small_read_budget, reader->lent_small_bytes);
     }
     reader->lent_bytes = reader->lent_small_bytes = 0;
+    tier_repay(reader);
+}
+
+bool object_reader_holds_up_tier(const struct object_reader *reader)
+{
+    const struct read_unit *head = unit_head(reader);
+    return (reader->lent_tier != NULL && data_budget_pressed(reader->lent_tier)) ||
+           (head != NULL && extent_is_tiered(head->extent) && data_budget_pressed(unit_budget(reader, head)));
+}
+
+bool object_reader_found_tier_damage(const struct object_reader *reader)
+{
+    return reader->found_tier_damage;
 }
 
 const struct error *object_reader_error(const struct object_reader *reader)
@@ -681,6 +795,7 @@ void object_reader_close(struct object_reader *reader)
     reader->ended = true;
     timer_stop(reader->params.executor, &reader->tick_timer);
     timer_stop(reader->params.executor, &reader->pin_timer);
+    timer_stop(reader->params.executor, &reader->tier_timer);
     pin_end(reader);
     aead_free(reader->opener);
     buffer_unref(reader->small);
@@ -691,8 +806,7 @@ void object_reader_close(struct object_reader *reader)
         read_unit_free(reader->pending);
         reader->pending = NULL;
     }
-    if (reader->waits_for_budget &&
-        data_budget_cancel(data_store_read_budget(reader->store, reader->budget_wait.bytes), &reader->budget_wait)) {
+    if (reader->waits_for_budget && data_budget_cancel(reader->awaited, &reader->budget_wait)) {
         reader->waits_for_budget = false;
     }
     object_reader_repay(reader);

@@ -5,7 +5,9 @@
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "erasure/erasure_codec.h"
+#include "gateway/data/bundle.h"
 #include "gateway/data/shard_call.h"
+#include "gateway/data/tier_read.h"
 
 #define LIMITED_MAX 200 /* asks of a full node, one a tick, before its shard counts as unavailable */
 #define LOOKUP_NS UINT64_C(1000000000) /* that a cache's disk is waited for */
@@ -14,7 +16,7 @@ static void unit_step(struct read_unit *unit);
 
 static unsigned shard_count(const struct read_unit *unit)
 {
-    return (unsigned)unit->extent->code.k + unit->extent->code.m;
+    return (unsigned)unit->geometry.code.k + unit->geometry.code.m;
 }
 
 static bool wanted(const struct unit_shard *s)
@@ -26,6 +28,10 @@ static bool wanted(const struct unit_shard *s)
 static enum errc unit_new(struct data_store *store, struct executor *executor, const struct extent *extent,
                           const struct cluster_map_shard *where, void (*on_change)(void *data), void *data, struct read_unit **ret_unit)
 {
+    static const struct extent_code blocks = { .matrix = MATRIX_COPIES, .k = 1, .cell_bytes = BUNDLE_BLOCK_BYTES };
+    if (extent_is_tiered(extent) && store->tiers == NULL) {
+        return ERRC_UNAVAILABLE;
+    }
     struct read_unit *unit = mem_zalloc(sizeof(*unit));
     list_init(&unit->node);
     list_init(&unit->calls);
@@ -34,14 +40,14 @@ static enum errc unit_new(struct data_store *store, struct executor *executor, c
     unit->extent = extent;
     unit->on_change = on_change;
     unit->data = data;
-    enum errc rc = geometry_init(&unit->geometry, extent->stored_bytes, &extent->code);
+    enum errc rc = geometry_init(&unit->geometry, extent->stored_bytes, extent_is_tiered(extent) ? &blocks : &extent->code);
     if (rc != ERRC_OK || extent->transform.kind > TRANSFORM_SEALED) {
         mem_free(unit);
         return rc != ERRC_OK ? ERRC_CORRUPT : ERRC_FORMAT;
     }
     if (where != NULL) {
         memcpy(unit->where, where, sizeof(unit->where));
-    } else {
+    } else if (!extent_is_tiered(extent)) {
         rc = cluster_map_locate(store->map, extent, unit->where);
     }
     if (rc != ERRC_OK) {
@@ -449,9 +455,42 @@ static struct edge_batch *cached_batch(const struct read_unit *unit)
     return batch;
 }
 
+static void on_tier_read(void *data, enum errc status, struct buffer *buffer)
+{
+    struct read_unit *unit = data;
+    struct unit_shard *s = &unit->shards[0];
+    unit->tier_read = NULL;
+    unit->status = status;
+    unit->state = status == ERRC_OK ? UNIT_READY : UNIT_FAILED;
+    s->buffer = buffer;
+    s->have_first = s->want_first;
+    s->have_end = s->want_end;
+    if (status == ERRC_OK && unit->cached.cache != NULL) {
+        edge_batch_write(cached_batch(unit));
+    }
+    unit->on_change(unit->data); /* may free the unit */
+}
+
+static void tier_ask(struct read_unit *unit)
+{
+    const struct tier_read_params params = { .io = unit->store->tiers,
+                                             .executor = unit->executor,
+                                             .first_block = unit->shards[0].want_first,
+                                             .end_block = unit->shards[0].want_end,
+                                             .is_for_client = unit->is_for_client,
+                                             .done = on_tier_read,
+                                             .data = unit };
+    ASSERT(unit->tier_read == NULL);
+    unit->tier_read = tier_read_start(unit->extent, &params);
+}
+
 static void unit_step(struct read_unit *unit)
 {
     ASSERT(unit->state == UNIT_READING);
+    if (extent_is_tiered(unit->extent)) {
+        tier_ask(unit);
+        return;
+    }
     for (unsigned i = 0; i < shard_count(unit); i++) {
         const struct unit_shard *s = &unit->shards[i];
         if (wanted(s) && s->state == UNIT_UNTRIED) {
@@ -614,6 +653,9 @@ void read_unit_free(struct read_unit *unit)
     list_remove(&unit->node);
     if (unit->lookup != NULL) {
         edge_batch_abandon(unit->lookup, false);
+    }
+    if (unit->tier_read != NULL) {
+        tier_read_abandon(unit->tier_read);
     }
     while (!list_empty(&unit->calls)) {
         shard_call_detach(container_of(unit->calls.next, struct shard_call, node));

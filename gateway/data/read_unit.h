@@ -12,6 +12,7 @@
  *
  * Every cell is checked against the CRC32C that came with it, unless a node of this process has just done so (rpc.h), and the reply
  * against the extent's record before use.
+ * A tiered extent counts as a single shard whose cells are its blocks, and is fetched by tier_read.h.
  * Thread: its executor. on_change runs there, never inside a call of the owner.
  */
 #ifndef GATEWAY_DATA_READ_UNIT_H
@@ -68,6 +69,8 @@ struct read_unit {
     struct unit_cached cached;     /* likewise, for read_unit_start_near() */
     struct edge_batch *lookup;     /* under way; no shard is asked meanwhile */
     uint64_t lookup_ns;
+    bool is_for_client;          /* the owner's, before the start: as in struct tier_call */
+    struct tier_read *tier_read; /* under way */
     void (*on_change)(void *data);
     void *data;
 };

@@ -252,12 +252,36 @@ enum errc read_object_chunk(struct object_read *o, uint32_t chunk, struct enc *v
     return rc == ERRC_OK ? ERRC_OK : record_error(o->r->e, rc, "a part list");
 }
 
+/* A move to a tier records each part in its bundle. So body.parts gets those that the answer covers, which begin at part_offset. */
+static enum errc part_describe(struct object_read *o, const struct meta_part_ref *part, uint64_t base, struct meta_part_ref **described)
+{
+    struct reader *r = o->r;
+    struct meta_body *body = &o->reply.body;
+    if (!r->query->skips_twins || !r->query->want_body || body->part_count == READ_EXTENTS_MAX) {
+        return ERRC_OK;
+    }
+    if (*described == NULL) {
+        body->parts = *described = arena_zalloc(r->arena, READ_EXTENTS_MAX * sizeof(**described));
+        o->reply.part_offset = base;
+    }
+    const struct meta_part_ref copy = { .number = part->number,
+                                        .size = part->size,
+                                        .etag_md5 = arena_copy(r->arena, part->etag_md5),
+                                        .checksum = arena_copy(r->arena, part->checksum) };
+    if (*described == NULL || copy.etag_md5.data == NULL || copy.checksum.data == NULL) {
+        return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
+    }
+    (*described)[body->part_count++] = copy;
+    return ERRC_OK;
+}
+
 static enum errc parts_read(struct object_read *o)
 {
     uint64_t base;
     uint32_t chunks = (o->body.part_count + RECORD_PART_CHUNK - 1) / RECORD_PART_CHUNK;
     uint32_t chunk = record_chunk_find(&o->body, o->first, UINT32_MAX, &base);
     bool more = true;
+    struct meta_part_ref *described = NULL;
     struct enc list = ENC_INIT;
     enum errc rc = ERRC_OK;
     for (; rc == ERRC_OK && more && chunk < chunks && base < o->end; chunk++) {
@@ -269,7 +293,10 @@ static enum errc parts_read(struct object_read *o)
             if (dec.failed) {
                 rc = record_error(o->r->e, ERRC_CORRUPT, "a part list");
             } else if (base + part.size > o->first) {
-                rc = read_object_part(o, &part, base, &more);
+                rc = part_describe(o, &part, base, &described);
+                if (rc == ERRC_OK) {
+                    rc = read_object_part(o, &part, base, &more);
+                }
             }
             base += part.size;
         }

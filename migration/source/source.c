@@ -239,13 +239,23 @@ void source_throttle(struct source *source, unsigned process_count)
     source->sharing_count = process_count;
 }
 
+size_t source_bandwidth_wait(struct source *source, size_t wanted)
+{
+    struct env *env = source->pool->process->env;
+    if (source->sharing_count == 0 || wanted == 0 || atomic_load(&source->pool->stops)) {
+        return wanted;
+    }
+    const uint64_t rate = remote_rate(&source->remote->config, env_wall_ms(env)) / source->sharing_count;
+    return bandwidth_wait(env, &source->remote->paid_until_ns, rate, source->config.cancels, wanted);
+}
+
 /* ---- calls ---- */
 
 /* False: it was canceled. */
 static bool turn_take(struct source *source)
 {
     while (source->sharing_count > 0 && !source->has_turn) {
-        if (atomic_load(source->config.cancels)) {
+        if (atomic_load(source->config.cancels) || atomic_load(&source->pool->stops)) {
             return false;
         }
         const struct timespec until = { .tv_sec = (time_t)(env_wall_ms(env_real()) / 1000) + TURN_CHECK_S };
@@ -278,7 +288,6 @@ static enum errc failure_report(struct source *source, const struct error *cause
 static enum errc call_send(struct source *source, struct s3_call *call, bool is_download, struct error *e)
 {
     struct error cause = ERROR_INIT;
-    ASSERT(strcmp(call->method, "GET") == 0 || strcmp(call->method, "HEAD") == 0);
     if (!turn_take(source)) {
         return error_set(e, ERRC_CANCELED, "the request was canceled");
     }
@@ -327,13 +336,8 @@ static enum errc source_receive(struct source *source, struct error *e)
 
 enum errc source_read(struct source *source, struct slice *ret_bytes, struct error *e)
 {
-    struct env *env = source->pool->process->env;
     const enum errc rc = source->held.len == 0 ? source_receive(source, e) : ERRC_OK;
-    *ret_bytes = source->held;
-    if (source->sharing_count > 0 && ret_bytes->len > 0) {
-        const uint64_t rate = remote_rate(&source->remote->config, env_wall_ms(env)) / source->sharing_count;
-        ret_bytes->len = bandwidth_wait(env, &source->remote->paid_until_ns, rate, source->config.cancels, ret_bytes->len);
-    }
+    *ret_bytes = slice_of(source->held.data, source_bandwidth_wait(source, source->held.len));
     source->held = slice_skip(source->held, ret_bytes->len);
     if (source->held.len == 0 && source->left_bytes == 0) {
         turn_give(source);

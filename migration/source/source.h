@@ -1,5 +1,5 @@
 /*
- * source - a connection to the S3 service that a migration reads, taken from the process's pool. It sends only GET and HEAD.
+ * source - a connection to a remote, taken from a pool. Migrations send only GET and HEAD through it; tiers also write.
  *
  * The functions of this folder make one attempt, and share these results:
  *   NOT_FOUND    the source has said that the key, version or document does not exist
@@ -46,8 +46,10 @@ void source_close(struct source *source);
 unsigned source_parallel(const struct source *source);
 /* From now on, its calls keep to the remote's `parallel`, and to its `bandwidth`, which `process_count` processes share. */
 void source_throttle(struct source *source, unsigned process_count);
+/* For the body of an upload: sleeps, and returns how many of the wanted bytes may pass now. */
+size_t source_bandwidth_wait(struct source *source, size_t wanted);
 
-/* Runs any GET or HEAD (remote/s3_link.h). The call keeps the answer, also that of a refusal. */
+/* Runs any request (remote/s3_link.h). The call keeps the answer, also that of a refusal. */
 MUST_CHECK enum errc source_call(struct source *source, struct s3_call *call, struct error *e);
 /* Like source_call(), but returns as soon as the headers of a 2xx are there. The source's next call ends the download. */
 MUST_CHECK enum errc source_download(struct source *source, struct s3_call *call, struct error *e);

@@ -20,6 +20,7 @@
 #include "server/start/access_log.h"
 #include "server/start/server_steps.h"
 #include "service/wait.h"
+#include "tiering/remote_tiers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -293,6 +294,7 @@ void server_s3_drain(struct server *server)
         http_front_destroy(server->s3.console);
     }
     live_caller_stop(server->s3.migration_caller);
+    remote_tiers_stop(server->store.tiers);
     server_s3_settle(server);
 }
 

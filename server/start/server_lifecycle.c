@@ -40,6 +40,7 @@
 #include "server/start/self_signed.h"
 #include "server/start/server_steps.h"
 #include "server/start/stop_watch.h"
+#include "tiering/remote_tiers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -382,6 +383,7 @@ enum errc server_step_session(struct server *server, struct error *e)
     data_store_init(&server->store, server->env, &data, &server->meta, server->session, server->map);
     server->store.shard_failed = on_shard_failed;
     server->store.shard_failed_data = server;
+    server->store.tiers = remote_tiers_create(&server->context, server->dirs.cluster);
     const char *defaults = server_bucket_defaults(&server->options);
     const struct kms_options keys = { .encrypts_all = strcmp(server->options.encryption, "on") == 0,
                                       .encrypts_by_default = defaults != NULL && strcmp(defaults, "aws") == 0,
@@ -508,6 +510,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     server_journal_stop(atomic_exchange(&server->journal, NULL));
     stop_watch_step(watch, "repair, collection and scrubs");
     background_stop(background);
+    stop_watch_step(watch, "calls to tiers");
+    remote_tiers_join(server->store.tiers);
     stop_watch_step(watch, "calls to key services");
     kms_stop(&server->context);
     server->store.keys = NULL;
@@ -622,6 +626,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     executor_end(server->query_pool);
     executor_end(server->meta_executor);
     executor_end(server->completions);
+    remote_tiers_destroy(server->store.tiers);
     survey_desk_free(server->surveys);
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);

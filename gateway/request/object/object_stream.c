@@ -229,7 +229,8 @@ bool object_stream_hinders(struct object_stream *stream, bool is_waiting, uint64
         return stream->slow_checks >= SLOW_CHECKS_MAX && migration_of(stream)->is_pressed(migration_of(stream));
     }
     return stream->slow_checks >= SLOW_CHECKS_MAX &&
-           (data_budget_pressed(&store->read_budget) || data_budget_pressed(&store->small_read_budget));
+           (data_budget_pressed(&store->read_budget) || data_budget_pressed(&store->small_read_budget) ||
+            (stream->reader != NULL && object_reader_holds_up_tier(stream->reader)));
 }
 
 static void stream_check(struct task *task)
@@ -284,6 +285,7 @@ void object_stream_open(struct object_stream *stream, const struct meta_object_r
         .seal = request_seal_of(&stream->seal),
         .cache = request_config(r)->edge_cache,
         .nonce = reply->row.nonce,
+        .is_for_client = true,
         .on_ready = on_ready,
         .data = data,
     };

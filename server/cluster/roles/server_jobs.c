@@ -16,6 +16,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
+#include "tiering/remote_tiers.h"
 
 struct server_jobs {
     struct server *server;
@@ -232,6 +233,9 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
         metric_text_family(text, "cairn_job_planner_rounds_total", "counter",
                            "Times that this process has checked which scheduled jobs are due.");
         enc_format(text, "cairn_job_planner_rounds_total %llu\n", (unsigned long long)job_planner_rounds(jobs->planner));
+    }
+    if (jobs != NULL) {
+        remote_tiers_metrics_write(jobs->server->store.tiers, text);
     }
     if (metrics != NULL) {
         worker_write(metrics, text);

@@ -1,0 +1,23 @@
+/*
+ * tier_request - carries out a tier_call as an S3 request, and treats the answer as untrusted.
+ *
+ * Thread: any that may block.
+ */
+#ifndef TIERING_TIER_REQUEST_H
+#define TIERING_TIER_REQUEST_H
+
+#include "common/base/storage_class.h"
+#include "gateway/data/tier_io.h"
+#include "migration/source/source.h"
+
+struct tier_request {
+    struct tier_call *call;
+    struct source *source;
+    struct storage_tier place;
+    struct cluster_id cluster;
+};
+
+/* One attempt. Returns the call's status, and sets its error. */
+MUST_CHECK enum errc tier_request_run(const struct tier_request *request);
+
+#endif
