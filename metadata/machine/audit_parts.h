@@ -25,6 +25,16 @@ struct audit_list {
     uint32_t done;
 };
 
+enum audit_tier_sum {
+    AUDIT_BUNDLES,
+    AUDIT_IDLE_BUNDLES,
+    AUDIT_TIER_TOTALS,
+    AUDIT_TIER_USAGE,
+    AUDIT_RESTORES,
+    AUDIT_TWINS,
+    AUDIT_TIER_SUM_COUNT
+};
+
 struct audit {
     const struct machine_audit *config;
     struct kv *kv;
@@ -41,6 +51,7 @@ struct audit {
     size_t finished_count, finished_capacity;
     struct audit_list *lists;
     size_t list_count, list_capacity;
+    uint64_t tier_sums[AUDIT_TIER_SUM_COUNT];
     uint64_t gc_extents, gc_extent_rows;
     uint64_t gone_bodies, gone_leaving; /* BODY rows and GC_BODY items of buckets that are not there */
 };
@@ -63,5 +74,8 @@ MUST_CHECK enum errc audit_manifests(struct audit *a);
 MUST_CHECK enum errc audit_quotas(struct audit *a);
 /* audit_journal.c */
 MUST_CHECK enum errc audit_journals(struct audit *a);
+/* audit_tier.c */
+void audit_tiered_row(struct audit *a, uint64_t bucket, const struct meta_row *row);
+MUST_CHECK enum errc audit_tiers(struct audit *a); /* after all rows of versions */
 
 #endif

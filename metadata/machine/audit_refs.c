@@ -5,6 +5,9 @@
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "metadata/machine/audit_parts.h"
+#include "metadata/machine/tier_rows.h"
+
+#include <stdlib.h>
 
 #define RANK_TWICE UINT16_MAX
 
@@ -13,7 +16,7 @@ struct named {
     uint32_t recorded, counted;  /* references; of a manifest 1 and who names it */
     uint32_t group, in_group;    /* extents: rows of the index by group that name it */
     uint16_t rank, wanted_rank;  /* of the repair queue + 1; 0: not in it */
-    bool in_gc;
+    bool in_gc, is_tiered;
     bool sparse, wanted_sparse;  /* in the table of sparse extents */
 };
 
@@ -49,6 +52,7 @@ static bool window_covers(const struct window *w, const struct key *first, const
 struct pass {
     struct window window;
     struct key first;
+    struct key end; /* extents: where the tiered ones have filled the window; empty: they have not */
 };
 
 static struct named *pass_add(struct pass *pass, const uint8_t *id)
@@ -94,6 +98,9 @@ static enum errc on_extent(struct audit *a, struct slice key, struct slice value
     if (key.len != 1 + ID_BYTES) {
         return record_error(a->e, ERRC_CORRUPT, "an extent: its key");
     }
+    if (pass->end.len > 0 && memcmp(key.data + 1, pass->end.bytes + 1, ID_BYTES) >= 0) {
+        return WALK_ENOUGH;
+    }
     if (pass_is_full(pass, key)) {
         return WALK_ENOUGH;
     }
@@ -103,11 +110,48 @@ static enum errc on_extent(struct audit *a, struct slice key, struct slice value
     }
     struct named *named = pass_add(pass, key.data + 1);
     named->recorded = extent.references;
+    named->is_tiered = extent_is_tiered(&extent);
+    if (named->is_tiered) {
+        return ERRC_OK;
+    }
     named->group = extent.group;
     named->wanted_rank = extent_in_repair(&extent) ? (uint16_t)(meta_repair_rank(&extent) + 1) : 0;
     named->wanted_sparse = extent_is_sparse(&extent);
     extent_count(&a->counted, &extent, true);
     return ERRC_OK;
+}
+
+static int named_compare(const void *a, const void *b)
+{
+    return memcmp(((const struct named *)a)->id, ((const struct named *)b)->id, ID_BYTES);
+}
+
+/* A reference may name a row of either table, so the window has both. It ends where the first of them reaches the limit. */
+static enum errc extents_read(struct audit *a, struct pass *pass)
+{
+    struct window *w = &pass->window;
+    pass->end.len = 0;
+    pass->first.bytes[0] = TABLE_TIERED;
+    enum errc rc = window_read(a, pass, on_extent);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const size_t tiered_count = w->count;
+    if (w->more) {
+        pass->end = w->next;
+    }
+    w->more = false;
+    w->limit += tiered_count;
+    pass->first.bytes[0] = TABLE_EXTENT;
+    rc = audit_walk_from(a, &pass->first, on_extent, pass);
+    w->more = w->more || pass->end.len > 0;
+    if (tiered_count > 0) {
+        qsort(w->named, w->count, sizeof(*w->named), named_compare);
+    }
+    while (w->count > 0 && !window_covers(w, &pass->first, w->named[w->count - 1].id)) {
+        w->count--;
+    }
+    return rc == WALK_ENOUGH ? ERRC_OK : rc;
 }
 
 static void ref_take(struct audit *a, struct pass *pass, const uint8_t *id)
@@ -166,6 +210,17 @@ static enum errc on_gc_refs(struct audit *a, struct slice key, struct slice valu
         return record_error(a->e, rc, "a gc item");
     }
     return item.kind == GC_REFS ? refs_take(a, data, item.refs, item.ref_count) : ERRC_OK;
+}
+
+static enum errc on_twin(struct audit *a, struct slice key, struct slice value, void *data)
+{
+    struct twin_record twin;
+    (void)key;
+    const enum errc rc = tier_twin_decode(value, &twin, a->e);
+    if (rc == ERRC_OK) {
+        ref_take(a, data, twin.local.bytes);
+    }
+    return rc;
 }
 
 /* A row of an index whose key ends with the id of an extent. */
@@ -243,7 +298,7 @@ static void extent_check(struct audit *a, const struct named *named)
         audit_found(a, "reference_wrong", "extent %s: %u references are recorded, %u are there", id, named->recorded,
                     named->counted);
     }
-    if (named->in_group != 1) {
+    if (named->in_group != (named->is_tiered ? 0 : 1)) {
         audit_found(a, "index_wrong", "extent %s: it must appear exactly once, and only in the index of its group %u", id, named->group);
     }
     if (named->rank != named->wanted_rank) {
@@ -263,16 +318,18 @@ static void extent_check(struct audit *a, const struct named *named)
 
 enum errc audit_extents(struct audit *a)
 {
-    static const struct { enum key_table table; audit_row row; } walks[] = {
-        { TABLE_SPARSE, on_sparse_row },
-        { TABLE_BODY, on_body_refs },       { TABLE_MANIFEST, on_manifest_refs }, { TABLE_GC, on_gc_refs },
-        { TABLE_EXTENT_GROUP, on_group_row }, { TABLE_REPAIR, on_repair_row },    { TABLE_GC_EXTENT, on_gc_extent_row },
+    static const struct { enum key_table table; audit_row row;
+    } walks[] = {
+        { TABLE_SPARSE, on_sparse_row }, { TABLE_TWIN, on_twin },
+        { TABLE_BODY, on_body_refs },    { TABLE_MANIFEST, on_manifest_refs },
+        { TABLE_GC, on_gc_refs },        { TABLE_EXTENT_GROUP, on_group_row },
+        { TABLE_REPAIR, on_repair_row }, { TABLE_GC_EXTENT, on_gc_extent_row },
     };
     struct pass pass = { .window.count = 0 };
     enum errc rc = ERRC_OK;
     key_begin(&pass.first, TABLE_EXTENT);
     for (bool more = true; more && rc == ERRC_OK; more = pass.window.more) {
-        rc = window_read(a, &pass, on_extent);
+        rc = extents_read(a, &pass);
         for (size_t i = 0; rc == ERRC_OK && i < sizeof(walks) / sizeof(walks[0]); i++) {
             rc = audit_walk(a, walks[i].table, walks[i].row, &pass);
         }

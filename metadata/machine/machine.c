@@ -184,6 +184,7 @@ void machine_close(struct machine *m)
     enc_free(&m->record);
     enc_free(&m->extents.value);
     mem_free(m->extents.changes);
+    mem_free(m->staged.rows);
     mem_free(m->groups);
     mem_free(m->open_sessions);
     mem_free(m);
@@ -373,6 +374,7 @@ static void command_begin(struct machine *m)
     m->buckets_changed = false;
     m->journals_changed = false;
     extent_set_clear(&m->extents);
+    m->staged.count = 0;
     m->kv->vt->batch_clear(m->batch);
     arena_done(&m->arena);
 }
@@ -423,6 +425,9 @@ enum errc machine_rebuilt(struct machine *m, uint64_t index, uint64_t wall_ms, s
     command_begin(m);
     apply_jobs_rebuilt(&a);
     enum errc rc = apply_history_resume(&a, &(struct meta_history_resume){ wall_ms });
+    if (rc == ERRC_OK) {
+        rc = extent_set_flush(&a);
+    }
     rc = rc == ERRC_OK ? commit(m, index, 0, e) : rc;
     m->broken = rc != ERRC_OK;
     return rc;

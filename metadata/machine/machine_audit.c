@@ -186,6 +186,7 @@ static void row_count(struct audit *a, struct slice key, const struct meta_row *
 {
     struct audit_bucket *bucket = audit_bucket_find(a, key_bucket(key));
     bool object = current && !row->delete_marker;
+    audit_tiered_row(a, key_bucket(key), row);
     a->counted.versions++;
     a->counted.bytes += row->size;
     a->counted.objects += object ? 1 : 0;
@@ -471,6 +472,9 @@ enum errc machine_audit(struct kv *kv, const struct machine_audit *config, struc
     rc = rc == ERRC_OK ? audit_manifests(&a) : rc;
     rc = rc == ERRC_OK ? audit_quotas(&a) : rc;
     rc = rc == ERRC_OK ? audit_journals(&a) : rc;
+    if (rc == ERRC_OK) {
+        rc = audit_tiers(&a);
+    }
     kv->vt->iterator_destroy(a.it);
     if (rc == ERRC_OK) {
         state_check(&a);

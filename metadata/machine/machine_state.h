@@ -66,6 +66,11 @@ struct extent_set {
     struct enc value;
 };
 
+struct staged_rows { /* apply_rows.c */
+    struct staged_row *rows;
+    size_t count, capacity;
+};
+
 struct machine {
     struct kv *kv;
     struct kv_batch *batch;
@@ -85,6 +90,7 @@ struct machine {
     uint64_t *open_sessions; /* ascending */
     unsigned open_count, open_capacity;
     struct extent_set extents;
+    struct staged_rows staged;
     struct meta_change changes[APPLY_CHANGES_MAX]; /* the command's, like the next */
     struct meta_reader readers[META_READERS_MAX];
     struct group_record *groups; /* all, by id */
@@ -165,6 +171,11 @@ MUST_CHECK enum errc apply_chunk_get(struct apply *a, uint64_t bucket, const uin
 static inline void apply_outcome(struct apply *a, enum meta_outcome outcome)
 {
     a->result.outcome = (uint8_t)outcome;
+}
+static inline enum errc apply_refuse(struct apply *a, enum meta_outcome outcome)
+{
+    apply_outcome(a, outcome);
+    return ERRC_OK;
 }
 static inline bool apply_ok(const struct apply *a)
 {
@@ -307,7 +318,7 @@ MUST_CHECK enum errc apply_version_copy(struct apply *a, const struct meta_versi
 MUST_CHECK enum errc apply_version_move(struct apply *a, const struct meta_version_move *cmd);
 MUST_CHECK enum errc apply_version_rewrap(struct apply *a, const struct meta_version_rewrap *cmd);
 
-/* ---- apply_bundle.c, apply_backup.c, apply_restore.c; tier_rows.h has the rest ---- */
+/* ---- apply_bundle.c, apply_backup.c, apply_restore.c; apply_tier.h has the rest ---- */
 MUST_CHECK enum errc apply_bundle_put(struct apply *a, const struct meta_bundle_put *cmd);
 MUST_CHECK enum errc apply_backup_put(struct apply *a, const struct meta_backup_put *cmd);
 MUST_CHECK enum errc apply_version_restore(struct apply *a, const struct meta_version_restore *cmd);
@@ -412,6 +423,7 @@ struct extent_use {
 MUST_CHECK enum errc extent_use(struct apply *a, const struct extent_use *use);
 MUST_CHECK enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count); /* references + 1 each; sets STALE */
 MUST_CHECK enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count); /* references - 1 each */
+MUST_CHECK enum errc extent_release(struct apply *a, struct extent_id id);
 MUST_CHECK enum errc extent_set_flush(struct apply *a);
 void extent_set_check(struct apply *a); /* slow: do the rows say what was flushed? */
 void extent_rank_key(struct key *key, const struct extent *extent);

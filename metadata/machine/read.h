@@ -39,6 +39,10 @@ MUST_CHECK enum errc read_bucket(struct reader *r, struct meta_bucket *ret_bucke
 MUST_CHECK enum errc read_row(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t seq, struct meta_row *ret_row);
 /* Where *seq is a replica's alias it becomes its sequence; else NOT_FOUND. */
 MUST_CHECK enum errc read_alias(struct reader *r, uint64_t bucket, struct slice object_key, uint64_t nonce, uint64_t *seq);
+/* With shards or tiered; NOT_FOUND. */
+MUST_CHECK enum errc read_extent(struct reader *r, const uint8_t id[ID_BYTES], struct extent *ret_extent);
+/* Replaces a tiered extent with its twin, if it has one. */
+MUST_CHECK enum errc read_twin(struct reader *r, struct extent *extent);
 /* WOULD_BLOCK with cached_only. Stands at the first entry. Gives. */
 MUST_CHECK enum errc read_walk(struct reader *r, const struct key *first, const struct key *end,
                                struct kv_iterator **ret_it);
@@ -80,5 +84,10 @@ MUST_CHECK enum errc read_identity_find_query(struct reader *r);
 MUST_CHECK enum errc read_identity_walk_query(struct reader *r);
 MUST_CHECK enum errc read_setting_query(struct reader *r);
 MUST_CHECK enum errc read_status_query(struct reader *r);
+MUST_CHECK enum errc read_tiers_query(struct reader *r);
+MUST_CHECK enum errc read_tier_usage_query(struct reader *r);
+MUST_CHECK enum errc read_bundles_query(struct reader *r);
+MUST_CHECK enum errc read_tiered_rows_query(struct reader *r);
+MUST_CHECK enum errc read_restores_query(struct reader *r);
 
 #endif

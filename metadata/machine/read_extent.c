@@ -4,11 +4,15 @@
 #include "common/base/bytes.h"
 #include "metadata/machine/read.h"
 
-static enum errc extent_get(struct reader *r, const uint8_t id[ID_BYTES], struct extent *ret_extent)
+enum errc read_extent(struct reader *r, const uint8_t id[ID_BYTES], struct extent *ret_extent)
 {
     struct key key;
     key_table_raw(&key, TABLE_EXTENT, id, ID_BYTES);
     enum errc rc = read_get(r, &key, &r->value);
+    if (rc == ERRC_NOT_FOUND) {
+        key_table_raw(&key, TABLE_TIERED, id, ID_BYTES);
+        rc = read_get(r, &key, &r->value);
+    }
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -19,7 +23,7 @@ static enum errc extent_get(struct reader *r, const uint8_t id[ID_BYTES], struct
 enum errc read_extent_query(struct reader *r)
 {
     struct meta_extent_reply reply = { 0 };
-    enum errc rc = extent_get(r, r->query->extent.bytes, &reply.extent);
+    enum errc rc = read_extent(r, r->query->extent.bytes, &reply.extent);
     if (rc == ERRC_NOT_FOUND) {
         reply.outcome = META_NO_KEY;
     } else if (rc != ERRC_OK) {
@@ -37,6 +41,10 @@ static enum errc id_known(struct reader *r, const uint8_t *id)
     enum errc rc = read_get(r, &key, &r->value);
     if (rc == ERRC_NOT_FOUND) {
         key_table_raw(&key, TABLE_GC_EXTENT, id, ID_BYTES);
+        rc = read_get(r, &key, &r->value);
+    }
+    if (rc == ERRC_NOT_FOUND) {
+        key_table_raw(&key, TABLE_TIERED, id, ID_BYTES);
         rc = read_get(r, &key, &r->value);
     }
     return rc;
@@ -136,7 +144,7 @@ static enum errc index_walk(struct reader *r, const struct key *first, const str
             break;
         }
         struct extent *extent = &reply.extents[reply.count];
-        rc = extent_get(r, key.data + key.len - ID_BYTES, extent);
+        rc = read_extent(r, key.data + key.len - ID_BYTES, extent);
         if (rc == ERRC_OK) {
             reply.count += still_there(key, extent) ? 1 : 0;
         } else if (rc == ERRC_NOT_FOUND) {
@@ -194,6 +202,11 @@ static enum errc ids_walk(struct reader *r, enum key_table table)
 enum errc read_extent_rows_query(struct reader *r)
 {
     return ids_walk(r, TABLE_EXTENT);
+}
+
+enum errc read_tiered_rows_query(struct reader *r)
+{
+    return ids_walk(r, TABLE_TIERED);
 }
 
 enum errc read_sparse_query(struct reader *r)

@@ -171,18 +171,15 @@ static enum errc refs_read(struct object_read *o, struct slice refs, uint16_t pa
         }
         uint64_t after = base + ref.length;
         if (after > o->first) {
-            struct key key;
             struct meta_data_extent *data = &o->extents[o->reply.extent_count];
             uint64_t skip = o->first > base ? o->first - base : 0;
             uint64_t until = after < o->end ? after : o->end;
-            key_table_raw(&key, TABLE_EXTENT, ref.extent.bytes, ID_BYTES);
-            enum errc rc = read_must(o->r, &key, &o->r->value);
-            if (rc != ERRC_OK) {
-                return rc;
+            enum errc rc = read_extent(o->r, ref.extent.bytes, &data->extent);
+            if (rc == ERRC_OK && extent_is_tiered(&data->extent) && !o->r->query->skips_twins) {
+                rc = read_twin(o->r, &data->extent);
             }
-            rc = record_extent_decode(enc_slice(&o->r->value), &data->extent);
             if (rc != ERRC_OK) {
-                return record_error(o->r->e, rc, "an extent");
+                return rc == ERRC_NOT_FOUND ? ERRC_CONFLICT : rc;
             }
             data->offset = ref.offset + skip;
             data->object_offset = base + skip;

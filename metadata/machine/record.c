@@ -563,6 +563,7 @@ enum errc record_gc_decode(struct slice value, struct gc_record *ret)
     case GC_UPLOAD:
     case GC_BUCKET:
     case GC_TRACES:
+    case GC_HOLDS:
         dec_copy(&dec, ret->id, sizeof(ret->id));
         ret->bucket = dec_uint(&dec);
         ret->done = uint32(&dec);

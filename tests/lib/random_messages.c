@@ -797,6 +797,42 @@ static void journal_reads_draw(struct meta_journal_reads *to)
     to->bucket_id = number();
 }
 
+static void bundle_put_draw(struct meta_bundle_put *to)
+{
+    to->step = small(0, META_BUNDLE_FORGET);
+    raw(to->id.bytes, ID_BYTES);
+    to->tier = number();
+    to->bucket_id = number();
+    to->bytes = number();
+    to->is_unsure = flag();
+    to->now_ms = number();
+    to->horizon = number();
+}
+
+static void backup_put_draw(struct meta_backup_put *to)
+{
+    to->step = small(0, META_BACKUP_FORGET);
+    to->name = some_text(META_BACKUP_NAME_BYTES_MAX);
+    to->oldest_index = number();
+}
+
+static void version_restore_draw(struct meta_version_restore *to)
+{
+    to->step = small(0, META_RESTORE_CANCEL);
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    to->seq = number();
+    to->nonce = number();
+    to->days = (uint32_t)number();
+    to->speed = small(0, UINT8_MAX);
+    to->until_ms = number();
+    raw(to->tiered.bytes, ID_BYTES);
+    to->session = number();
+    to->map_revision = number();
+    to->extents = extents_draw(&to->extent_count);
+    to->extent_count = to->extent_count > 0 ? 1 : 0;
+}
+
 static void migration_put_draw(struct meta_migration_put *to)
 {
     struct slice *keys = array(&to->key_count, sizeof(*keys));
@@ -1237,6 +1273,113 @@ void random_meta_identity_find_reply(struct meta_identity_find_reply *to)
     to->changed = slice_of(pool + below(1000), (size_t)to->changed_count * META_IDENTITY_TERM_BYTES);
     to->answered = (uint32_t)number();
     random_meta_identities_reply(&to->found);
+}
+
+static void bundle_draw(struct meta_bundle *to)
+{
+    raw(to->id.bytes, ID_BYTES);
+    to->tier = number();
+    to->bucket_id = number();
+    to->state = small(META_BUNDLE_OPEN, META_BUNDLE_CONDEMNED);
+    to->is_unsure = flag();
+    to->awaits_salvage = flag();
+    to->bytes = number();
+    to->live_extents = number();
+    to->live_bytes = number();
+    to->dead_index = number();
+    to->dead_ms = number();
+}
+
+static void backup_draw(struct meta_backup *to)
+{
+    to->name = text(META_BACKUP_NAME_BYTES_MAX);
+    to->oldest_index = number();
+    to->noted_ms = number();
+}
+
+static void tier_total_draw(struct meta_tier_total *to)
+{
+    to->tier = number();
+    to->bundles = number();
+    to->bytes = number();
+    to->live_extents = number();
+    to->live_bytes = number();
+    to->open_bundles = number();
+    to->dead_bundles = number();
+    to->dead_bytes = number();
+}
+
+static void tier_usage_draw(struct meta_tier_usage *to)
+{
+    to->bucket_id = number();
+    to->storage_class = text(64);
+    to->versions = number();
+    to->bytes = number();
+    to->restoring = number();
+    to->restoring_bytes = number();
+    to->restored = number();
+    to->restored_bytes = number();
+}
+
+static void restore_draw(struct meta_restore *to)
+{
+    to->id = number();
+    to->bucket_id = number();
+    to->key = text(KEY_BYTES_MAX);
+    to->seq = number();
+    to->nonce = number();
+    to->size = number();
+    to->storage_class = text(64);
+    to->days = (uint32_t)number();
+    to->speed = small(0, UINT8_MAX);
+    to->requested_ms = number();
+    to->offset = number();
+    to->until_ms = number();
+}
+
+void random_meta_tiers_reply(struct meta_tiers_reply *to)
+{
+    to->classes = text(300);
+    to->awaits_salvage = flag();
+    to->totals = array(&to->total_count, sizeof(*to->totals));
+    for (uint32_t i = 0; i < to->total_count; i++) {
+        tier_total_draw(&to->totals[i]);
+    }
+    to->usages = array(&to->usage_count, sizeof(*to->usages));
+    for (uint32_t i = 0; i < to->usage_count; i++) {
+        tier_usage_draw(&to->usages[i]);
+    }
+    to->backups = array(&to->backup_count, sizeof(*to->backups));
+    for (uint32_t i = 0; i < to->backup_count; i++) {
+        backup_draw(&to->backups[i]);
+    }
+}
+
+void random_meta_tier_usage_reply(struct meta_tier_usage_reply *to)
+{
+    to->usages = array(&to->count, sizeof(*to->usages));
+    for (uint32_t i = 0; i < to->count; i++) {
+        tier_usage_draw(&to->usages[i]);
+    }
+    to->truncated = flag();
+}
+
+void random_meta_bundles_reply(struct meta_bundles_reply *to)
+{
+    to->bundles = array(&to->count, sizeof(*to->bundles));
+    for (uint32_t i = 0; i < to->count; i++) {
+        bundle_draw(&to->bundles[i]);
+    }
+    to->truncated = flag();
+}
+
+void random_meta_restores_reply(struct meta_restores_reply *to)
+{
+    to->restores = array(&to->count, sizeof(*to->restores));
+    for (uint32_t i = 0; i < to->count; i++) {
+        restore_draw(&to->restores[i]);
+    }
+    to->truncated = flag();
 }
 
 void random_meta_setting_reply(struct meta_setting_reply *to)

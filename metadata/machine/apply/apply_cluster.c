@@ -4,7 +4,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/messages/metadata_last_use.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 /* ---- sessions ---- */
 
@@ -196,6 +196,12 @@ enum errc apply_history_resume(struct apply *a, const struct meta_history_resume
     enum errc rc = apply_buckets_rebuilt(a);
     if (rc == ERRC_OK) {
         rc = apply_identities_rebuilt(a);
+    }
+    if (rc == ERRC_OK) {
+        rc = apply_bundles_rebuilt(a);
+    }
+    if (rc == ERRC_OK) {
+        rc = apply_restores_rebuilt(a);
     }
     return rc == ERRC_OK ? apply_retired_rebuilt(a) : rc;
 }
@@ -452,7 +458,7 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
-    enum errc rc = slice_equal_str(cmd->name, META_SETTING_LEVEL) ? apply_level(a, cmd->value) : ERRC_OK;
+    enum errc rc = slice_equal_str(cmd->name, META_SETTING_LEVEL) ? apply_level(a, cmd->value) : apply_tier_setting_check(a, cmd);
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }

@@ -6,7 +6,7 @@
  * that time, and a default retention counts from it.
  */
 #include "common/base/bytes.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 #define RENAMES_KEPT (1u << 18) /* slots; a token takes the place of whichever was in its own */
 
@@ -229,11 +229,14 @@ static enum errc target_push(struct apply *a, struct copy *c)
     bool has_versions = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
     c->row.nonce = c->cmd->nonce;
     c->row.has_time_id = c->row.is_salvaged = false; /* the source's id is not the copy's */
+    c->row.is_restoring = false;
+    c->row.restored_until_ms = 0;
     c->row.mtime_ms = c->cmd->keeps_time && !has_versions ? c->row.mtime_ms : c->cmd->mtime_ms;
     enum errc rc = apply_version_push(a, &c->target, &c->row, &c->attributes);
     if (rc == ERRC_OK && apply_ok(a)) {
         apply_body_put(a, c->cmd->key, c->row.seq, &c->body, c->inline_bytes);
         apply_journal_version(a, META_CHANGE_COPY, c->cmd->key, &c->row);
+        rc = apply_tier_count(a, &c->row, true);
     }
     return rc;
 }

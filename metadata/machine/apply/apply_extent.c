@@ -4,11 +4,12 @@
  * A command changes extents in memory (extent_find) and extent_set_flush() writes the difference once:
  * the record, the index by group, the repair queue and the counts. At 0 references an extent leaves the
  * index and becomes a gc item with the log index of the command.
+ * Tiered extents have a table of their own and none of these indexes, so the upkeep of shards never meets one.
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 static uint32_t *head_of(struct extent_set *set, struct extent_id id)
 {
@@ -69,6 +70,20 @@ enum errc extent_find(struct apply *a, struct extent_id id, struct extent_change
         change->existed = true;
         change->exists = true;
     }
+    return rc;
+}
+
+/* Like extent_find(), for an extent that may be tiered. Only those cost a second look-up. */
+static enum errc referred_find(struct apply *a, struct extent_id id, struct extent_change **ret_change)
+{
+    enum errc rc = extent_find(a, id, ret_change);
+    struct extent_change *change = *ret_change;
+    if (rc != ERRC_OK || change->existed || change->exists) {
+        return rc;
+    }
+    rc = apply_tiered_get(a, id, &change->before);
+    change->after = change->before;
+    change->existed = change->exists = extent_is_tiered(&change->before);
     return rc;
 }
 
@@ -201,12 +216,33 @@ static void change_flush(struct apply *a, const struct extent_change *change)
     }
 }
 
+static enum errc tiered_flush(struct apply *a, const struct extent_change *change)
+{
+    struct key key;
+    extent_key(&key, TABLE_TIERED, change->id);
+    if (change->exists) {
+        struct enc *record = machine_record(a->m);
+        record_extent_encode(record, &change->after);
+        apply_put(a, &key, record);
+    } else {
+        apply_delete(a, &key);
+    }
+    return change->existed != change->exists ? apply_bundle_count(a, &change->after, change->exists) : ERRC_OK;
+}
+
 enum errc extent_set_flush(struct apply *a)
 {
     struct extent_set *set = &a->m->extents;
     for (uint32_t i = 0; i < set->count; i++) {
         const struct extent_change *change = &set->changes[i];
         if (!change->existed && !change->exists) {
+            continue;
+        }
+        if (extent_is_tiered(&change->after)) {
+            const enum errc rc = tiered_flush(a, change);
+            if (rc != ERRC_OK) {
+                return rc;
+            }
             continue;
         }
         if (change->existed && change->exists && change->before.epoch == change->after.epoch &&
@@ -228,6 +264,11 @@ static void row_check(struct machine *m, const struct key *key, bool there)
 static void index_check(struct machine *m, const struct extent *extent, bool there)
 {
     struct key key;
+    if (extent_is_tiered(extent)) {
+        extent_key(&key, TABLE_TIERED, extent->id);
+        row_check(m, &key, there);
+        return;
+    }
     extent_key(&key, TABLE_EXTENT, extent->id);
     row_check(m, &key, there);
     extent_key(&key, TABLE_SPARSE, extent->id);
@@ -268,7 +309,8 @@ static bool places_distinct(const struct extent *extent, unsigned shards)
 static bool extent_valid(const struct extent *extent)
 {
     unsigned shards = (unsigned)extent->code.k + extent->code.m;
-    if (extent->stored_bytes > EXTENT_BYTES_MAX || extent->logical_bytes > EXTENT_BYTES_MAX ||
+    if (extent_is_tiered(extent) || extent->is_twin || extent->stored_bytes > EXTENT_BYTES_MAX ||
+        extent->logical_bytes > EXTENT_BYTES_MAX ||
         (extent->transform.kind == TRANSFORM_NONE && extent->stored_bytes != extent->logical_bytes)) {
         return false;
     }
@@ -347,10 +389,27 @@ static enum errc extent_insert(struct apply *a, const struct extent_use *use, co
     return ERRC_OK;
 }
 
-static enum errc ref_take(struct apply *a, const struct extent_ref *ref)
+static enum errc tiered_insert(struct apply *a, const struct extent_use *use, const struct extent *extent)
 {
     struct extent_change *change;
-    enum errc rc = extent_find(a, ref->extent, &change);
+    const enum errc rc = referred_find(a, extent->id, &change);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (change->exists) { /* a salvage may lead the clones of a version to the same extent */
+        return use->adopted && a->command->type == META_CMD_VERSION_MOVE ? ERRC_OK : apply_refuse(a, META_STALE);
+    }
+    change->after = *extent;
+    change->after.references = 0;
+    change->exists = true;
+    return apply_bundle_admit(a, extent, use->adopted);
+}
+
+/* A client's write may not share a tiered extent: its row would not say where its data is. */
+static enum errc ref_take(struct apply *a, const struct extent_ref *ref, bool may_share_tiered)
+{
+    struct extent_change *change;
+    enum errc rc = (may_share_tiered ? referred_find : extent_find)(a, ref->extent, &change);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -382,18 +441,29 @@ static enum errc new_ones_used(struct apply *a, const struct extent_use *use)
     return ERRC_OK;
 }
 
+static bool brings_shards(const struct extent_use *use)
+{
+    for (uint32_t i = 0; i < use->extent_count; i++) {
+        if (!extent_is_tiered(&use->extents[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum errc extent_use(struct apply *a, const struct extent_use *use)
 {
     enum errc rc = ERRC_OK;
-    if (use->extent_count > 0) {
+    if (brings_shards(use)) {
         rc = use->adopted ? apply_session_forgotten(a, use->session) : apply_session_check(a, use->session);
     }
     for (uint32_t i = 0; i < use->extent_count && rc == ERRC_OK && apply_ok(a); i++) {
-        rc = extent_insert(a, use, &use->extents[i]);
+        const struct extent *extent = &use->extents[i];
+        rc = extent_is_tiered(extent) ? tiered_insert(a, use, extent) : extent_insert(a, use, extent);
     }
     uint64_t size = 0;
     for (uint32_t i = 0; i < use->ref_count && rc == ERRC_OK && apply_ok(a); i++) {
-        rc = ref_take(a, &use->refs[i]);
+        rc = ref_take(a, &use->refs[i], use->adopted);
         size += use->refs[i].length;
     }
     if (rc != ERRC_OK || !apply_ok(a)) {
@@ -412,31 +482,35 @@ enum errc extent_take(struct apply *a, struct dec *refs, uint32_t count)
     for (uint32_t i = 0; i < count && rc == ERRC_OK && apply_ok(a); i++) {
         struct extent_ref ref;
         extent_ref_decode(refs, &ref);
-        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : ref_take(a, &ref);
+        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : ref_take(a, &ref, true);
     }
     return rc;
 }
 
+enum errc extent_release(struct apply *a, struct extent_id id)
+{
+    struct extent_change *change;
+    const enum errc rc = referred_find(a, id, &change);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (!change->exists || change->after.references == 0) {
+        return record_error(a->e, ERRC_CORRUPT, "an extent: more references than it counts");
+    }
+    change->after.references--;
+    change->exists = change->after.references > 0;
+    return ERRC_OK;
+}
+
 enum errc extent_drop(struct apply *a, struct dec *refs, uint32_t count)
 {
-    for (uint32_t i = 0; i < count; i++) {
+    enum errc rc = ERRC_OK;
+    for (uint32_t i = 0; i < count && rc == ERRC_OK; i++) {
         struct extent_ref ref;
-        struct extent_change *change;
         extent_ref_decode(refs, &ref);
-        if (refs->failed) {
-            return record_error(a->e, ERRC_CORRUPT, "references");
-        }
-        enum errc rc = extent_find(a, ref.extent, &change);
-        if (rc != ERRC_OK) {
-            return rc;
-        }
-        if (!change->exists || change->after.references == 0) {
-            return record_error(a->e, ERRC_CORRUPT, "an extent: more references than it counts");
-        }
-        change->after.references--;
-        change->exists = change->after.references > 0;
+        rc = refs->failed ? record_error(a->e, ERRC_CORRUPT, "references") : extent_release(a, ref.extent);
     }
-    return ERRC_OK;
+    return rc;
 }
 
 /* ---- repair ---- */

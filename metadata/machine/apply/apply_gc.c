@@ -9,7 +9,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 static void gc_put(struct apply *a, uint64_t seq, const struct gc_record *record)
 {
@@ -366,6 +366,12 @@ static enum errc expand_traces(struct apply *a, struct step *step)
     return rc;
 }
 
+static enum errc expand_holds(struct apply *a, struct step *step)
+{
+    const enum errc rc = apply_twins_release(a, &step->item, &step->refs);
+    return rc == ERRC_OK ? step_end(a, step, !step_full(step), &step->item) : rc;
+}
+
 /* The body goes; the item goes on with what it named. */
 static enum errc expand_body(struct apply *a, struct step *step)
 {
@@ -427,6 +433,8 @@ enum errc apply_gc_expand(struct apply *a, const struct meta_gc_expand *cmd)
         return expand_bucket(a, &step);
     case GC_TRACES:
         return expand_traces(a, &step);
+    case GC_HOLDS:
+        return expand_holds(a, &step);
     case GC_BODY:
         return expand_body(a, &step);
     default:

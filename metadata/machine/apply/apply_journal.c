@@ -18,6 +18,7 @@ static struct meta_change *note(struct apply *a, enum meta_change_what what, str
 
 void apply_journal_version(struct apply *a, enum meta_change_what what, struct slice key, const struct meta_row *row)
 {
+    const bool is_of_restore = what >= META_CHANGE_RESTORE_POST && what <= META_CHANGE_RESTORE_EXPIRED;
     struct meta_change *change = note(a, what, key);
     if (change != NULL) {
         change->versioned = a->bucket->bucket.versioning != META_VERSIONING_UNSET;
@@ -29,7 +30,8 @@ void apply_journal_version(struct apply *a, enum meta_change_what what, struct s
         change->foreign_id = row->foreign_id;
         change->size = row->size;
         change->etag = row->etag;
-        change->detail = what == META_CHANGE_CLASS ? row->storage_class : SLICE_EMPTY;
+        change->detail = what == META_CHANGE_CLASS || is_of_restore ? row->storage_class : SLICE_EMPTY;
+        change->restored_until_ms = row->restored_until_ms;
     }
 }
 

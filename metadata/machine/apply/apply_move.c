@@ -4,7 +4,7 @@
  * A version's bytes never change, and its sequence is never used again: so an offset says which bytes are meant, wherever they stand by
  * now. Nothing else of the version changes, and a read that is under way goes on with the same offsets.
  */
-#include "metadata/machine/machine_state.h"
+#include "metadata/machine/apply/apply_tier.h"
 
 /*
  * Writes `refs`, which begin at byte `base` of the object, to `moved` with the new extent in the place of the command's offset.
@@ -81,12 +81,34 @@ static enum errc part_move(struct apply *a, const struct meta_version_move *cmd,
     return rc;
 }
 
-static enum errc data_move(struct apply *a, const struct meta_version_move *cmd)
+static enum errc inline_move(struct apply *a, const struct meta_version_move *cmd, const struct meta_row *row, struct body_record *body)
+{
+    const struct extent *extent = &cmd->extents[0];
+    const struct extent_ref ref = { .extent = extent->id, .length = row->size };
+    const struct extent_use use = {
+        .adopted = cmd->adopted, .extent_count = 1, .extents = extent, .ref_count = 1, .refs = &ref, .size = row->size
+    };
+    struct enc *refs = machine_scratch(a->m);
+    struct key key;
+    if (cmd->offset != 0 || extent->logical_bytes != row->size || extent->transform.kind != TRANSFORM_NONE) {
+        return apply_refuse(a, META_STALE);
+    }
+    record_refs_encode(refs, 1, &ref);
+    body->data_kind = META_DATA_EXTENTS;
+    body->ref_count = 1;
+    body->refs = enc_slice(refs);
+    apply_body_put(a, cmd->key, row->seq, body, SLICE_EMPTY);
+    key_version(&key, TABLE_INLINE, cmd->bucket_id, cmd->key, row->seq);
+    apply_delete(a, &key);
+    return extent_use(a, &use);
+}
+
+static enum errc data_move(struct apply *a, const struct meta_version_move *cmd, const struct meta_row *row)
 {
     struct key key;
     struct body_record body;
     struct enc *moved = machine_scratch(a->m);
-    key_version(&key, TABLE_BODY, cmd->bucket_id, cmd->key, cmd->seq);
+    key_version(&key, TABLE_BODY, cmd->bucket_id, cmd->key, row->seq);
     enum errc rc = apply_body_get(a, &key, machine_scratch(a->m), &body);
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? record_error(a->e, ERRC_CORRUPT, "a version: no body") : rc;
@@ -94,10 +116,13 @@ static enum errc data_move(struct apply *a, const struct meta_version_move *cmd)
     if (body.data_kind == META_DATA_PARTS) {
         return part_move(a, cmd, &body, moved);
     }
+    if (body.data_kind == META_DATA_INLINE && extent_is_tiered(&cmd->extents[0])) {
+        return inline_move(a, cmd, row, &body);
+    }
     rc = refs_move(a, cmd, body.refs, 0, moved);
     if (rc == ERRC_OK && apply_ok(a)) {
         body.refs = enc_slice(moved);
-        apply_body_put(a, cmd->key, cmd->seq, &body, SLICE_EMPTY);
+        apply_body_put(a, cmd->key, row->seq, &body, SLICE_EMPTY);
     }
     return rc;
 }
@@ -107,21 +132,14 @@ enum errc apply_version_move(struct apply *a, const struct meta_version_move *cm
     const struct meta_version_ref ref = { .seq = cmd->seq, .nonce = cmd->nonce };
     struct stack stack;
     struct meta_row row;
-    bool found = false;
-    enum errc rc = apply_bucket_load(a, cmd->bucket_id);
-    rc = rc == ERRC_OK && apply_ok(a) ? stack_load(a, cmd->key, &stack) : rc;
-    rc = rc == ERRC_OK && apply_ok(a) ? stack_find(a, &stack, &ref, &found, &row) : rc;
+    enum errc rc = apply_version_load(a, cmd->bucket_id, cmd->key, &ref, &stack, &row);
     if (rc != ERRC_OK || !apply_ok(a)) {
         return rc;
     }
-    if (!found || row.delete_marker) {
-        apply_outcome(a, META_NO_VERSION);
-        return ERRC_OK;
-    }
     rc = cmd->tags.len > 0 ? apply_tags_check(a, cmd->key, cmd->seq, cmd->tags) : ERRC_OK;
-    rc = rc == ERRC_OK && apply_ok(a) && cmd->extent_count > 0 ? data_move(a, cmd) : rc;
+    rc = rc == ERRC_OK && apply_ok(a) && cmd->extent_count > 0 ? data_move(a, cmd, &row) : rc;
     if (rc == ERRC_OK && apply_ok(a) && cmd->sets_class) {
-        row.storage_class = cmd->storage_class;
+        rc = apply_tier_enter(a, cmd, &row);
         stack_row_put(a, &stack, &row);
         a->cause = cmd->adopted ? META_CAUSE_SALVAGE : a->cause;
         apply_journal_version(a, META_CHANGE_CLASS, cmd->key, &row);

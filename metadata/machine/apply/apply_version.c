@@ -13,6 +13,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/level.h"
+#include "metadata/machine/apply/apply_tier.h"
 #include "metadata/machine/migration_rows.h"
 
 #define REPLICA_STRIDE (UINT64_C(1) << 16) /* between versions of a key that replicas may come between */
@@ -112,6 +113,9 @@ static enum errc version_drop(struct apply *a, struct slice object_key, const st
     }
     enum errc rc = apply_replication_removal_check(a, row);
     rc = rc == ERRC_OK && row->has_attributes ? attributes_drop(a, object_key, row) : rc;
+    if (rc == ERRC_OK && row->is_tiered) {
+        rc = apply_tier_leave(a, object_key, row);
+    }
     if (rc != ERRC_OK || !apply_ok(a) || row->delete_marker) {
         return rc;
     }

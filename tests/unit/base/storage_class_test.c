@@ -95,8 +95,33 @@ static void bytes_come_back(void **state)
         }
         enc.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
-    enc.data[0] = 2;
+    enc.data[0] = 3;
     assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_FORMAT);
+    enc_free(&enc);
+}
+
+static void a_tier_has_these_bytes(void **state)
+{
+    static const char bytes[] = "\2\1\4COLD\0\0\7\0\0\0\0\0\0\0\1r\1b\2p/\3\5\6";
+    const struct storage_tier tier = { 7, "r", "b", "p/", true, 5, true, 6 };
+    struct storage_classes list = { .count = 0 }, back;
+    struct enc enc = ENC_INIT;
+    (void)state;
+    assert_int_equal(storage_classes_set_tier(&list, slice_str("COLD"), &tier), ERRC_OK);
+    storage_classes_encode(&enc, &list);
+    assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_OK);
+    enc_reset(&enc);
+    storage_classes_encode(&enc, &back);
+    assert_true(slice_equal(enc_slice(&enc), slice_of(bytes, sizeof(bytes) - 1)));
+    for (size_t len = 0; len < enc.len; len++) {
+        assert_int_equal(storage_classes_decode(slice_of(enc.data, len), &back), ERRC_CORRUPT);
+    }
+    enc.data[0] = 1; /* would hide the tier from the check of the cluster's level */
+    assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_CORRUPT);
+    assert_int_equal(storage_classes_set_tier(&list, slice_str("SAME_ID"), &tier), ERRC_OK);
+    enc_reset(&enc);
+    storage_classes_encode(&enc, &list);
+    assert_int_equal(storage_classes_decode(enc_slice(&enc), &back), ERRC_CORRUPT);
     enc_free(&enc);
 }
 
@@ -107,6 +132,7 @@ int main(void)
         cmocka_unit_test(codes_are_read),
         cmocka_unit_test(classes_are_set_found_and_removed),
         cmocka_unit_test(bytes_come_back),
+        cmocka_unit_test(a_tier_has_these_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,6 +82,14 @@ static const struct {
     { "LIMITS_PUT", 0xa32b6f51 },
     { "JOURNAL_READS", 0xac67ffec },
     { "MIGRATION_PUT", 0xf20be525 },
+    { "meta_restores_reply", 0xc699fb99 },
+    { "VERSION_RESTORE", 0xeb51e61f },
+    { "meta_bundles_reply", 0xfc60f87b },
+    { "BACKUP_PUT", 0x43a901a7 },
+    { "meta_tier_usage_reply", 0xbe9541f1 },
+    { "BUNDLE_PUT", 0x406bce68 },
+    { "meta_tiers_reply", 0x841221bc },
+    { "tiered data", 0xfa4df16c },
     { "REPLICATION_ACK", 0xc158813c },
     { "OBJECT_PUT of a replica", 0xae4d0db2 },
     { "IDENTITY_SET", 0x3a877b4d },
@@ -292,6 +300,32 @@ static void later_fields_state_their_level(void **state)
     arena_done(&arena);
 }
 
+static void tiered_data_needs_its_level(void **state)
+{
+    const struct extent tiered = {
+        .id = { { 1 } }, .code.matrix = MATRIX_TIERED, .logical_bytes = 2, .stored_bytes = 3, .remote = { 4, { { 5 } }, 6 }, .references = 7
+    };
+    const struct meta_command all[] = {
+        { .type = META_CMD_VERSION_MOVE, .version_move = { .extent_count = 1, .extents = &tiered } },
+        { .type = META_CMD_VERSION_MOVE, .version_move = { .sets_class = true, .tier = 4 } },
+        { .type = META_CMD_SETTING_PUT, .setting_put = { slice_str("storage-classes"), slice_str("\2") } },
+    };
+    struct meta_data_extent twin = { .extent = { .code = { MATRIX_COPIES, 1, 2, CELL_BYTES_UNIT }, .is_twin = true } };
+    const struct meta_object_reply reply = { .row = { .is_tiered = true, .is_archived = true, .restored_until_ms = 8 },
+                                             .extent_count = 1,
+                                             .extents = &twin };
+    struct meta_change change = { .what = META_CHANGE_RESTORED, .restored_until_ms = 9 };
+    uint32_t crc = meta_object_reply_check(0, &reply);
+    (void)state;
+    crc = meta_changes_reply_check(crc, &(struct meta_changes_reply){ .count = 1, .changes = &change });
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        assert_int_equal(level_of(&all[i]), META_TIER_LEVEL);
+        crc = meta_command_check(crc, &all[i]);
+    }
+    bytes_check("tiered data", crc);
+    arena_done(&arena);
+}
+
 static void sealed_answers(void **state)
 {
     uint32_t crc = 0;
@@ -340,6 +374,7 @@ int main(void)
         cmocka_unit_test(requests_and_answers),
         cmocka_unit_test(sealed_commands),
         cmocka_unit_test(sealed_answers),
+        cmocka_unit_test(tiered_data_needs_its_level),
         cmocka_unit_test(later_fields_state_their_level),
         cmocka_unit_test(a_job_step_states_the_level_of_its_command),
     };
