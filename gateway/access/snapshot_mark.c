@@ -101,6 +101,7 @@ bool snapshot_permits(const char *action)
 {
     static const char *const harmless[] = {
         "s3:ReadBucketChanges",
+        "s3:RestoreObject", /* an archived version could not be read otherwise */
         "s3:PutBucketPolicy",
         "s3:DeleteBucketPolicy",
         "s3:DeleteBucket", /* only if it is empty */

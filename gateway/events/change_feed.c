@@ -64,12 +64,14 @@ static json_t *line_json(const struct meta_change *change, const struct block_ci
 #undef X
     };
     bool was_marker = change->what == META_CHANGE_DELETE && change->delete_marker;
-    return json_pack("{s:I,s:o,s:s,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:s,s:o*,s:o*,s:o*}", "sequence", (json_int_t)change->sequence,
-                     "time", change_json_time(change->time_ms), "what", words[change->what], "key", said(change->key),
-                     "version_id", change_json_version(change, cipher), "delete_marker", was_marker ? json_true() : NULL,
+    json_t *expiry = change->what == META_CHANGE_RESTORED ? change_json_time(change->restored_until_ms) : NULL;
+    return json_pack("{s:I,s:o,s:s,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:s,s:o*,s:o*,s:o*}", "sequence",
+                     (json_int_t)change->sequence, "time", change_json_time(change->time_ms), "what", words[change->what], "key",
+                     said(change->key), "version_id", change_json_version(change, cipher), "delete_marker", was_marker ? json_true() : NULL,
                      "size", change_json_size(change), "etag", change_json_etag(change), "storage_class", change_json_class(change),
-                     "upload_id", change_json_upload(change), "part_number", change_json_part(change), "cause", causes[change->cause],
-                     "principal", said(change->principal), "address", said(change->address), "request_id", said(change->request_id));
+                     "restored_until", expiry, "upload_id", change_json_upload(change), "part_number", change_json_part(change), "cause",
+                     causes[change->cause], "principal", said(change->principal), "address", said(change->address), "request_id",
+                     said(change->request_id));
 }
 
 json_t *change_feed_page(const struct meta_changes_reply *reply, const struct block_cipher *cipher)

@@ -37,6 +37,15 @@ static json_t *origin_json(struct slice text)
     return change_json_text(text.len > 0 ? text : slice_str("s3.amazonaws.com"));
 }
 
+static json_t *restore_json(const struct meta_change *change)
+{
+    if (change->what != META_CHANGE_RESTORED) {
+        return NULL;
+    }
+    return json_pack("{s:{s:o,s:o}}", "restoreEventData", "lifecycleRestorationExpiryTime", change_json_time(change->restored_until_ms),
+                     "lifecycleRestoreStorageClass", change_json_text(change->detail));
+}
+
 static json_t *record_json(const struct event_scene *scene, const struct meta_change *change, const struct event_name *name,
                            struct slice rule_id)
 {
@@ -52,16 +61,15 @@ static json_t *record_json(const struct event_scene *scene, const struct meta_ch
                                change_json_upload(change), "partNumber", change_json_part(change), "sequencer", sequencer);
     json_t *class = change_json_class(change);
     json_t *transition = class != NULL ? json_pack("{s:{s:o}}", "transitionEventData", "destinationStorageClass", class) : NULL;
-    return json_pack("{s:s,s:s,s:o,s:o,s:o,s:{s:o},s:{s:o},s:{s:o,s:o},s:{s:s,s:o,s:o,s:o},s:o*,s:o*}",
-                     "eventVersion", is_minio ? "2.0" : name->version, "eventSource", is_minio ? "minio:s3" : "aws:s3",
-                     "awsRegion", change_json_text(scene->region), "eventTime", change_json_time(change->time_ms),
-                     "eventName", json_sprintf("%s%s", is_minio ? "s3:" : "", name->text),
-                     "userIdentity", "principalId", origin_json(change->principal),
-                     "requestParameters", "sourceIPAddress", origin_json(change->address),
-                     "responseElements", "x-amz-request-id", change_json_text(change->request_id), "x-amz-id-2", change_json_text(change->host_id),
-                     "s3", "s3SchemaVersion", "1.0", "configurationId", change_json_text(rule_id), "bucket", bucket, "object", object,
-                     "lifecycleEventData", transition,
-                     "source", is_minio ? json_pack("{s:o,s:s,s:s}", "host", change_json_text(change->address), "port", "", "userAgent", "") : NULL);
+    return json_pack("{s:s,s:s,s:o,s:o,s:o,s:{s:o},s:{s:o},s:{s:o,s:o},s:{s:s,s:o,s:o,s:o},s:o*,s:o*,s:o*}", "eventVersion",
+                     is_minio ? "2.0" : name->version, "eventSource", is_minio ? "minio:s3" : "aws:s3", "awsRegion",
+                     change_json_text(scene->region), "eventTime", change_json_time(change->time_ms), "eventName",
+                     json_sprintf("%s%s", is_minio ? "s3:" : "", name->text), "userIdentity", "principalId", origin_json(change->principal),
+                     "requestParameters", "sourceIPAddress", origin_json(change->address), "responseElements", "x-amz-request-id",
+                     change_json_text(change->request_id), "x-amz-id-2", change_json_text(change->host_id), "s3", "s3SchemaVersion", "1.0",
+                     "configurationId", change_json_text(rule_id), "bucket", bucket, "object", object, "lifecycleEventData", transition,
+                     "glacierEventData", restore_json(change), "source",
+                     is_minio ? json_pack("{s:o,s:s,s:s}", "host", change_json_text(change->address), "port", "", "userAgent", "") : NULL);
 }
 
 /* Takes subject, which may be NULL, and data. */

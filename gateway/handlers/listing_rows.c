@@ -4,6 +4,7 @@
 #include "gateway/request/access/acl_request.h"
 #include "gateway/request/access/request_accounts.h"
 #include "gateway/request/gateway_state.h"
+#include "gateway/request/object/archive_state.h"
 
 struct listing_start listing_start_past(struct arena *arena, struct slice group)
 {
@@ -34,6 +35,13 @@ bool listing_owners_await(struct request *r, const struct meta_list_reply *reply
     return request_accounts_await(r, again);
 }
 
+static bool wants_restore_status(const struct request *r)
+{
+    struct slice names;
+    return s3_value_get(&r->s3, "x-amz-optional-object-attributes", &names) && names.len > 0 &&
+           memmem(names.data, names.len, "RestoreStatus", strlen("RestoreStatus")) != NULL;
+}
+
 struct s3_list_entry listing_entry(struct request *r, const struct meta_list_entry *in, bool with_version)
 {
     if (in->is_prefix) {
@@ -47,6 +55,9 @@ struct s3_list_entry listing_entry(struct request *r, const struct meta_list_ent
         .bytes = row->size,
         .storage_class = row->storage_class.len > 0 ? row->storage_class : slice_str("STANDARD"),
         .owner = acl_shown_owner(r, row->owner),
+        .has_restore_status = archive_state_has_restore(row) && wants_restore_status(r),
+        .is_restoring = row->is_restoring,
+        .restored_until_ms = row->restored_until_ms,
         .is_latest = in->latest,
         .is_delete_marker = row->delete_marker,
     };

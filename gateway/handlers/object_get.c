@@ -10,6 +10,7 @@
  * An object that a migration has yet to copy is authorized, asked for again with the help of its source, and then authorized as it is.
  */
 #include "gateway/handlers/object_transform.h"
+#include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/edge_read.h"
 #include "gateway/request/object/expiration_header.h"
 #include "gateway/request/object/object_attributes.h"
@@ -333,6 +334,15 @@ static void get_tags_known(struct request *r)
     get_found(r, r->state);
 }
 
+/* The answer is never cached, because clients poll it to learn that a restore is complete. */
+static void get_archived(struct request *r, struct get_state *state)
+{
+    edge_read_forget(r, &state->edge);
+    if (!state->wants_data || !archive_state_forbids(r, &state->reply.row)) {
+        get_found(r, state);
+    }
+}
+
 static void get_allowed(struct request *r)
 {
     struct get_state *state = r->state;
@@ -340,6 +350,8 @@ static void get_allowed(struct request *r)
     if (!found || state->reply.row.delete_marker) {
         edge_read_forget(r, &state->edge);
         get_refuse(r, state);
+    } else if (state->reply.row.is_archived) {
+        get_archived(r, state);
     } else if (!state->is_at_edge || state->edge.is_found || !edge_read_asks(r, &state->edge, &state->stream, get_tags_known)) {
         get_found(r, state);
     }

@@ -4,6 +4,7 @@
  *   ASKED -> allowed? -> range -> key -> object_stream
  */
 #include "gateway/handlers/object_transform.h"
+#include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/object_stream.h"
 #include "gateway/request/object/upload_target.h"
@@ -103,6 +104,9 @@ static void part_allowed(struct request *r)
     }
     if (state->reply.outcome != META_OK) {
         request_fail_outcome(r, (enum meta_outcome)state->reply.outcome);
+        return;
+    }
+    if (archive_state_forbids(r, &state->reply.row)) {
         return;
     }
     enum s3_range_outcome outcome = s3_range_resolve(state->range_text, state->reply.part_size, &state->range);

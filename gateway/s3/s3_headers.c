@@ -100,8 +100,9 @@ static enum s3_error headers_storage_class(const struct s3_request *request, str
         *ret_class = slice_str("STANDARD");
         return S3_ERROR_NONE;
     }
-    if (ret_class->len == 0 || s3_storage_class_archive(*ret_class)) { /* no restore yet: nothing may be archived */
-        enum s3_error code = s3_fail(err, S3_ERROR_INVALID_STORAGE_CLASS, NULL);
+    if (ret_class->len == 0 || s3_storage_class_archive(*ret_class)) {
+        const char *advice = "This is an archive class. Upload to another class, and move the object with a lifecycle transition.";
+        enum s3_error code = s3_fail(err, S3_ERROR_INVALID_STORAGE_CLASS, ret_class->len > 0 ? advice : NULL);
         s3_error_add(err, "StorageClassRequested", *ret_class);
         return code;
     }

@@ -1,6 +1,7 @@
 #include "gateway/request/object/copy_source.h"
 
 #include "common/base/assert.h"
+#include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/object_record.h"
 #include "gateway/request/object/write_class.h"
 #include "gateway/request/request_migration.h"
@@ -79,6 +80,9 @@ static bool source_fits(struct request *r, struct copy_source *source)
     const char *failed = NULL;
     if (source->reply.outcome != META_OK || row->delete_marker) {
         source_absent(r, source);
+        return false;
+    }
+    if (archive_state_forbids(r, row)) {
         return false;
     }
     if (s3_condition_copy_source(&source->conditions, row->etag, row->mtime_ms, r->wall_ms, &failed) !=
@@ -480,6 +484,7 @@ void copy_source_hash(struct request *r, struct copy_source *source, enum checks
         .extents = source->extents,
         .extents_until = source->range.offset + source->range.len,
         .seal = seal,
+        .is_for_client = true,
         .on_ready = hash_pump,
         .data = r,
     };

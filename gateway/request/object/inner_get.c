@@ -1,6 +1,7 @@
 #include "gateway/request/object/inner_get.h"
 
 #include "gateway/request/access/request_accounts.h"
+#include "gateway/request/object/archive_state.h"
 #include "gateway/request/read_events.h"
 #include "gateway/request/request_migration.h"
 #include "gateway/request/transform_view.h"
@@ -166,7 +167,7 @@ static void on_decided(struct request *r)
         object_ask(r);
     } else if (request_seal_read(r, &get->stream.seal, false) != S3_ERROR_NONE) {
         request_fail(r);
-    } else if (!request_transform_forbids(r, r->s3.bucket, r->bucket.owner, r->s3.key)) {
+    } else if (!request_transform_forbids(r, r->s3.bucket, r->bucket.owner, r->s3.key) && !archive_state_forbids(r, &get->reply.row)) {
         request_seal_open(r, &get->stream.seal, get->reply.body.user_metadata, SEAL_BYTES, on_key_opened);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/assert.h"
 #include "gateway/request/access/acl_request.h"
+#include "gateway/request/object/archive_state.h"
 #include "gateway/request/object/replica_request.h"
 #include "gateway/s3/s3_uri.h"
 
@@ -367,7 +368,5 @@ void object_headers_write(struct request *r, const struct meta_row *row, const s
     if (row->storage_class.len > 0 && !slice_equal_str(row->storage_class, "STANDARD")) {
         (void)request_header(r, "x-amz-storage-class", row->storage_class); /* a name of S3 */
     }
-    if (s3_storage_class_archive(row->storage_class)) { /* by a transition: clients read it only if they are told that they can */
-        request_header_str(r, "x-amz-restore", "ongoing-request=\"false\"");
-    }
+    archive_state_headers(r, row);
 }

@@ -38,9 +38,9 @@ static void groups_await(struct request *r)
     cluster_map_refresh(map, refreshed, refresh);
 }
 
-static void refuse(struct request *r)
+static void refuse(struct request *r, const char *message)
 {
-    (void)s3_fail(&r->err, S3_ERROR_INVALID_STORAGE_CLASS, NULL); /* returns the code that was given */
+    (void)s3_fail(&r->err, S3_ERROR_INVALID_STORAGE_CLASS, message); /* returns the code that was given */
     s3_error_add(&r->err, "StorageClassRequested", r->class_name);
     request_fail(r);
 }
@@ -66,6 +66,17 @@ bool write_class_list_take(struct request *r, struct storage_classes *ret)
     return rc == ERRC_OK;
 }
 
+/* A bucket's default class, or that of an upload in progress, may have become remote. Such data is stored in the bucket's code. */
+static void remote_class_found(struct request *r)
+{
+    struct slice named;
+    if (r->class_must_exist && s3_value_get(&r->s3, "x-amz-storage-class", &named)) {
+        refuse(r, "This storage class is kept at a remote. Upload to another class, and move the object with a lifecycle transition.");
+    } else {
+        groups_await(r);
+    }
+}
+
 static void class_asked(struct request *r)
 {
     struct storage_classes list;
@@ -73,11 +84,15 @@ static void class_asked(struct request *r)
         return;
     }
     const struct storage_class *class = storage_classes_find(&list, r->class_name);
+    if (storage_class_is_remote(class)) {
+        remote_class_found(r);
+        return;
+    }
     if (class != NULL) {
         r->class_k = class->k;
         r->class_m = class->m;
     } else if (r->class_must_exist && !s3_storage_class_valid(r->class_name)) {
-        refuse(r);
+        refuse(r, NULL);
         return;
     }
     groups_await(r);
@@ -101,7 +116,7 @@ bool write_class_fits(const struct request *r, const struct meta_data_extent *ex
 {
     for (uint32_t i = 0; i < count; i++) {
         const struct extent *extent = &extents[i].extent;
-        if (extent->class_m != r->class_m ||
+        if (extent_is_tiered(extent) || extent->is_twin || extent->class_m != r->class_m ||
             extent->class_k != object_writer_k(request_store(r), extent->logical_bytes, r->class_k, r->class_m)) {
             return false;
         }

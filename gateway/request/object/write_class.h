@@ -18,7 +18,7 @@ bool write_class_list_take(struct request *r, struct storage_classes *ret);
 /*
  * Sets r->class_k and r->class_m, then runs `next`. `name` empty: the bucket's. It must live until `next`.
  * must_exist: a name that neither S3 nor the list knows is answered with InvalidStorageClass, and `next` does not run; otherwise (the
- * class of an upload that was begun earlier) it stands for the bucket's code.
+ * class of an upload that was begun earlier) it stands for the bucket's code. The same holds for a remote class.
  */
 void write_class_ask(struct request *r, struct slice name, bool must_exist, request_step *next);
 /* Are these extents in the code that the request's data are to be in, so that a copy may share them? */
