@@ -190,6 +190,10 @@ static void source_asked(struct job_act *act)
     sums_begin(act, source);
     const struct class_codes *codes = &sealing->target->codes;
     const struct storage_class *own = storage_classes_find(&codes->own, class_of_row(row));
+    if (storage_class_is_remote(own)) { /* the new bytes are local, as after CopyObject */
+        put->row.storage_class = SLICE_EMPTY;
+        own = NULL;
+    }
     const struct object_writer_params params = {
         .length = row->size, .class_k = own != NULL ? own->k : codes->bucket_k, .class_m = own != NULL ? own->m : codes->bucket_m,
         .key = &job_key_task(act)->seal.key, .owner = { .bucket_id = put->bucket_id, .key = put->key },
@@ -215,6 +219,10 @@ static void target_asked(struct job_act *act)
 
 void sealing_copy_begin(struct job_run *run, const struct job_row *row, const struct sealing_target *target, struct slice key)
 {
+    if (row->entry->row.is_archived && row->entry->row.restored_until_ms == 0) {
+        job_row_count(run, row, ROW_ARCHIVED);
+        return;
+    }
     struct job_act *act = job_act_begin(run, row, sizeof(struct sealing), row->entry->row.size);
     if (act == NULL) {
         return;

@@ -81,10 +81,11 @@ static void params_complete(struct piece_copy *piece)
 {
     const struct copy_lane *lane = piece->lane;
     const struct storage_class *class = storage_classes_find(&lane->bucket.classes, piece->storage_class);
+    const bool has_code = class != NULL && !storage_class_is_remote(class);
     struct object_writer_params *params = &piece->params;
     params->executor = copy_lane_executor(lane);
-    params->class_k = class != NULL ? class->k : lane->bucket.record.class_k;
-    params->class_m = class != NULL ? class->m : lane->bucket.record.class_m;
+    params->class_k = has_code ? class->k : lane->bucket.record.class_k;
+    params->class_m = has_code ? class->m : lane->bucket.record.class_m;
     params->owner.bucket_id = lane->bucket_id;
     params->owner.proposer_wall_ms = env_wall_ms(copy_lane_env(lane));
     params->on_ready = rest_push;

@@ -19,8 +19,9 @@ enum errc version_copy_tags(struct copy_lane *lane, struct version_copy *copy)
 /* A class that a PUT could not name here, such as a MinIO tier or a restored GLACIER object, becomes STANDARD. */
 static struct slice class_choose(const struct copy_lane *lane, struct slice name)
 {
-    const bool is_known = storage_classes_find(&lane->bucket.classes, name) != NULL || s3_storage_class_valid(name);
-    return is_known && !s3_storage_class_archive(name) ? name : SLICE_EMPTY;
+    const struct storage_class *class = storage_classes_find(&lane->bucket.classes, name);
+    const bool is_known = class != NULL || s3_storage_class_valid(name);
+    return is_known && !storage_class_is_remote(class) && !s3_storage_class_archive(name) ? name : SLICE_EMPTY;
 }
 
 struct meta_row version_copy_row(const struct copy_lane *lane, const struct version_copy *copy)

@@ -19,7 +19,8 @@ static void pull(void *data)
     struct source_stream *stream = data;
     enum errc rc = object_reader_next(stream->reader, &stream->held, &stream->buffer);
     if (rc != ERRC_OK && rc != ERRC_WOULD_BLOCK) {
-        stream->reason = lane_fail(stream->lane, rc == ERRC_CORRUPT ? REASON_DAMAGED : REASON_SOURCE, "it cannot be read: %s",
+        const bool is_damaged = rc == ERRC_CORRUPT || object_reader_found_tier_damage(stream->reader);
+        stream->reason = lane_fail(stream->lane, is_damaged ? REASON_DAMAGED : REASON_SOURCE, "it cannot be read: %s",
                                    object_reader_error(stream->reader)->text);
     }
     if (rc != ERRC_WOULD_BLOCK) {

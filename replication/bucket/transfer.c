@@ -331,9 +331,11 @@ enum reason transfer_run(struct lane *lane, struct transfer *transfer)
 {
     const struct meta_object_reply *version = lane_version(lane);
     const struct slice storage_class = transfer->rule->storage_class;
+    /* Transitions are not replicated, and the name of a tier means nothing at the destination. */
+    const struct slice own_class = version->row.is_tiered ? SLICE_EMPTY : version->row.storage_class;
     enum reason (*send)(struct run *run) = version->body.data_kind == META_DATA_PARTS ? upload_send : whole_send;
     struct version_key key = { .seal = NULL };
-    struct run run = { lane, transfer, &key, .storage_class = storage_class.len > 0 ? storage_class : version->row.storage_class };
+    struct run run = { lane, transfer, &key, .storage_class = storage_class.len > 0 ? storage_class : own_class };
     enum reason reason = version_key_get(lane, transfer->rule, &key);
     reason = reason == REASON_NONE ? send(&run) : reason;
     if (run.class_is_unknown && storage_class.len == 0) {
