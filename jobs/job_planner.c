@@ -6,6 +6,7 @@
 #include "jobs/inventory/usage_plan.h"
 #include "jobs/job_prune.h"
 #include "jobs/lifecycle/lifecycle_plan.h"
+#include "jobs/lifecycle/restore_expiry.h"
 #include "jobs/lifecycle/rule_clock.h"
 #include "jobs/schedule_plan.h"
 
@@ -16,7 +17,7 @@
 #define LIVING_ROWS 1000
 #define WALK_ROWS 500
 
-static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan, &usage_plan, &job_prune_plan };
+static const struct job_plan *const plans[] = { &lifecycle_plan, &schedule_plan, &usage_plan, &job_prune_plan, &restore_expiry_plan };
 #define PLAN_COUNT (sizeof(plans) / sizeof(plans[0]))
 
 struct job_planner {

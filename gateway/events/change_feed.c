@@ -74,11 +74,17 @@ static json_t *line_json(const struct meta_change *change, const struct block_ci
                      said(change->request_id));
 }
 
+/* A restore changes no version, but it decides whether a consumer can read one. */
+static bool is_in_feed(const struct meta_change *change)
+{
+    return !meta_change_is_only_event(change) || (change->what >= META_CHANGE_RESTORE_POST && change->what <= META_CHANGE_RESTORE_EXPIRED);
+}
+
 json_t *change_feed_page(const struct meta_changes_reply *reply, const struct block_cipher *cipher)
 {
     json_t *lines = json_array();
     for (uint32_t i = 0; i < reply->count; i++) {
-        if (meta_change_is_only_event(&reply->changes[i])) {
+        if (!is_in_feed(&reply->changes[i])) {
             continue;
         }
         (void)json_array_append_new(lines, line_json(&reply->changes[i], cipher));

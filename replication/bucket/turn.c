@@ -284,8 +284,7 @@ static bool change_counts(const struct run *run, const struct meta_change *chang
 {
     struct meta_replication_rule rule;
     bool is_mirror = run->errand.slot == META_SLOT_MIRROR;
-    const bool is_of_restore = change->what >= META_CHANGE_RESTORE_POST && change->what <= META_CHANGE_RESTORE_EXPIRED;
-    if (meta_change_is_only_event(change) || is_of_restore) {
+    if (meta_change_is_only_event(change)) {
         return false;
     }
     if (change->version_seq == 0 || change->what == META_CHANGE_CLASS || (run->page->reader.closed && change->what != META_CHANGE_DELETE)) {

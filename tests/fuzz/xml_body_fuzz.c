@@ -1,6 +1,7 @@
 /*
  * Fuzz target: every XML request body reader; what was read is written again and must read back.
  */
+#include "gateway/s3/documents/s3_restore.h"
 #include "gateway/s3/documents/s3_xml_read.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 #include "gateway/s3/s3_result.h"
@@ -50,6 +51,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     any_outcome(s3_xml_read_versioning(&arena, body, &versioning, NULL));
     if (s3_xml_read_delete(&arena, body, &deletes, NULL) == S3_ERROR_NONE) {
         check_delete(&arena, &deletes);
+    }
+    struct s3_restore restore;
+    if (s3_restore_read(&arena, body, &restore, NULL) == S3_ERROR_NONE && (restore.days == 0 || restore.days > S3_RESTORE_DAYS_MAX)) {
+        abort();
     }
     arena_done(&arena);
     return 0;

@@ -161,7 +161,7 @@ def class_outposts(world):
 
 
 for name in ("GLACIER", "DEEP_ARCHIVE"):
-    @case("PutObject", f"x-amz-storage-class: {name} is 400 InvalidStorageClass", "Choice", differs="AWS archives; here nothing restores")
+    @case("PutObject", f"x-amz-storage-class: {name} is 400 InvalidStorageClass", "Choice", differs="AWS accepts the upload")
     def class_archived(world, name=name):
         put(world, {"x-amz-storage-class": name}, status=400, code="InvalidStorageClass")
 

@@ -33,7 +33,7 @@ WITHOUT_EFFECT = {
     "x-amz-bucket-object-lock-token": "object lock can be enabled without asking AWS for it",
     "x-amz-confirm-remove-self-bucket-access": "the owner can replace every policy",
     "x-amz-mfa": "MFA delete cannot be enabled",
-    "x-amz-optional-object-attributes": "it asks for the state of restores, and nothing needs one",
+    "x-amz-optional-object-attributes": "only RestoreStatus adds something; tests/tiering has that one",
     "x-amz-skip-destination-validation": "all but true leaves the test message on; tests/events has that one",
 }
 
@@ -41,6 +41,7 @@ BODIES = {  # of what is refused without one before its parameters are looked at
     "CompleteMultipartUpload": b"<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>a</ETag></Part></CompleteMultipartUpload>",
     "PutObjectLegalHold": b"<LegalHold><Status>OFF</Status></LegalHold>", "PutObjectRetention": b"<Retention/>",
     "PutObjectTagging": b"<Tagging><TagSet/></Tagging>",
+    "RestoreObject": b"<RestoreRequest><Days>1</Days></RestoreRequest>",
     "UpdateObjectEncryption": b"<ObjectEncryption><SSE-KMS><KMSKeyArn>arn:aws:kms:r:0:key/k</KMSKeyArn></SSE-KMS></ObjectEncryption>",
 }
 

@@ -11,7 +11,7 @@ from s3_world import case, equal, true
 GATEWAY = pathlib.Path(__file__).resolve().parents[2] / "gateway"
 ASSEMBLED = re.compile(r"Checksum|x-amz-checksum-|x-amz-server-side-encryption|xsi:type")  # the code builds these names from parts
 NOT_SENT = {
-    "RestoreStatus", "IsRestoreInProgress", "RestoreExpiryDate", "x-amz-archive-status",  # nothing is archived
+    "x-amz-archive-status",  # of the archive tiers of Intelligent-Tiering
     "x-amz-bucket-location-type", "x-amz-bucket-location-name", "x-amz-object-size",  # of directory buckets
 }
 

@@ -1,5 +1,5 @@
 /*
- * archive_state - what clients see of an archived version and its restore (S3-SURFACE 4.30).
+ * archive_state - what clients see of an archived version and its restore (S3-SURFACE 4.31).
  *
  * Thread: the request's loop.
  */

@@ -1,5 +1,5 @@
 /*
- * s3_restore - the body of RestoreObject, and when a restored copy expires (S3-SURFACE 4.30). Pure.
+ * s3_restore - the body of RestoreObject, and when a restored copy expires (S3-SURFACE 4.31). Pure.
  */
 #ifndef GATEWAY_S3_DOCUMENTS_S3_RESTORE_H
 #define GATEWAY_S3_DOCUMENTS_S3_RESTORE_H

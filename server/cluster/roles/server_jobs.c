@@ -17,11 +17,13 @@
 #include "server/cluster/voter_clocks.h"
 #include "server/server.h"
 #include "tiering/remote_tiers.h"
+#include "tiering/restore_worker.h"
 
 struct server_jobs {
     struct server *server;
     struct block_cipher *cipher;
-    struct job_planner *planner; /* NULL where the process has none, like the next */
+    struct job_planner *planner; /* NULL where the process has none, like the next two */
+    struct restore_worker *restorer;
     struct job_worker *worker;
     struct executor *lookups;    /* may block; NULL until a job needs identities */
     bool stopping;               /* the executor's, like the next */
@@ -66,6 +68,22 @@ static void planner_start(struct server_jobs *jobs)
                      "--lifecycle-day is for tests: lifecycle rules count this many seconds as a day, and delete objects accordingly"));
     }
     jobs->planner = job_planner_start(&config);
+}
+
+static bool may_restore(void *data)
+{
+    return leaders_level(data) >= META_TIER_LEVEL;
+}
+
+static void restorer_start(struct server_jobs *jobs)
+{
+    struct server *server = jobs->server;
+    const struct restore_worker_config config = { .store = &server->store,
+                                                  .executor = server->completions,
+                                                  .may = may_restore,
+                                                  .may_data = jobs,
+                                                  .day_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
+    jobs->restorer = restore_worker_start(&config);
 }
 
 /* Workers begin before the directory of users does, which happens on their executor. */
@@ -131,6 +149,7 @@ static void start_there(void *data)
     bool alone = server->cluster == NULL;
     if (server->voter != NULL) {
         planner_start(jobs);
+        restorer_start(jobs);
     }
     if (alone || server->voter == NULL) {
         jobs->cipher = server_version_cipher(server);
@@ -190,6 +209,21 @@ uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs)
     return jobs != NULL && jobs->planner != NULL ? job_planner_day_waits_ms(jobs->planner) : 0;
 }
 
+bool server_jobs_restores_lack_space(struct server_jobs *jobs)
+{
+    return jobs != NULL && jobs->restorer != NULL && atomic_load(&restore_worker_counters(jobs->restorer)->lacks_space);
+}
+
+static void restorer_write(const struct restore_counters *counters, struct enc *text)
+{
+    metric_text_family(text, "cairn_restores_completed_total", "counter", "Archived versions that this process has restored.");
+    enc_format(text, "cairn_restores_completed_total %llu\n", (unsigned long long)atomic_load(&counters->completed));
+    metric_text_family(text, "cairn_restores_failures_total", "counter", "Failed attempts to restore an archived version.");
+    enc_format(text, "cairn_restores_failures_total %llu\n", (unsigned long long)atomic_load(&counters->failures));
+    metric_text_family(text, "cairn_restores_waiting_for_space", "gauge", "1 if the restore of an archived version waits for free space.");
+    enc_format(text, "cairn_restores_waiting_for_space %d\n", atomic_load(&counters->lacks_space) ? 1 : 0);
+}
+
 static void kinds_write(struct enc *text, const char *name, const char *help, const _Atomic uint64_t values[JOB_KIND_END])
 {
     metric_text_family(text, name, "counter", help);
@@ -233,6 +267,7 @@ void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text)
         metric_text_family(text, "cairn_job_planner_rounds_total", "counter",
                            "Times that this process has checked which scheduled jobs are due.");
         enc_format(text, "cairn_job_planner_rounds_total %llu\n", (unsigned long long)job_planner_rounds(jobs->planner));
+        restorer_write(restore_worker_counters(jobs->restorer), text);
     }
     if (jobs != NULL) {
         remote_tiers_metrics_write(jobs->server->store.tiers, text);
@@ -260,6 +295,8 @@ static void stop_there(void *data)
     jobs->stopping = true;
     jobs->running = (jobs->planner != NULL ? 1u : 0) + (jobs->worker != NULL ? 1u : 0);
     if (jobs->planner != NULL) {
+        jobs->running++;
+        restore_worker_stop(jobs->restorer, on_stopped, jobs);
         job_planner_stop(jobs->planner, on_stopped, jobs);
     }
     if (jobs->worker != NULL) {

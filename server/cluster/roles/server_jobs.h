@@ -13,10 +13,11 @@ struct server_jobs;
 
 /* After the session is open; from the main thread. */
 struct server_jobs *server_jobs_start(struct server *server);
-/* There is something new to do. This and the next two from any thread; NULL is fine. */
+/* There is something new to do. This and the next three from any thread; NULL is fine. */
 void server_jobs_look(struct server_jobs *jobs);
 /* So far has the wall clock jumped ahead of the day that rules go by; 0: it has not. */
 uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs);
+bool server_jobs_restores_lack_space(struct server_jobs *jobs);
 void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text);
 /* Cancels the calls to the sources of migrations, so that shutdown does not wait for them. NULL is fine. */
 void server_jobs_hurry(struct server_jobs *jobs);
