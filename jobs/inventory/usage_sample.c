@@ -23,6 +23,7 @@ struct sample {
     uint32_t hour;
     struct arena names;
     bool is_full;
+    struct enc tiered; /* struct meta_tier_usage, by bucket id */
     struct entry *entries;
     size_t count, capacity;
     size_t known; /* the first so many are in order, and of what there is */
@@ -34,6 +35,7 @@ static void sample_end(struct sample *s, bool is_done)
     struct sample ended = *s;
     meta_call_end(&s->call);
     arena_done(&s->names);
+    enc_free(&s->tiered);
     mem_free(s->entries);
     mem_free(s);
     ended.done(ended.data, is_done ? ended.hour : 0);
@@ -198,6 +200,35 @@ static void prefixes_ask(struct sample *s, uint64_t after)
     job_call_query(s->caller, &s->call, &query, prefixes_answered, s);
 }
 
+static void tiered_entry_add(struct sample *s, uint8_t by, struct slice whole, const struct meta_tier_usage *usage)
+{
+    struct enc name = ENC_INIT;
+    enc_raw(&name, whole.data, whole.len);
+    enc_u8(&name, USAGE_CLASS_SEPARATOR);
+    enc_raw(&name, usage->storage_class.data, usage->storage_class.len);
+    entry_add(s, by, enc_slice(&name), (struct entry){ .point.amount = { usage->bytes, usage->versions }, .differs = usage->versions > 0 });
+    enc_free(&name);
+}
+
+static void tiered_entries_add(struct sample *s, const struct meta_bucket *bucket)
+{
+    const struct meta_tier_usage *usages = (const void *)s->tiered.data;
+    const size_t count = s->tiered.len / sizeof(*usages);
+    size_t first = 0;
+    for (size_t end = count; first < end;) {
+        const size_t middle = (first + end) / 2;
+        if (usages[middle].bucket_id < bucket->id) {
+            first = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    for (size_t i = first; i < count && usages[i].bucket_id == bucket->id; i++) {
+        tiered_entry_add(s, USAGE_BY_BUCKET, bucket->name, &usages[i]);
+        tiered_entry_add(s, USAGE_BY_ACCOUNT, bucket->owner, &usages[i]);
+    }
+}
+
 static void buckets_ask(struct sample *s, struct slice after);
 
 static void buckets_answered(struct meta_op *op)
@@ -209,6 +240,7 @@ static void buckets_answered(struct meta_op *op)
                                      .differs = bucket->bytes > 0 || bucket->objects > 0 };
         entry_add(s, USAGE_BY_BUCKET, bucket->name, entry);
         entry_add(s, USAGE_BY_ACCOUNT, bucket->owner, entry);
+        tiered_entries_add(s, bucket);
     }
     if (has_failed(op)) {
         return;
@@ -226,6 +258,37 @@ static void buckets_ask(struct sample *s, struct slice after)
     job_call_query(s->caller, &s->call, &query, buckets_answered, s);
 }
 
+static void tiered_ask(struct sample *s, uint64_t after);
+
+static void tiered_answered(struct meta_op *op)
+{
+    struct sample *s = op->data;
+    if (op->status == ERRC_FORMAT) { /* the leader's release has no tiers */
+        buckets_ask(s, SLICE_EMPTY);
+        return;
+    }
+    for (uint32_t i = 0; op->status == ERRC_OK && i < op->tier_usage.count; i++) {
+        struct meta_tier_usage usage = op->tier_usage.usages[i];
+        usage.storage_class = arena_copy(&s->names, usage.storage_class);
+        s->is_full |= usage.storage_class.data == NULL;
+        enc_raw(&s->tiered, &usage, sizeof(usage));
+    }
+    if (has_failed(op)) {
+        return;
+    }
+    if (op->tier_usage.truncated && op->tier_usage.count > 0) {
+        tiered_ask(s, op->tier_usage.usages[op->tier_usage.count - 1].bucket_id);
+    } else {
+        buckets_ask(s, SLICE_EMPTY);
+    }
+}
+
+static void tiered_ask(struct sample *s, uint64_t after)
+{
+    const struct meta_query query = { .type = META_QRY_TIER_USAGE, .bucket_id = after, .limit = PAGE_ROWS };
+    job_call_query(s->caller, &s->call, &query, tiered_answered, s);
+}
+
 /* As for object lock: a point of next year would take the last twelve months with it. */
 static void clock_answered(struct meta_op *op)
 {
@@ -237,7 +300,7 @@ static void clock_answered(struct meta_op *op)
     uint64_t wall_ms = env_wall_ms(s->caller->env), reached_ms = dec_u64(&setting);
     bool is_ahead = !setting.failed && wall_ms > reached_ms + META_LOCK_MARGIN_MS;
     s->hour = (uint32_t)((is_ahead ? reached_ms : wall_ms) / USAGE_HOUR_MS);
-    buckets_ask(s, SLICE_EMPTY);
+    tiered_ask(s, 0);
 }
 
 void usage_sample_begin(const struct job_caller *caller, void (*done)(void *data, uint32_t hour), void *data)

@@ -15,6 +15,8 @@
 /* The first byte of a series. Behind it: the canonical id; the name; BUCKET/PREFIX. */
 enum usage_by { USAGE_BY_ACCOUNT = 'a', USAGE_BY_BUCKET = 'b', USAGE_BY_PREFIX = 'p' };
 void usage_series_write(struct enc *out, enum usage_by by, struct slice name);
+/* The part of a bucket or account that is in a remote class has the series NAME, this, CLASS. So it directly follows the whole. */
+#define USAGE_CLASS_SEPARATOR ' '
 
 struct usage_step { /* holds from its hour on */
     uint32_t hour;

@@ -15,7 +15,9 @@
 struct source_survey {
     struct source *source;
     struct env *env;
+    const struct service_context *process;
     struct slice bucket;
+    struct slice prefix; /* only for the probe of a tier */
     struct slice after; /* the "next" of an earlier count; empty at the beginning */
 };
 

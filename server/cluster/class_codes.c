@@ -21,7 +21,9 @@ enum errc class_codes_walk(struct server *server, void (*add)(void *data, struct
     struct storage_classes list;
     enum errc rc = class_list_get(server, &list, e);
     for (unsigned i = 0; rc == ERRC_OK && i < list.count; i++) {
-        add(data, (struct layout_class){ list.classes[i].k, list.classes[i].m });
+        if (!storage_class_is_remote(&list.classes[i])) {
+            add(data, (struct layout_class){ list.classes[i].k, list.classes[i].m });
+        }
     }
     META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = BUCKETS_PAGE);
     const struct meta_buckets_reply *page = &pages.call.op.buckets;

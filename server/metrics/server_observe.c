@@ -18,6 +18,7 @@
 #include "server/metrics/name_watch.h"
 #include "server/metrics/process_metrics.h"
 #include "server/metrics/quota_watch.h"
+#include "server/metrics/tier_watch.h"
 #include "server/server.h"
 
 #include <stddef.h>
@@ -290,6 +291,7 @@ void server_metrics_write(struct server *server, bool for_root, struct enc *text
         price_write(names ? server->options.cost_per_gib_month : 0, text);
         quota_watch_write(server->admin.quotas, names, text);
         site_watch_write(server->admin.site, text);
+        tier_watch_write(server->admin.tiers, text);
     }
     if (server->cluster != NULL) {
         single(text, "cairn_certificate_expiry_seconds", "gauge", "Unix time at which this process's certificate expires.",

@@ -11,6 +11,7 @@
 #include "server/fsck/salvage.h"
 #include "server/metrics/name_watch.h"
 #include "server/metrics/quota_watch.h"
+#include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 #include "server/start/waiting_port.h"
@@ -71,6 +72,7 @@ enum errc server_step_admin(struct server *server, struct error *e)
         server->admin.quotas = quota_watch_start(server);
         server->admin.names = name_watch_start(server);
         server->admin.site = site_watch_start(&server->context);
+        server->admin.tiers = tier_watch_start(server);
         server->admin.rights = rights_watch_start(server);
         const struct http_front_options front = {
             .env = server->env,
@@ -128,4 +130,5 @@ void server_admin_end(struct server *server)
     quota_watch_stop(server->admin.quotas);
     name_watch_stop(server->admin.names);
     site_watch_stop(server->admin.site);
+    tier_watch_stop(server->admin.tiers);
 }

@@ -224,6 +224,16 @@ static void format_services_failing(const json_t *status)
     }
 }
 
+static void format_tiers(const json_t *tiers)
+{
+    char amount[AMOUNT_BYTES];
+    for (size_t i = 0; i < json_array_size(tiers); i++) {
+        const json_t *tier = json_array_get(tiers, i);
+        (void)printf("Tier          %s: %s at the remote %s, %s\n", format_text(tier, "name"),
+                     format_bytes(format_number(tier, "stored_bytes"), amount), format_text(tier, "remote"), format_text(tier, "state"));
+    }
+}
+
 void format_status(const json_t *json)
 {
     char amount[AMOUNT_BYTES];
@@ -241,6 +251,7 @@ void format_status(const json_t *json)
     (void)printf("Objects       %lld (%lld versions, %lld uploads in progress)\n", format_number(json, "objects"),
                  format_number(json, "versions"), format_number(json, "uploads"));
     (void)printf("Data          %s\n", format_bytes(format_number(json, "bytes"), amount));
+    format_tiers(json_object_get(json, "tiers"));
     format_strength(json);
     (void)printf("Repair        %lld extents pending, %s rebuilt, ETA ", format_number(repair, "queued_extents"),
                  format_bytes(format_number(repair, "rebuilt_bytes"), amount));
@@ -308,13 +319,35 @@ void format_forecast(const json_t *json)
     }
 }
 
+static void format_tiered_extent(const json_t *extent)
+{
+    const json_t *tier = json_object_get(extent, "tier");
+    (void)printf("  extent %s: in the class %s, %lld B at object offset %lld\n", format_text(extent, "id"), format_text(tier, "class"),
+                 format_number(extent, "length"), format_number(extent, "object_offset"));
+    (void)printf("    remote    %s  %s/%s  offset %lld\n", format_text(tier, "remote"), format_text(tier, "bucket"),
+                 format_text(tier, "key"), format_number(tier, "offset"));
+}
+
+static void format_archive(const json_t *archive)
+{
+    if (json_is_string(json_object_get(archive, "restored_until"))) {
+        (void)printf("Archived      restored until %s\n", format_text(archive, "restored_until"));
+    } else if (archive != NULL) {
+        (void)printf("Archived      %s\n", format_flag(archive, "restoring") ? "a restore is in progress" : "reads need RestoreObject");
+    }
+}
+
 static void format_extent(const json_t *extent)
 {
     size_t index;
     json_t *shard;
-    (void)printf("  extent %s: %s, cells of %lld B, %lld B at object offset %lld\n", format_text(extent, "id"),
+    if (strcmp(format_text(extent, "kind"), "tiered") == 0) {
+        format_tiered_extent(extent);
+        return;
+    }
+    (void)printf("  extent %s: %s, cells of %lld B, %lld B at object offset %lld%s\n", format_text(extent, "id"),
                  format_text(extent, "erasure"), format_number(extent, "cell_bytes"), format_number(extent, "length"),
-                 format_number(extent, "object_offset"));
+                 format_number(extent, "object_offset"), format_flag(extent, "temporary") ? " (a restored copy of remote data)" : "");
     json_array_foreach(json_object_get(extent, "shards"), index, shard) {
         const char *node = json_string_value(json_object_get(shard, "node"));
         (void)printf("    shard %2lld  %-7s  %-8s  disk %s  %s%s%s", format_number(shard, "index"), format_text(shard, "kind"),
@@ -350,6 +383,7 @@ void format_explain(const json_t *json)
     (void)printf("ETag          %s\n", format_text(json, "etag"));
     (void)printf("Modified      %s\n", format_text(json, "last_modified"));
     (void)printf("Class         %s\n", format_text(json, "storage_class"));
+    format_archive(json_object_get(json, "archive"));
     (void)printf("Checksum      %s %s\n", format_text(json, "checksum_algorithm"),
                  json_is_null(json_object_get(json, "checksum")) ? "(encrypted)" : format_text(json, "checksum"));
     format_encryption(json_object_get(json, "encryption"));

@@ -12,6 +12,7 @@
 #include "server/admin/buckets/admin_journal.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/buckets/outbound_settings.h"
+#include "server/admin/cluster/admin_class.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/admin/migration/source_guard.h"
 #include "server/admin/security/account_sets.h"
@@ -284,7 +285,7 @@ static unsigned default_choose(const struct admin_query *query, struct target_li
     return http_status_of(service_level_check(query->process, "default remotes", LEVEL_TENANTS, e));
 }
 
-/* Buckets may be migrating from the remote. Another store at a new address would answer 404 for objects that have not arrived. */
+/* Another store at a new address would lack a class's data, and the objects that a migration has not copied yet. */
 static unsigned source_change_check(const struct admin_query *query, struct target_list *remotes, const struct target *added,
                                     struct error *e)
 {
@@ -299,7 +300,12 @@ static unsigned source_change_check(const struct admin_query *query, struct targ
     if (json_is_true(json_object_get(query->body, "moved"))) {
         return migrations_verifications_forget(query->server, added->name, e);
     }
-    return migrations_remote_check(query->server, added->name, "if the same store has a new URL, confirm that with --moved", e);
+    const char *remedy = "if the same store has a new URL, confirm that with --moved";
+    const unsigned class_status = admin_class_remote_check(query->server, added->name, remedy, e);
+    if (class_status != 200) {
+        return class_status;
+    }
+    return migrations_remote_check(query->server, added->name, remedy, e);
 }
 
 static unsigned target_add(const struct admin_query *query, const struct target_kind *kind, const struct target_config *config,
@@ -498,6 +504,9 @@ static unsigned target_remove(const struct admin_query *query, const struct book
     struct targets targets;
     unsigned status = targets_get_meant(query, book, &targets, e);
     targets.is_forced = json_is_true(json_object_get(query->body, "force"));
+    if (status == 200 && book == &of_remotes) {
+        status = admin_class_remote_check(query->server, targets.meant->name, "run 'cairn class remove' first", e);
+    }
     if (status == 200 && book == &of_remotes) {
         status =
             migrations_remote_check(query->server, targets.meant->name, "run 'cairn migrate finish' or 'cairn migrate abandon' first", e);

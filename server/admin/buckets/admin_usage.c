@@ -3,7 +3,8 @@
  *
  *   a sample, so that this hour is up to date -> the points of one series after the other -> rows
  *
- * A page ends with a whole series. Its "next" is HOUR:NAME, the hour that is now and the last series: all pages are of the same hours.
+ * A page ends with a whole series and those of its remote classes.
+ * Its "next" is HOUR:NAME, the hour that is now and the last series: all pages are of the same hours.
  */
 
 #include "common/base/duration.h"
@@ -14,6 +15,8 @@
 #include "server/admin/admin_routes.h"
 #include "server/admin/buckets/admin_job.h"
 #include "server/admin/buckets/schedule_rows.h"
+#include "server/admin/cluster/tier_view.h"
+#include "server/cluster/class_codes.h"
 #include "server/server.h"
 
 #include <stdlib.h>
@@ -35,6 +38,9 @@ struct report {
     struct enc series;        /* whose steps are gathered */
     struct enc steps;         /* struct usage_step, the newest first */
     json_t *rows;
+    struct storage_classes classes;
+    struct enc whole; /* the latest series that is not of a remote class */
+    size_t whole_row; /* its first row */
 };
 
 /* ---- rows ---- */
@@ -68,9 +74,65 @@ static void row_add(struct report *r, uint32_t first, uint32_t end)
     }
 }
 
+/* Empty unless the series is that of a remote class. */
+static struct slice class_of(const struct report *r, struct slice series)
+{
+    const uint8_t *separator = r->by != USAGE_BY_PREFIX && series.len > 0 ? memchr(series.data, USAGE_CLASS_SEPARATOR, series.len) : NULL;
+    return separator != NULL ? slice_skip(series, (size_t)(separator - series.data) + 1) : SLICE_EMPTY;
+}
+
+static uint32_t row_hour(const json_t *row, const char *member)
+{
+    uint64_t ms = 0;
+    return s3_time_parse_iso(slice_str(json_string_value(json_object_get(row, member))), &ms) ? (uint32_t)(ms / USAGE_HOUR_MS) : 0;
+}
+
+/* Adds the gathered steps of a remote class to a row of the whole, whose cost has them at the store's price so far. */
+static void row_tier_add(const struct report *r, struct slice name, json_t *row)
+{
+    const struct usage_span span =
+        usage_span_of((const void *)r->steps.data, r->steps.len / sizeof(struct usage_step), row_hour(row, "from"), row_hour(row, "until"));
+    if (span.is_empty) {
+        return;
+    }
+    const struct storage_class *class = storage_classes_find(&r->classes, name);
+    const double gib_months = span.byte_hours / GIB / USAGE_MONTH_HOURS;
+    json_t *own_price = json_null();
+    if (storage_class_is_remote(class) && class->tier.has_price) {
+        const double price = (double)class->tier.price_nanos / TIER_PRICE_NANOS;
+        const double cost = json_number_value(json_object_get(row, "cost")) + gib_months * (price - r->server->options.cost_per_gib_month);
+        (void)json_object_set_new(row, "cost", json_real(cost > 0 ? cost : 0));
+        own_price = json_real(price);
+    }
+    if (json_object_get(row, "tiers") == NULL) {
+        (void)json_object_set_new(row, "tiers", json_array());
+    }
+    (void)json_array_append_new(json_object_get(row, "tiers"),
+                                json_pack("{s:o,s:I,s:I,s:f,s:o}", "class", identity_text_json(name), "bytes", (json_int_t)span.last.bytes,
+                                          "versions", (json_int_t)span.last.objects, "gib_months", gib_months, "cost_per_gib_month",
+                                          own_price));
+}
+
+static void tier_series_end(struct report *r, struct slice class)
+{
+    const bool has_whole = slice_equal(slice_of(r->series.data, r->series.len - class.len - 1), enc_slice(&r->whole));
+    for (size_t i = r->whole_row; has_whole && i < json_array_size(r->rows); i++) {
+        row_tier_add(r, class, json_array_get(r->rows, i));
+    }
+    enc_reset(&r->steps);
+}
+
 /* Days begin at midnight UTC: the first and the last may be shorter. */
 static void series_end(struct report *r)
 {
+    const struct slice class = class_of(r, enc_slice(&r->series));
+    if (class.len > 0) {
+        tier_series_end(r, class);
+        return;
+    }
+    enc_reset(&r->whole);
+    enc_raw(&r->whole, r->series.data, r->series.len);
+    r->whole_row = json_array_size(r->rows);
     bool is_wanted = r->steps.len > 0 && (!r->is_one || r->series.len == r->wanted.len);
     for (uint32_t first = r->first; is_wanted && first < r->end;) {
         uint32_t end = r->every > 0 ? (first / r->every + 1) * r->every : r->end;
@@ -85,7 +147,7 @@ static bool point_take(struct report *r, const struct meta_usage_point *point, u
 {
     if (!slice_equal(point->series, enc_slice(&r->series))) {
         series_end(r);
-        if (json_array_size(r->rows) >= PAGE_ROWS || questions > PAGE_QUESTIONS) {
+        if (class_of(r, point->series).len == 0 && (json_array_size(r->rows) >= PAGE_ROWS || questions > PAGE_QUESTIONS)) {
             return false;
         }
         enc_reset(&r->series);
@@ -101,6 +163,7 @@ static unsigned rows_make(struct report *r, bool *ret_more)
 {
     META_PAGES(pages, .type = META_QRY_USAGE, .prefix = enc_slice(&r->wanted), .from = r->first, .marker = enc_slice(&r->series));
     bool has_room = true;
+    pages.status = class_list_get(r->server, &r->classes, r->e);
     for (unsigned questions = 1; has_room && meta_pages_next(&r->server->context, &pages, r->e); questions++) {
         for (uint32_t i = 0; has_room && i < pages.call.op.usage.count; i++) {
             has_room = point_take(r, &pages.call.op.usage.points[i], questions);
@@ -226,6 +289,7 @@ static json_t *report_make(const struct admin_query *query, struct identity_set 
     enc_free(&r.wanted);
     enc_free(&r.series);
     enc_free(&r.steps);
+    enc_free(&r.whole);
     return json;
 }
 

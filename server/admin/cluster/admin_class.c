@@ -4,14 +4,17 @@
  * A class gets placement groups first and its name last: what a gateway finds in the list can be written. A crash between leaves
  * groups that nothing uses yet; the same verb again goes on. Changes are made under topology_lock, by the voter that leads.
  */
-#include "common/base/storage_class.h"
+#include "server/admin/cluster/admin_class.h"
+
 #include "common/io/log.h"
 #include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/cluster/tier_view.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_layout.h"
 #include "server/cluster/keys/dir_keys.h"
+#include "server/metrics/tier_watch.h"
 #include "server/server.h"
 
 #include <string.h>
@@ -24,13 +27,49 @@ static void code_text(uint8_t k, uint8_t m, char text[CODE_TEXT_BYTES])
     (void)snprintf(text, CODE_TEXT_BYTES, "%u+%u", k, m); /* two digits each at most */
 }
 
-static unsigned list_put(struct server *server, const struct storage_classes *list, struct error *e)
+unsigned admin_class_list_put(struct server *server, const struct storage_classes *list, struct error *e)
 {
     struct enc value = ENC_INIT;
     storage_classes_encode(&value, list);
     const enum errc rc = meta_setting_write(&server->context, STORAGE_CLASSES_SETTING, enc_slice(&value), e);
     enc_free(&value);
     return http_status_of(rc);
+}
+
+unsigned admin_class_empty_check(struct server *server, const struct storage_class *class, struct error *e)
+{
+    if (!storage_class_is_remote(class)) {
+        return 200;
+    }
+    META_CALL(call);
+    if (meta_call_query(&server->context, &call, &(const struct meta_query){ .type = META_QRY_TIERS }, e) != ERRC_OK) {
+        return 503;
+    }
+    const struct tier_figures figures = tier_figures_of(&call.op.tiers, class);
+    if (figures.usage.versions > 0 || figures.total.bundles > figures.total.dead_bundles) {
+        return identity_fail(e, 409,
+                             "the class %s holds data at its remote: first move that with "
+                             "'cairn batch change-class s3://BUCKET --class STANDARD --all-versions'. 'cairn usage' shows the buckets",
+                             class->name);
+    }
+    if (figures.total.bundles > 0) {
+        return identity_fail(e, 409, "the class %s still keeps deleted data at its remote: 'cairn class list' shows why", class->name);
+    }
+    return 200;
+}
+
+unsigned admin_class_remote_check(struct server *server, struct slice remote, const char *remedy, struct error *e)
+{
+    struct storage_classes list;
+    if (class_list_get(server, &list, e) != ERRC_OK) {
+        return 503;
+    }
+    for (unsigned i = 0; i < list.count; i++) {
+        if (storage_class_is_remote(&list.classes[i]) && slice_equal_str(remote, list.classes[i].tier.remote)) {
+            return identity_fail(e, 409, "the storage class %s uses this remote: %s", list.classes[i].name, remedy);
+        }
+    }
+    return 200;
 }
 
 static json_t *class_json(const char *name, uint8_t k, uint8_t m)
@@ -51,13 +90,15 @@ unsigned admin_classes(const struct admin_query *query, json_t **ret_json, struc
     json_t *classes = json_array();
     (void)json_array_append_new(classes, class_json(STANDARD, server->context.class_k, server->context.class_m));
     for (unsigned i = 0; i < list.count; i++) {
-        (void)json_array_append_new(classes, class_json(list.classes[i].name, list.classes[i].k, list.classes[i].m));
+        if (!storage_class_is_remote(&list.classes[i])) {
+            (void)json_array_append_new(classes, class_json(list.classes[i].name, list.classes[i].k, list.classes[i].m));
+        }
     }
     *ret_json = json_pack("{s:o}", "classes", classes);
-    return 200;
+    return tier_view_rows(server, &list, classes, e) == ERRC_OK && tier_view_keepers(server, &list, classes, e) == ERRC_OK ? 200 : 503;
 }
 
-static unsigned name_check(const char *name, struct error *e)
+unsigned admin_class_name_check(const char *name, struct error *e)
 {
     if (!storage_class_name_valid(slice_str(name))) {
         return server_fail(e, 400, "a class name must have 1 to 32 characters from A-Z, 0-9, '_' and '-'");
@@ -74,7 +115,7 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
     const char *name = identity_body_text(query, "name");
     struct storage_classes list;
     struct layout_class class;
-    unsigned status = name_check(name, e);
+    unsigned status = admin_class_name_check(name, e);
     if (status != 200) {
         return status;
     }
@@ -86,6 +127,11 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
     }
     if (class_list_get(server, &list, e) != ERRC_OK) {
         return 503;
+    }
+    if (storage_class_is_remote(storage_classes_find(&list, slice_str(name)))) {
+        return identity_fail(e, 409,
+                             "%s is a remote class, which has no erasure scheme: choose another name, or run 'cairn class remove %s' first",
+                             name, name);
     }
     if (storage_classes_set(&list, slice_str(name), class.k, class.m) != ERRC_OK) {
         return server_fail(e, 409, "there are 16 storage classes already: remove one");
@@ -102,7 +148,7 @@ static unsigned class_set(const struct admin_query *query, const struct meta_clu
     if (server_map_await(server, e) != ERRC_OK) { /* gateways see in the list that they need a new one */
         return 503;
     }
-    status = list_put(server, &list, e);
+    status = admin_class_list_put(server, &list, e);
     if (status == 200) {
         LOG_INFO(log_event("class_set"), log_text("name", name), log_u64("k", class.k), log_u64("m", class.m));
         *ret_json = class_json(name, class.k, class.m);
@@ -123,13 +169,19 @@ unsigned admin_class_remove(const struct admin_query *query, json_t **ret_json, 
     if (class_list_get(server, &list, e) != ERRC_OK) {
         return 503;
     }
-    if (!storage_classes_remove(&list, slice_str(name))) {
+    const struct storage_class *found = storage_classes_find(&list, slice_str(name));
+    if (found == NULL) {
         return server_fail(e, 404, "there is no such storage class: see 'cairn class list'");
     }
-    unsigned status = list_put(server, &list, e);
+    const struct storage_class class = *found;
+    unsigned status = admin_class_empty_check(server, &class, e);
+    if (status == 200) {
+        (void)storage_classes_remove(&list, slice_str(name));
+        status = admin_class_list_put(server, &list, e);
+    }
     if (status == 200) {
         LOG_INFO(log_event("class_removed"), log_text("name", name));
-        *ret_json = json_pack("{s:s}", "name", name);
+        *ret_json = json_pack("{s:s,s:s*}", "name", name, "remote", storage_class_is_remote(&class) ? class.tier.remote : NULL);
     }
     return status;
 }
@@ -147,6 +199,9 @@ unsigned admin_bucket_class(const struct admin_query *query, json_t **ret_json, 
     const struct storage_class *class = storage_classes_find(&list, slice_str(name));
     if (class == NULL && strcmp(name, STANDARD) != 0) {
         return server_fail(e, 404, "there is no such storage class: see 'cairn class list'");
+    }
+    if (storage_class_is_remote(class)) {
+        return server_fail(e, 409, "uploads cannot go to a remote class: move objects there with a lifecycle transition");
     }
     struct meta_command command = { .type = META_CMD_BUCKET_CLASS,
                                     .bucket_class = { slice_str(bucket), server->context.class_k, server->context.class_m } };

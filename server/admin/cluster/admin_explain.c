@@ -2,10 +2,13 @@
 #include "common/base/base64.h"
 #include "common/base/checksum.h"
 #include "common/rpc/rpc_schema.h"
+#include "gateway/data/bundle.h"
 #include "gateway/keys/key_wrap.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/version_id.h"
+#include "identity/store/users_change.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
 #include "server/server.h"
@@ -72,9 +75,31 @@ static void place_set(struct server *server, const struct meta_cluster_reply *ma
     (void)json_object_set_new(shard, "path", path[0] == '\0' && disk != NULL ? json_slice(disk->path) : json_string(path));
 }
 
-static json_t *explain_extent(struct server *server, const struct meta_cluster_reply *map, const struct meta_data_extent *data)
+/* The remote is not asked, because the admin thread must not wait for it. */
+static json_t *explain_tiered(struct server *server, const struct storage_classes *classes, const struct meta_data_extent *data)
+{
+    const struct extent_remote *remote = &data->extent.remote;
+    const struct storage_class *class = storage_classes_find_tier(classes, remote->tier);
+    json_t *json =
+        json_pack("{s:o,s:s,s:I,s:I,s:I,s:[]}", "id", json_id(data->extent.id.bytes), "kind", "tiered", "object_offset",
+                  (json_int_t)data->object_offset, "offset", (json_int_t)data->offset, "length", (json_int_t)data->length, "shards");
+    if (class != NULL) {
+        char name[BUNDLE_NAME_BYTES];
+        bundle_name(server->dirs.cluster, remote->bundle, name);
+        (void)json_object_set_new(json, "tier",
+                                  json_pack("{s:s,s:s,s:s,s:s+,s:I}", "class", class->name, "remote", class->tier.remote, "bucket",
+                                            class->tier.bucket, "key", class->tier.prefix, name, "offset", (json_int_t)remote->offset));
+    }
+    return json;
+}
+
+static json_t *explain_extent(struct server *server, const struct meta_cluster_reply *map, const struct storage_classes *classes,
+                              const struct meta_data_extent *data)
 {
     const struct extent *extent = &data->extent;
+    if (extent_is_tiered(extent)) {
+        return explain_tiered(server, classes, data);
+    }
     char code[16];
     (void)snprintf(code, sizeof(code), "%u+%u", extent->code.k, extent->code.m);
     json_t *json = json_object();
@@ -87,6 +112,7 @@ static json_t *explain_extent(struct server *server, const struct meta_cluster_r
     (void)json_object_set_new(json, "offset", json_integer((json_int_t)data->offset));
     (void)json_object_set_new(json, "length", json_integer((json_int_t)data->length));
     (void)json_object_set_new(json, "group", json_integer(extent->group));
+    (void)json_object_set_new(json, "temporary", json_boolean(extent->is_twin));
     (void)json_object_set_new(json, "shards", shards);
     struct cluster_map_shard where[CODE_SHARDS_MAX];
     if (cluster_map_locate(server->map, extent, where) != ERRC_OK) {
@@ -111,8 +137,12 @@ static enum errc explain_extents(struct server *server, const struct meta_cluste
                                  struct slice key, json_t *extents, struct error *e)
 {
     uint64_t until = first->extents_until;
+    struct storage_classes classes;
+    if (class_list_get(server, &classes, e) != ERRC_OK) {
+        return e->code;
+    }
     for (uint32_t i = 0; i < first->extent_count; i++) {
-        (void)json_array_append_new(extents, explain_extent(server, map, &first->extents[i]));
+        (void)json_array_append_new(extents, explain_extent(server, map, &classes, &first->extents[i]));
     }
     while (until < first->row.size && first->extent_count > 0) {
         META_CALL(call);
@@ -124,7 +154,7 @@ static enum errc explain_extents(struct server *server, const struct meta_cluste
         enum errc rc = meta_call_query(&server->context, &call, &query, e);
         bool more = rc == ERRC_OK && call.op.object.outcome == META_OK && call.op.object.extents_until > until;
         for (uint32_t i = 0; more && i < call.op.object.extent_count; i++) {
-            (void)json_array_append_new(extents, explain_extent(server, map, &call.op.object.extents[i]));
+            (void)json_array_append_new(extents, explain_extent(server, map, &classes, &call.op.object.extents[i]));
         }
         until = more ? call.op.object.extents_until : UINT64_MAX;
         if (rc != ERRC_OK) {
@@ -162,6 +192,11 @@ static void explain_row(struct server *server, const struct meta_object_reply *o
     (void)json_object_set_new(json, "last_modified", json_string(modified));
     (void)json_object_set_new(json, "storage_class", object->row.storage_class.len > 0 ? json_slice(object->row.storage_class)
                                                                                        : json_string("STANDARD"));
+    if (object->row.is_archived) {
+        (void)json_object_set_new(json, "archive",
+                                  json_pack("{s:b,s:o}", "restoring", object->row.is_restoring, "restored_until",
+                                            identity_time_json(object->row.restored_until_ms)));
+    }
     const struct meta_checksum *sum = &object->body.checksum;
     if (sum->algorithm != CHECKSUM_NONE && sum->algorithm < CHECKSUM_KIND_COUNT && sum->value.len <= CHECKSUM_BYTES_MAX) {
         base64_encode(sum->value.data, sum->value.len, checksum);

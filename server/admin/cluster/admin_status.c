@@ -10,6 +10,7 @@
 #include "server/admin/cluster/status_advice.h"
 #include "server/admin/cluster/status_facts.h"
 #include "server/admin/cluster/steady_report.h"
+#include "server/admin/cluster/tier_view.h"
 #include "server/admin/migration/migration_view.h"
 #include "server/admin/security/account_limits.h"
 #include "server/admin/security/admin_kms.h"
@@ -268,6 +269,9 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
     }
     if (rc == ERRC_OK) {
         rc = migrations_status_add(server, json, e);
+    }
+    if (rc == ERRC_OK) {
+        rc = tier_view_status_add(server, json, e);
     }
     if (rc == ERRC_OK) {
         bool is_minio = false;

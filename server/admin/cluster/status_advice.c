@@ -239,6 +239,32 @@ static void migrations_advise(const struct advice *advice)
     }
 }
 
+static void tier_advise(const struct advice *advice, const json_t *tier)
+{
+    const char *name = text_of(tier, "name"), *state = text_of(tier, "state"), *error = text_of(tier, "error");
+    json_t *list = number_of(tier, "live_bytes") > 0 ? advice->problems : advice->notices;
+    char *test = mem_format("cairn class set %s --remote %s", name, text_of(tier, "remote"));
+    if (strcmp(state, "unreadable") == 0) {
+        advise(list, "tier_unreadable", test,
+               "Objects in the class %s cannot be read (%s). Bring its remote back, or correct it with "
+               "'cairn remote add --replace'. Then test it.",
+               name, error);
+    } else if (strcmp(state, "unmarked") == 0) {
+        advise(list, "tier_unmarked", "cairn fsck",
+               "The remote of the class %s lacks the object cairn-probe: it is another store, or data "
+               "was deleted there. If a check finds nothing missing, run '%s'.",
+               name, test);
+    } else if (strcmp(state, "endangered") == 0) {
+        advise(list, "tier_endangered", test, "The class %s is at risk, because %s. Then test it.", name, error);
+    } else if (strcmp(state, "unwritable") == 0) {
+        advise(advice->notices, "tier_unwritable", test,
+               "Objects cannot move to the class %s, and stay where they are (%s). "
+               "Check the remote's free space and permissions. Then test it.",
+               name, error);
+    }
+    mem_free(test);
+}
+
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
@@ -247,6 +273,9 @@ void status_advice_add(json_t *status)
     limits_advise(&advice);
     recovery_advise(&advice);
     migrations_advise(&advice);
+    for (size_t i = 0; i < json_array_size(json_object_get(status, "tiers")); i++) {
+        tier_advise(&advice, json_array_get(json_object_get(status, "tiers"), i));
+    }
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
         (void)json_object_set_new(status, "state", json_string("degraded"));
     }

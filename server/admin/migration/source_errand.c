@@ -24,7 +24,7 @@ struct errand {
     uint64_t deadline_ns;
     atomic_bool stops;
     source_question *question;
-    char *remote, *bucket, *after;
+    char *remote, *bucket, *prefix, *after;
     struct errand_result *result;
 };
 
@@ -49,6 +49,7 @@ static void on_returned(struct task *task)
     turn->wait.state = errand->result;
     mem_free(errand->remote);
     mem_free(errand->bucket);
+    mem_free(errand->prefix);
     mem_free(errand->after);
     mem_free(errand);
     (void)atomic_fetch_sub(&errand_count, 1);
@@ -60,7 +61,11 @@ static void errand_run(struct task *task)
 {
     struct errand *errand = container_of(task, struct errand, task);
     struct server *server = errand->turn->server;
-    struct source_survey survey = { .env = server->env, .bucket = slice_str(errand->bucket), .after = slice_str(errand->after) };
+    struct source_survey survey = { .env = server->env,
+                                    .process = &server->context,
+                                    .bucket = slice_str(errand->bucket),
+                                    .prefix = slice_str(errand->prefix),
+                                    .after = slice_str(errand->after) };
     struct error e = ERROR_INIT;
     json_t *answer = json_object();
     e.code = source_open_fresh(server->context.sources, slice_str(errand->remote), &errand->stops, &survey.source, &e);
@@ -88,7 +93,7 @@ static unsigned result_take(const struct errand_result *result, json_t **ret_jso
     case ERRC_NOT_FOUND:
         return server_fail(e, 404, result->error.text);
     case ERRC_CANCELED:
-        return identity_fail(e, 504, "the source has not answered within %d s, or this server is stopping", DEADLINE_S);
+        return identity_fail(e, 504, "the remote has not answered within %d s, or this server is stopping", DEADLINE_S);
     default:
         return server_fail(e, 502, result->error.text);
     }
@@ -97,12 +102,18 @@ static unsigned result_take(const struct errand_result *result, json_t **ret_jso
 unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
                            json_t **ret_json, struct error *e)
 {
+    return source_errand_ask_below(query, remote, bucket, "", question, ret_json, e);
+}
+
+unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
+                                 source_question *question, json_t **ret_json, struct error *e)
+{
     struct server *server = query->server;
     if (query->wait->state != NULL) {
         return result_take(query->wait->state, ret_json, e);
     }
     if (!atomic_load(&server->context.ready) || atomic_load(&errand_count) >= ERRANDS_MAX) {
-        return server_fail(e, 503, "the server is not ready, or too many commands are waiting for a source: try again");
+        return server_fail(e, 503, "the server is not ready, or too many commands are waiting for a remote: try again");
     }
     struct errand *errand = mem_alloc(sizeof(*errand));
     *errand = (struct errand){ .turn = container_of(query->wait, struct admin_turn, wait),
@@ -113,6 +124,7 @@ unsigned source_errand_ask(const struct admin_query *query, const char *remote, 
                                .question = question,
                                .remote = mem_strdup(remote),
                                .bucket = mem_strdup(bucket),
+                               .prefix = mem_strdup(prefix),
                                .after = mem_strdup(admin_param_or(query, "after", "")) };
     (void)atomic_fetch_add(&errand_count, 1);
     admin_repeat(query->wait, 0); /* discards this run's answer */

@@ -1,7 +1,7 @@
 /*
- * source_errand - lets an admin command put one question to a migration's source, while the admin thread serves other commands.
+ * source_errand - lets an admin command put one question to a remote, while the admin thread serves other commands.
  *
- * The first call starts a thread, suspends the command and returns 202, which the command returns too. When the source has answered, the
+ * The first call starts a thread, suspends the command and returns 202, which the command returns too. When the remote has answered, the
  * command runs again from its beginning, and the same call returns the result. Thread: server->admin_jobs.
  */
 #ifndef SERVER_ADMIN_MIGRATION_SOURCE_ERRAND_H
@@ -15,5 +15,7 @@
 /* Returns the HTTP status. With 200, the caller owns *ret_json. */
 unsigned source_errand_ask(const struct admin_query *query, const char *remote, const char *bucket, source_question *question,
                            json_t **ret_json, struct error *e);
+unsigned source_errand_ask_below(const struct admin_query *query, const char *remote, const char *bucket, const char *prefix,
+                                 source_question *question, json_t **ret_json, struct error *e);
 
 #endif

@@ -4,31 +4,45 @@
 #include "identity/store/users_change.h"
 #include "replication/bucket/replicator.h"
 #include "server/admin/buckets/admin_journal.h"
+#include "server/admin/cluster/admin_class.h"
 #include "server/server.h"
 
-static bool is_for_root_only(const struct server *server, const struct target *remote)
+bool source_guard_is_restricted(const struct server *server, const struct target *remote)
 {
     return slice_equal(remote->accounts, server->context.root->account.canonical_id);
 }
 
+struct restriction {
+    struct server *server;
+    struct slice remote;
+    const char *cause;
+};
+
 static enum errc reader_check(void *data, const struct meta_reader_row *row, struct error *e)
 {
-    struct bucket_plan *plan = data;
+    const struct restriction *restriction = data;
     struct slice remote;
     uint64_t slot;
-    if (plan->refusal.code != ERRC_OK || row->reader.closed || !replicator_trade.reads(row, &remote, &slot) ||
-        !slice_equal_str(remote, plan->remote)) {
+    if (row->reader.closed || !replicator_trade.reads(row, &remote, &slot) || !slice_equal(remote, restriction->remote)) {
         return ERRC_OK;
     }
     META_CALL(call);
-    const enum errc rc = meta_call_bucket(plan->query->process, &call, row->journal.bucket, e);
+    const enum errc rc = meta_call_bucket(&restriction->server->context, &call, row->journal.bucket, e);
     if (rc == ERRC_OK && call.op.buckets.count > 0 && !account_is_root(call.op.buckets.buckets[0].owner)) {
-        (void)error_set(&plan->refusal, ERRC_CONFLICT,
-                        "another account's bucket %.*s replicates to this remote, which a migration restricts to root's account: "
-                        "delete its rules, or add a separate remote",
-                        S3_SHOWN(row->journal.bucket));
+        return error_set(e, ERRC_CONFLICT,
+                         "another account's bucket %.*s replicates to this remote, which %s restricts to root's account: "
+                         "delete its rules, or add a separate remote",
+                         S3_SHOWN(row->journal.bucket), restriction->cause);
     }
     return rc;
+}
+
+enum errc source_guard_tenants_check(struct server *server, const struct target *remote, const char *cause, struct error *e)
+{
+    if (source_guard_is_restricted(server, remote)) {
+        return ERRC_OK;
+    }
+    return journal_rows_visit(&server->context, reader_check, &(struct restriction){ server, remote->name, cause }, e);
 }
 
 unsigned source_guard_plan(struct bucket_plan *plan, struct error *e)
@@ -45,18 +59,22 @@ unsigned source_guard_plan(struct bucket_plan *plan, struct error *e)
     if (remote == NULL) {
         return identity_fail(e, 400, "there is no remote named '%.64s': see 'cairn remote list'", plan->remote);
     }
-    if (is_for_root_only(plan->query->server, remote)) {
+    if (plan->refusal.code != ERRC_OK || source_guard_is_restricted(plan->query->server, remote)) {
         return 200;
     }
-    const enum errc rc = journal_rows_visit(plan->query->process, reader_check, plan, e);
-    plan->restricts_remote = plan->refusal.code == ERRC_OK;
-    return http_status_of(rc);
+    const enum errc rc = source_guard_tenants_check(plan->query->server, remote, "a migration", &plan->refusal);
+    plan->restricts_remote = rc == ERRC_OK;
+    return rc == ERRC_OK || rc == ERRC_CONFLICT ? 200 : server_fail(e, http_status_of(rc), plan->refusal.text);
 }
 
 unsigned source_guard_accounts_check(struct server *server, const struct target *remote, struct error *e)
 {
-    if (is_for_root_only(server, remote)) {
+    if (source_guard_is_restricted(server, remote)) {
         return 200;
+    }
+    const unsigned status = admin_class_remote_check(server, remote->name, "other accounts need a separate remote, with other keys", e);
+    if (status != 200) {
+        return status;
     }
     return migrations_remote_check(server, remote->name, "only root's account may use it until the migration ends", e);
 }

@@ -8,6 +8,7 @@
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_tags.h"
 #include "tools/cli/apply/apply_yaml.h"
+#include "tools/cli/tier_options.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -96,6 +97,18 @@ static bool is_code(const char *text)
     return storage_class_code_parse(text, &k, &m, NULL) == ERRC_OK && m > 0 && text[0] != '0' && strstr(text, "+0") == NULL;
 }
 
+static bool is_delay(const char *text)
+{
+    json_auto_t *delay = tier_options_delay(text);
+    return delay != NULL;
+}
+
+static bool is_price(const char *text)
+{
+    json_auto_t *price = tier_options_price(text);
+    return price != NULL;
+}
+
 static bool is_cluster(const char *text)
 {
     return strlen(text) == CLUSTER_ID_DIGITS && strspn(text, "0123456789abcdefABCDEF") == CLUSTER_ID_DIGITS;
@@ -145,6 +158,7 @@ static bool is_role(const char *text)
     return strcmp(text, "metadata") == 0 || strcmp(text, "storage-node") == 0 || strcmp(text, "gateway") == 0;
 }
 
+#define CLASS_FORM "a class name has 1 to 32 of the characters A-Z, 0-9, '_' and '-', and is not STANDARD"
 #define CODE_FORM "an erasure scheme K+M, such as \"4+2\": K from 1 to 16, M from 1 to 6"
 static const struct shape any_text = { .kind = SHAPE_TEXT };
 static const struct shape document = { .kind = SHAPE_DOCUMENT };
@@ -198,6 +212,16 @@ static const struct shape bucket_keys[] = {
     { .key = NULL },
 };
 
+static const struct shape tier_keys[] = {
+    { "remote", SHAPE_TEXT, NULL, is_label, "a name from 'cairn remote list'" },
+    { "bucket", SHAPE_TEXT, NULL, is_bucket, "the name of a bucket at the remote" },
+    { .key = "prefix", .kind = SHAPE_TEXT },
+    { .key = "archive", .kind = SHAPE_FLAG },
+    { "keep_deleted", SHAPE_TEXT, NULL, is_delay, TIER_DELAY_FORM },
+    { "cost_per_gib_month", SHAPE_TEXT, NULL, is_price, TIER_PRICE_FORM },
+    { .key = NULL },
+};
+
 static const struct shape role_shape = { NULL, SHAPE_TEXT, NULL, is_role, "one or more of metadata (a voter), storage-node and gateway" };
 static const struct shape disk_shape = { NULL, SHAPE_TEXT, NULL, is_disk,
                                          "paths such as /srv/cairn/d1: letters, digits and -_./, no '/' at the end" };
@@ -219,6 +243,7 @@ static const struct shape ssh_keys[] = {
 };
 
 static const struct shape machine_shape = { .kind = SHAPE_RECORD, .inner = machine_keys };
+static const struct shape tier_shape = { .kind = SHAPE_RECORD, .inner = tier_keys };
 static const struct shape user_shape = { .kind = SHAPE_RECORD, .inner = user_keys };
 static const struct shape group_shape = { .kind = SHAPE_RECORD, .inner = group_keys };
 static const struct shape bucket_shape = { .kind = SHAPE_RECORD, .inner = bucket_keys };
@@ -230,8 +255,8 @@ static const struct shape file_keys[] = {
     { .key = "ssh", .kind = SHAPE_RECORD, .inner = ssh_keys },
     { .key = "package", .kind = SHAPE_TEXT },
     { "erasure", SHAPE_TEXT, NULL, is_code, CODE_FORM },
-    { "classes", SHAPE_TABLE, &code, is_own_class,
-      "a class name has 1 to 32 of the characters A-Z, 0-9, '_' and '-', and is not STANDARD" },
+    { "classes", SHAPE_TABLE, &code, is_own_class, CLASS_FORM },
+    { "remote_classes", SHAPE_TABLE, &tier_shape, is_own_class, CLASS_FORM },
     { "policies", SHAPE_TABLE, &document, is_policy, "a policy name has up to 128 " IAM_NAME },
     { "users", SHAPE_TABLE, &user_shape, is_user, "a user name has up to 64 " IAM_NAME ", and is not root" },
     { "groups", SHAPE_TABLE, &group_shape, is_policy, "a group name has up to 128 " IAM_NAME },
@@ -402,6 +427,17 @@ static enum errc machine_check(const struct apply_file *file, const char *name, 
     return ERRC_OK;
 }
 
+static enum errc tier_check(const struct apply_file *file, const char *name, json_t *tier, struct error *e)
+{
+    if (apply_text(tier, "remote") == NULL || apply_text(tier, "bucket") == NULL) {
+        return apply_file_fail(file, tier, e, "the remote class %s needs 'remote' and 'bucket'", name);
+    }
+    if (json_object_get(json_object_get(file->root, "classes"), name) != NULL) {
+        return apply_file_fail(file, tier, e, "%s is also in 'classes': a class is either local or remote", name);
+    }
+    return ERRC_OK;
+}
+
 static enum errc voters_check(const struct apply_file *file, struct error *e)
 {
     static const char *const companions[] = { "ssh", "package", "erasure" };
@@ -446,6 +482,9 @@ enum errc apply_file_parse(struct apply_file *file, const char *path, struct sli
     *file = (struct apply_file){ .path = path };
     if (apply_yaml_read(text, &file_shape, &file->root, &file->lines, &why) != ERRC_OK) {
         return error_set(e, ERRC_INVALID, "%s:%s", path, why.text);
+    }
+    if (table_check(file, "remote_classes", tier_check, e) != ERRC_OK) {
+        return ERRC_INVALID;
     }
     enum errc rc = table_check(file, "nodes", machine_check, e);
     rc = rc == ERRC_OK ? voters_check(file, e) : rc;

@@ -115,6 +115,10 @@ static enum errc class_plan(struct bucket *bucket, struct error *e)
     if (name == NULL || (bucket->there == NULL && strcmp(name, "STANDARD") == 0)) {
         return ERRC_OK;
     }
+    if (json_object_get(json_object_get(bucket->file->root, "remote_classes"), name) != NULL ||
+        apply_text(json_object_get(plan->classes, name), "remote") != NULL) {
+        return apply_file_fail(bucket->file, named, e, "uploads cannot go to the remote class %s: use a lifecycle transition", name);
+    }
     const char *code = apply_text(json_object_get(bucket->file->root, "classes"), name);
     code = code != NULL ? code : apply_text(json_object_get(plan->classes, name), "erasure");
     if (code == NULL) {

@@ -1,12 +1,58 @@
 /* Storage classes of the file. */
 #include "tools/cli/apply/apply_parts.h"
+#include "tools/cli/tier_options.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+/* The file's settings as the admin API shows them. The caller owns the result. */
+static json_t *tier_settings(const json_t *wanted)
+{
+    const char *prefix = apply_text(wanted, "prefix"), *delay = apply_text(wanted, "keep_deleted");
+    const char *price = apply_text(wanted, "cost_per_gib_month");
+    json_t *settings = json_deep_copy(wanted);
+    if (prefix != NULL && prefix[0] != '\0' && prefix[strlen(prefix) - 1] != '/') {
+        (void)json_object_set_new(settings, "prefix", json_sprintf("%s/", prefix));
+    }
+    if (delay != NULL) {
+        (void)json_object_del(settings, "keep_deleted");
+        (void)json_object_set_new(settings, "keep_deleted_seconds", tier_options_delay(delay));
+    }
+    if (price != NULL) {
+        (void)json_object_set_new(settings, "cost_per_gib_month", tier_options_price(price));
+    }
+    return settings;
+}
+
+static void tier_plan(struct apply_plan *plan, const char *name, const json_t *wanted)
+{
+    const json_t *there = json_object_get(plan->classes, name);
+    json_t *settings = tier_settings(wanted), *body = json_pack("{s:s}", "name", name), *value;
+    struct enc words = ENC_INIT;
+    const char *member;
+    json_object_foreach(settings, member, value)
+    {
+        if (!json_equal(value, json_object_get(there, member))) {
+            char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(12));
+            enc_format(&words, "%s%s %s", words.len > 0 ? ", " : "", member, text);
+            free(text);
+            (void)json_object_set(body, member, value);
+        }
+    }
+    if (words.len > 0) {
+        apply_plan_about(plan, "class", name);
+        apply_plan_add(plan, there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
+                       apply_post_data("classes/remote", json_incref(body)), "%.*s", (int)words.len, (const char *)words.data);
+    }
+    enc_free(&words);
+    json_decref(body);
+    json_decref(settings);
+}
 
 enum errc apply_classes_plan(struct apply_plan *plan, struct error *e)
 {
     const char *name;
-    json_t *code;
+    json_t *code, *tier;
     enum errc rc = apply_ask_table(plan->apply, "classes", "name", &plan->classes, e);
     json_object_foreach(json_object_get(plan->apply->file.root, "classes"), name, code) {
         const char *there = apply_text(json_object_get(plan->classes, name), "erasure"), *wanted = json_string_value(code);
@@ -16,6 +62,10 @@ enum errc apply_classes_plan(struct apply_plan *plan, struct error *e)
                            apply_post_data("classes", json_pack("{s:s,s:s}", "name", name, "erasure", wanted)), "%s%s%s",
                            there != NULL ? there : "", there != NULL ? " -> " : "", wanted);
         }
+    }
+    json_object_foreach(json_object_get(plan->apply->file.root, "remote_classes"), name, tier)
+    {
+        tier_plan(plan, name, tier);
     }
     return rc;
 }

@@ -22,7 +22,18 @@ static double real_of(const json_t *row, const char *name)
 
 /* ---- a table ---- */
 
-static void row_print(const json_t *row)
+static void tier_print(const json_t *tier, int indent)
+{
+    char stored[FORMAT_AMOUNT_BYTES];
+    (void)printf("%*s%12s  %48.4f  %12s    of which in %s", indent, "", format_bytes(format_number(tier, "bytes"), stored),
+                 real_of(tier, "gib_months"), "", format_text(tier, "class"));
+    if (json_is_number(json_object_get(tier, "cost_per_gib_month"))) {
+        (void)printf(", at %g per GiB-month", real_of(tier, "cost_per_gib_month"));
+    }
+    (void)putchar('\n');
+}
+
+static void amounts_print(const json_t *row, int indent)
 {
     char stored[FORMAT_AMOUNT_BYTES], average[FORMAT_AMOUNT_BYTES], peak[FORMAT_AMOUNT_BYTES], cost[FORMAT_AMOUNT_BYTES] = "-";
     if (json_is_number(json_object_get(row, "cost"))) {
@@ -31,12 +42,20 @@ static void row_print(const json_t *row)
     (void)printf("%12s  %10lld  %10s  %10s  %12.4f  %12s  %s\n", format_bytes(format_number(row, "bytes"), stored),
                  format_number(row, "objects"), format_bytes(format_number(row, "average_bytes"), average),
                  format_bytes(format_number(row, "peak_bytes"), peak), real_of(row, "gib_months"), cost, format_text(row, "name"));
+    for (size_t i = 0; i < json_array_size(json_object_get(row, "tiers")); i++) {
+        tier_print(json_array_get(json_object_get(row, "tiers"), i), indent);
+    }
+}
+
+static void row_print(const json_t *row)
+{
+    amounts_print(row, 0);
 }
 
 static void timed_row_print(const json_t *row)
 {
     (void)printf("%s", format_text(row, "from"));
-    row_print(row);
+    amounts_print(row, (int)strlen(format_text(row, "from")));
 }
 
 static void end_print(const json_t *page)

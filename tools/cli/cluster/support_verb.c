@@ -25,12 +25,18 @@
 extern char **environ;
 
 /* Of each address. `voters`: a gateway has no such path, and it is no fault. */
-static const struct { const char *target, *file; bool voters; } questions[] = {
-    { "/admin/v1/config", "config.json", false },         { "/metrics", "metrics.txt", false },
-    { "/admin/v1/log", "log.txt", false },                { "/admin/v1/status", "status.json", true },
-    { "/admin/v1/durability", "durability.json", true },  { "/admin/v1/disks", "disks.json", true },
-    { "/admin/v1/topology", "topology.json", true },      { "/admin/v1/nodes", "nodes.json", true },
+static const struct { const char *target, *file; bool voters;
+} questions[] = {
+    { "/admin/v1/config", "config.json", false },
+    { "/metrics", "metrics.txt", false },
+    { "/admin/v1/log", "log.txt", false },
+    { "/admin/v1/status", "status.json", true },
+    { "/admin/v1/durability", "durability.json", true },
+    { "/admin/v1/disks", "disks.json", true },
+    { "/admin/v1/topology", "topology.json", true },
+    { "/admin/v1/nodes", "nodes.json", true },
     { "/admin/v1/fsck", "fsck.json", true },
+    { "/admin/v1/classes", "classes.json", true },
 };
 #define QUESTION_COUNT (sizeof(questions) / sizeof(questions[0]))
 

@@ -1,0 +1,30 @@
+/*
+ * tier_probe - tests whether a place at a remote can hold a tier's data.
+ *
+ * The place gets a marker object that is never removed. Finding it later shows that the remote's address still leads to the same store.
+ * Errors are those of migration/source/source.h, with a text for the operator. Thread: any that may block.
+ */
+#ifndef TIERING_TIER_PROBE_H
+#define TIERING_TIER_PROBE_H
+
+#include "migration/source/source.h"
+
+struct tier_probe {
+    struct source *source;
+    struct slice bucket;
+    struct slice prefix; /* empty, or ending in '/' */
+};
+
+struct tier_bucket_traits {
+    bool is_versioned, is_locked;
+    bool is_unknown; /* the keys may not read one of the bucket's settings */
+};
+
+/* Writes, reads, lists and deletes a test object. INVALID: the remote is this store. */
+MUST_CHECK enum errc tier_probe_access(const struct tier_probe *probe, const struct service_context *process, struct error *e);
+/* INVALID: a lifecycle rule of the bucket would delete the data or make it unreadable. */
+MUST_CHECK enum errc tier_probe_settings(const struct tier_probe *probe, struct tier_bucket_traits *ret, struct error *e);
+MUST_CHECK enum errc tier_probe_marker_write(const struct tier_probe *probe, struct error *e);
+MUST_CHECK enum errc tier_probe_marker_read(const struct tier_probe *probe, struct error *e);
+
+#endif
