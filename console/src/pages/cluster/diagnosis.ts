@@ -56,7 +56,7 @@ const STEPS: Record<string, Step> = {
   repair_paused: { kind: "resume" },
   writes_refused: SHOW_DISKS,
 };
-const OUTAGE_IDS = ["data_unreadable", "salvage_first", "writes_refused", "key_service_failing"];
+const OUTAGE_IDS = ["data_unreadable", "salvage_first", "writes_refused", "key_service_failing", "tier_unreadable", "tier_unmarked"];
 
 export function timeLeft(seconds: number | null): string {
   return seconds === null ? "Not known yet" : `About ${formatDuration(Math.max(1, seconds))}`;

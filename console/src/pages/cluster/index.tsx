@@ -2,6 +2,7 @@ import { can } from "../../api";
 import { href, type Route } from "../../lib";
 import { PageHeader, Tabs } from "../../ui";
 import { Audit } from "./audit";
+import { Classes } from "./classes";
 import { Hardware } from "./hardware";
 import { Health } from "./health";
 import { Jobs } from "./jobs";
@@ -15,6 +16,7 @@ const TABS = [
   { id: "disks", label: "Disks", action: "cairn:StatusRead", href: href(["cluster"]) },
   { id: "redundancy", label: "Redundancy", action: "cairn:StatusRead" },
   { id: "jobs", label: "Repair and jobs", action: "cairn:StatusRead" },
+  { id: "classes", label: "Storage classes", action: "cairn:SettingRead" },
   { id: "trace", label: "Live trace", action: "cairn:TraceRead" },
   { id: "audit", label: "Audit log", action: "cairn:AuditSearch" },
 ];
@@ -49,6 +51,7 @@ export default function ClusterPage({ path, query }: Route) {
       <PageHeader title="Cluster" description="Where the data is, how well it is protected, and what the store is doing." />
       <Tabs label="Cluster" current={tab?.id ?? ""} tabs={tabs} />
       {tab?.action === "cairn:StatusRead" && <StatusViews tab={tab.id} path={path} query={query} />}
+      {tab?.id === "classes" && <Classes />}
       {tab?.id === "trace" && <LiveTrace query={query} />}
       {tab?.id === "audit" && <Audit query={query} />}
     </>

@@ -75,6 +75,18 @@ export function sizeOf(head: Headers): number {
   return Number(head.get("content-length"));
 }
 
+export function isArchived(head: Headers): boolean {
+  return head.has("x-cairn-archived");
+}
+
+export function restoredUntil(head: Headers): string | undefined {
+  return head.get("x-amz-restore")?.match(/expiry-date="(.+?)"/)?.[1];
+}
+
+export function needsRestore(head: Headers): boolean {
+  return isArchived(head) && !restoredUntil(head);
+}
+
 export async function readTags(object: ObjectId, signal?: AbortSignal): Promise<Tag[]> {
   const tagging = await s3Xml("GET", { ...targetOf(object, { tagging: "" }), signal });
   return tagging.all("TagSet/Tag").map((tag) => ({ Key: tag.text("Key"), Value: tag.text("Value") }));

@@ -8,6 +8,7 @@ const OBJECT_ACTIONS = [
   "GetObject",
   "GetObjectVersion",
   "PutObject",
+  "RestoreObject",
   "DeleteObject",
   "DeleteObjectVersion",
   "GetObjectTagging",

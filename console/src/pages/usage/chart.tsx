@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { formatBytes, formatCompact, useLoad } from "../../lib";
 import { Card, Loaded, Segmented, TimeChart } from "../../ui";
-import { type Step, timeline, totalsAt, type UsageRow } from "./history";
+import { costOf, type Step, timeline, totalsAt, type UsageRow } from "./history";
 import { type Question, type Report, readUsage } from "./report";
 
 interface ChartProps {
@@ -48,9 +48,9 @@ export function UsageChart({ question, report, step, price }: ChartProps) {
         times,
         rows.filter(({ name }) => name === label),
         step,
-        (row) => row[measure],
+        (row) => (measure === "gib_months" && price !== null ? costOf(row, price) : row[measure]),
       );
-      return { label, values: measure === "gib_months" ? runningTotal(values.map((value) => value * (price ?? 1))) : values };
+      return { label, values: measure === "gib_months" ? runningTotal(values) : values };
     });
     return <TimeChart label={`Usage by ${question.by} over time`} times={times} series={series} format={FORMATS[measure]} height={230} />;
   };

@@ -1,4 +1,4 @@
-import type { UsageRow } from "./history";
+import { costOf, type UsageRow } from "./history";
 
 /** With the cost, the columns of `cairn usage --csv`. */
 const FIELDS = ["name", "from", "until", "bytes", "objects", "average_bytes", "peak_bytes", "gib_months"] as const;
@@ -13,6 +13,6 @@ export function csvCell(value: string | number | null): string {
 }
 
 export function usageCsv(rows: UsageRow[], price: number | null): string {
-  const lines = rows.map((row) => [...FIELDS.map((field) => row[field]), price === null ? null : row.gib_months * price]);
+  const lines = rows.map((row) => [...FIELDS.map((field) => row[field]), price === null ? null : costOf(row, price)]);
   return [[...FIELDS, "cost"], ...lines].map((cells) => `${cells.map(csvCell).join(",")}\r\n`).join("");
 }

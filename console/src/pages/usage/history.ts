@@ -8,6 +8,21 @@ export interface UsageRow {
   average_bytes: number;
   peak_bytes: number;
   gib_months: number;
+  /** The parts of these amounts that are in remote classes. */
+  tiers?: { bytes: number; gib_months: number; cost_per_gib_month: number | null }[];
+}
+
+export function tieredBytes(row: UsageRow): number {
+  return (row.tiers ?? []).reduce((sum, tier) => sum + tier.bytes, 0);
+}
+
+export function hasClassPrice(row: UsageRow): boolean {
+  return (row.tiers ?? []).some((tier) => tier.cost_per_gib_month !== null);
+}
+
+/** `price` applies to everything that is not in a class with a price of its own. */
+export function costOf(row: UsageRow, price: number): number {
+  return (row.tiers ?? []).reduce((cost, tier) => cost + tier.gib_months * ((tier.cost_per_gib_month ?? price) - price), row.gib_months * price);
 }
 
 export const STEP_SECONDS = { hour: 3600, day: 86_400 };

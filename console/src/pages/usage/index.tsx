@@ -20,12 +20,12 @@ import {
 } from "../../ui";
 import { UsageChart } from "./chart";
 import { usageCsv } from "./csv";
-import { STEP_SECONDS, type Step, type UsageRow } from "./history";
+import { costOf, hasClassPrice, STEP_SECONDS, type Step, tieredBytes, type UsageRow } from "./history";
 import { DEFAULT_PERIOD, periods } from "./periods";
 import { PriceDialog, parsePrice } from "./price";
 import { formatAmount, type Question, type Report, readUsage } from "./report";
 
-type Amount = Exclude<keyof UsageRow, "name" | "from" | "until">;
+type Amount = Exclude<keyof UsageRow, "name" | "from" | "until" | "tiers">;
 type Priced = { rows: UsageRow[]; price: number | null };
 
 const GROUPINGS = [
@@ -39,6 +39,7 @@ function total(rows: UsageRow[], field: Amount): number {
 
 function Totals({ rows, price }: Priced) {
   const used = total(rows, "gib_months");
+  const exception = rows.some(hasClassPrice) ? ", or the remote class's price" : "";
   return (
     <div class="stats">
       <Stat label="Size at the end" value={formatBytes(total(rows, "bytes"))} hint={plural(total(rows, "objects"), "object")} />
@@ -46,8 +47,8 @@ function Totals({ rows, price }: Priced) {
       <Stat label="GiB-months" value={formatAmount(used)} hint="One GiB stored for 730 hours" />
       <Stat
         label="Cost"
-        value={price === null ? "–" : formatAmount(used * price)}
-        hint={price === null ? "No price is set" : `At ${price} per GiB-month`}
+        value={price === null ? "–" : formatAmount(rows.reduce((sum, row) => sum + costOf(row, price), 0))}
+        hint={price === null ? "No price is set" : `At ${price} per GiB-month${exception}`}
       />
     </div>
   );
@@ -78,11 +79,12 @@ function Breakdown({ rows, price, by, linkTo }: Priced & { by: Question["by"]; l
           cell: (row) => <Meter label={`Share: ${formatPercent(row.gib_months / all)}`} value={row.gib_months} max={all} tone="info" />,
         },
         column("Size", "bytes", formatBytes),
+        rows.some(tieredBytes) && { header: "At remotes", align: "right", cell: (row) => formatBytes(tieredBytes(row)), sort: tieredBytes },
         column("Objects", "objects", formatCount),
         { ...column("Average", "average_bytes", formatBytes), hideOnPhone: true },
         { ...column("Peak", "peak_bytes", formatBytes), hideOnPhone: true },
         column("GiB-months", "gib_months", formatAmount),
-        price !== null && column("Cost", "gib_months", (used) => formatAmount(used * price)),
+        price !== null && { header: "Cost", align: "right", cell: (row) => formatAmount(costOf(row, price)), sort: (row) => costOf(row, price) },
       ]}
     />
   );
@@ -139,7 +141,7 @@ export default function UsagePage({ query }: Route) {
   const { value: since, until, step } = choices.find(({ value }) => value === query.period) ?? DEFAULT_PERIOD;
   const question: Question = { by: query.by === "account" ? "account" : "bucket", name: query.name, since, until };
   const load = useLoad((signal) => readLargestFirst(question, signal), [question.by, question.name, since]);
-  const price = parsePrice(query.price) ?? load.data?.cost_per_gib_month ?? null;
+  const price = parsePrice(query.price) ?? load.data?.cost_per_gib_month ?? (load.data?.usage.some(hasClassPrice) ? 0 : null);
   const linkWith = (changes: Route["query"]) => href(["usage"], { ...query, ...changes });
   const show = (report: Report) => (
     <>

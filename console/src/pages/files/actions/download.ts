@@ -2,7 +2,7 @@
 import { presign, s3Endpoint, uriEncode } from "../../../api";
 import { toast } from "../../../ui";
 import { baseName, type Folder, type ObjectId } from "../keys";
-import { type Entry, headObject, listPage, targetOf } from "../objects";
+import { type Entry, headObject, listPage, needsRestore, targetOf } from "../objects";
 
 /** Browsers drop downloads when a page starts more than this at once. */
 export const DOWNLOADS_MAX = 10;
@@ -30,7 +30,7 @@ function save(url: string): void {
 
 /** The frame cannot say why it was refused, so both kinds of download first make a call that can. */
 export async function downloadObject(object: ObjectId): Promise<void> {
-  await headObject(object);
+  if (needsRestore(await headObject(object))) throw new Error(`${baseName(object.key)} is archived. Open it and restore it first.`);
   save(
     presign(
       targetOf(object, { "response-content-disposition": attachment(object.key), "response-content-type": "application/octet-stream" }),

@@ -6,9 +6,10 @@ import { DeleteDialog } from "../actions/delete-dialog";
 import { downloadObject } from "../actions/download";
 import { ShareDialog } from "../actions/share";
 import { arnOf, baseName, type ObjectId } from "../keys";
-import { changes, headObject, sizeOf } from "../objects";
+import { changes, headObject, isArchived, needsRestore, sizeOf } from "../objects";
 import { Preview } from "../preview/preview";
 import { useRights, WhyDenied } from "../rights";
+import { Archive } from "./archive";
 import { Properties } from "./properties";
 import { Retention } from "./retention";
 import { Shards } from "./shards";
@@ -66,7 +67,7 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
       <Button icon="link" onClick={() => setDialog("share")}>
         Share
       </Button>
-      <Button variant="primary" icon="download" onClick={() => downloadObject(object)}>
+      <Button variant="primary" icon="download" disabled={needsRestore(head)} onClick={() => downloadObject(object)}>
         Download
       </Button>
     </>
@@ -81,7 +82,8 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
       <Loaded load={loaded}>
         {(head) => (
           <>
-            <Preview key={head.get("etag")} object={object} head={head} />
+            {isArchived(head) && <Archive object={object} head={head} mayRestore={rights.RestoreObject} onChanged={loaded.reload} />}
+{!needsRestore(head) && <Preview key={head.get("etag")} object={object} head={head} />}
             <Properties object={object} head={head} />
           </>
         )}

@@ -4,6 +4,7 @@ import { admin, can, config } from "../../../api";
 import { formatBytes, href, plural, useLoad } from "../../../lib";
 import { Badge, Button, EmptyState, Icon, Loaded, Name, Notice, Select, type Tone } from "../../../ui";
 import { baseName, type ObjectId } from "../keys";
+import { TieredPieces, type TierPlace } from "./tiered";
 
 interface Shard {
   index: number;
@@ -16,10 +17,11 @@ interface Shard {
 
 interface Extent {
   erasure: string;
-  kind: "copies" | "cauchy";
+  kind: "copies" | "cauchy" | "tiered";
   object_offset: number;
   length: number;
   shards: Shard[];
+  tier?: TierPlace;
 }
 
 type MirrorState = "current" | "joining" | "failed";
@@ -198,13 +200,25 @@ function InMetadata({ name, mirrors }: { name: string; mirrors: Explained["mirro
   );
 }
 
+function Places({ name, extents, mirrors }: Explained & { name: string }) {
+  if (extents.length === 0) return <InMetadata name={name} mirrors={mirrors} />;
+  const local = extents.filter(({ kind }) => kind !== "tiered");
+  const tiered = extents.flatMap((extent) => (extent.tier ? [{ ...extent, ...extent.tier }] : []));
+  return (
+    <>
+      {tiered.length > 0 && <TieredPieces pieces={tiered} />}
+      {local.length > 0 && <Extents name={name} extents={local} />}
+    </>
+  );
+}
+
 function Explanation({ object: { bucket, key, versionId } }: { object: ObjectId }) {
   const explained = useLoad((signal) => admin.get<Explained>("explain", { bucket, key, "version-id": versionId }, signal), []);
   return (
     <Loaded load={explained}>
       {({ extents, mirrors }) => (
         <>
-          {extents.length > 0 ? <Extents name={baseName(key)} extents={extents} /> : <InMetadata name={baseName(key)} mirrors={mirrors} />}
+          <Places name={baseName(key)} extents={extents} mirrors={mirrors} />
           <div>
             <Button icon="refresh" onClick={explained.reload}>
               Check again

@@ -1,0 +1,100 @@
+import { useState } from "preact/hooks";
+import { admin } from "../../api";
+import { Checkbox, FormDialog, TextField } from "../../ui";
+import { useServicePicker } from "../buckets/outbound/picker";
+import { REMOTES } from "../buckets/outbound/remotes";
+import { useServices } from "../buckets/outbound/services";
+
+export interface LocalClass {
+  name: string;
+  erasure: string;
+  losses: number;
+  overhead: number;
+}
+
+export interface RemoteClass {
+  name: string;
+  remote: string;
+  bucket: string;
+  prefix: string;
+  archive: boolean;
+  keep_deleted_seconds: number;
+  cost_per_gib_month: number | null;
+  stored_bytes: number;
+  deleted_bytes: number;
+  kept_because: string | null;
+  error: string | null;
+}
+
+interface DialogProps<Class> {
+  edited?: Class;
+  onSaved: (answer: { warnings?: string[] }) => unknown;
+  onClose: () => void;
+}
+
+const DAY_SECONDS = 86_400;
+
+function NameField(field: { value: string; onChange: (name: string) => void; disabled: boolean }) {
+  return <TextField label="Name" required maxLength={32} hint="Capital letters, digits, _ and -, such as COLD or GLACIER." {...field} />;
+}
+
+export function LocalClassDialog({ edited, onSaved, onClose }: DialogProps<LocalClass>) {
+  const [name, setName] = useState(edited?.name ?? "");
+  const [erasure, setErasure] = useState(edited?.erasure ?? "");
+  const submit = async () => onSaved(await admin.post("classes", { name, erasure }));
+  return (
+    <FormDialog title={edited ? "Edit local class" : "Add local class"} submitLabel="Save class" onSubmit={submit} onClose={onClose}>
+      <NameField value={name} onChange={setName} disabled={Boolean(edited)} />
+      <TextField
+        label="Erasure scheme"
+        required
+        value={erasure}
+        onChange={setErasure}
+        hint="For example, 4+2 needs six disks and survives the loss of two. Existing objects do not change."
+      />
+    </FormDialog>
+  );
+}
+
+export function RemoteClassDialog({ edited, onSaved, onClose }: DialogProps<RemoteClass>) {
+  const [name, setName] = useState(edited?.name ?? "");
+  const [remote, setRemote] = useState(edited?.remote ?? "");
+  const [bucket, setBucket] = useState(edited?.bucket ?? "");
+  const [prefix, setPrefix] = useState(edited?.prefix ?? "");
+  const [archive, setArchive] = useState(edited?.archive ?? false);
+  const [days, setDays] = useState(String(edited ? edited.keep_deleted_seconds / DAY_SECONDS : 7));
+  const [price, setPrice] = useState(String(edited?.cost_per_gib_month ?? ""));
+  const picker = useServicePicker(useServices(REMOTES), "Remote", "name");
+  const submit = async () => {
+    const amounts = { keep_deleted_seconds: Math.round(Number(days) * DAY_SECONDS), cost_per_gib_month: price ? Number(price) : null };
+    await onSaved(await admin.post("classes/remote", { name, remote, bucket, prefix, archive, ...amounts }));
+  };
+  const amount = { type: "number", min: 0, step: "any" } as const;
+  return (
+    <>
+      <FormDialog
+        title={edited ? "Edit remote class" : "Add remote class"}
+        description="Cairn tests the bucket first, and then restricts the remote to root's account."
+        submitLabel="Test and save"
+        onSubmit={submit}
+        onClose={onClose}
+      >
+        <NameField value={name} onChange={setName} disabled={Boolean(edited)} />
+        {picker.field({ value: remote, onChange: setRemote })}
+        <TextField label="Bucket" required value={bucket} onChange={setBucket} hint="It must exist at the remote." />
+        <TextField label="Prefix" placeholder="Optional" value={prefix} onChange={setPrefix} />
+        <Checkbox label="Archive" hint="Objects must be restored before they can be read." checked={archive} onChange={setArchive} />
+        <TextField
+          label="Days to keep deleted data"
+          required
+          value={days}
+          onChange={setDays}
+          hint="A backup of this store needs the remote data that existed when it was made."
+          {...amount}
+        />
+        <TextField label="Price per GiB-month" placeholder="The store's price" value={price} onChange={setPrice} {...amount} />
+      </FormDialog>
+      {picker.dialog}
+    </>
+  );
+}
