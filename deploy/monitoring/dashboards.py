@@ -138,7 +138,8 @@ TENANT = Dashboard("tenant", "Tenant", [
      number("Buckets", "none", once("cairn_account_buckets" + ACCOUNT)),
      number("Quota used", "percentunit", once(f"cairn_quota_used_bytes{LIMITED} / cairn_quota_limit_bytes{LIMITED}"),
             shade=colors("green", (0.8, "orange"), (1, "red")), empty="No quota"),
-     number("Monthly cost", "none", monthly(STORED), "At current usage. For billing, run cairn usage --by account.", empty=NO_PRICE),
+     number("Monthly cost", "none", monthly(STORED), "At current usage, without the prices of remote classes. For billing, run "
+            "cairn usage --by account.", empty=NO_PRICE),
      number("Price per GiB", "none", PRICE, "For a month of 730 hours.")],
     [graph("Stored by bucket", "bytes", {"{{bucket}}": BUCKETS}, "Limited to the store's 1,000 largest buckets.", NO_NAMES),
      graph("Monthly cost by bucket", "none", {"{{bucket}}": monthly(BUCKETS)}, empty=NO_PRICE)],

@@ -378,7 +378,8 @@ static bool rule_is_accepted(struct carry *carry, struct s3_xml_node *rule)
     }
     const struct slice class = s3_lifecycle_unknown_class(checked, &carry->scope->classes);
     if (class.len > 0) {
-        refuse(carry, "the rule '%.*s' needs the storage class '%.*s' (see 'cairn class set')", S3_SHOWN(id), S3_SHOWN(class));
+        refuse(carry, "the rule '%.*s' needs the storage class '%.*s' (see 'cairn class set', with --remote for a tier)", S3_SHOWN(id),
+               S3_SHOWN(class));
     }
     return class.len == 0;
 }

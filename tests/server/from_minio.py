@@ -553,4 +553,5 @@ HELPERS = ("get", "start", "token", "admin", "policies_of", "type_in", "shells_e
 CASES = {name: value for name, value in list(globals().items())
          if callable(value) and getattr(value, "__module__", "") == "__main__" and name not in HELPERS}
 
-run_cases("from_minio", CASES)
+if __name__ == "__main__":
+    run_cases("from_minio", CASES)

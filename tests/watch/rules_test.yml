@@ -109,6 +109,19 @@ tests:
               summary: The key service safe is unreachable, is sealed, or rejects the credentials.
               runbook: operate/alerts.md#cairnkeyservicefails
 
+  - name: a tier that keeps failing, one that failed briefly, and a damaged bundle
+    interval: 1m
+    input_series:
+      - {series: 'cairn_tier_failing{cairn="a",job="j",instance="v1",class="COLD"}', values: '1x10'}
+      - {series: 'cairn_tier_failing{cairn="a",job="j",instance="v1",class="GLACIER"}', values: '0x4 1x2 0x3'}
+      - {series: 'cairn_tier_damaged_reads_total{cairn="a",job="j",instance="g1"}', values: '0 0 1x8'}
+    promql_expr_test:
+      - eval_time: 7m
+        expr: count by (alertname, class) (ALERTS{alertname=~"CairnTier.*",alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="CairnTierFails",class="COLD"}', value: 1}
+          - {labels: '{alertname="CairnTierDamaged"}', value: 1}
+
   - name: a certificate authority that expires in 100 days, and one that has years left
     interval: 1m
     input_series:

@@ -2,6 +2,7 @@
 #include "tools/cli/apply/apply_parts.h"
 #include "tools/cli/tier_options.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +25,18 @@ static json_t *tier_settings(const json_t *wanted)
     return settings;
 }
 
+static enum errc tier_step(struct apply *apply, const json_t *body, struct error *e)
+{
+    json_t *answer = NULL;
+    const enum errc rc = apply_post(apply, "classes/remote", json_deep_copy(body), &answer, e);
+    const json_t *warnings = json_object_get(answer, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        (void)fprintf(stderr, "cairn: warning for %s: %s\n", apply_text(body, "name"), json_string_value(json_array_get(warnings, i)));
+    }
+    json_decref(answer);
+    return rc;
+}
+
 static void tier_plan(struct apply_plan *plan, const char *name, const json_t *wanted)
 {
     const json_t *there = json_object_get(plan->classes, name);
@@ -41,8 +54,8 @@ static void tier_plan(struct apply_plan *plan, const char *name, const json_t *w
     }
     if (words.len > 0) {
         apply_plan_about(plan, "class", name);
-        apply_plan_add(plan, there == NULL ? APPLY_ADD : APPLY_CHANGE, apply_post_step,
-                       apply_post_data("classes/remote", json_incref(body)), "%.*s", (int)words.len, (const char *)words.data);
+        apply_plan_add(plan, there == NULL ? APPLY_ADD : APPLY_CHANGE, tier_step, json_incref(body), "%.*s", (int)words.len,
+                       (const char *)words.data);
     }
     enc_free(&words);
     json_decref(body);
