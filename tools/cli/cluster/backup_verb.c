@@ -5,6 +5,7 @@
  *   3 each other file: brought here, checked, put under its SHA-256   4 what the bucket had: is it there in its size?
  *   5 the backup's own file, with the names of all: only now is there a new backup
  * A crash before 5 leaves files that no backup names; the next one uses them where they fit. Only then old ones go (backup_thin.h).
+ * The cluster hears of the destination before 1, and of its oldest backup at the end (backup_destination.h).
  */
 #include "common/base/base64.h"
 #include "common/base/crc32c.h"
@@ -13,6 +14,7 @@
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "tools/cli/admin_run.h"
+#include "tools/cli/cluster/backup_destination.h"
 #include "tools/cli/cluster/backup_thin.h"
 
 #include <string.h>
@@ -25,6 +27,7 @@
 struct backup_run {
     const struct command_call *call;
     struct s3_client client;
+    struct backup_destination destination;
     struct backup backup; /* that is being made */
     struct backup known;  /* files that the bucket has */
     uint64_t sent_files, sent_bytes;
@@ -212,7 +215,11 @@ static enum errc round_run(struct backup_run *run, bool first, struct error *e)
 
 static enum errc backup_make(struct backup_run *run, char **ret_name, struct error *e)
 {
-    enum errc rc = ERRC_OK;
+    run->destination = (struct backup_destination){ .call = run->call, .client = &run->client };
+    enum errc rc = backup_destination_register(&run->destination, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
     run->behind = true;
     for (unsigned round = 0; round < ROUNDS_MAX && (round == 0 || (rc != ERRC_OK && run->behind)); round++) {
         error_clear(e);
@@ -221,6 +228,8 @@ static enum errc backup_make(struct backup_run *run, char **ret_name, struct err
     if (rc == ERRC_OK) {
         backup_stamp((time_t)(env_wall_ms(env_real()) / 1000), run->backup.made);
         rc = backup_write(&run->client, &run->backup, ret_name, e);
+    } else {
+        backup_destination_withdraw(&run->destination);
     }
     return rc;
 }
@@ -241,6 +250,8 @@ static void made_print(const json_t *json)
         (void)printf("  %lld old backups were deleted, and %lld files that only they used\n",
                      json_integer_value(json_object_get(json, "deleted_backups")),
                      json_integer_value(json_object_get(json, "deleted_files")));
+    } else if (json_is_true(json_object_get(json, "has_tiered_data"))) {
+        (void)printf("  Deleted data stays in remote classes while an older backup exists. Use --keep to delete old backups.\n");
     }
 }
 
@@ -256,6 +267,17 @@ static int old_delete(const struct backup_run *run, time_t keep_s, json_t *json)
     }
     (void)json_object_set_new(json, "deleted_backups", json_integer((json_int_t)thinned.backups));
     (void)json_object_set_new(json, "deleted_files", json_integer((json_int_t)thinned.files));
+    return 0;
+}
+
+/* Likewise. */
+static int oldest_report(const struct backup_run *run)
+{
+    struct error e = ERROR_INIT, why = ERROR_INIT;
+    if (backup_destination_report(&run->destination, &run->backup, &why) != ERRC_OK) {
+        (void)error_set(&e, why.code, "the backup was made, but the cluster could not be told which backups are left: %s", why.text);
+        return admin_fail(&e);
+    }
     return 0;
 }
 
@@ -276,8 +298,10 @@ int metadata_backup_command(const struct command_call *call)
         (void)json_object_set_new(json, "sent_files", json_integer((json_int_t)run.sent_files));
         (void)json_object_set_new(json, "sent_bytes", json_integer((json_int_t)run.sent_bytes));
         int thinned = command_has(call, "--keep") ? old_delete(&run, keep_s, json) : 0;
+        int reported = oldest_report(&run);
+        (void)json_object_set_new(json, "has_tiered_data", json_boolean(run.destination.has_tiered_data));
         status = admin_answer_print(call, json, made_print);
-        status = status == 0 ? thinned : status;
+        status = status == 0 ? thinned | reported : status;
     } else {
         status = admin_fail(&e);
     }
