@@ -177,6 +177,8 @@ static void data_write(struct server *server, struct enc *text)
            progress.failed_extents);
     single(text, "cairn_repair_checks_total", "counter", "Times that repair was due at the leader, including while it is paused.",
            progress.repair_checks);
+    single(text, "cairn_tier_sweeps_total", "counter", "Passes of the leader over the deleted bundles of a remote class.",
+           progress.bundle_sweeps);
     single(text, "cairn_gc_extents_freed_total", "counter", "Deleted extents whose shards were freed.",
            progress.freed_extents);
     single(text, "cairn_sweep_shards_freed_total", "counter", "Orphaned shards of ended sessions that were freed.",

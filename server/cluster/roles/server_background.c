@@ -7,6 +7,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/server.h"
+#include "tiering/bundle_collector.h"
 #include "upkeep/gc_worker.h"
 #include "upkeep/orphan_sweep.h"
 #include "upkeep/packer.h"
@@ -29,6 +30,7 @@ struct server_background {
     struct repair_crew *crew; /* the repair worker's, in a cluster */
     struct orphan_sweep *sweep;
     struct packer *packer;
+    struct bundle_collector *collector;
     struct suspect_queue *suspects;
     struct server_poll *poll;
     void (*on_disks_told)(struct server *server);
@@ -146,6 +148,12 @@ static bool packs(void *data)
     return voter_level(server->voter) >= PACK_LEVEL && leads(server);
 }
 
+static bool collects_bundles(void *data)
+{
+    struct server *server = data;
+    return voter_level(server->voter) >= META_TIER_LEVEL && leads(server);
+}
+
 /* Below that level a storage node may not know of leases. The status is large, and is looked at once in a lead. */
 static uint64_t lease_term(void *data)
 {
@@ -196,11 +204,17 @@ static void workers_start(struct task *task)
     const struct packer_config packer = { .store = &server->store, .executor = background->executor, .may = packs, .may_data = server };
     const struct suspect_queue_config suspects = { .store = &server->store, .executor = background->executor,
                                                    .on_missing = on_missing, .data = background };
+    const struct bundle_collector_config collector = { .store = &server->store,
+                                                       .executor = background->executor,
+                                                       .may = collects_bundles,
+                                                       .may_data = server,
+                                                       .late_put_ms = server->options.lifecycle_day_s * UINT64_C(1000) };
     if (server->voter != NULL) {
         background->gc = gc_worker_start(&gc);
         background->repair = repair_worker_start(&repair);
         background->crew = repair_worker_crew(background->repair);
         background->packer = packer_start(&packer);
+        background->collector = bundle_collector_start(&collector);
         background->upkeep.repair_paused = true; /* until the metadata say otherwise */
         repair_worker_pause(background->repair, true);
         background->poll = server_poll_start(server, background->on_disks_told, upkeep_take, background);
@@ -310,6 +324,7 @@ void background_progress(struct server_background *background, struct background
         .swept_shards = orphan_sweep_freed(background->sweep),
         .packed_objects = packer_packed(background->packer),
         .unpacked_objects = packer_unpacked(background->packer),
+        .bundle_sweeps = bundle_collector_sweeps(background->collector),
         .repair_checks = repair.checks,
         .repair_paused = repair.paused,
         .walk = repair.walk,
@@ -404,6 +419,7 @@ static void workers_stop(struct task *task)
         gc_worker_stop(background->gc, on_stopped, awaited(stop));
         repair_worker_stop(background->repair, on_stopped, awaited(stop));
         packer_stop(background->packer, on_stopped, awaited(stop));
+        bundle_collector_stop(background->collector, on_stopped, awaited(stop));
         server_poll_stop(background->poll, on_stopped, awaited(stop));
     }
     orphan_sweep_stop(background->sweep, on_stopped, awaited(stop));

@@ -23,7 +23,7 @@ struct background_progress {
     uint64_t freed_extents;
     uint64_t swept_shards;     /* orphans */
     uint64_t packed_objects, unpacked_objects;
-    uint64_t repair_checks;
+    uint64_t repair_checks, bundle_sweeps;
     bool repair_paused;
     unsigned extents_under_way;     /* rebuilt or moved */
     double moved_bytes_per_second;  /* of the moves under way; 0: none */
