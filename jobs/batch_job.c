@@ -102,7 +102,7 @@ static void class_open(struct job_run *run)
     class_codes_load(run, run->head.source.bucket_id, run->state);
 }
 
-/* Also where the row names the class already: the class may have another code by now. */
+/* Also where the row names the class already: the class may have another code by now, or the version's bundle may be mostly dead. */
 static void class_row(struct job_run *run, const struct job_row *row)
 {
     if (batch_row_is_object(run, row)) {

@@ -2,8 +2,10 @@
 
 #include "gateway/s3/s3_headers.h"
 #include "jobs/job_bytes.h"
+#include "jobs/job_tier.h"
 
 #define STANDARD "STANDARD"
+#define INDEX_ENTRY_BYTES 512 /* roughly what a bundle needs to describe an extent */
 
 static void setting_answered(struct job_act *act)
 {
@@ -58,6 +60,9 @@ static struct meta_command command_of(const struct job_act *act, uint64_t length
         .offset = move->offset, .sets_class = move->offset + length >= entry->row.size,
         .storage_class = slice_equal_str(move->name, STANDARD) ? SLICE_EMPTY : move->name,
     };
+    if (command.version_move.sets_class && move->remote != NULL) {
+        command.version_move.tier = move->remote->tier.id;
+    }
     return command;
 }
 
@@ -68,33 +73,109 @@ static void moved(struct job_act *act)
     move->tags = SLICE_EMPTY;
     if (act->call.op.result.outcome != META_OK || move->offset == act->row.entry->row.size) {
         job_act_conclude(act);
-    } else {
+        return;
+    }
+    const bool uses_tier = move->remote != NULL || act->row.entry->row.is_tiered;
+    if (!uses_tier || !job_act_suspend_if_due(act)) {
         job_bytes_ask(act, move->offset, asked);
     }
 }
 
-static void rewritten(struct job_act *act)
+static void extent_propose(struct job_act *act, const struct extent *extent, uint64_t session, uint64_t map_revision)
 {
     struct class_move *move = act->state;
+    struct meta_command command = command_of(act, move->length);
+    command.version_move.tags = move->tags;
+    command.version_move.session = session;
+    command.version_move.map_revision = map_revision;
+    command.version_move.extent_count = 1;
+    command.version_move.extents = extent;
+    move->offset += move->length;
+    job_act_propose(act, &command, moved);
+}
+
+static void rewritten(struct job_act *act)
+{
     const struct object_writer_result *data = job_bytes_written(act);
     if (data->extent_count != 1) {
         job_act_end(act, ROW_ERROR);
         return;
     }
-    struct meta_command command = command_of(act, move->length);
-    command.version_move.tags = move->tags;
-    command.version_move.session = data->session;
-    command.version_move.map_revision = data->map_revision;
-    command.version_move.extent_count = 1;
-    command.version_move.extents = data->extents;
-    move->offset += move->length;
-    job_act_propose(act, &command, moved);
+    extent_propose(act, data->extents, data->session, data->map_revision);
 }
 
-static bool is_in_code(const struct job_act *act, const struct extent *extent)
+static void sent(struct job_act *act)
+{
+    extent_propose(act, job_tier_extent(act), 0, 0);
+}
+
+static void reference_move(struct job_act *act, const struct meta_data_extent *from)
+{
+    struct class_move *move = act->state;
+    move->offset = from->object_offset;
+    move->length = from->length;
+    if (move->remote != NULL) {
+        job_tier_send(act, move->remote, from, sent);
+        return;
+    }
+    const struct meta_command record = command_of(act, from->length);
+    job_bytes_rewrite(act, from, move->k, move->m, &record, rewritten);
+}
+
+static bool is_in_place(const struct job_act *act, const struct extent *extent)
 {
     const struct class_move *move = act->state;
-    return extent->class_m == move->m && extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
+    if (move->remote != NULL) {
+        return extent_is_tiered(extent) && extent->remote.tier == move->remote->tier.id && !move->is_repacking;
+    }
+    return !extent_is_tiered(extent) && !extent->is_twin && extent->class_m == move->m &&
+           extent->class_k == object_writer_k(act->run->shop->store, extent->logical_bytes, move->k, move->m);
+}
+
+static void bundle_answered(struct job_act *act)
+{
+    struct class_move *move = act->state;
+    const struct meta_bundles_reply *reply = &act->call.op.bundles;
+    const struct meta_bundle *bundle = reply->bundles;
+    move->is_repacking = reply->count == 1 && bundle->state == META_BUNDLE_LIVE &&
+                         bundle->live_bytes + bundle->live_extents * INDEX_ENTRY_BYTES < bundle->bytes / 2;
+    if (move->is_repacking) {
+        job_bytes_ask(act, move->offset, asked);
+    } else {
+        job_act_end(act, ROW_DONE);
+    }
+}
+
+/* A version that is restored stays where it is, because its local twin belongs to the present extent. */
+static void repack_consider(struct job_act *act)
+{
+    struct class_move *move = act->state;
+    const struct meta_object_reply *reply = &act->call.op.object;
+    const struct meta_data_extent *last = reply->extent_count > 0 ? &reply->extents[reply->extent_count - 1] : NULL;
+    if (last == NULL || !job_tier_shares_bundle(act, last) || reply->row.is_restoring || reply->row.restored_until_ms != 0) {
+        job_act_end(act, ROW_DONE);
+        return;
+    }
+    const struct meta_query query = {
+        .type = META_QRY_BUNDLES, .from = META_BUNDLES_ONE, .extent = last->extent.remote.bundle, .limit = 1
+    };
+    move->offset = last->object_offset;
+    job_act_query(act, &query, bundle_answered);
+}
+
+/* All data is in place. */
+static void row_move(struct job_act *act)
+{
+    const struct class_move *move = act->state;
+    const struct meta_row *row = &act->call.op.object.row;
+    if (move->remote != NULL && row->is_tiered && slice_equal(row->storage_class, move->name) &&
+        row->is_archived == move->remote->tier.is_archival) {
+        repack_consider(act);
+        return;
+    }
+    struct meta_command command = command_of(act, 0);
+    command.version_move.tags = move->tags;
+    job_act_propose(act, &command, job_act_conclude);
 }
 
 /* Inline bytes have no code. Of a small sealed version the answer has what is done, too. */
@@ -102,24 +183,24 @@ static void asked(struct job_act *act)
 {
     struct class_move *move = act->state;
     const struct meta_object_reply *reply = &act->call.op.object;
+    if (move->remote != NULL && reply->parts_count == 0 && reply->inline_bytes.len >= TIER_INLINE_BYTES_MIN) {
+        move->length = reply->inline_bytes.len;
+        job_tier_send(act, move->remote, NULL, sent);
+        return;
+    }
     for (uint32_t i = 0; i < reply->extent_count; i++) {
         const struct meta_data_extent *from = &reply->extents[i];
-        if (from->object_offset >= move->offset && !is_in_code(act, &from->extent)) {
-            move->offset = from->object_offset;
-            move->length = from->length;
-            const struct meta_command record = command_of(act, from->length);
-            job_bytes_rewrite(act, from, move->k, move->m, &record, rewritten);
+        if (from->object_offset >= move->offset && !is_in_place(act, &from->extent)) {
+            reference_move(act, from);
             return;
         }
     }
     move->offset = reply->extents_until > move->offset ? reply->extents_until : reply->row.size;
     if (move->offset < reply->row.size) {
         job_bytes_ask(act, move->offset, asked);
-        return;
+    } else {
+        row_move(act);
     }
-    struct meta_command command = command_of(act, 0);
-    command.version_move.tags = move->tags;
-    job_act_propose(act, &command, job_act_conclude);
 }
 
 /* As for a PUT: a name of S3's own that the operator has given no code has the bucket's. */
@@ -134,7 +215,12 @@ struct job_act *class_move_begin(struct job_run *run, const struct job_row *row,
     if (act != NULL) {
         move.k = own != NULL ? own->k : codes->bucket_k;
         move.m = own != NULL ? own->m : codes->bucket_m;
+        move.remote = storage_class_is_remote(own) ? own : NULL;
         *(struct class_move *)act->state = move;
+        if (move.remote != NULL) {
+            act->skips_twins = true;
+            job_tier_expect(act);
+        }
         job_bytes_ask(act, 0, asked);
     }
     return act;

@@ -1,8 +1,8 @@
 /*
- * class_move - an act that takes a version to another storage class: each reference that is in another code is read and written anew,
+ * class_move - an act that takes a version to another storage class: each reference that is in another code or place is copied,
  * then its row names the class. One that is broken off goes on behind what is done. Sealed bytes move as they are, and need no key.
  *
- *   ASKED (from an offset on) -> REWRITTEN -> MOVED -> ASKED ... -> NAMED
+ *   ASKED (from an offset on) -> REWRITTEN or SENT (job_tier.h) -> MOVED -> ASKED ... -> NAMED
  *
  * Thread: the worker's executor.
  */
@@ -27,7 +27,9 @@ struct class_move {
     struct slice name;  /* lives as long as the run */
     struct slice tags;  /* that the version must have when the move begins; empty: any */
     size_t place;       /* the caller's */
-    uint8_t k, m;       /* class_move's own, like the next */
+    uint8_t k, m;       /* class_move's own, like the rest */
+    const struct storage_class *remote; /* NULL: the class is local */
+    bool is_repacking;                  /* the last reference leaves a bundle that is mostly dead */
     uint64_t offset, length; /* of the reference that moves */
 };
 /* The act, whose state is a copy of `move`; NULL: there is none, and the row is counted. */

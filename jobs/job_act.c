@@ -68,12 +68,33 @@ void job_act_end(struct job_act *act, enum job_result result)
     }
     job_bytes_free(act);
     job_key_free(act);
+    job_tier_release(act);
     meta_call_end(&act->call);
     run->pending--;
     run->weight -= act->weight;
     mem_free(act->state);
     mem_free(act);
     run_tick(run);
+}
+
+void job_act_weigh(struct job_act *act, unsigned weight)
+{
+    struct run *run = run_of(act->run);
+    run->weight = run->weight - act->weight + weight;
+    act->weight = weight;
+    run_tick(run);
+}
+
+bool job_act_suspend_if_due(struct job_act *act)
+{
+    struct run *run = run_of(act->run);
+    if (!run_page_is_late(run)) {
+        return false;
+    }
+    run->is_suspended = true;
+    act->row.entry = NULL;
+    job_act_end(act, ROW_CHANGED);
+    return true;
 }
 
 /* What cannot be done for one row does not keep the others waiting; what the whole job needs makes it fail. */
@@ -109,6 +130,7 @@ static void command_answered(struct meta_op *op)
     struct job_shop *shop = act->run->shop;
     job_pace_note(&shop->pace, env_now_ns(shop->caller.env) - act->asked_ns);
     job_bytes_settle(act);
+    job_tier_release(act);
     act_go_on(act, true);
 }
 

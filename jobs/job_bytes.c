@@ -16,6 +16,8 @@ struct job_bytes {
     struct session_read pin;            /* from the question until a reader has taken over */
     bool pinned;
     struct object_reader *reader;
+    struct job_act *act;
+    struct list node;                                      /* in run->readers, while it has a reader */
     void (*take)(struct job_act *act, struct slice bytes); /* NULL: the writer does */
     void (*see)(struct job_act *act, struct slice bytes);  /* of a copy, like the next; else NULL */
     const struct meta_command *(*record)(struct job_act *act);
@@ -53,6 +55,7 @@ static void reader_end(struct job_bytes *bytes)
         bytes->held_buffer = NULL;
     }
     if (bytes->reader != NULL) {
+        list_remove(&bytes->node);
         object_reader_close(bytes->reader);
         bytes->reader = NULL;
     }
@@ -86,6 +89,13 @@ void job_bytes_free(struct job_act *act)
     enc_free(&bytes->footer);
     own_object_free(&bytes->file);
     mem_free(bytes);
+}
+
+void job_bytes_cancel(struct run *run)
+{
+    while (!list_empty(&run->readers)) {
+        job_act_end(container_of(run->readers.next, struct job_bytes, node)->act, ROW_UNAVAILABLE);
+    }
 }
 
 /* A file of the job is tried again with its page, unless there is no room for it. */
@@ -164,7 +174,7 @@ static void pump(void *data)
         if (rc == ERRC_OK) {
             bytes_end(act);
         } else if (rc != ERRC_WOULD_BLOCK) {
-            bytes_fail(act, rc, object_reader_error(bytes->reader));
+            bytes_fail(act, object_reader_found_tier_damage(bytes->reader) ? ERRC_CORRUPT : rc, object_reader_error(bytes->reader));
         }
         return;
     }
@@ -178,6 +188,8 @@ static void reader_open(struct job_act *act, struct object_reader_params params)
     params.on_ready = pump;
     params.data = act;
     act->bytes->reader = object_reader_open(act->run->shop->store, &params);
+    act->bytes->act = act;
+    list_append(&run_of(act->run)->readers, &act->bytes->node);
     pin_end(act);
 }
 
@@ -202,9 +214,16 @@ static void writer_open(struct job_act *act, struct object_writer_params params,
 static struct meta_query version_query(const struct job_act *act, enum meta_query_type type, uint64_t offset)
 {
     const struct meta_list_entry *entry = act->row.entry;
-    return (struct meta_query){ .type = (uint8_t)type, .bucket_id = act->run->head.source.bucket_id, .key = entry->key, .has_version = true,
-                                .version = { .seq = entry->row.seq, .nonce = entry->row.nonce }, .want_body = true, .want_data = true,
-                                .range_first = offset, .range_length = UINT64_MAX };
+    return (struct meta_query){ .type = (uint8_t)type,
+                                .bucket_id = act->run->head.source.bucket_id,
+                                .key = entry->key,
+                                .has_version = true,
+                                .version = { .seq = entry->row.seq, .nonce = entry->row.nonce },
+                                .want_body = true,
+                                .want_data = true,
+                                .range_first = offset,
+                                .range_length = UINT64_MAX,
+                                .skips_twins = act->skips_twins };
 }
 
 static void asked(struct job_act *act)
@@ -260,19 +279,45 @@ void job_bytes_copy(struct job_act *act, struct object_writer_params params, voi
     pump(act);
 }
 
+/* Returns how many bytes will come. Sets the transform only for a sealed extent. */
+static uint64_t stored_open(struct job_act *act, const struct meta_data_extent *from, struct extent_transform *ret_transform)
+{
+    const struct meta_data_extent stored = from->extent.transform.kind == TRANSFORM_SEALED ? sealed_units_of(from, ret_transform) : *from;
+    reader_open(act, (struct object_reader_params){ .first = stored.object_offset,
+                                                    .length = stored.length,
+                                                    .extent_count = 1,
+                                                    .extents = &stored,
+                                                    .extents_until = stored.object_offset + stored.length });
+    return stored.length;
+}
+
+void job_bytes_read_stored(struct job_act *act, const struct meta_data_extent *from, void (*take)(struct job_act *act, struct slice bytes),
+                           job_step *next)
+{
+    struct job_bytes *bytes = bytes_of(act, next);
+    struct extent_transform transform;
+    bytes->take = take;
+    bytes->finishes = false;
+    if (from != NULL) {
+        (void)stored_open(act, from, &transform);
+    } else {
+        bytes->held = act->call.op.object.inline_bytes;
+        pin_end(act);
+    }
+    pump(act);
+}
+
 void job_bytes_rewrite(struct job_act *act, const struct meta_data_extent *from, uint8_t class_k, uint8_t class_m,
                        const struct meta_command *record, job_step *next)
 {
     struct object_writer_params params = {
-        .class_k = class_k, .class_m = class_m, .never_inline = true,
+        .class_k = class_k,
+        .class_m = class_m,
+        .never_inline = true,
         .owner = { .bucket_id = act->run->head.source.bucket_id, .key = act->row.entry->key, .object_offset = from->object_offset },
     };
-    const struct meta_data_extent stored =
-        from->extent.transform.kind == TRANSFORM_SEALED ? sealed_units_of(from, &params.sealed_as) : *from;
-    params.length = stored.length;
     (void)bytes_of(act, next);
-    reader_open(act, (struct object_reader_params){ .first = stored.object_offset, .length = stored.length, .extent_count = 1,
-                                                    .extents = &stored, .extents_until = stored.object_offset + stored.length });
+    params.length = stored_open(act, from, &params.sealed_as);
     writer_open(act, params, record);
     pump(act);
 }

@@ -17,6 +17,9 @@ void job_bytes_ask(struct job_act *act, uint64_t offset, job_step *next);
 /* After job_bytes_ask(act, 0): all of its bytes, in order. Unless job_key_unpack() came between, those of a small sealed version
  * are ciphertext, and any other sealed one fails. */
 void job_bytes_read(struct job_act *act, void (*take)(struct job_act *act, struct slice bytes), job_step *next);
+/* After job_bytes_ask(): one reference of the answer as it is stored, in whole units if it is sealed. NULL: the inline bytes. */
+void job_bytes_read_stored(struct job_act *act, const struct meta_data_extent *from, void (*take)(struct job_act *act, struct slice bytes),
+                           job_step *next);
 /*
  * After job_bytes_ask(): the bytes of one reference of the answer are written again, as one extent in this code; `record` goes with its
  * shards. Of a sealed extent the whole units that hold them are. `next` has job_bytes_written().

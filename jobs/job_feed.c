@@ -104,5 +104,5 @@ void job_feed_take(struct job_run *job, struct job_feed *feed, const struct job_
 
 bool job_feed_should_leave(const struct job_run *run)
 {
-    return run_turn_is_over(run_of(run)) && atomic_load(&run->shop->metrics.runs) == RUNS_MAX;
+    return run_turn_is_over(run_of(run)) && atomic_load(&run->shop->metrics.runs) >= RUNS_MAX;
 }

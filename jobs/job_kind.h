@@ -80,6 +80,9 @@ struct job_shop {
     const struct block_cipher *cipher;   /* of version ids */
     const char *name;
     bool splits;                         /* there may be other workers */
+    bool is_stopping;
+    unsigned mover_count; /* processes that share the bandwidth of remotes; 0: not counted */
+    uint64_t movers_counted_ns;
     struct job_pace pace;
     struct job_metrics metrics;
 };
@@ -91,6 +94,7 @@ struct job_run {
     unsigned index;                      /* of the range; 0: the closing */
     struct job_head head;                /* closing: with the counts of all ranges, and the state that it ends in */
     void *state;
+    bool is_second_walk; /* job_defer() */
 
     /* the kind's to set */
     bool wants_attributes, wants_uploads; /* in `open` */
@@ -116,6 +120,11 @@ void *job_page_alloc(struct job_run *run, size_t bytes);
 void job_fail(struct job_run *run, const char *why);
 /* The run has lost its range, or the process ends: long work stops. */
 bool job_is_over(const struct job_run *run);
+/*
+ * For a row of a scheduled job that depends on a remote: the range's versions are walked a second time when all else is done. That walk
+ * ends with its day, so that the next job can start. From level 11 on.
+ */
+void job_defer(struct job_run *run);
 /* Counts and reports a row for which no act is needed. */
 void job_row_count(struct job_run *run, const struct job_row *row, enum job_result result);
 /* The same for each time that this job makes a version of this row. */
@@ -130,6 +139,7 @@ struct job_act {
     void *state;                         /* zeroed, as large as was asked for */
     void (*ended)(struct job_act *act, enum job_result result); /* may be set: the last thing, however it ends */
     job_step *gone;                      /* may be set: runs where job_bytes_ask() would end it */
+    bool skips_twins;                    /* may be set: for the queries of job_bytes_ask() */
 
     /* the engine's */
     job_step *next;
@@ -137,6 +147,7 @@ struct job_act {
     uint64_t asked_ns;
     struct job_bytes *bytes;
     struct job_key *key;
+    struct tier_piece *piece;
 };
 
 /* row may be NULL. bytes: that it will read or write. NULL: a dry run, in which the row was counted as done. */
@@ -147,6 +158,8 @@ void job_act_propose(struct job_act *act, const struct meta_command *command, jo
 /* For a command that a JOB_STEP cannot carry, and that does no harm if the run has lost its range. */
 void job_act_propose_unfenced(struct job_act *act, const struct meta_command *command, job_step *next);
 void job_act_end(struct job_act *act, enum job_result result);
+/* Between two parts of long work. True: the page has had its time, so the act has ended uncounted, and a later run repeats the page. */
+bool job_act_suspend_if_due(struct job_act *act);
 /* A step that ends the act by its command's outcome. The job fails where a bucket is gone. */
 void job_act_conclude(struct job_act *act);
 

@@ -283,12 +283,12 @@ bool page_work(struct run *run)
 {
     struct job_page *page = &run->page;
     for (; page->at < page->count && !job_is_over(&run->job); page->at++) {
-        if (run->page_bytes >= PAGE_BYTES && page->at >= SLOW_ROWS_MIN) {
+        if ((run->page_bytes >= PAGE_BYTES && page->at >= SLOW_ROWS_MIN) || (page->at > 0 && run_page_is_late(run))) {
             page->count = page->at;
             page->more = true;
             break;
         }
-        if (run->weight >= run->job.shop->pace.window) {
+        if (run->weight >= (run->page_uses_tier ? JOB_WINDOW_MAX : run->job.shop->pace.window)) {
             return false;
         }
         if (page->uploads != NULL) {
@@ -296,8 +296,10 @@ bool page_work(struct run *run)
         } else {
             version_work(run, page->at);
         }
-        run->range.counts.seen++;
-        atomic_fetch_add(&run->job.shop->metrics.seen[run->job.head.kind], 1);
+        if (!run->job.is_second_walk) {
+            run->range.counts.seen++;
+            atomic_fetch_add(&run->job.shop->metrics.seen[run->job.head.kind], 1);
+        }
     }
     return true;
 }

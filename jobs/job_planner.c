@@ -153,6 +153,20 @@ void job_round_row_next(struct job_round *round)
     }
 }
 
+/* A job that only waits for remotes must not keep others from starting. */
+static bool is_living(const struct job_rows *job)
+{
+    if (job->status != ERRC_OK || !job->head.scheduled || job->head.state != JOB_RUNNING) {
+        return false;
+    }
+    for (unsigned i = 0; i < job->range_count; i++) {
+        if (!job->ranges[i].done && !job->ranges[i].is_second_walk) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void living_answered(struct meta_op *op)
 {
     struct job_planner *planner = op->data;
@@ -162,7 +176,7 @@ static void living_answered(struct meta_op *op)
     }
     planner->living = 0;
     for (uint32_t at = 0; job_rows_next(&op->jobs, &at, &planner->job);) {
-        planner->living += planner->job.status == ERRC_OK && planner->job.head.scheduled && planner->job.head.state == JOB_RUNNING;
+        planner->living += is_living(&planner->job);
     }
     planner->plan_at = 0;
     plan_begin(planner);

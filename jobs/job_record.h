@@ -132,6 +132,9 @@ struct job_range {
     struct job_lease lease;
     bool done;
     bool at_uploads;                /* its versions are done; key and upload_id are those of an upload */
+    bool has_deferred;              /* a second walk is to follow. From level 11 on, like the next two */
+    bool is_second_walk;
+    uint64_t second_walk_until_ms;  /* 0: it has not begun */
     struct slice first;             /* `key` at its beginning */
     struct slice last;              /* empty: no end */
     struct slice key;               /* empty: at the very beginning */
@@ -145,6 +148,12 @@ struct job_range {
     bool has_outlook;
     struct job_outlook outlook;
 };
+
+/* Whether the range moves data between classes, and so may wait for a remote. */
+static inline bool job_range_moves_data(const struct job_head *head, const struct job_range *range)
+{
+    return head->kind == JOB_CHANGE_CLASS || range->is_second_walk;
+}
 
 /* Ids of rows. Index 0 is the head. */
 static inline uint64_t job_range_id(uint64_t job, unsigned index)

@@ -7,6 +7,8 @@
 #define ARENA_BYTES (32u << 20)        /* a job's rows, and the longest document with what is read from it */
 #define TURN_NS UINT64_C(60000000000)  /* then the range is given back, so that other jobs have their turn */
 #define REST_SHARE 2                   /* after each page: a part of the time that it took, for others want the same metadata */
+#define TIER_REST_MS_MAX  200
+#define SECOND_WALK_SHARE 4 /* it gets at least this part of a day */
 #define TALLY_MAX 6000
 
 static uint64_t now_ns(const struct run *run)
@@ -58,6 +60,11 @@ bool job_is_over(const struct job_run *job)
 {
     const struct run *run = run_of(job);
     return run->lost || (run->state != RUN_TELLING && (run->yields || (run->why != NULL && job->index > 0)));
+}
+
+void job_defer(struct job_run *job)
+{
+    run_of(job)->range.has_deferred = true;
 }
 
 /* ---- its row ---- */
@@ -156,6 +163,17 @@ static void beat_run(struct task *task)
 
 /* ---- a range ---- */
 
+static void second_walk_open(struct run *run)
+{
+    const uint64_t wall_ms = env_wall_ms(run->job.shop->caller.env), day_ms = run->job.head.day_ms;
+    if (run->range.second_walk_until_ms == 0 && day_ms > 0) {
+        const uint64_t midnight_ms = (wall_ms / day_ms + 1) * day_ms, least_ms = wall_ms + day_ms / SECOND_WALK_SHARE;
+        run->range.second_walk_until_ms = midnight_ms > least_ms ? midnight_ms : least_ms;
+    }
+    run->job.is_second_walk = true;
+    run->is_overdue = wall_ms >= run->range.second_walk_until_ms;
+}
+
 static void range_open(struct run *run)
 {
     struct job_run *job = &run->job;
@@ -166,14 +184,29 @@ static void range_open(struct run *run)
     memcpy(job->memo, run->range.memo, sizeof(job->memo));
     tally_add(job, run->range.tally);
     enc_raw(&run->samples, run->range.samples.data, run->range.samples.len);
+    if (run->range.is_second_walk) {
+        second_walk_open(run);
+    }
     if (run->kind->open != NULL) {
         run->kind->open(job);
     }
 }
 
-static bool is_at_end(const struct run *run)
+/* A range has its versions, then its uploads if the kind wants them, then its versions again if the kind has deferred some. */
+static void walk_end(struct run *run)
 {
-    return !run->page.more && (run->range.at_uploads || !run->job.wants_uploads);
+    struct job_range *range = &run->range;
+    if (run->job.wants_uploads && !range->at_uploads && !range->is_second_walk) {
+        range->at_uploads = true;
+        range->key = range->first;
+    } else if (range->has_deferred) {
+        range->at_uploads = range->has_deferred = false;
+        range->is_second_walk = true;
+        range->key = range->first;
+        range->seq = 0;
+    } else {
+        range->done = true;
+    }
 }
 
 static void page_end(struct run *run)
@@ -182,10 +215,8 @@ static void page_end(struct run *run)
         page_piece_pass(run);
     }
     run->job.holds = false;
-    run->range.done = is_at_end(run);
-    if (!run->page.more && !run->range.done) { /* its uploads, from its beginning on */
-        run->range.at_uploads = true;
-        run->range.key = run->range.first;
+    if (!run->page.more) {
+        walk_end(run);
     }
     if (run->kind->page_end != NULL) {
         run->kind->page_end(&run->job, run->range.done);
@@ -217,11 +248,17 @@ bool run_turn_is_over(const struct run *run)
     return now_ns(run) - run->taken_ns >= TURN_NS;
 }
 
+bool run_page_is_late(const struct run *run)
+{
+    return now_ns(run) - run->page_ns >= TURN_NS;
+}
+
 /* False: it is given back. */
 static bool range_save(struct run *run)
 {
     struct job_range range = run->range;
-    bool keeps = !range.done && (run->is_busy || !run_turn_is_over(run));
+    const bool changes_pool = range.is_second_walk != run->job.is_second_walk; /* see job_worker.c */
+    bool keeps = !range.done && !changes_pool && (run->is_busy || !run_turn_is_over(run));
     memcpy(range.memo, run->job.memo, sizeof(range.memo));
     if (!range_write(run, range, keeps)) {
         job_fail(&run->job, "it has more to remember than fits its record");
@@ -238,6 +275,7 @@ static void range_give_back(struct run *run)
         range.counts.results[ROW_DONE] = run->range.counts.results[ROW_DONE];
         range.counts.bytes = run->range.counts.bytes;
         range.files = run->range.files;
+        range.second_walk_until_ms = run->range.second_walk_until_ms;
         if (range_write(run, range, false)) {
             return;
         }
@@ -256,8 +294,9 @@ static void rest(struct run *run)
 {
     uint64_t took_ms = (now_ns(run) - run->page_ns) / 1000000u;
     uint64_t due_ms = run->job.head.rate > 0 ? run->page.count * UINT64_C(1000) / run->job.head.rate : 0;
+    uint64_t rest_ms = run->page_uses_tier && took_ms / REST_SHARE > TIER_REST_MS_MAX ? TIER_REST_MS_MAX : took_ms / REST_SHARE;
     run->pending++;
-    timer_start(run->job.shop->caller.executor, &run->rest_timer, run->job.head.rate > 0 && due_ms > took_ms ? due_ms - took_ms : took_ms / REST_SHARE);
+    timer_start(run->job.shop->caller.executor, &run->rest_timer, run->job.head.rate > 0 && due_ms > took_ms ? due_ms - took_ms : rest_ms);
 }
 
 /* Its closing follows, by whichever worker. */
@@ -335,7 +374,11 @@ static enum run_state run_next(struct run *run)
             run->kind->page(&run->job);
             return RUN_WORKING;
         }
+        if (run->is_overdue) {
+            return RUN_WORKING; /* on an empty last page */
+        }
         run->page_ns = now_ns(run);
+        run->page_uses_tier = false;
         run->page_bytes = 0;
         page_read(run);
         rights_read(run);
@@ -348,6 +391,10 @@ static enum run_state run_next(struct run *run)
     case RUN_LOOKING_UP:
         return RUN_WORKING;
     case RUN_WORKING:
+        if (run->is_suspended) {
+            run->yields = true;
+            return RUN_WORKING;
+        }
         page_end(run);
         return RUN_ENDING_PAGE;
     case RUN_ENDING_PAGE:
@@ -412,6 +459,7 @@ static void run_free(struct run *run)
     enc_free(&run->saving);
     enc_free(&run->report);
     enc_free(&run->samples);
+    mem_free(run->traffic);
     mem_free(job->tally);
     mem_free(job->state);
     arena_done(&job->arena);
@@ -423,6 +471,7 @@ static void run_free(struct run *run)
 static bool run_feed(struct run *run)
 {
     if (job_is_over(&run->job)) {
+        job_bytes_cancel(run);
         return true;
     }
     return run->state == RUN_LOOKING_UP ? page_look_up(run) : run->state != RUN_WORKING || page_work(run);
@@ -443,6 +492,7 @@ static void run_step(struct task *task)
         }
         run->state = job_is_over(&run->job) ? run_leave(run) : run_next(run);
     }
+    job_tier_advance(run);
 }
 
 void run_tick(struct run *run)
@@ -488,6 +538,7 @@ struct run *run_begin(struct job_shop *shop, const struct job_rows *rows, unsign
     run->taken_ns = now_ns(run);
     run->over = over;
     run->data = data;
+    list_init(&run->readers);
     run->task.run = run_step;
     run->beat_timer.task.run = beat_run;
     run->rest_timer.task.run = rest_run;

@@ -18,7 +18,7 @@
 #include "service/row_lease.h"
 
 #define JOB_FENCES_MAX 3
-#define RUNS_MAX       2 /* of one worker */
+#define RUNS_MAX       2 /* of one worker, and as many again that move data between classes */
 
 struct object_seal;
 
@@ -65,6 +65,8 @@ struct run {
     bool is_busy;                        /* a feed has work under way, so the range is kept beyond its turn */
     bool lost;                           /* nothing more is begun */
     bool yields;                         /* the process ends, or the job's head has changed */
+    bool is_suspended;                   /* it yields once its acts have ended */
+    bool is_overdue;                     /* the day of its second walk has ended */
     const char *why;                     /* the job fails; in job.arena */
     bool has_told_key;                   /* the log says why one was refused */
     void (*over)(struct run *run, void *data);
@@ -79,9 +81,12 @@ struct run {
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;
     uint64_t page_bytes;                 /* that the page's acts read or write */
+    bool page_uses_tier;                 /* its time depends on a remote, and says nothing about the load on this store */
 
+    struct tier_traffic *traffic;   /* job_tier.c's; NULL until it is needed */
     struct job_rights *rights;      /* for the page; NULL: nothing is checked */
     struct job_identities key_user; /* job_key_user_load() */
+    struct list readers;            /* of struct job_bytes */
     struct job_page page;
     struct job_split split;
     struct enc report, samples;
@@ -100,12 +105,16 @@ void run_yield(struct run *run);
 void run_tick(struct run *run);   /* something has ended */
 void run_lose(struct run *run);
 bool run_turn_is_over(const struct run *run);
+bool run_page_is_late(const struct run *run); /* it has lasted for a whole turn */
 /* What must still be true for a command of this run: gives their number. */
 uint32_t run_fences(const struct run *run, struct meta_job_change ret_changes[JOB_FENCES_MAX]);
 /* False, and the run is lost or the job fails, unless the call was decided and met no fence. */
 bool run_call_holds(struct run *run, const struct meta_op *op, bool is_command);
 /* Gives its own row this value, with `action`, and makes the other change, which may be NULL. */
 void run_row_write(struct run *run, enum meta_job_action action, struct slice value, const struct meta_job_change *other);
+
+/* ---- job_act.c ---- */
+void job_act_weigh(struct job_act *act, unsigned weight); /* changes its share of the window */
 
 /* ---- job_page.c ---- */
 void page_read(struct run *run);
@@ -130,6 +139,11 @@ void report_summary(struct run *run);
 /* ---- job_bytes.c ---- */
 void job_bytes_settle(struct job_act *act); /* its command is answered, or not */
 void job_bytes_free(struct job_act *act);
+void job_bytes_cancel(struct run *run); /* ends the acts that are reading, since a remote may keep them waiting for long */
+
+/* ---- job_tier.c ---- */
+void job_tier_release(struct job_act *act); /* its command is answered, or it ends */
+void job_tier_advance(struct run *run);     /* after the page has begun as many rows as it can */
 
 /* ---- job_key.c ---- */
 const struct object_seal *job_key_seal(const struct job_act *act); /* NULL: nothing is unpacked */

@@ -27,7 +27,11 @@ static void split_write(struct run *run, struct slice border)
 {
     struct job_range near;
     struct enc near_value = ENC_INIT, far_value = ENC_INIT;
-    const struct job_range far = { .first = border, .key = border, .last = run->range.last };
+    const struct job_range far = { .first = border,
+                                   .key = border,
+                                   .last = run->range.last,
+                                   .is_second_walk = run->range.is_second_walk,
+                                   .second_walk_until_ms = run->range.second_walk_until_ms };
     border = arena_copy(&run->job.arena, border);
     if (border.data == NULL || job_range_decode(enc_slice(&run->saved), &near) != ERRC_OK) {
         return;

@@ -1,7 +1,8 @@
 /*
  * job_worker - takes ranges of jobs that nobody has, or whose worker has fallen silent, and works them off (README.md).
  *
- * It looks once a second, and at once when it has finished something. It has two ranges at a time at most, of different jobs.
+ * It looks once a second, and at once when it has finished something. It has at most two ranges of different jobs, and two more that
+ * move data between classes.
  * Thread: its executor (serial).  Memory: a page of rows for each range, and what its acts read and write.
  */
 #ifndef JOBS_JOB_WORKER_H

@@ -1,7 +1,7 @@
 /*
  * Put, Get, Delete and List of the documents that a bucket is configured with. One row for each kind.
  *
- *   Put:    READING -> checked, written anew -> (transitions to the operator's classes: ASKED) -> PROPOSED -> answered
+ *   Put:    READING -> checked, written anew -> (lifecycle rules: the classes are ASKED) -> PROPOSED -> answered
  *   Get:    (the bucket's record says that there is none: answered) -> ASKED -> answered
  *   Delete: PROPOSED -> answered
  *
@@ -254,6 +254,18 @@ static void put_propose(struct request *r, struct slice id)
     (void)request_propose(r, &command, put_decided); /* found again as r->calls */
 }
 
+static void transitions_check(struct request *r, const struct storage_classes *own)
+{
+    const struct slice class = lifecycle_unreachable_class(r->state, own);
+    if (class.len == 0) {
+        put_propose(r, SLICE_EMPTY);
+        return;
+    }
+    (void)s3_fail_argument(&r->err, "The transitions of a rule must go from local classes to remote ones, and then to archival ones",
+                           "StorageClass", class);
+    request_fail(r);
+}
+
 static void classes_asked(struct request *r)
 {
     struct storage_classes own;
@@ -262,7 +274,7 @@ static void classes_asked(struct request *r)
     }
     struct slice unknown = s3_lifecycle_unknown_class(r->state, &own);
     if (unknown.len == 0) {
-        put_propose(r, SLICE_EMPTY);
+        transitions_check(r, &own);
         return;
     }
     (void)s3_fail_xml(&r->err, "<StorageClass> is '%.*s', and there is no such class", S3_SHOWN(unknown)); /* returns that code */
@@ -321,7 +333,6 @@ static void put_parse(struct request *r)
 
 static void put_parsed(struct request *r)
 {
-    static const struct storage_classes none;
     const struct document_row *row = row_of(r);
     struct slice id;
     if (id_read(r, row, &id) != S3_ERROR_NONE) {
@@ -332,7 +343,7 @@ static void put_parsed(struct request *r)
         logging_put(r);
     } else if (row->kind == META_DOC_LIFECYCLE && lifecycle_has_minio_forms(r->state)) {
         request_level_ask(r, lifecycle_level_asked);
-    } else if (row->kind == META_DOC_LIFECYCLE && s3_lifecycle_unknown_class(r->state, &none).len > 0) {
+    } else if (row->kind == META_DOC_LIFECYCLE) {
         write_class_list_ask(r, classes_asked);
     } else if (row->kind == META_DOC_ENCRYPTION) {
         encryption_put(r);

@@ -56,6 +56,7 @@ static void generation_answered(struct job_act *act)
     run->wants_uploads = true;
     pass->rules.moves = pass->rules.moves && pass->progress.moves;
     if (pass->rules.moves) {
+        pass->rules.classes = &pass->codes.own;
         class_codes_load(run, run->head.source.bucket_id, &pass->codes);
     }
     job_act_end(act, ROW_DONE);
@@ -87,7 +88,7 @@ static void pass_open(struct job_run *run)
 /* What has changed meanwhile another pass looks at again. */
 static void refusal_count(struct job_run *run, size_t place, enum job_result result)
 {
-    if (job_result_fails(result)) {
+    if (job_result_fails(result) && !job_is_over(run)) {
         ++*count_of(run, place, result == ROW_LOCKED ? LIFECYCLE_LOCKED : LIFECYCLE_FAILED);
     }
 }
@@ -175,6 +176,19 @@ static void version_move(struct job_run *run, const struct job_row *row, const s
     }
 }
 
+static void version_act(struct job_run *run, const struct job_row *row, const struct lifecycle_end *end,
+                        const struct lifecycle_above *above)
+{
+    if (end->act == LIFECYCLE_MOVE) {
+        version_move(run, row, end);
+    } else if (end->act == LIFECYCLE_DROP && above->purged_by > 0) {
+        older_version_purge(run, row, end->rule, above);
+    } else if (end->act != LIFECYCLE_KEEP) {
+        version_remove(run, row, end, above);
+    }
+}
+
+/* Moves to a tier wait for the second walk, so that a slow remote delays no expiry. */
 static void pass_row(struct job_run *run, const struct job_row *row)
 {
     const struct pass *pass = run->state;
@@ -187,12 +201,11 @@ static void pass_row(struct job_run *run, const struct job_row *row)
     struct lifecycle_end end = lifecycle_due(&pass->rules, &version, run->head.rules_ms, run->head.day_ms);
     above.purged_by = lifecycle_purging_rule(&pass->rules, &version, run->head.rules_ms, run->head.day_ms);
     arena_done(&arena);
-    if (end.act == LIFECYCLE_MOVE) {
-        version_move(run, row, &end);
-    } else if (end.act == LIFECYCLE_DROP && above.purged_by > 0) {
-        older_version_purge(run, row, end.rule, &above);
-    } else if (end.act != LIFECYCLE_KEEP) {
-        version_remove(run, row, &end, &above);
+    const bool needs_remote = end.act == LIFECYCLE_MOVE && lifecycle_depth_of(pass->rules.classes, end.storage_class) != LIFECYCLE_LOCAL;
+    if (needs_remote == run->is_second_walk) {
+        version_act(run, row, &end, &above);
+    } else if (needs_remote) {
+        job_defer(run);
     }
     lifecycle_walk_pass(&above, row->entry, end.act);
     if (version.is_current && above.purged_by > 0 && pass->rules.rules[above.purged_by - 1].tag_count > 0) {

@@ -1,11 +1,20 @@
 #include "jobs/lifecycle/lifecycle_walk.h"
 
+static enum lifecycle_depth depth_of(const struct meta_row *row)
+{
+    if (row->is_archived) {
+        return LIFECYCLE_ARCHIVED;
+    }
+    return row->is_tiered ? LIFECYCLE_REMOTE : LIFECYCLE_LOCAL;
+}
+
 struct lifecycle_version lifecycle_walk_look(const struct lifecycle_above *above, const struct meta_list_entry *entry, bool is_last)
 {
     return (struct lifecycle_version){
         .key = entry->key,
         .size = entry->row.size,
         .storage_class = entry->row.storage_class,
+        .depth = depth_of(&entry->row),
         .since_ms = entry->latest     ? entry->row.mtime_ms
                     : above->seq != 0 ? above->mtime_ms
                                       : LIFECYCLE_NEVER_MS,

@@ -1,5 +1,6 @@
 #include "gateway/s3/documents/s3_lifecycle_rules.h"
 
+#include "common/base/storage_class.h"
 #include "gateway/s3/documents/s3_documents.h"
 
 /* ---- from the document ---- */
@@ -36,20 +37,30 @@ static void actions_read(const struct s3_xml_node *rule, struct lifecycle_rule *
     ret->abort_days = (uint32_t)s3_xml_integer(s3_xml_child(abort, "DaysAfterInitiation"));
 }
 
+/* False: the node is something else. */
+static bool transition_read(const struct s3_xml_node *node, struct lifecycle_transition *ret)
+{
+    const bool of_noncurrent = strcmp(node->name, "NoncurrentVersionTransition") == 0;
+    if (!of_noncurrent && strcmp(node->name, "Transition") != 0) {
+        return false;
+    }
+    *ret = (struct lifecycle_transition){
+        .of_noncurrent = of_noncurrent,
+        .days = (uint32_t)s3_xml_integer(s3_xml_child(node, of_noncurrent ? "NoncurrentDays" : "Days")),
+        .date_ms = s3_xml_date_ms(s3_xml_child(node, "Date")),
+        .newer = (uint32_t)s3_xml_integer(s3_xml_child(node, "NewerNoncurrentVersions")),
+        .storage_class = s3_xml_child_text(node, "StorageClass"),
+    };
+    return true;
+}
+
 static bool transitions_read(struct arena *arena, const struct s3_xml_node *rule, struct lifecycle_rule *ret)
 {
     size_t count = s3_xml_count(rule, "Transition") + s3_xml_count(rule, "NoncurrentVersionTransition");
     ret->transitions = count > 0 ? arena_zalloc(arena, count * sizeof(*ret->transitions)) : NULL;
     for (const struct s3_xml_node *node = rule->child; node != NULL && ret->transitions != NULL; node = node->next) {
-        bool of_noncurrent = strcmp(node->name, "NoncurrentVersionTransition") == 0;
-        if (of_noncurrent || strcmp(node->name, "Transition") == 0) {
-            ret->transitions[ret->transition_count++] = (struct lifecycle_transition){
-                .of_noncurrent = of_noncurrent,
-                .days = (uint32_t)s3_xml_integer(s3_xml_child(node, of_noncurrent ? "NoncurrentDays" : "Days")),
-                .date_ms = s3_xml_date_ms(s3_xml_child(node, "Date")),
-                .newer = (uint32_t)s3_xml_integer(s3_xml_child(node, "NewerNoncurrentVersions")),
-                .storage_class = s3_xml_child_text(node, "StorageClass"),
-            };
+        if (transition_read(node, &ret->transitions[ret->transition_count])) {
+            ret->transition_count++;
         }
     }
     return ret->transition_count == count;
@@ -214,6 +225,41 @@ static unsigned coldness(struct slice name)
     return 0;
 }
 
+enum lifecycle_depth lifecycle_depth_of(const struct storage_classes *classes, struct slice name)
+{
+    const struct storage_class *class = classes != NULL ? storage_classes_find(classes, name) : NULL;
+    if (!storage_class_is_remote(class)) {
+        return LIFECYCLE_LOCAL;
+    }
+    return class->tier.is_archival ? LIFECYCLE_ARCHIVED : LIFECYCLE_REMOTE;
+}
+
+static bool is_overtaken(const struct s3_xml_node *rule, const struct lifecycle_transition *late, const struct storage_classes *classes)
+{
+    for (const struct s3_xml_node *node = rule->child; node != NULL; node = node->next) {
+        struct lifecycle_transition early;
+        if (transition_read(node, &early) && early.of_noncurrent == late->of_noncurrent && early.days <= late->days &&
+            early.date_ms <= late->date_ms && early.newer <= late->newer &&
+            lifecycle_depth_of(classes, early.storage_class) > lifecycle_depth_of(classes, late->storage_class)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct slice lifecycle_unreachable_class(const struct s3_xml_node *root, const struct storage_classes *classes)
+{
+    for (const struct s3_xml_node *rule = root->child; rule != NULL; rule = rule->next) {
+        for (const struct s3_xml_node *node = rule->child; node != NULL; node = node->next) {
+            struct lifecycle_transition transition;
+            if (transition_read(node, &transition) && is_overtaken(rule, &transition, classes)) {
+                return transition.storage_class;
+            }
+        }
+    }
+    return SLICE_EMPTY;
+}
+
 static bool transition_is_for(const struct lifecycle_rules *rules, const struct lifecycle_rule *rule,
                               const struct lifecycle_transition *transition, const struct lifecycle_version *version)
 {
@@ -222,11 +268,29 @@ static bool transition_is_for(const struct lifecycle_rules *rules, const struct 
            (any_size || version->size >= LIFECYCLE_MOVE_BYTES_MIN);
 }
 
-/* Of S3's classes the colder one; where one is the operator's, that whose time came later. */
-static bool goes_before(const struct lifecycle_end *move, const struct lifecycle_end *other)
+/* The deeper one. Otherwise, of S3's classes the colder one; where one is the operator's, that whose time came later. */
+static bool goes_before(const struct lifecycle_rules *rules, const struct lifecycle_end *move, const struct lifecycle_end *other)
 {
+    const enum lifecycle_depth depth = lifecycle_depth_of(rules->classes, move->storage_class);
+    const enum lifecycle_depth other_depth = lifecycle_depth_of(rules->classes, other->storage_class);
+    if (depth != other_depth) {
+        return depth > other_depth;
+    }
     unsigned cold = coldness(move->storage_class), other_cold = coldness(other->storage_class);
     return cold > 0 && other_cold > 0 ? cold > other_cold : move->due_ms > other->due_ms;
+}
+
+/* A version may have the name of a remote class and still be local, if it is older than the tier. */
+static bool has_reached(const struct lifecycle_rules *rules, const struct lifecycle_version *version, struct slice class)
+{
+    const enum lifecycle_depth depth = lifecycle_depth_of(rules->classes, class);
+    if (slice_equal(class, version->storage_class)) {
+        return depth == LIFECYCLE_LOCAL || version->depth != LIFECYCLE_LOCAL;
+    }
+    if (depth != version->depth) {
+        return version->depth > depth;
+    }
+    return coldness(class) > 0 && coldness(version->storage_class) > coldness(class);
 }
 
 static struct lifecycle_end move_of(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t now_ms,
@@ -239,14 +303,13 @@ static struct lifecycle_end move_of(const struct lifecycle_rules *rules, const s
             const struct lifecycle_transition *transition = &rule->transitions[t];
             uint64_t due = transition->date_ms > 0 ? transition->date_ms : due_ms(version->since_ms, transition->days, day_ms);
             const struct lifecycle_end move = { LIFECYCLE_MOVE, due, rule, transition->storage_class };
-            if (due <= now_ms && transition_is_for(rules, rule, transition, version) && (best.rule == NULL || goes_before(&move, &best))) {
+            if (due <= now_ms && transition_is_for(rules, rule, transition, version) &&
+                (best.rule == NULL || goes_before(rules, &move, &best))) {
                 best = move;
             }
         }
     }
-    unsigned cold = coldness(best.storage_class);
-    bool is_there = slice_equal(best.storage_class, version->storage_class) || (cold > 0 && coldness(version->storage_class) > cold);
-    return is_there ? (struct lifecycle_end){ .act = LIFECYCLE_KEEP } : best;
+    return has_reached(rules, version, best.storage_class) ? (struct lifecycle_end){ .act = LIFECYCLE_KEEP } : best;
 }
 
 uint32_t lifecycle_purging_rule(const struct lifecycle_rules *rules, const struct lifecycle_version *version, uint64_t now_ms,

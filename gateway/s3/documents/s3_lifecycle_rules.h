@@ -13,6 +13,15 @@
 #define LIFECYCLE_NEVER_MS (UINT64_MAX / 2)   /* a time to which days can be added */
 #define LIFECYCLE_MOVE_BYTES_MIN (128u << 10) /* smaller objects stay in their class, unless a rule says sizes */
 
+struct storage_classes;
+
+/* Transitions only go this way. */
+enum lifecycle_depth { LIFECYCLE_LOCAL, LIFECYCLE_REMOTE, LIFECYCLE_ARCHIVED };
+/* `classes` may be NULL. */
+enum lifecycle_depth lifecycle_depth_of(const struct storage_classes *classes, struct slice name);
+/* Of a checked document: the class of a transition that follows a deeper one of its rule, and so could never act. Empty: none. */
+struct slice lifecycle_unreachable_class(const struct s3_xml_node *root, const struct storage_classes *classes);
+
 struct lifecycle_transition {
     bool of_noncurrent;
     uint32_t days;                  /* may be 0 */
@@ -47,6 +56,7 @@ struct lifecycle_rules {
     bool ask_tags;                  /* some rule goes by tags */
     bool moves;                     /* some rule has a transition. Cleared by who wants them to sleep */
     bool moves_small;               /* to GLACIER and DEEP_ARCHIVE, whatever the size: varies_by_storage_class */
+    const struct storage_classes *classes; /* the caller may set it; NULL: all are local */
 };
 
 /* The stored document: a line of ours, then the XML. A document that is not one of ours has its code. */
@@ -60,6 +70,7 @@ struct lifecycle_version {
     struct slice key;
     uint64_t size;
     struct slice storage_class;     /* empty: STANDARD */
+    enum lifecycle_depth depth;     /* where its data is, whatever its class stands for by now */
     uint64_t since_ms;              /* the current one: its time; an older one: that of the version which took its place */
     bool is_current, is_marker;
     bool is_alone;                  /* the only version of its key */

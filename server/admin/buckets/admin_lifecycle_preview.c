@@ -12,6 +12,7 @@
 #include "jobs/lifecycle/lifecycle_walk.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/bucket_rules.h"
+#include "server/cluster/class_codes.h"
 #include "server/server.h"
 #include "service/json_set.h"
 
@@ -27,6 +28,7 @@ struct preview {
     uint64_t now_ms, until_ms, day_ms;
     const char *draft; /* NULL: the stored rules */
     struct bucket_rules rules;
+    struct storage_classes classes;
     bool of_uploads;
     struct slice key;             /* it is behind this version, or upload */
     uint64_t seq;
@@ -244,6 +246,10 @@ static unsigned preview_run(struct preview *preview, const struct admin_query *q
     if (!next_read(preview, admin_param(query, "after"))) {
         return server_fail(e, 400, "'after' must be the \"next\" value of the previous page");
     }
+    if (class_list_get(preview->server, &preview->classes, e) != ERRC_OK) {
+        return 503;
+    }
+    preview->rules.rules.classes = &preview->classes;
     if (page_look(preview, &next, e) != ERRC_OK) {
         json_decref(next);
         return 503;
