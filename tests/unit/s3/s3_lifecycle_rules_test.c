@@ -7,6 +7,7 @@
 
 #include "common/base/codec.h"
 #include "common/base/mem.h"
+#include "common/base/storage_class.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -324,11 +325,58 @@ static void as_from_midnight_to_midnight(void **state)
     }
 }
 
+static const char *const class_names[] = { "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE", "COLD", "COLDER" };
+#define CLASS_COUNT 5
+
+static void classes_draw(struct storage_classes *ret)
+{
+    ret->count = 0;
+    for (unsigned i = 0; i < CLASS_COUNT; i++) {
+        const struct storage_tier tier = {
+            .id = i + 1, .remote = "far", .bucket = "tier", .prefix = { (char)('a' + i) }, .is_archival = below(2) == 0
+        };
+        if (below(3) > 0) {
+            assert_int_equal(storage_classes_set_tier(ret, slice_str(class_names[i]), &tier), ERRC_OK);
+        }
+    }
+}
+
+/* A version ends up as deep as the deepest transition that is due, and a second pass on the same day leaves it there. */
+static void transitions_only_go_deeper_and_settle(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        struct storage_classes classes;
+        struct lifecycle_transition transitions[RULES_MAX];
+        struct lifecycle_rule rule = { .smaller_than = UINT64_MAX, .transitions = transitions, .transition_count = RULES_MAX };
+        const struct lifecycle_rules rules = { .rules = &rule, .count = 1, .moves = true, .classes = &classes };
+        struct lifecycle_version version = { .is_current = true,
+                                             .size = LIFECYCLE_MOVE_BYTES_MIN,
+                                             .storage_class = slice_str(class_names[below(CLASS_COUNT)]) };
+        classes_draw(&classes);
+        version.depth = below(2) == 0 ? LIFECYCLE_LOCAL : lifecycle_depth_of(&classes, version.storage_class);
+        enum lifecycle_depth deepest = version.depth;
+        for (unsigned i = 0; i < RULES_MAX; i++) {
+            transitions[i] = (struct lifecycle_transition){ .days = below(6), .storage_class = slice_str(class_names[below(CLASS_COUNT)]) };
+            const enum lifecycle_depth depth = lifecycle_depth_of(&classes, transitions[i].storage_class);
+            deepest = transitions[i].days <= 2 && depth > deepest ? depth : deepest;
+        }
+        const struct lifecycle_end end = lifecycle_due(&rules, &version, 2 * DAY, DAY);
+        if (end.act == LIFECYCLE_MOVE) {
+            version.storage_class = end.storage_class;
+            version.depth = lifecycle_depth_of(&classes, end.storage_class);
+        }
+        assert_int_equal(version.depth, deepest);
+        assert_int_equal(lifecycle_due(&rules, &version, 2 * DAY, DAY).act, LIFECYCLE_KEEP);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_time_of_each_action),
         cmocka_unit_test(uploads),
+        cmocka_unit_test(transitions_only_go_deeper_and_settle),
         cmocka_unit_test(as_from_midnight_to_midnight),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
