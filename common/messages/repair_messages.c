@@ -47,6 +47,9 @@ static bool order_is_whole(const void *message)
     uint32_t all = (1u << order->place_count) - 1;
     bool same_code =
         before->matrix == after->matrix && before->k == after->k && before->m == after->m && before->cell_bytes == after->cell_bytes;
+    if (extent_is_tiered(&order->before) || extent_is_tiered(&order->after)) {
+        return false;
+    }
     return extent_id_equal(order->before.id, order->after.id) && order->before.stored_bytes == order->after.stored_bytes &&
            order->source_count == (unsigned)before->k + before->m && order->place_count == (unsigned)after->k + after->m &&
            (order->recode ? order->targets == all : same_code && order->targets != 0 && order->targets <= all);
