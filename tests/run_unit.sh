@@ -18,7 +18,7 @@ longest='node_store|node_hang|node_fault|object_stream|log_voter|repair_walk|htt
 if [ "$preset" = quick ]; then
     preset=release
     longest+='|kv_dying_disk|repair_clients_sim|repair_scale_sim|node_index|rpc_matrix'
-    export CLUSTER_SEEDS=10 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10
+    export CLUSTER_SEEDS=10 CAIRN_SIM_RUNS=20 JOURNAL_SEEDS=25 NODE_SIM_RUNS=10 VOTER_SIM_RUNS=10 TIER_SEEDS=4
 fi
 if [ "$preset" = tsan ]; then
     mapfile -t targets < <(sed 's/#.*//' tests/threaded.txt | awk 'NF { print $1 }')
@@ -38,7 +38,7 @@ fi
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1:abort_on_error=0}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1:suppressions=$PWD/tests/tsan.supp}
 if [ "$preset" = asan ]; then # five times as slow: the many seeds run on the release preset
-    export CAIRN_SIM_RUNS=${CAIRN_SIM_RUNS:-50} CLUSTER_SEEDS=${CLUSTER_SEEDS:-30}
+    export CAIRN_SIM_RUNS=${CAIRN_SIM_RUNS:-50} CLUSTER_SEEDS=${CLUSTER_SEEDS:-30} TIER_SEEDS=${TIER_SEEDS:-8}
 fi
 report=$(mktemp)
 trap 'rm -f "$report"' EXIT
