@@ -265,6 +265,18 @@ static void tier_advise(const struct advice *advice, const json_t *tier)
     mem_free(test);
 }
 
+static void tiers_advise(const struct advice *advice)
+{
+    const json_t *tiers = json_object_get(advice->status, "tiers");
+    for (size_t i = 0; i < json_array_size(tiers); i++) {
+        tier_advise(advice, json_array_get(tiers, i));
+    }
+    if (flag_of(advice->status, "restores_lack_space")) {
+        advise(advice->notices, "restores_lack_space", "cairn disk list",
+               "Restores of archived objects are waiting for local space. Add disks, or wait until restored copies expire.");
+    }
+}
+
 void status_advice_add(json_t *status)
 {
     const struct advice advice = { status, json_array(), json_array(), json_is_object(json_object_get(status, "links")) };
@@ -273,9 +285,7 @@ void status_advice_add(json_t *status)
     limits_advise(&advice);
     recovery_advise(&advice);
     migrations_advise(&advice);
-    for (size_t i = 0; i < json_array_size(json_object_get(status, "tiers")); i++) {
-        tier_advise(&advice, json_array_get(json_object_get(status, "tiers"), i));
-    }
+    tiers_advise(&advice);
     if (json_array_size(advice.problems) > 0 && strcmp(text_of(status, "state"), "ok") == 0) {
         (void)json_object_set_new(status, "state", json_string("degraded"));
     }

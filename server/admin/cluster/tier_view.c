@@ -1,6 +1,7 @@
 #include "server/admin/cluster/tier_view.h"
 
 #include "server/cluster/class_codes.h"
+#include "server/cluster/roles/server_jobs.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "service/json_set.h"
@@ -58,6 +59,7 @@ enum errc tier_view_status_add(struct server *server, json_t *status, struct err
         return rc;
     }
     (void)json_object_set_new(status, "tiers", json_array());
+    (void)json_object_set_new(status, "restores_lack_space", json_boolean(server_jobs_restores_lack_space(atomic_load(&server->jobs))));
     return tier_view_rows(server, &list, json_object_get(status, "tiers"), e);
 }
 

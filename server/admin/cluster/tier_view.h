@@ -16,7 +16,7 @@ json_t *tier_view_settings(const struct storage_class *class);
 MUST_CHECK enum errc tier_view_rows(struct server *server, const struct storage_classes *list, json_t *rows, struct error *e);
 /* Adds to such rows why deleted data is still at the remote. */
 MUST_CHECK enum errc tier_view_keepers(struct server *server, const struct storage_classes *list, json_t *rows, struct error *e);
-/* Sets "tiers" to the rows. */
+/* Sets "tiers" to the rows, and "restores_lack_space". */
 MUST_CHECK enum errc tier_view_status_add(struct server *server, json_t *status, struct error *e);
 
 #endif

@@ -90,7 +90,12 @@ export function Classes() {
           {rows.filter(isRemote).map((row) => (
             <Findings key={row.name} row={row} />
           ))}
-          <Card flush title="Local classes" description="Each has its own erasure scheme on this store's disks." actions={addButton("local")}>
+          <Card
+            flush
+            title="Local classes"
+            description="Each has its own erasure scheme on this store's disks."
+            actions={addButton("local")}
+          >
             <Table
               label="Local classes"
               rows={rows.filter(isLocal)}
@@ -99,7 +104,12 @@ export function Classes() {
               columns={LOCAL_COLUMNS}
             />
           </Card>
-          <Card flush title="Remote classes" description="Lifecycle rules move old data to another S3 service." actions={addButton("remote")}>
+          <Card
+            flush
+            title="Remote classes"
+            description="Lifecycle rules move old data to another S3 service."
+            actions={addButton("remote")}
+          >
             <Table
               label="Remote classes"
               rows={rows.filter(isRemote)}

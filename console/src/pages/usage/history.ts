@@ -22,7 +22,10 @@ export function hasClassPrice(row: UsageRow): boolean {
 
 /** `price` applies to everything that is not in a class with a price of its own. */
 export function costOf(row: UsageRow, price: number): number {
-  return (row.tiers ?? []).reduce((cost, tier) => cost + tier.gib_months * ((tier.cost_per_gib_month ?? price) - price), row.gib_months * price);
+  return (row.tiers ?? []).reduce(
+    (cost, tier) => cost + tier.gib_months * ((tier.cost_per_gib_month ?? price) - price),
+    row.gib_months * price,
+  );
 }
 
 export const STEP_SECONDS = { hour: 3600, day: 86_400 };

@@ -84,7 +84,12 @@ function Breakdown({ rows, price, by, linkTo }: Priced & { by: Question["by"]; l
         { ...column("Average", "average_bytes", formatBytes), hideOnPhone: true },
         { ...column("Peak", "peak_bytes", formatBytes), hideOnPhone: true },
         column("GiB-months", "gib_months", formatAmount),
-        price !== null && { header: "Cost", align: "right", cell: (row) => formatAmount(costOf(row, price)), sort: (row) => costOf(row, price) },
+        price !== null && {
+          header: "Cost",
+          align: "right",
+          cell: (row) => formatAmount(costOf(row, price)),
+          sort: (row) => costOf(row, price),
+        },
       ]}
     />
   );

@@ -83,7 +83,7 @@ export function ObjectDrawer({ object, tab = "overview", hasVersions, link }: Dr
         {(head) => (
           <>
             {isArchived(head) && <Archive object={object} head={head} mayRestore={rights.RestoreObject} onChanged={loaded.reload} />}
-{!needsRestore(head) && <Preview key={head.get("etag")} object={object} head={head} />}
+            {!needsRestore(head) && <Preview key={head.get("etag")} object={object} head={head} />}
             <Properties object={object} head={head} />
           </>
         )}
