@@ -142,7 +142,7 @@ def a_class_with_data_stays(world):
 
     store.move(to="STANDARD")
     until("the bundle is dead", lambda: store.tier()["deleted_bytes"] == size)
-    has(store.text("class", "list"), "delay (--keep-deleted) has not passed", "why it is kept")
+    has(store.text("class", "list"), "delay (--keep-deleted) lasts until", "why it is kept")
     has(store.text("class", "remove", "COLD", status=1), "deleted data", "removing it too early")
     remote.link.cut()
     store.verb("class", "set", "COLD", "--keep-deleted", "0")
@@ -222,7 +222,7 @@ def apply_defines_a_class(world):
     apply("bucket: tier, keep_deleted: 0", "--yes")
     equal([store.tier()[name] for name in ("prefix", "archive", "keep_deleted_seconds", "cost_per_gib_month")], ["cold/", True, 0, 0.0036],
           "only what the file names is changed")
-    has(apply(settings, "--dry-run", more="buckets: {bucket: {class: COLD}}", status=1), "lifecycle transition", "a bucket's class")
+    has(apply(settings, "--dry-run", more="buckets: {bucket: {class: COLD}}", status=2), "lifecycle transition", "a bucket's class")
 
 
 def an_unfinished_upgrade_refuses(world):

@@ -1,10 +1,12 @@
 #include "server/admin/cluster/tier_view.h"
 
+#include "gateway/s3/s3_time.h"
 #include "server/cluster/class_codes.h"
 #include "server/cluster/roles/server_jobs.h"
 #include "server/metrics/tier_watch.h"
 #include "server/server.h"
 #include "service/json_set.h"
+#include "tiering/bundle_keeper.h"
 
 #define BUNDLE_PAGES_MAX 20 /* the reason comes from a sample, so that a mass deletion does not hold up the admin thread */
 
@@ -93,22 +95,35 @@ static json_t *backup_json(const struct meta_backup *backup)
     return text;
 }
 
-static json_t *keeper_json(const struct meta_tiers_reply *reply, const struct storage_tier *tier, const struct meta_bundle *bundle)
+static json_t *delay_json(uint64_t until_ms)
+{
+    char until[S3_TIME_ISO_BYTES];
+    s3_time_iso_seconds(until_ms, until);
+    return json_sprintf("the class's delay (--keep-deleted) lasts until %s for the oldest of it", until);
+}
+
+static json_t *keeper_json(struct server *server, const struct meta_tiers_reply *reply, const struct storage_tier *tier,
+                           const struct meta_bundle *bundle)
 {
     if (bundle->state == META_BUNDLE_CONDEMNED) {
         return json_string(bundle->is_unsure ? "an interrupted upload may still arrive, so its deletion is repeated after a day"
                                              : "the remote has not confirmed its deletion yet");
     }
-    if (reply->awaits_salvage) {
+    if (server_jobs_day_waits_ms(atomic_load(&server->jobs)) > 0) {
+        return json_string("the clock has jumped: if it is correct, run 'cairn lifecycle confirm-day'");
+    }
+    const uint64_t now_ms = env_wall_ms(server->env);
+    const struct bundle_holds holds = bundle_holds_of(reply, tier->keep_deleted_ms, now_ms);
+    switch (bundle_keeper_of(bundle, &holds)) {
+    case META_KEPT_BY_SALVAGE:
         return json_string("the metadata was restored: run 'cairn metadata salvage'");
+    case META_KEPT_BY_DELAY:
+        return delay_json((bundle->dead_ms != 0 ? bundle->dead_ms : now_ms) + tier->keep_deleted_ms);
+    case META_KEPT_BY_BACKUP:
+        return backup_json(bundle_oldest_backup(reply));
+    default:
+        return json_string("reads that began before its deletion may still use it");
     }
-    for (uint32_t i = 0; i < reply->backup_count; i++) {
-        if (reply->backups[i].oldest_index < bundle->dead_index) {
-            return backup_json(&reply->backups[i]);
-        }
-    }
-    return json_string(tier->keep_deleted_ms > 0 ? "the class's delay (--keep-deleted) has not passed yet"
-                                                 : "reads that began before its deletion may still use it");
 }
 
 enum errc tier_view_keepers(struct server *server, const struct storage_classes *list, json_t *rows, struct error *e)
@@ -128,7 +143,7 @@ enum errc tier_view_keepers(struct server *server, const struct storage_classes 
         if (storage_class_is_remote(class)) {
             const struct meta_bundle *bundle = &oldest[class - list->classes];
             (void)json_object_set_new(row, "kept_because",
-                                      bundle->state != 0 ? keeper_json(&call.op.tiers, &class->tier, bundle) : json_null());
+                                      bundle->state != 0 ? keeper_json(server, &call.op.tiers, &class->tier, bundle) : json_null());
         }
     }
     return rc;
