@@ -111,7 +111,8 @@ void admin_audit_body(struct slice body, struct enc *out)
         return;
     }
     for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
-        if (json_object_get(json, secrets[i]) != NULL) {
+        const json_t *value = json_object_get(json, secrets[i]);
+        if (value != NULL && !json_is_boolean(value)) { /* a class's "archive" is a flag */
             (void)json_object_set_new(json, secrets[i], json_string("(not shown)"));
         }
     }

@@ -55,7 +55,7 @@ def a_file_is_archived_and_restored(world):
                                                                 "secret-key": remote.secret}})
     page = world.open(store, "cluster/classes")
     add_classes(world, page)
-    store.admin("POST", "jobs", {"kind": "change-class", "source": f"s3://{BUCKET}", "class": "COLD"})
+    store.admin("POST", "jobs", {"kind": "change-class", "source": {"bucket": BUCKET}, "class": "COLD"})
     until("the file has moved", lambda: store.admin("GET", "classes")["classes"][-1]["versions"] == 1)
     expect(page.get_by_role("row", name="COLD")).to_contain_text("KiB")
     world.check(page, "classes")

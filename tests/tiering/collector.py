@@ -128,6 +128,7 @@ def backups_keep_bundles(world):
     assert_kept(1)
     name = f"{remote.url}/backups/site/"
     has(store.text("metadata", "backup-destinations"), name)
+    has(store.text("class", "list"), f"a metadata backup in {name}")
     has(store.text("metadata", "forget-backups", "elsewhere", status=1), "no such backup destination")
     has(store.text("metadata", "forget-backups", "x" * 2000, status=1), "1024")
     has(store.text("metadata", "forget-backups", name), name)

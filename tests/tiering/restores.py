@@ -287,6 +287,7 @@ def restores_leave_space_free(world):
         store.verb("bucket", "clone", "bucket", name, "--wait")
         equal(restore(store.s3, "key", bucket=name), 202, name)
     until("a restore waits", lambda: metric(store, "cairn_restores_waiting_for_space") == 1)
+    until("the status says so", lambda: "restores_lack_space" in store.advice())
     restore_and_wait(tenant, "key", bucket="theirs")
     waiting = next(name for name in reversed(clones) if restore_header(store.s3, "key", name) == ONGOING)
     for name in set(clones) - {waiting}:
