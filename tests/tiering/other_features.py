@@ -131,7 +131,7 @@ def encrypting_needs_a_restore(world):
 
 def every_download_respects_the_archive(world):
     port = free_port()
-    store, _ = tiered(world, "--archive", options=["--website-listen", f"127.0.0.1:{port}", "--website-domain", "web.test"])
+    store, remote = tiered(world, "--archive", options=["--website-listen", f"127.0.0.1:{port}", "--website-domain", "web.test"])
     store.define("--prefix", "warm/", name="WARM")
     s3, raw, body, uploads = store.s3, store.up.s3(), b"text " * 50_000, {}
     for key in ("COLD", "WARM"):
@@ -160,7 +160,7 @@ def every_download_respects_the_archive(world):
         return path.read_bytes() if path.exists() else done.stderr.encode()
 
     def downloads(key):
-        queries = ("partNumber=1", f"partNumber=1&uploadId={uploads[key]}", "transform=upper")
+        queries = ("partNumber=1", f"part=&partNumber=1&uploadId={uploads[key]}", "transform=upper")
         answers = [raw.request("GET", f"/bucket/{key}", query).body for query in queries] + [website(key), folder(key), command(key)]
         return [True if answer.lower() == body else answer[:500].decode() for answer in answers]
 
@@ -168,6 +168,7 @@ def every_download_respects_the_archive(world):
     for refusal in downloads("COLD"):
         has(str(refusal), "it is archived")
     restore_and_wait(s3, "COLD")
+    remote.link.cut()
     equal(downloads("COLD"), [True] * 6, "restored")
 
 

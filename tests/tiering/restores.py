@@ -41,8 +41,8 @@ def expire(s3, key, bucket="bucket"):
     until(f"{key} expires", lambda: restore_header(s3, key, bucket) == "")
 
 
-def await_no_extents(store):
-    until("the local copies are freed", lambda: metric(store, "cairn_extents") == 0)
+def await_extents(store, count):
+    until(f"{count} extents are on the local disks", lambda: metric(store, "cairn_extents") == count)
 
 
 def an_archived_object_needs_a_restore(world):
@@ -129,9 +129,10 @@ def a_restore_expires_and_sends_events(world):
     store.text("changes", "bucket", "--reader", "index")
     restore_and_wait(store.s3, "key", LONGEST)
     expiry = f"{expiry_of(store.s3, 'key'):%FT%T}.000Z"
+    await_extents(store, 1)
     expire(store.s3, "key")
     equal(code_of(store.get, key="key"), ARCHIVED, "after the expiry")
-    await_no_extents(store)
+    await_extents(store, 0)
 
     records = hook.records(4)
     equal([record["eventName"] for record in records],
@@ -196,7 +197,7 @@ def a_new_leader_continues(world):
     remote.link.hold(is_download)
     equal(restore(store.s3, "key"), 202, "the request")
     until("the download has begun", lambda: remote.link.held)
-    store.cluster.tool("kill", leader_of(store.cluster))
+    store.cluster.tool("kill", leader_of(store.cluster)["name"])
     remote.link.release()
     until("it is readable", lambda: code_of(store.get, key="key") is None)
     remote.link.cut()
@@ -231,8 +232,9 @@ def a_version_changes_during_its_restore(world):
     remote.link.release()
     await_restored(store.s3, "kept")
     equal((store.get("replaced"), restore_header(store.s3, "replaced")), (body, ""), "the new version")
+    await_extents(store, 1)
     store.s3.delete_object(Bucket="bucket", Key="kept")
-    await_no_extents(store)
+    await_extents(store, 0)
 
 
 def a_snapshot_has_its_own_restores(world):
@@ -244,10 +246,11 @@ def a_snapshot_has_its_own_restores(world):
     equal(code_of(store.get, key="key", bucket="frozen"), ARCHIVED, "in the snapshot")
     remote.link.cut()
     restore_and_wait(store.s3, "key", LONGEST, "frozen")  # it shares the local copy
+    await_extents(store, 1)
     expire(store.s3, "key")
     true(store.get("key", "frozen") == body, "after the other restore has expired")
     expire(store.s3, "key", "frozen")
-    await_no_extents(store)
+    await_extents(store, 0)
 
 
 def a_tier_that_hangs_holds_up_no_other(world):
