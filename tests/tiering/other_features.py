@@ -151,7 +151,7 @@ def every_download_respects_the_archive(world):
 
     def folder(key):
         with zipfile.ZipFile(io.BytesIO(raw.request("GET", "/bucket", "cairn-archive=").body)) as archive:
-            return archive.read(key if key in archive.namelist() else "CAIRN-ERRORS.txt")
+            return archive.read(f"bucket/{key}" if f"bucket/{key}" in archive.namelist() else "CAIRN-ERRORS.txt")
 
     def command(key):
         path = pathlib.Path(world.base, key)

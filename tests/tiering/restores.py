@@ -68,7 +68,8 @@ def an_archived_object_needs_a_restore(world):
     remote.link.cut()
     expiry = expiry_of(s3, "key")
     true(expiry in (earliest, midnight_after(3)), f"the expiry {expiry}")
-    assert_listed(store, f"<IsRestoreInProgress>false</IsRestoreInProgress><RestoreExpiryDate>{expiry:%F}T00:00:00.000Z</RestoreExpiryDate>")
+    assert_listed(store, "<IsRestoreInProgress>false</IsRestoreInProgress>"
+                         f"<RestoreExpiryDate>{expiry:%F}T00:00:00.000Z</RestoreExpiryDate>")
     true(store.get("key") == body and store.get("key", Range="bytes=-70000") == body[-70000:], "the bytes, without the remote")
     equal(s3.head_object(Bucket="bucket", Key="key")["StorageClass"], "COLD", "the class")
     for days in (10, 1):
@@ -109,7 +110,8 @@ def the_aws_cli_restores(world):
     env = world.environment({"AWS_ACCESS_KEY_ID": store.keys[0], "AWS_SECRET_ACCESS_KEY": store.keys[1],
                              "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true"})
     aws, named = ["/usr/bin/aws", "--endpoint-url", store.url], ["--bucket", "bucket", "--key", "key"]
-    refused = subprocess.run([*aws, "s3api", "get-object", *named, "key"], env=env, cwd=world.base, capture_output=True, text=True, check=False)
+    refused = subprocess.run([*aws, "s3api", "get-object", *named, "key"], env=env, cwd=world.base, capture_output=True, text=True,
+                             check=False)
     has(refused.stderr, ARCHIVED)
     run([*aws, "s3api", "restore-object", *named, "--restore-request", "Days=2,GlacierJobParameters={Tier=Standard}"], env)
     await_restored(store.s3, "key")

@@ -1,13 +1,14 @@
 /* The body of RestoreObject and the expiry of a restored copy, with seeded random values. */
 #include "gateway/s3/documents/s3_restore.h"
 
-#include <cmocka.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include <cmocka.h>
 
 #define DAY_MS UINT64_C(86400000)
 

@@ -1,12 +1,13 @@
 /* Whose restore runs next, and how much space restores may take, with seeded random queues. */
 #include "tiering/restore_queue.h"
 
-#include <cmocka.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+
+#include <cmocka.h>
 
 #define ACCOUNTS   5
 #define DISK_BYTES UINT64_C(1000000000)
