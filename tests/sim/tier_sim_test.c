@@ -466,7 +466,9 @@ static void restored_versions_need_no_remote(struct world *w)
     all_archive(w);
     each_version(w, w->clones, version_delete);
     each_version(w, w->c.bucket, version_clone);
-    all_versions(w, restore_for_long);
+    each_version(w, w->clones, restore_for_long);
+    await(w, no_restore_is_pending, "a restore stays pending");
+    each_version(w, w->c.bucket, restore_for_long);
     await(w, no_restore_is_pending, "a restore stays pending");
     each_version(w, w->clones, version_delete);
     await(w, garbage_is_freed, "garbage stays");
