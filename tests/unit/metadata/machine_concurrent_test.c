@@ -125,7 +125,7 @@ static void *read_on(void *data)
 
 static struct meta_version_ref put_nonce(struct shared *s, const char *key)
 {
-    uint8_t bytes[8];
+    uint8_t bytes[8] = { 0 };
     struct meta_command cmd = fixture_put_inline(&s->f, s->bucket, slice_str(key), slice_of(bytes, sizeof(bytes)));
     store_le64(bytes, cmd.object_put.row.nonce);
     struct meta_result result = fixture_apply(&s->f, &cmd);

@@ -434,7 +434,7 @@ static void a_lost_history_drops_twins_and_keeps_open_bundles(void **state)
 
 static void the_audit_notices_a_lost_row_of_each_table(void **state)
 {
-    for (uint8_t table = TABLE_TIERED; table <= TABLE_TWIN_HOLD; table++) {
+    for (unsigned table = TABLE_TIERED; table <= TABLE_TWIN_HOLD; table++) {
         if (table == TABLE_BACKUP) { /* nothing else refers to it */
             continue;
         }
@@ -444,7 +444,7 @@ static void the_audit_notices_a_lost_row_of_each_table(void **state)
         (void)restore("a");
         (void)bundle_begin();
         struct kv_batch *batch = f.kv->vt->batch_create(f.kv);
-        f.kv->vt->batch_delete(batch, first_key(table));
+        f.kv->vt->batch_delete(batch, first_key((uint8_t)table));
         assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
         f.kv->vt->batch_destroy(batch);
         assert_true(findings(0) > 0 && findings(1) == findings(0));
@@ -510,8 +510,8 @@ static void random_histories_leave_nothing_behind(void **state)
             assert_int_equal(findings(step % 7), 0);
         }
         everything_delete();
-        for (uint8_t table = TABLE_TIERED; table <= TABLE_TWIN_HOLD; table++) {
-            assert_int_equal(first_key(table).len, 0);
+        for (unsigned table = TABLE_TIERED; table <= TABLE_TWIN_HOLD; table++) {
+            assert_int_equal(first_key((uint8_t)table).len, 0);
         }
         fixture_close(&f);
     }
