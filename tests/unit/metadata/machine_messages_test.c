@@ -18,7 +18,7 @@ static struct slice text(const char *s)
 static struct meta_row row(void)
 {
     return (struct meta_row){ 5, UINT64_MAX,   1234567,       1ull << 40,    false, true,  true,  2,
-                              1, text("etag"), text("CLASS"), text("owner"), { 0 }, false, false, 0, false, 0, SLICE_EMPTY };
+                              1, text("etag"), text("CLASS"), text("owner"), .is_tiered = false };
 }
 
 static struct meta_bucket bucket(void)
