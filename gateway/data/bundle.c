@@ -142,8 +142,6 @@ struct extent bundle_extent_begin(struct bundle_builder *builder, struct extent_
     builder->added_bytes = 0;
     builder->entry_offset = index->len;
     reference_encode(index, &reference);
-    enc_raw(index, from->extent.id.bytes, ID_BYTES);
-    enc_uint(index, from->offset);
     enc_uint(index, source->wall_ms);
     enc_uint(index, source->version->row.seq);
     enc_uint(index, meta_row_public_seq(&source->version->row));
@@ -270,8 +268,6 @@ bool bundle_entry_next(struct dec *index, const struct bundle_trailer *trailer, 
         return false;
     }
     ret->reference = reference_decode(index, trailer->id);
-    dec_copy(index, ret->source.bytes, ID_BYTES);
-    ret->source_offset = dec_uint32(index);
     ret->moved_ms = dec_uint(index);
     ret->seq = dec_uint(index);
     ret->public_seq = dec_uint(index);

@@ -74,8 +74,6 @@ struct bundle_trailer {
 
 struct bundle_entry {
     struct meta_data_extent reference; /* of the version to the tiered extent, whose tier is left zero */
-    struct extent_id source;           /* the extent that had the bytes before; zero: they were inline */
-    uint64_t source_offset;            /* logical */
     uint64_t moved_ms;
     uint64_t seq, public_seq; /* of the version, and in its id */
     uint16_t parts_count;

@@ -4,7 +4,9 @@
  * extents of their own, so that their CRCs hold and only the tags can tell.
  */
 #include "common/base/mem.h"
+#include "gateway/data/bundle.h"
 #include "tests/lib/data_world.h"
+#include "tests/lib/tier_mock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -332,10 +334,46 @@ static void a_small_object_is_opened_whole(void **state)
     data_world_close(&world);
 }
 
+/* The remote is a mock. The reference begins within a unit, as that of a copied range does. */
+static void a_tiered_extent_opens_in_any_range(void **state)
+{
+    (void)state;
+    struct tier_mock remote;
+    struct tier_mock_port port;
+    struct bundle_builder builder;
+    struct extent_transform transform;
+    world_open(6);
+    tier_mock_init(&remote, 1);
+    tier_mock_port_init(&port, &remote, world.store.env);
+    world.store.tiers = &port.io;
+    struct meta_data_extent ref = sealed_write(4, 2, 9 * TEXT + 5);
+    ref.offset = ref.object_offset = 2 * TEXT + 77;
+    ref.length -= ref.offset;
+    const struct meta_data_extent units = sealed_units_of(&ref, &transform);
+    assert_int_equal(range_read(&units, NULL, units.object_offset, units.length), ERRC_OK);
+    bundle_builder_init(&builder, 1, (struct extent_id){ { 1 } });
+    ref.extent = bundle_extent_begin(&builder, builder.id,
+                                     &(struct bundle_source){ .version = &(struct meta_object_reply){ .index = 0 }, .from = &ref });
+    ref.offset %= TEXT;
+    bundle_extent_append(&builder, slice_of(got, got_len));
+    bundle_extent_end(&builder);
+    (void)tier_mock_store(&remote, 1, builder.id, bundle_builder_finish(&builder));
+    for (uint64_t skip = 0; skip < ref.length; skip += TEXT - 39) {
+        range_check(&ref, ref.object_offset + skip, ref.length - skip);
+        range_check(&ref, ref.object_offset + skip, 1);
+    }
+    assert_int_equal(range_read(&ref, NULL, ref.object_offset, 1), ERRC_CORRUPT);
+    data_world_close(&world);
+    bundle_builder_done(&builder);
+    tier_mock_port_done(&port);
+    tier_mock_done(&remote);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_boundary_round_trips),
+        cmocka_unit_test(a_tiered_extent_opens_in_any_range),
         cmocka_unit_test(a_range_reads_only_its_units),
         cmocka_unit_test(a_write_that_begins_again_seals_the_same_bytes),
         cmocka_unit_test(damage_on_a_disk_is_read_through_and_reported),
