@@ -123,17 +123,20 @@ static FIELDS(usage_put, ARRAY(meta_usage_put, count, points, META_USAGE_POINTS_
 
 /* ---- objects ---- */
 
-static FIELDS(object_put,
+static FIELDS(object_head,
     UINT(meta_object_put, bucket_id),
     BYTES(meta_object_put, key, KEY_BYTES_MAX),
     UINT(meta_object_put, session),
     PART(meta_object_put, conditions, meta_conditions),
     PART_AS(meta_object_put, row, meta_row, new_row),
-    PART(meta_object_put, body, meta_body),
+    PART(meta_object_put, body, meta_body));
+static FIELDS(object_put,
+    SAME(object_head),
     ARRAY(meta_object_put, extent_count, extents, EXTENT_REFS_MAX, extent),
     UINT(meta_object_put, map_revision));
-static FIELDS(object_adopt, SAME(object_put));
-static FIELDS(version_adopt, SAME(object_put), PART(meta_object_put, attributes, meta_attributes));
+static FIELDS(object_adopt, SAME(object_head), ARRAY(meta_object_put, extent_count, extents, META_COPY_REFS_MAX, extent), UINT(meta_object_put, map_revision));
+static FIELDS(adopted_part_refs, WHEN(meta_object_put, body.data_kind, META_DATA_PARTS, META_DATA_PARTS), ARRAY(meta_object_put, body.ref_count, body.refs, META_COPY_REFS_MAX, extent_ref));
+static FIELDS(version_adopt, SAME(object_adopt), PART(meta_object_put, attributes, meta_attributes));
 static FIELDS(object_delete,
     UINT(meta_object_delete, bucket_id),
     BYTES(meta_object_delete, key, KEY_BYTES_MAX),
@@ -681,6 +684,8 @@ static const struct later_field {
     LATER_FIELD(NOTIFICATION_PUT, 11, BYTES(meta_notification_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(REPLICATION_PUT, 11, BYTES(meta_replication_put, if_revision, REVISION_BYTES_MAX)),
     LATER_FIELD(VERSION_MOVE, 11, U64(meta_version_move, tier)),
+    LATER_FIELD(OBJECT_ADOPT, 11, SAME(adopted_part_refs)),
+    LATER_FIELD(VERSION_ADOPT, 11, SAME(adopted_part_refs)),
 };
 #define LATER_FIELD_COUNT (sizeof(later_fields) / sizeof(later_fields[0]))
 

@@ -6,7 +6,9 @@
  * that time, and a default retention counts from it.
  */
 #include "common/base/bytes.h"
+#include "metadata/machine/apply/adopt_parts.h"
 #include "metadata/machine/apply/apply_tier.h"
+#include "metadata/machine/machine_state.h"
 
 #define RENAMES_KEPT (1u << 18) /* slots; a token takes the place of whichever was in its own */
 
@@ -141,18 +143,6 @@ static enum errc refs_take(struct apply *a, struct copy *c, struct slice encoded
     return extent_take(a, &refs, count);
 }
 
-/* Of the copy's part at this place: no other part has it, since a bucket gives no sequence twice. */
-static void part_id_make(struct apply *a, const struct copy *c, uint32_t place, uint8_t ret_id[16])
-{
-    uint8_t numbers[12], hash[SHA256_BYTES];
-    store_le64(numbers, c->cmd->bucket_id);
-    store_le32(numbers + 8, place);
-    digest_update(&a->m->digest, c->body.upload_id, sizeof(c->body.upload_id));
-    digest_update(&a->m->digest, numbers, sizeof(numbers));
-    digest_final(&a->m->digest, hash);
-    memcpy(ret_id, hash, 16);
-}
-
 static enum errc part_copy(struct apply *a, struct copy *c, uint32_t place, struct meta_part_ref *part, struct enc *value)
 {
     struct key key;
@@ -161,7 +151,7 @@ static enum errc part_copy(struct apply *a, struct copy *c, uint32_t place, stru
     if (rc != ERRC_OK) {
         return rc;
     }
-    part_id_make(a, c, place, part->part_id);
+    adopt_part_id_make(a, c->body.upload_id, c->cmd->bucket_id, place, part->part_id);
     key_table_raw(&key, TABLE_MANIFEST, part->part_id, sizeof(part->part_id));
     apply_put(a, &key, value);
     return refs_take(a, c, manifest.refs, manifest.ref_count);

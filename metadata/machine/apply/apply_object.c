@@ -1,6 +1,7 @@
 /*
  * Objects: put (also the second half of a copy) and delete.
  */
+#include "metadata/machine/apply/adopt_parts.h"
 #include "metadata/machine/machine_state.h"
 
 #include "common/base/level.h"
@@ -30,7 +31,7 @@ static bool data_valid(const struct meta_object_put *cmd)
     case META_DATA_EXTENTS:
         return body->ref_count > 0;
     default:
-        return false; /* parts come with complete only */
+        return adopt_parts_valid(body); /* only adoptions carry references for parts */
     }
 }
 
@@ -52,7 +53,7 @@ static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_
 {
     struct enc *refs = machine_scratch(a->m);
     record_refs_encode(refs, cmd->body.ref_count, cmd->body.refs);
-    const struct body_record body = {
+    struct body_record body = {
         .headers = cmd->body.headers,
         .user_metadata = cmd->body.user_metadata,
         .checksum = cmd->body.checksum,
@@ -60,12 +61,15 @@ static void body_put(struct apply *a, const struct meta_object_put *cmd, uint64_
         .ref_count = cmd->body.ref_count,
         .refs = enc_slice(refs),
     };
+    if (body.data_kind == META_DATA_PARTS) {
+        adopt_parts_put(a, cmd, &body);
+    }
     apply_body_put(a, cmd->key, seq, &body, cmd->body.inline_bytes);
 }
 
 static enum errc data_use(struct apply *a, const struct meta_object_put *cmd, bool adopted)
 {
-    if (cmd->body.data_kind != META_DATA_EXTENTS) {
+    if (cmd->body.data_kind != META_DATA_EXTENTS && cmd->body.data_kind != META_DATA_PARTS) {
         return ERRC_OK;
     }
     struct extent_use use = {

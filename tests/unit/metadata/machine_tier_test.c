@@ -432,6 +432,40 @@ static void a_lost_history_drops_twins_and_keeps_open_bundles(void **state)
     assert_int_equal(local_extents(), 0);
 }
 
+static void a_multipart_version_is_adopted_with_its_parts(void **state)
+{
+    enum { PARTS = 3000, EXTENTS = 2 * PARTS };
+    static struct meta_part_ref parts[PARTS];
+    static struct extent extents[EXTENTS];
+    static struct extent_ref refs[EXTENTS];
+    const struct extent_id bundle = bundle_begin();
+    const struct meta_command adoption = {
+        .type = META_CMD_OBJECT_ADOPT,
+        .object_put = { bucket, slice_str("a"), .row.size = EXTENTS, .extent_count = EXTENTS, .extents = extents,
+                        .body = { .data_kind = META_DATA_PARTS, .ref_count = EXTENTS, .refs = refs, .part_count = PARTS, .parts = parts } }
+    };
+    struct meta_object_reply reply;
+    (void)state;
+    for (unsigned i = 0; i < EXTENTS; i++) {
+        extents[i] = tiered_extent(bundle, 1);
+        refs[i] = (struct extent_ref){ .extent = extents[i].id, .length = 1 };
+        parts[i / 2] = (struct meta_part_ref){ .number = (uint16_t)i, .size = 2 };
+    }
+    history_lose();
+    parts[7].size++;
+    EXPECT(fixture_apply(&f, &adoption), INVALID);
+    parts[7].size--;
+    EXPECT(fixture_apply(&f, &adoption), OK);
+    for (unsigned i = 0; i < EXTENTS; i += 333) {
+        ASK(meta_object_reply, reply, .type = META_QRY_OBJECT, .bucket_id = bucket, .key = slice_str("a"), .want_body = true,
+            .want_data = true, .range_first = i, .range_length = UINT64_MAX, .skips_twins = true);
+        assert_true(extent_id_equal(reply.extents[0].extent.id, extents[i].id));
+        assert_true(reply.part_offset == i - i % 2 && reply.body.parts[0].number == parts[i / 2].number);
+    }
+    erase("a");
+    assert_int_equal(bundle_get(bundle).live_extents, 0);
+}
+
 static void the_audit_notices_a_lost_row_of_each_table(void **state)
 {
     for (unsigned table = TABLE_TIERED; table <= TABLE_TWIN_HOLD; table++) {
@@ -530,6 +564,7 @@ int main(void)
         CASE(restores_share_twins_and_work_in_steps),
         CASE(queries_list_restores_and_usage),
         CASE(a_lost_history_drops_twins_and_keeps_open_bundles),
+        CASE(a_multipart_version_is_adopted_with_its_parts),
         cmocka_unit_test(the_audit_notices_a_lost_row_of_each_table),
         cmocka_unit_test(random_histories_leave_nothing_behind),
     };

@@ -77,7 +77,7 @@ static const struct {
     { "meta_changes_reply", 0xa42e134e },
     { "meta_journals_reply", 0x35cfb369 },
     { "REPLICATION_PUT", 0xca2e2201 },
-    { "commands of level 11", 0xfb2a88fc },
+    { "commands of level 11", 0xf0c4cf1c },
     { "HISTORY_RESUME", 0x49ceb657 },
     { "LIMITS_PUT", 0xa32b6f51 },
     { "JOURNAL_READS", 0xac67ffec },
