@@ -322,7 +322,7 @@ static void doubts_check(struct disk_logs *logs)
     }
     if (logs->run != 0 && run >= logs->run) {
         run_ended(logs, answer);
-    } else if (env_now_ns(server->env) >= logs->check_again_ns && run_prepare(logs) > 0 && fsck_start(server->proof.fsck)) {
+    } else if (env_now_ns(server->env) >= logs->check_again_ns && run_prepare(logs) > 0 && fsck_start(server->proof.fsck, false)) {
         logs->run = run + 1;
     }
     json_decref(answer);

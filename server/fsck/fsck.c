@@ -32,6 +32,11 @@ static const struct {
       "bring back any offline disks; if there are none, restore the object from a copy or delete it: 'cairn explain' shows its shards" },
     { "placement_crowded",
       "losing one failure domain would make it unreadable: see 'cairn durability', and add a domain or wait for repair" },
+    { "tier_unreachable", "this does not mean that data is lost: bring the remote back, or correct its keys, then run fsck again" },
+    { "bundle_missing", "put it back from a copy of the remote's bucket, and check that no rule there expires objects" },
+    { "bundle_damaged", "put it back from a copy of the remote's bucket: 'cairn fsck --read-tiers' names all affected objects" },
+    { "bundle_unknown", "newer than the restored metadata: in a cluster, run 'cairn metadata salvage'; see docs/operate/verify.md" },
+    { "tiered_object_unreadable", "put its bundle back, restore the object from a copy, or delete it: 'cairn explain' shows its bundles" },
 };
 
 static const char *todo_of(const char *kind)
@@ -159,9 +164,10 @@ static void results_clear(struct fsck *fsck)
     atomic_store(&fsck->shards, 0);
     atomic_store(&fsck->open_session_shards, 0);
     atomic_store(&fsck->gc_shards, 0);
+    atomic_store(&fsck->bundles, 0);
 }
 
-bool fsck_start(struct fsck *fsck)
+bool fsck_start(struct fsck *fsck, bool reads_tiers)
 {
     (void)pthread_mutex_lock(&fsck->lock);
     bool begins = fsck->state != FSCK_RUNNING;
@@ -169,6 +175,7 @@ bool fsck_start(struct fsck *fsck)
         results_clear(fsck);
         fsck->state = FSCK_RUNNING;
         fsck->phase = "metadata";
+        fsck->reads_tiers = reads_tiers;
         fsck->run++;
         fsck->started_ms = env_wall_ms(fsck->server->env);
         fsck->task.run = run_task;
@@ -200,7 +207,7 @@ static void on_timer(struct task *task)
     struct fsck *fsck = container_of(container_of(task, struct timer, task), struct fsck, timer);
     timer_begin(fsck);
     if (voter_leads(fsck->server->voter)) {
-        (void)fsck_start(fsck); /* false: somebody asked for one just now */
+        (void)fsck_start(fsck, false); /* false: somebody asked for one just now */
     }
 }
 
@@ -233,7 +240,9 @@ json_t *fsck_answer(struct fsck *fsck)
     (void)json_object_set_new(checked, "shards_of_open_sessions",
                               json_integer((json_int_t)atomic_load(&fsck->open_session_shards)));
     (void)json_object_set_new(checked, "shards_to_be_freed", json_integer((json_int_t)atomic_load(&fsck->gc_shards)));
+    (void)json_object_set_new(checked, "bundles", json_integer((json_int_t)atomic_load(&fsck->bundles)));
     (void)json_object_set_new(json, "checked", checked);
+    (void)json_object_set_new(json, "read_tiers", json_boolean(fsck->reads_tiers));
     (void)pthread_mutex_unlock(&fsck->lock);
     return json;
 }

@@ -14,8 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOST_MAX (1u << 16) /* extents whose objects one run names */
-
 static bool unreadable(const struct meta_cluster_reply *map, uint64_t up, const struct extent *extent)
 {
     struct strength strength = { .extents = 0 };
@@ -36,9 +34,9 @@ void fsck_lost_look(struct fsck_walk *walk, const struct extent *extent)
 {
     const struct meta_cluster_reply *map = &walk->map.reply;
     const struct meta_group *group = fsck_group(map, extent->group);
-    if (group != NULL && walk->lost_count < LOST_MAX && unreadable(map, walk->up[group - map->groups], extent)) {
+    if (group != NULL && walk->lost_count < FSCK_LOST_MAX && unreadable(map, walk->up[group - map->groups], extent)) {
         if (walk->lost == NULL) {
-            walk->lost = mem_alloc(LOST_MAX * sizeof(*walk->lost));
+            walk->lost = mem_alloc(FSCK_LOST_MAX * sizeof(*walk->lost));
         }
         walk->lost[walk->lost_count++] = extent->id;
     }
@@ -92,6 +90,24 @@ static void on_user(void *data, const struct machine_user *user)
     fsck_found(walk->fsck, FSCK_OBJECT_UNREADABLE, text);
     mem_free(text);
     mem_free(name);
+}
+
+static void on_tiered_user(void *data, const struct machine_user *user)
+{
+    const struct fsck_walk *walk = data;
+    char *name = version_name(walk, user);
+    char *text = mem_format("%s: its data is missing or damaged at the remote", name);
+    fsck_found(walk->fsck, "tiered_object_unreadable", text);
+    mem_free(text);
+    mem_free(name);
+}
+
+enum errc fsck_tiered_objects(struct fsck_walk *walk, const struct extent_id *ascending, size_t count)
+{
+    const struct machine_audit audit = { .cancel = &walk->fsck->cancel, .done_rows = &walk->fsck->done };
+    const struct machine_users users = { .extents = ascending, .extent_count = count, .found = on_tiered_user, .data = walk };
+    fsck_phase(walk->fsck, "objects");
+    return voter_users(walk->server->voter, &audit, &users, walk->e);
 }
 
 enum errc fsck_objects(struct fsck_walk *walk)

@@ -23,10 +23,11 @@ struct fsck {
     struct timer timer;            /* of the runs that nobody asks for */
     atomic_bool cancel;
     _Atomic uint64_t done, total;  /* of the phase */
-    _Atomic uint64_t shards, open_session_shards, gc_shards;
+    _Atomic uint64_t shards, open_session_shards, gc_shards, bundles;
     pthread_mutex_t lock;          /* of what follows */
     pthread_cond_t wake;           /* cancel was set */
     enum fsck_state state;
+    bool reads_tiers;
     uint64_t run;                  /* counts from 1 */
     uint64_t started_ms, ended_ms;
     const char *phase;
@@ -87,6 +88,7 @@ struct fsck_walk {
 };
 
 #define FSCK_OBJECT_UNREADABLE "object_unreadable"
+#define FSCK_LOST_MAX          (1u << 16) /* extents on the disks, or in one tier, whose objects a run names */
 #define FSCK_DOUBTS_MAX 4096
 #define FSCK_CALL_NS UINT64_C(60000000000)
 
@@ -110,6 +112,10 @@ void fsck_lost_begin(struct fsck_walk *walk);
 void fsck_lost_free(struct fsck_walk *walk);
 void fsck_lost_look(struct fsck_walk *walk, const struct extent *extent); /* of each extent, in the order of ids */
 MUST_CHECK enum errc fsck_objects(struct fsck_walk *walk);
+MUST_CHECK enum errc fsck_tiered_objects(struct fsck_walk *walk, const struct extent_id *ascending, size_t count);
+
+/* fsck_tiers.c: the fourth phase */
+MUST_CHECK enum errc fsck_tiers(struct fsck_walk *walk);
 
 /* fsck_recheck.c */
 MUST_CHECK enum errc fsck_record_get(struct fsck_walk *walk, struct extent_id id, struct extent *ret_extent, bool *ret_there);

@@ -376,6 +376,9 @@ enum errc fsck_shards(struct fsck *fsck, struct error *e)
         rc = pages_walk(walk);
         rc = rc == ERRC_OK ? fsck_recheck(walk) : rc;
         rc = rc == ERRC_OK ? fsck_objects(walk) : rc;
+        if (rc == ERRC_OK) {
+            rc = fsck_tiers(walk);
+        }
         placement_judge_done(&walk->judge);
         fsck_map_free(&walk->map);
     }

@@ -8,6 +8,7 @@
 #include "server/cluster/cluster_watch.h"
 #include "server/cluster/restore_state.h"
 #include "server/cluster/stripe_strength.h"
+#include "server/fsck/salvage_bundles.h"
 #include "server/server.h"
 
 #define TEXT_ARENA_BYTES (1u << 30) /* keys and footers of all extents */
@@ -41,6 +42,7 @@ static void walk_free(struct salvage_walk *walk)
     for (unsigned i = 0; i < SALVAGE_PACKS_KEPT; i++) {
         enc_free(&walk->packs[i].bytes);
     }
+    salvage_bundles_free(walk->bundles);
     mem_free(walk->objects);
     mem_free(walk->extents);
     mem_free(walk->shards);
@@ -111,8 +113,9 @@ static enum errc state_advance(const struct salvage *salvage, struct error *e)
 
 static enum errc run_finish(struct salvage_walk *walk, struct error *e)
 {
-    if (newcomers_check(walk, e) != ERRC_OK || automatic_check(walk->salvage, e) != ERRC_OK ||
-        (walk->salvage->discard && salvage_discard(walk) != ERRC_OK) || state_advance(walk->salvage, e) != ERRC_OK) {
+    if (salvage_bundles_settle(walk) != ERRC_OK || newcomers_check(walk, e) != ERRC_OK || automatic_check(walk->salvage, e) != ERRC_OK ||
+        (walk->salvage->discard && (salvage_discard(walk) != ERRC_OK || salvage_bundles_discard(walk) != ERRC_OK)) ||
+        state_advance(walk->salvage, e) != ERRC_OK) {
         return e->code;
     }
     const enum errc rc = newcomers_check(walk, e); /* one may have asked for a salvage just before that was cleared */
@@ -134,8 +137,12 @@ static enum errc run(struct salvage *salvage, struct error *e)
     if (rc == ERRC_OK) {
         rc = salvage_relocate(walk);
     }
+    if (rc == ERRC_OK) {
+        rc = salvage_bundles_find(walk);
+    }
     rc = rc == ERRC_OK ? salvage_objects(walk) : rc;
-    if (rc == ERRC_OK && walk->has_copies) { /* they would outlive a delete of their object, and the next salvage would undo it */
+    /* Copies would outlive a delete of their object, which the next salvage would undo. Bundles may have replaced incomplete extents. */
+    if (rc == ERRC_OK && (walk->has_copies || (walk->bundles->piece_count > 0 && atomic_load(&salvage->counts.incomplete) > 0))) {
         atomic_store(&salvage->counts.incomplete, 0);
         rc = salvage_relocate(walk);
     }
@@ -177,6 +184,9 @@ static void counts_clear(struct salvage_counts *counts)
     atomic_store(&counts->relocated, 0);
     atomic_store(&counts->incomplete, 0);
     atomic_store(&counts->discarded, 0);
+    atomic_store(&counts->tiers_away, 0);
+    atomic_store(&counts->bundles, 0);
+    atomic_store(&counts->bundles_damaged, 0);
 }
 
 static bool run_start(struct salvage *salvage, struct salvage_options options, bool is_automatic)
@@ -299,6 +309,9 @@ json_t *salvage_answer(struct salvage *salvage)
     count_add(json, "extents_incomplete", &counts->incomplete);
     count_add(json, "objects_held", &counts->held);
     count_add(json, "sessions_discarded", &counts->discarded);
+    count_add(json, "tiers_away", &counts->tiers_away);
+    count_add(json, "bundles", &counts->bundles);
+    count_add(json, "bundles_damaged", &counts->bundles_damaged);
     return json;
 }
 

@@ -8,7 +8,7 @@
  * again, and finds the rest.
  * Small objects share extents (upkeep/packer.h), which say themselves what stands in them: one that the backup knows in an
  * extent that was emptied and freed since gets its bytes back (OBJECTS_UNPACK), one that it does not know is committed with them.
- * A version that went to another class gets its new extents (VERSION_MOVE).
+ * A version that went to another class gets its new extents (VERSION_MOVE). For remote classes, see salvage_bundles.h.
  * With `discard` what then is left belongs to nobody, and the sweep frees it (SESSION_SETTLE): never while a disk is away.
  *
  * One run at a time; its result is kept until the next one begins or the process ends.

@@ -43,6 +43,9 @@ static int time_order(const void *a, const void *b)
     const struct salvage_object *left = a;
     const struct salvage_object *right = b;
     int order = number_order(left->mtime_ms, right->mtime_ms);
+    if (order == 0 && left->is_tiered != right->is_tiered) { /* a version that has both comes back from its shards */
+        return left->is_tiered ? 1 : -1;
+    }
     order = order != 0 ? order : number_order(left->seq, right->seq);
     return order != 0 ? order : number_order(left->first, right->first);
 }
@@ -100,7 +103,7 @@ static void object_lone(struct salvage_walk *walk, const struct salvage_object *
 
 void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *object)
 {
-    if (walk->salvage->existing_only && !walk->extents[object->first].moved) {
+    if (walk->salvage->existing_only && !object->is_tiered && !walk->extents[object->first].moved) {
         return;
     }
     if (walk->object_count == walk->object_capacity) {
@@ -117,6 +120,10 @@ static enum errc objects_find(struct salvage_walk *walk)
         struct salvage_object object = { .first = i };
         if (salvage_is_pack(&walk->extents[i])) {
             rc = salvage_pack_look(walk, i++);
+            continue;
+        }
+        if (salvage_is_twin(&walk->extents[i])) {
+            i++;
             continue;
         }
         if (walk->extents[i].moved) {
@@ -211,7 +218,11 @@ enum errc salvage_objects(struct salvage_walk *walk)
         if (salvage_stopped(walk)) {
             return error_set(walk->e, ERRC_CANCELED, "the server is stopping");
         }
-        rc = object->seq > 0 ? salvage_pack_adopt(walk, object) : object_adopt(walk, object);
+        if (object->is_tiered) {
+            rc = salvage_tiered_recover(walk, object);
+        } else {
+            rc = object->seq > 0 ? salvage_pack_adopt(walk, object) : object_adopt(walk, object);
+        }
     }
     return rc == ERRC_OK && !walk->salvage->existing_only ? salvage_packs_end(walk) : rc;
 }

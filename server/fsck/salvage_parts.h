@@ -34,6 +34,8 @@ struct salvage_counts {
     _Atomic uint64_t relocated;    /* extents of the backup whose shards were found on other disks */
     _Atomic uint64_t incomplete;   /* extents of the backup of which some shards were found, but too few */
     _Atomic uint64_t discarded;    /* sessions */
+    _Atomic uint64_t tiers_away;
+    _Atomic uint64_t bundles, bundles_damaged; /* that are newer than the metadata, with and without a readable index */
 };
 
 struct salvage {
@@ -79,6 +81,7 @@ struct salvage_extent {
 
 /* Extents of one object: neighbours in salvage_walk.extents once these are sorted. Or a small one of an extent that it shares. */
 struct salvage_object {
+    bool is_tiered; /* the next two then count in salvage_bundles.pieces */
     size_t first, count;
     size_t record;                 /* the extent that has the footer; of a small one: its place in the extent */
     uint64_t mtime_ms;
@@ -113,6 +116,7 @@ struct salvage_walk {
     struct salvage_object *objects; /* to be committed again */
     size_t object_count, object_capacity;
     struct salvage_pack packs[SALVAGE_PACKS_KEPT];
+    struct salvage_bundles *bundles;
     uint64_t salvaged;             /* shared extents of sessions below this one are done */
     uint64_t aside_bucket;         /* the salvage bucket's id; 0: not looked up yet */
     char aside_name[BUCKET_NAME_BYTES_MAX + 1];
@@ -178,8 +182,20 @@ void salvage_object_add(struct salvage_walk *walk, const struct salvage_object *
 MUST_CHECK enum errc salvage_discard(struct salvage_walk *walk);
 
 /* salvage_moves.c: extents that took the place of others. */
+struct meta_call;
+struct salvage_version { /* as the lost history knew it */
+    uint64_t bucket;
+    struct slice key;
+    uint64_t seq, public_seq, nonce;
+};
+/* Sets call->op.object.row, also if a salvage has given it another seq. NOT_FOUND, without an error text. */
+MUST_CHECK enum errc salvage_version_find(struct salvage_walk *walk, const struct salvage_version *version, struct meta_call *call);
 bool salvage_is_move(const struct salvage_extent *found);
+bool salvage_is_twin(const struct salvage_extent *found); /* a temporary copy for RestoreObject, which is not recovered */
 MUST_CHECK enum errc salvage_move_adopt(struct salvage_walk *walk, const struct salvage_extent *found, struct arena *arena);
+
+/* salvage_tiered.c */
+MUST_CHECK enum errc salvage_tiered_recover(struct salvage_walk *walk, const struct salvage_object *object);
 
 /* salvage_packs.c: extents that small objects share. They are looked at until a run has seen all of them with no disk away: who deletes an
  * object after that has deleted it. */

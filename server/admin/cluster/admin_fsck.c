@@ -11,7 +11,7 @@ unsigned admin_fsck_begin(const struct admin_query *query, json_t **ret_json, st
     if (!status.serving) {
         return server_fail(e, 503, "this voter is not the leader: send the request to the leader (see 'cairn metadata list')");
     }
-    bool started = fsck_start(query->server->proof.fsck);
+    bool started = fsck_start(query->server->proof.fsck, json_is_true(json_object_get(query->body, "read_tiers")));
     *ret_json = fsck_answer(query->server->proof.fsck);
     (void)json_object_set_new(*ret_json, "started", json_boolean(started));
     return 200;

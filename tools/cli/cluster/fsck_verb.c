@@ -33,6 +33,10 @@ static void format_fsck(const json_t *json)
     (void)printf("Checked        %lld buckets, %lld versions, %lld extents, %lld references, %lld parts, %lld shards\n",
                  format_number(checked, "buckets"), format_number(checked, "versions"), format_number(checked, "extents"),
                  format_number(checked, "references"), format_number(checked, "manifests"), format_number(checked, "shards"));
+    if (format_number(checked, "bundles") > 0) {
+        (void)printf("At remotes     %lld bundles, %s\n", format_number(checked, "bundles"),
+                     json_is_true(json_object_get(json, "read_tiers")) ? "with their contents" : "by name and size only");
+    }
     (void)printf("Skipped        %lld shards of writes in progress, %lld waiting to be freed\n",
                  format_number(checked, "shards_of_open_sessions"), format_number(checked, "shards_to_be_freed"));
     if (strcmp(format_text(json, "state"), "done") != 0) {
@@ -57,11 +61,15 @@ static void pause_ms(long ms)
 /* At the first address that begins one (the voter that leads); it alone is asked from then on. Gives. */
 static enum errc run_begin(const struct command_call *call, struct connection *one, json_t **ret_json, struct error *e)
 {
+    const bool reads_tiers = command_has(call, "--read-tiers");
     enum errc rc = ERRC_UNAVAILABLE;
     for (unsigned i = 0; rc != ERRC_OK && i < call->connection.admin_count; i++) {
         *one = connection_only(&call->connection, i);
         error_clear(e);
-        rc = admin_request(one, "POST", "/admin/v1/fsck", "{}", ret_json, e);
+        rc = admin_request(one, "POST", "/admin/v1/fsck", reads_tiers ? "{\"read_tiers\":true}" : "{}", ret_json, e);
+    }
+    if (rc == ERRC_OK && reads_tiers && json_is_false(json_object_get(*ret_json, "read_tiers"))) {
+        return error_set(e, ERRC_CONFLICT, "a check without --read-tiers is running: wait for it with 'cairn fsck', then try again");
     }
     return rc;
 }

@@ -34,11 +34,27 @@ static void format_findings(const json_t *json)
     }
 }
 
+static void format_tiers(const json_t *json)
+{
+    if (format_number(json, "bundles") > 0) {
+        (void)printf("            %lld newer bundles at the remotes of storage classes\n", format_number(json, "bundles"));
+    }
+    if (format_number(json, "bundles_damaged") > 0) {
+        (void)printf("WARNING     %lld newer bundles have a damaged index, so nothing is recovered from them. 'cairn fsck' names them.\n",
+                     format_number(json, "bundles_damaged"));
+    }
+    if (format_number(json, "tiers_away") > 0) {
+        (void)printf("WARNING     %lld remote classes were not searched. Run this again when their remotes are back.\n",
+                     format_number(json, "tiers_away"));
+    }
+}
+
 static void format_salvage(const json_t *json)
 {
     format_findings(json);
     (void)printf("Found       %lld extents in %lld shards that no object refers to\n", format_number(json, "extents"),
                  format_number(json, "shards"));
+    format_tiers(json);
     (void)printf("Relocated   %lld extents whose shards had moved since the backup\n", format_number(json, "extents_relocated"));
     (void)printf("Recovered   %lld objects, %lld bytes\n", format_number(json, "objects_back"), format_number(json, "bytes_back"));
     (void)printf("Unrecovered %lld objects (%lld are kept under another name, %lld cannot be read),\n"

@@ -1,0 +1,136 @@
+/* Checks that each tier has the bundles that the metadata needs, and names the objects of those that are missing or damaged. */
+#include "common/base/mem.h"
+#include "server/fsck/bundle_fetch.h"
+#include "server/fsck/fsck_parts.h"
+#include "server/fsck/tier_walk.h"
+#include "server/server.h"
+
+#include <stdlib.h>
+
+struct bad_bundle {
+    struct extent_id id; /* first, for bsearch() */
+    uint64_t size;       /* at the remote */
+};
+
+struct tier_check {
+    struct fsck_walk *run;
+    struct tier_walk walk;
+    size_t bad_count, lost_count;
+    struct bad_bundle bad[FSCK_LOST_MAX]; /* ascending, like the next */
+    struct extent_id lost[FSCK_LOST_MAX];
+};
+
+static void bundle_report(struct tier_check *check, const struct walked_bundle *bundle, const char *kind, const char *problem)
+{
+    char name[BUNDLE_NAME_BYTES];
+    bundle_name(check->walk.server->dirs.cluster, bundle->id, name);
+    char *text = mem_format("class %s: the bundle %s %s", check->walk.class->name, name, problem);
+    fsck_found(check->run->fsck, kind, text);
+    mem_free(text);
+}
+
+static void bad_add(struct tier_check *check, const struct walked_bundle *bundle, const char *problem)
+{
+    bundle_report(check, bundle, bundle->is_present ? "bundle_damaged" : "bundle_missing", problem);
+    if (check->bad_count < FSCK_LOST_MAX) {
+        check->bad[check->bad_count++] = (struct bad_bundle){ bundle->id, bundle->is_present ? bundle->size : 0 };
+    }
+}
+
+static bool has_wrong_bytes(struct tier_walk *walk, const struct walked_bundle *bundle)
+{
+    struct bundle_fetch fetch = {
+        .server = walk->server, .tier = walk->class->tier.id, .id = bundle->id, .size = bundle->size, .outage = &walk->outage
+    };
+    const enum errc rc = bundle_fetch_verify(&fetch);
+    bundle_fetch_done(&fetch);
+    return rc == ERRC_CORRUPT || rc == ERRC_FORMAT;
+}
+
+static enum errc on_bundle(struct tier_walk *walk, const struct walked_bundle *bundle)
+{
+    struct tier_check *check = walk->data;
+    struct fsck *fsck = check->run->fsck;
+    atomic_fetch_add(&fsck->bundles, 1);
+    atomic_fetch_add(&fsck->done, 1);
+    if (bundle->is_present && (bundle->row == NULL || bundle->row->awaits_salvage) && !check->run->keeps_forgotten) {
+        bundle_report(check, bundle, "bundle_unknown", "holds data that the metadata does not know");
+    }
+    if (bundle->row == NULL || bundle->row->live_extents == 0) {
+        return ERRC_OK;
+    }
+    if (!bundle->is_present) {
+        bad_add(check, bundle, "is not at the remote");
+    } else if (bundle->size != bundle->row->bytes) {
+        bad_add(check, bundle, bundle->size < bundle->row->bytes ? "is too short" : "is too long");
+    } else if (fsck->reads_tiers && has_wrong_bytes(walk, bundle)) {
+        bad_add(check, bundle, "has a wrong checksum");
+    }
+    return ERRC_OK;
+}
+
+static int id_order(const void *a, const void *b)
+{
+    return memcmp(a, b, ID_BYTES);
+}
+
+/* The other extents of a damaged bundle can still be read. */
+static bool is_lost(struct tier_check *check, const struct extent *extent)
+{
+    const struct bad_bundle *bad = bsearch(&extent->remote.bundle, check->bad, check->bad_count, sizeof(*bad), id_order);
+    if (bad == NULL) {
+        return false;
+    }
+    if (extent->remote.offset + bundle_framed_bytes(extent->stored_bytes) > bad->size) {
+        return true;
+    }
+    return check->run->fsck->reads_tiers && check->walk.outage.code == ERRC_OK &&
+           bundle_fetch_verify_extent(check->walk.server, extent, &check->walk.outage) == ERRC_CORRUPT;
+}
+
+static enum errc objects_name(struct tier_check *check)
+{
+    META_PAGES(pages, .type = META_QRY_TIERED_ROWS, .limit = LIST_ROWS_MAX);
+    while (!fsck_stopped(check->run->fsck) && meta_pages_next(&check->walk.server->context, &pages, check->walk.e)) {
+        for (uint32_t i = 0; i < pages.call.op.repair.count && check->lost_count < FSCK_LOST_MAX; i++) {
+            if (is_lost(check, &pages.call.op.repair.extents[i])) {
+                check->lost[check->lost_count++] = pages.call.op.repair.extents[i].id;
+            }
+        }
+    }
+    if (pages.status != ERRC_OK || check->lost_count == 0) {
+        return pages.status;
+    }
+    return fsck_tiered_objects(check->run, check->lost, check->lost_count);
+}
+
+static enum errc class_check(struct fsck_walk *run, const struct storage_class *class)
+{
+    struct tier_check *check = mem_zalloc(sizeof(*check));
+    check->run = run;
+    check->walk = (struct tier_walk){ .server = run->server, .class = class, .visit = on_bundle, .data = check, .e = run->e };
+    fsck_phase(run->fsck, "tiers");
+    enum errc rc = tier_walk_run(&check->walk);
+    if (rc == ERRC_OK && check->bad_count > 0) {
+        rc = objects_name(check);
+    }
+    if (rc == ERRC_OK && check->walk.outage.code != ERRC_OK) {
+        char *text = mem_format("class %s was not checked: %s", class->name, check->walk.outage.text);
+        fsck_found(run->fsck, "tier_unreachable", text);
+        mem_free(text);
+    }
+    mem_free(check);
+    return rc;
+}
+
+enum errc fsck_tiers(struct fsck_walk *walk)
+{
+    struct storage_classes list;
+    enum errc rc = tier_walk_classes(walk->server, &list, walk->e);
+    for (unsigned i = 0; rc == ERRC_OK && i < list.count; i++) {
+        if (storage_class_is_remote(&list.classes[i])) {
+            rc = class_check(walk, &list.classes[i]);
+        }
+    }
+    return rc;
+}
