@@ -25,7 +25,8 @@ REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/v
                "<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
                "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
-           "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over"]
+           "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over",
+           "tier_out", "tier_back"]
 WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
 
@@ -42,6 +43,7 @@ class Drill:
         self.cluster = self.new_site()
         self.model = Model(self.cluster, self.random)
         ok(world.vault.s3().request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}))
+        ok(world.vault.s3().request("PUT", "/tier"))
         self.open_site()
 
     def new_site(self):
@@ -58,6 +60,8 @@ class Drill:
     def open_site(self):
         self.cluster.add_remote("vault", self.world.vault)
         ok(configure(self.cluster.s3(), "/locked", "replication", REPLICATION))
+        # Without a delay, only the backups keep the bundles that a restore needs.
+        self.cluster.run("class", "set", "COLD", "--remote", "vault", "--bucket", "tier", "--keep-deleted", "0")
         self.back_up()
 
     def replace_disk(self):
@@ -133,6 +137,16 @@ class Drill:
 
     def clone(self):
         self.model.clone()
+
+    def tier_out(self):
+        for bucket in ("plain", "locked"):
+            self.cluster.change_class(bucket, "COLD")
+        self.model.tiered(("plain", "locked"))
+        if self.random.random() < 0.7:
+            until("the local shards are freed", lambda: self.cluster.ask("status")["gc_items"] == 0)
+
+    def tier_back(self):
+        self.cluster.change_class(self.random.choice(["plain", "locked"]), "STANDARD")
 
     def back_up(self):
         self.cluster.back_up()

@@ -15,7 +15,7 @@ from counter import equal, true
 from s3http import Broken, md5_base64, quote
 from waiting import until
 
-INLINE_BYTES_MAX = 8192
+INLINE_BYTES_MAX, TIERED_BYTES_MIN = 8192, 1024
 SMALL_SIZES, LARGE_SIZES = (0, 100, 3000, 8000), (9000, 70000, 300000, 1200000)
 SSE = "x-amz-server-side-encryption"
 BEHIND_TLS = {"x-forwarded-proto": "https"}  # SSE-C requires it; the test poses as the trusted proxy
@@ -223,8 +223,20 @@ class Model:
         for version in self.versions:
             version.tags, version.is_restorable, version.is_renamed = version.tags[-1:], True, False
 
+    def tiered(self, buckets):
+        """A bundle describes its versions, however they were made."""
+        s3 = self.store.s3()
+        for version in self.versions:
+            if version.bucket in buckets and not version.is_deleted:
+                response = ok(version.read(s3))
+                equal(response.headers.get("x-amz-storage-class"), "COLD", f"the class of {version}")
+                if len(response.body) >= TIERED_BYTES_MIN:
+                    version.is_restorable = True
+
     def find_renamed(self, s3, version, report):
         """A rename is undone. The contents are under their first key, or where the salvage says that it has kept them."""
+        if version.has_bytes_of(version.read(s3)):  # it moved to the tier under its new key
+            return
         places = [("plain", ROTATED_KEY)] + [finding["kept_as"].removeprefix("s3://").split("/", 1) for finding in report["findings"]
                                              if finding["key"] == ROTATED_KEY and finding["kept_as"]]
         found = next((place for place in places if version.has_bytes_of(s3.get(*place))), None)

@@ -186,6 +186,9 @@ class Store:
         secret.write_text(SECRET)
         self.run("remote", "add", name, f"http://{other.endpoint()}", f"access-key={ACCESS}", f"secret-key=@{secret}")
 
+    def change_class(self, source, to, **expected):
+        self.run("batch", "change-class", f"s3://{source}", "--class", to, "--all-versions", "--wait", **expected)
+
     def await_standby(self):
         now_ms = time.time() * 1000
         until(lambda: f"the standby has caught up: {self.ask('site', 'status')}",
