@@ -22,7 +22,7 @@ def assert_completed(store, remote, job, bodies):
     store.verb("job", "wait", job)
     assert_class(store, "COLD")
     await_no_local_data(store)
-    until("only live bundles are left", lambda: not (tier := store.tier())["open_bundles"] and not tier["deleted_bundles"])
+    until("only live bundles are left", lambda: (tier := store.tier())["bundles"] == len(remote.bundles()) and not tier["deleted_bundles"])
     equal(store.tier()["live_bytes"], sum(map(len, bodies.values())), "live bytes")
     assert_bodies(store, bodies)
     store.verb("fsck")
