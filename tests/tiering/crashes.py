@@ -2,7 +2,18 @@
 """Kills the server at the steps of the tables in tiering/README.md. Nothing may be lost, and nothing may stay behind."""
 import os
 
-from move_checks import (assert_bodies, assert_class, await_bundles, await_held, await_no_local_data, await_sweeps, delete_all, only, put_many, start_move)
+from move_checks import (
+    assert_bodies,
+    assert_class,
+    await_bundles,
+    await_held,
+    await_no_local_data,
+    await_sweeps,
+    delete_all,
+    only,
+    put_many,
+    start_move,
+)
 from tier_world import MIB, equal, put_parts, run_cases, tiered, until
 
 

@@ -4,8 +4,36 @@ import os
 import subprocess
 import time
 
-from move_checks import (assert_bodies, assert_class, await_bundles, await_held, await_no_local_data, classes, delete_all, only, put_many, start_move)
-from tier_world import (MIB, CairnRemote, ClusterStore, MinioRemote, TierBucket, code_of, connected, equal, fill, has, put_parts, run_cases, tiered, true, until, versioned)
+from move_checks import (
+    assert_bodies,
+    assert_class,
+    await_bundles,
+    await_held,
+    await_no_local_data,
+    classes,
+    delete_all,
+    only,
+    put_many,
+    start_move,
+)
+from tier_world import (
+    MIB,
+    CairnRemote,
+    ClusterStore,
+    MinioRemote,
+    TierBucket,
+    code_of,
+    connected,
+    equal,
+    fill,
+    has,
+    put_parts,
+    run_cases,
+    tiered,
+    true,
+    until,
+    versioned,
+)
 
 # isort: split
 from copying import SeaweedFs

@@ -346,25 +346,25 @@ static void transitions_only_go_deeper_and_settle(void **state)
 {
     (void)state;
     for (unsigned round = 0; round < ROUNDS; round++) {
-        struct storage_classes classes;
+        struct storage_classes own;
         struct lifecycle_transition transitions[RULES_MAX];
         struct lifecycle_rule rule = { .smaller_than = UINT64_MAX, .transitions = transitions, .transition_count = RULES_MAX };
-        const struct lifecycle_rules rules = { .rules = &rule, .count = 1, .moves = true, .classes = &classes };
+        const struct lifecycle_rules rules = { .rules = &rule, .count = 1, .moves = true, .classes = &own };
         struct lifecycle_version version = { .is_current = true,
                                              .size = LIFECYCLE_MOVE_BYTES_MIN,
                                              .storage_class = slice_str(class_names[below(CLASS_COUNT)]) };
-        classes_draw(&classes);
-        version.depth = below(2) == 0 ? LIFECYCLE_LOCAL : lifecycle_depth_of(&classes, version.storage_class);
+        classes_draw(&own);
+        version.depth = below(2) == 0 ? LIFECYCLE_LOCAL : lifecycle_depth_of(&own, version.storage_class);
         enum lifecycle_depth deepest = version.depth;
         for (unsigned i = 0; i < RULES_MAX; i++) {
             transitions[i] = (struct lifecycle_transition){ .days = below(6), .storage_class = slice_str(class_names[below(CLASS_COUNT)]) };
-            const enum lifecycle_depth depth = lifecycle_depth_of(&classes, transitions[i].storage_class);
+            const enum lifecycle_depth depth = lifecycle_depth_of(&own, transitions[i].storage_class);
             deepest = transitions[i].days <= 2 && depth > deepest ? depth : deepest;
         }
         const struct lifecycle_end end = lifecycle_due(&rules, &version, 2 * DAY, DAY);
         if (end.act == LIFECYCLE_MOVE) {
             version.storage_class = end.storage_class;
-            version.depth = lifecycle_depth_of(&classes, end.storage_class);
+            version.depth = lifecycle_depth_of(&own, end.storage_class);
         }
         assert_int_equal(version.depth, deepest);
         assert_int_equal(lifecycle_due(&rules, &version, 2 * DAY, DAY).act, LIFECYCLE_KEEP);
