@@ -8,7 +8,21 @@ import math
 import os
 import tarfile
 
-from tier_world import MIB, CairnRemote, ClusterStore, MinioRemote, ServerStore, client, connected, equal, has, run_cases, tiered, true, until
+from tier_world import (
+    MIB,
+    CairnRemote,
+    ClusterStore,
+    MinioRemote,
+    ServerStore,
+    client,
+    connected,
+    equal,
+    has,
+    run_cases,
+    tiered,
+    true,
+    until,
+)
 
 # isort: split
 from cluster import BINARY
