@@ -96,6 +96,7 @@ def other_commands():
         *([name, "show", KEY] for name in ("bucket", "user", "key", "policy", "role", "account", "idp")),
         ["status"], ["top", "--once", "--interval", "1s"], ["durability"], ["fsck"], ["usage"], ["session", "list-revoked"],
         ["support", "bundle"], ["token", "create", "--role", "gateway"], ["explain", "lake", "absent" + KEY],
+        ["class", "set", "COLD", "--remote", KEY, "--bucket", "tier"], ["metadata", "backup-destinations"],
     ]
 
 
