@@ -1,0 +1,43 @@
+#!/usr/bin/python3
+"""Migrates an object from a real MinIO that is too large for one PUT. It needs 15 GiB of disk space."""
+import os
+
+from migration_world import MIB, Minio, Target, equal, put_parts, run_cases
+
+# isort: split
+from waiting import until
+
+PART_BYTES = 64 * MIB + 1
+PART_COUNT = 82
+
+
+def numbered_parts():
+    filler = os.urandom(PART_BYTES - 1)
+    return (bytes([number]) + filler for number in range(PART_COUNT))
+
+
+def last_boundary(store):
+    start = (PART_COUNT - 1) * PART_BYTES
+    answer = store.s3.get_object(Bucket="bucket", Key="large", Range=f"bytes={start - 100}-{start + 100}")
+    return answer["ETag"], answer["ContentRange"], answer["Body"].read()
+
+
+def an_object_above_5_gib_arrives(world):
+    source, target = Minio(world), Target(world)
+    source.s3.create_bucket(Bucket="bucket")
+    put_parts(source.s3, "bucket", "large", numbered_parts())
+    wanted = last_boundary(source)
+    target.connect(source)
+    target.verb("migrate", "start", "old")
+    equal(last_boundary(target), wanted, "a range while the object is copied")
+    until("the copy has ended", lambda: target.verb("migrate", "status")["migrations"][0]["copy"]["ended"], 1800)
+    target.verb("migrate", "verify", "old", "--bytes")
+    target.verb("migrate", "finish", "old")
+    source.stop()
+    equal(last_boundary(target), wanted, "a range of the copy")
+    last = target.s3.head_object(Bucket="bucket", Key="large", PartNumber=PART_COUNT)
+    equal((last["PartsCount"], last["ContentLength"]), (PART_COUNT, PART_BYTES), "the last part")
+
+
+if __name__ == "__main__":
+    run_cases("migration_large", {"an_object_above_5_gib_arrives": an_object_above_5_gib_arrives})
