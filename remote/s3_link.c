@@ -257,6 +257,7 @@ enum errc s3_call_run(struct s3_link *link, struct s3_call *call, struct error *
 
 /* ---- downloads ---- */
 
+/* libcurl delivers up to 100 of its buffers in one step, so a larger buffer than its default of 16 KiB would multiply this memory. */
 static bool download_take(void *data, struct slice bytes)
 {
     struct s3_link *link = data;
@@ -290,7 +291,6 @@ enum errc s3_call_download(struct s3_link *link, struct s3_call *call, struct er
     link->download_url = url_make(link->config, call);
     link->download = http_call_make(link, call, link->download_url);
     link->download.on_body = download_take;
-    link->download.is_bulk = true;
     http_call_start(link->http, &link->download);
     const enum errc rc = download_await(link, e);
     return rc == ERRC_OK ? answer_take(call, &link->download, e) : rc;

@@ -3,11 +3,53 @@
 #include "common/base/list.h"
 #include "common/messages/node_messages.h"
 
+#define WRITER_HASH_BYTES_MIN (1u << 20)
+
+/* The writer computes the MD5 of several streams at once with vector instructions, which pays off for long ones. */
+static bool is_hashed_by_writer(const struct piece_copy *piece)
+{
+    return piece->params.length >= WRITER_HASH_BYTES_MIN;
+}
+
 /* ---- on the writer's executor ---- */
+
+static void md5_try_finish(struct piece_copy *piece)
+{
+    struct md5_feed *feed = piece->params.md5;
+    const enum errc rc = object_writer_status(piece->writer);
+    if (rc == ERRC_OK && !md5_feed_want(feed, piece->params.length)) {
+        return;
+    }
+    if (rc == ERRC_OK) {
+        md5_feed_final(feed, piece->md5);
+    }
+    piece->awaits_md5 = false;
+    waiter_wake(&piece->waiter, rc);
+}
+
+static void on_hashed(void *data)
+{
+    struct piece_copy *piece = data;
+    object_writer_hashed(piece->writer);
+    if (piece->awaits_md5) {
+        md5_try_finish(piece);
+    }
+}
+
+static void md5_run(struct task *task)
+{
+    struct piece_copy *piece = container_of(task, struct piece_copy, task);
+    piece->awaits_md5 = true;
+    md5_try_finish(piece);
+}
 
 static void rest_push(void *data)
 {
     struct piece_copy *piece = data;
+    if (piece->awaits_md5) { /* the writer has failed after the last push */
+        md5_try_finish(piece);
+        return;
+    }
     if (piece->rest.len == 0) { /* the writer has failed between two pushes */
         return;
     }
@@ -21,6 +63,7 @@ static struct piece_copy *writer_need(struct task *task)
 {
     struct piece_copy *piece = container_of(task, struct piece_copy, task);
     if (piece->writer == NULL) {
+        piece->params.md5 = is_hashed_by_writer(piece) ? md5_feed_new(piece->params.executor, on_hashed, piece) : NULL;
         piece->writer = object_writer_open(piece->lane->copier->config.store, &piece->params);
     }
     return piece;
@@ -50,6 +93,7 @@ static void end_run(void *data)
 {
     const struct piece_copy *piece = data;
     (piece->is_kept ? object_writer_keep : object_writer_discard)(piece->writer);
+    md5_feed_end(piece->params.md5);
 }
 
 /* ---- on the lane ---- */
@@ -100,7 +144,9 @@ static enum errc bytes_pass(struct piece_copy *piece, struct slice bytes, struct
     } else {
         writer_hand(piece, push_run, bytes);
     }
-    checksum_update(md5, bytes.data, bytes.len);
+    if (!is_hashed_by_writer(piece)) {
+        checksum_update(md5, bytes.data, bytes.len);
+    }
     checksum_update(sum, bytes.data, bytes.len);
     return is_small(piece) ? ERRC_OK : writer_await(piece);
 }
@@ -138,7 +184,11 @@ enum errc piece_copy_receive(struct piece_copy *piece)
     piece->checksum.type = CHECKSUM_FULL_OBJECT;
     checksum_done(&md5);
     checksum_done(&sum);
-    return rc;
+    if (rc != ERRC_OK || !is_hashed_by_writer(piece)) {
+        return rc;
+    }
+    writer_hand(piece, md5_run, SLICE_EMPTY);
+    return writer_await(piece);
 }
 
 enum errc piece_copy_finish(struct piece_copy *piece, const struct meta_command *record)

@@ -22,7 +22,8 @@ struct piece_copy {
     struct enc small; /* bytes that go into the metadata, and need no writer */
     struct object_writer *writer;
     struct slice handed; /* to the executor, with `task` */
-    struct slice rest;   /* used only on the executor */
+    struct slice rest;   /* used only on the executor, like the next */
+    bool awaits_md5;
     bool is_kept;
     struct task task;
     struct waiter waiter;

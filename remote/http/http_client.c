@@ -254,7 +254,7 @@ static void request_set(struct http_transfer *transfer)
     if (call->wants_raw_body) {
         (void)curl_easy_setopt(curl, CURLOPT_HTTP_TRANSFER_DECODING, 0L);
     }
-    if (call->wants_raw_body || call->is_bulk) {
+    if (call->wants_raw_body) {
         (void)curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, HTTP_STREAM_BYTES);
     }
 }

@@ -82,7 +82,6 @@ struct http_call {
     bool (*on_head_line)(void *data, struct slice line);     /* false cancels, as with the next */
     bool (*on_body)(void *data, struct slice bytes);         /* takes the body of a 2xx in place of `answer` */
     bool wants_raw_body;                                     /* on_body takes that of any status, with its chunk framing */
-    bool is_bulk;                                            /* the body may be long, and is received in large pieces */
     bool (*should_stop)(void *data);                         /* asked by http_call_run(), ten times a second */
 
     /* results */
