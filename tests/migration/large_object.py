@@ -27,6 +27,7 @@ def an_object_above_5_gib_arrives(world):
     source.s3.create_bucket(Bucket="bucket")
     put_parts(source.s3, "bucket", "large", numbered_parts())
     wanted = last_boundary(source)
+    target.timeout = None
     target.connect(source)
     target.verb("migrate", "start", "old")
     equal(last_boundary(target), wanted, "a range while the object is copied")

@@ -145,8 +145,11 @@ class CairnSource(Store):
 class TargetCommands:
     """A subclass provides world, keys and admin."""
 
+    timeout = 300  # None leaves it to the suite's limit, for commands whose time grows with the data.
+
     def run(self, *words):
-        return self.world.cairn(*words, "--admin", self.admin, env={"CAIRN_ACCESS_KEY": self.keys[0], "CAIRN_SECRET_KEY": self.keys[1]})
+        keys = {"CAIRN_ACCESS_KEY": self.keys[0], "CAIRN_SECRET_KEY": self.keys[1]}
+        return self.world.cairn(*words, "--admin", self.admin, env=keys, timeout=self.timeout)
 
     def text(self, *words, status=0):
         """Both outputs of a command that must end with this status."""

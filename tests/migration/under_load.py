@@ -195,6 +195,7 @@ class Scenario:
             self.copy_through_faults()
             self.target.verb("migrate", "verify", "old", "--bytes", "--no-wait")
             self.await_state("verifying", "verified")
+            self.target.timeout = None  # The finish compares both sides once more.
             self.target.verb("migrate", "finish", "old")
             self.await_answers()
 

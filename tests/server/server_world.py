@@ -181,9 +181,9 @@ class World:
         supp = "suppressions=" + os.path.join(HERE, "lsan.supp") + ":print_suppressions=0"  # of a build with ASan
         return {**plain, "HOME": home, "LSAN_OPTIONS": supp, **(env or {})}
 
-    def cairn(self, *args, env=None, wrap=()):
+    def cairn(self, *args, env=None, wrap=(), timeout=300):
         return subprocess.run([*wrap, binary(), *args], env=self.environment(env), capture_output=True, text=True,
-                              stdin=subprocess.DEVNULL, timeout=300, cwd=self.base)
+                              stdin=subprocess.DEVNULL, timeout=timeout, cwd=self.base)
 
     def spawn(self, dirs, *args, env=None, wrap=(), s3="127.0.0.1:0", admin="127.0.0.1:0"):
         return self.spawn_any(["server", "--s3-listen", s3, "--admin-listen", admin, *args, *dirs], wrap, env)
