@@ -134,8 +134,11 @@ static FIELDS(object_put,
     SAME(object_head),
     ARRAY(meta_object_put, extent_count, extents, EXTENT_REFS_MAX, extent),
     UINT(meta_object_put, map_revision));
-static FIELDS(object_adopt, SAME(object_head), ARRAY(meta_object_put, extent_count, extents, META_COPY_REFS_MAX, extent), UINT(meta_object_put, map_revision));
-static FIELDS(adopted_part_refs, WHEN(meta_object_put, body.data_kind, META_DATA_PARTS, META_DATA_PARTS), ARRAY(meta_object_put, body.ref_count, body.refs, META_COPY_REFS_MAX, extent_ref));
+static FIELDS(object_adopt,
+    SAME(object_head), ARRAY(meta_object_put, extent_count, extents, META_COPY_REFS_MAX, extent), UINT(meta_object_put, map_revision));
+static FIELDS(adopted_part_refs,
+    WHEN(meta_object_put, body.data_kind, META_DATA_PARTS, META_DATA_PARTS),
+    ARRAY(meta_object_put, body.ref_count, body.refs, META_COPY_REFS_MAX, extent_ref));
 static FIELDS(version_adopt, SAME(object_adopt), PART(meta_object_put, attributes, meta_attributes));
 static FIELDS(object_delete,
     UINT(meta_object_delete, bucket_id),
