@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the suites of identities, keys, replication, migration, tenants and the console's APIs under a sanitizer.
+"""Runs the suites of identities, keys, replication, migration, tiering, tenants and the console's APIs under a sanitizer.
 
 usage: tests/sanitized.py asan|tsan --list
        tests/sanitized.py asan|tsan SUITE.CASE
@@ -18,7 +18,9 @@ SUITES = ["iam", "roles", "sessions", "kms", "replication", "sites",
           "tenant_gate", "tenant_effects", "tenant_rights", "tenant_limits", "tenant_owners", "tenant_authors", "tenant_jobs",
           "applications", "outbound", "minio_scripts", "aws_answers", "objects", "admin_waits",
           "console_port", "console_archives", "console_edits", "console_live",
-          "migration_ids", "migration_copying", "migration_read_through", "migration_users", "migration_commands"]
+          "migration_ids", "migration_copying", "migration_read_through", "migration_users", "migration_commands",
+          "tiering_moves", "tiering_collector", "tiering_reads", "tiering_restores", "tiering_other_features", "tiering_classes",
+          "tier_recovery"]
 # The topology thread works beside admin commands, in a single server and in a cluster.
 TSAN_CASES = ["operate.numbers_while_disks_are_lost_and_replaced", "operate.a_replaced_disk_comes_back",
               "server_recovery.a_spare_disk_is_used_after_the_repair_wait", "disks.a_disk_is_replaced_while_its_node_runs",
