@@ -69,7 +69,7 @@ static void pool_yield(struct pool *pool)
 
 static void stop_if_idle(struct job_worker *worker)
 {
-    if (!worker->looks && atomic_load(&worker->shop.metrics.runs) == 0) {
+    if (worker->stop_done != NULL && !worker->looks && atomic_load(&worker->shop.metrics.runs) == 0) {
         void (*done)(void *data) = worker->stop_done;
         void *data = worker->stop_data;
         timer_stop(worker->shop.caller.executor, &worker->timer);
@@ -225,15 +225,20 @@ void job_worker_kick(struct job_worker *worker)
     }
 }
 
-void job_worker_stop(struct job_worker *worker, void (*done)(void *data), void *data)
+void job_worker_retire(struct job_worker *worker)
 {
     worker->shop.is_stopping = true;
-    worker->stop_done = done;
-    worker->stop_data = data;
     timer_stop(worker->shop.caller.executor, &worker->timer);
     for (unsigned i = 0; i < POOL_COUNT; i++) {
         pool_yield(&worker->pools[i]);
     }
+}
+
+void job_worker_stop(struct job_worker *worker, void (*done)(void *data), void *data)
+{
+    worker->stop_done = done;
+    worker->stop_data = data;
+    job_worker_retire(worker);
     stop_if_idle(worker);
 }
 

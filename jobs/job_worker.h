@@ -25,7 +25,9 @@ struct job_worker_config {
 
 struct job_worker *job_worker_start(const struct job_worker_config *config);
 void job_worker_kick(struct job_worker *worker);
-/* Gives its ranges back. Freed before done. */
+/* Begins to give its ranges back, and takes no more. Rows that fail from now on are left to the next worker. */
+void job_worker_retire(struct job_worker *worker);
+/* Retires it. Freed before done. */
 void job_worker_stop(struct job_worker *worker, void (*done)(void *data), void *data);
 const struct job_metrics *job_worker_metrics(const struct job_worker *worker); /* any thread */
 

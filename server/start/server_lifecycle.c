@@ -563,6 +563,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     atomic_store(&server->context.ready, false);
     kms_hurry(&server->context);
     stop_watch_step(watch, "requests under way");
+    server_jobs_retire(atomic_load(&server->jobs));
     server_s3_drain(server);
     server_jobs_hurry(atomic_load(&server->jobs));
     stop_watch_step(watch, "access logs");

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Batch jobs and lifecycle rules move data to a tier, between tiers and back, with real remotes that also fail."""
 import os
+import socket
 import subprocess
 import time
 
@@ -207,6 +208,24 @@ def a_remote_that_hangs_holds_up_no_other_work(world):
     assert_bodies(store, bodies)
 
 
+def a_restart_fails_no_object_of_a_job(world):
+    """An unfinished request to the admin port draws out the stop."""
+    store, remote = tiered(world)
+    bodies = put_many(store, 20, 5000)
+    store.move()
+    remote.link.hold(only("GET"))
+    job = start_move(store, to="STANDARD")
+    await_held(remote)
+    with socket.create_connection(("127.0.0.1", store.up.admin_port)) as slow:
+        slow.sendall(b"POST /admin/v1/jobs HTTP/1.1\r\nHost: store\r\nContent-Length: 2\r\n\r\n{")
+        store.verb("job", "show", job)
+        store.stop()
+    remote.link.heal()
+    store.start()
+    equal(store.verb("job", "wait", job)["done"], len(bodies), "versions")
+    assert_class(store, "STANDARD")
+
+
 def a_remote_that_fails_costs_no_local_data(world):
     store, remote = tiered(world, "--keep-deleted", "0", options=SHORT_DAY)
     bodies = {"large": store.put("large", 2 * MIB), "small": store.put("small", 5000)}
@@ -308,7 +327,7 @@ CASES = (every_kind_of_version_goes_and_returns, minio_is_a_tier, seaweedfs_is_a
          small_objects_share_bundles_and_are_repacked, a_large_object_has_a_bundle_for_each_extent, rules_move_current_and_older_versions,
          rules_only_move_outwards, a_remote_that_hangs_holds_up_no_other_work, a_remote_that_fails_costs_no_local_data,
          rules_try_again_after_an_outage, changes_during_a_move_win, a_slow_move_takes_turns, full_disks_are_relieved,
-         a_cluster_moves_while_its_processes_are_killed)
+         a_restart_fails_no_object_of_a_job, a_cluster_moves_while_its_processes_are_killed)
 
 if __name__ == "__main__":
     run_cases("tiering_moves", {case.__name__: case for case in CASES})

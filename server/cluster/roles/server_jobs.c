@@ -304,6 +304,18 @@ static void stop_there(void *data)
     }
 }
 
+static void retire_there(void *data)
+{
+    job_worker_retire(data);
+}
+
+void server_jobs_retire(struct server_jobs *jobs)
+{
+    if (jobs != NULL && jobs->worker != NULL) {
+        wait_run(jobs->server->completions, retire_there, jobs->worker);
+    }
+}
+
 void server_jobs_hurry(struct server_jobs *jobs)
 {
     if (jobs != NULL) {

@@ -19,6 +19,8 @@ void server_jobs_look(struct server_jobs *jobs);
 uint64_t server_jobs_day_waits_ms(struct server_jobs *jobs);
 bool server_jobs_restores_lack_space(struct server_jobs *jobs);
 void server_jobs_metrics_write(struct server_jobs *jobs, struct enc *text);
+/* Must precede the cancellation of calls to tiers, which jobs would count as failures of their objects. NULL is fine. */
+void server_jobs_retire(struct server_jobs *jobs);
 /* Cancels the calls to the sources of migrations, so that shutdown does not wait for them. NULL is fine. */
 void server_jobs_hurry(struct server_jobs *jobs);
 /* Gives its ranges back, and waits for calls under way; from the main thread. NULL is fine. */
