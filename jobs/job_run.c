@@ -250,7 +250,7 @@ bool run_turn_is_over(const struct run *run)
 
 bool run_page_is_late(const struct run *run)
 {
-    return now_ns(run) - run->page_ns >= TURN_NS;
+    return now_ns(run) - run->work_ns >= TURN_NS;
 }
 
 /* False: it is given back. */
@@ -389,6 +389,7 @@ static enum run_state run_next(struct run *run)
     case RUN_SPLITTING:
         return RUN_LOOKING_UP;
     case RUN_LOOKING_UP:
+        run->work_ns = now_ns(run);
         return RUN_WORKING;
     case RUN_WORKING:
         if (run->is_suspended) {

@@ -80,6 +80,7 @@ struct run {
     struct row_lease lease; /* changes of its row, one at a time */
     struct timer beat_timer, rest_timer;
     uint64_t taken_ns, page_ns;
+    uint64_t work_ns;                    /* when the lookups of the page had ended */
     uint64_t page_bytes;                 /* that the page's acts read or write */
     bool page_uses_tier;                 /* its time depends on a remote, and says nothing about the load on this store */
 
