@@ -39,6 +39,7 @@ struct errand {
     bool is_cairn;
     bool is_smooth;                 /* nothing was broken off since the cursor: what is new here is not there */
     bool is_patient;                /* else a version that keeps failing is passed over, whatever the reason seems to be */
+    bool gives_up_on_tiers;         /* a version whose tier does not answer fails, and the others go on */
 };
 
 /* One version that is to be looked at. */

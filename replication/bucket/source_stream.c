@@ -14,14 +14,32 @@ static struct meta_query range_query(const struct source_stream *stream, enum me
 
 /* ---- on the executor ---- */
 
+static bool has_tiered_data(const struct meta_object_reply *reply)
+{
+    for (uint32_t i = 0; i < reply->extent_count; i++) {
+        if (extent_is_tiered(&reply->extents[i].extent)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A mirror gives up on a tier with a reason that does not wait, because the site's cursor takes note only of those. */
+static enum reason failure_reason(const struct source_stream *stream, enum errc rc)
+{
+    if (rc == ERRC_CORRUPT || object_reader_found_tier_damage(stream->reader)) {
+        return REASON_DAMAGED;
+    }
+    return stream->lane->errand->gives_up_on_tiers && has_tiered_data(&stream->call.op.object) ? REASON_DAMAGED : REASON_SOURCE;
+}
+
 static void pull(void *data)
 {
     struct source_stream *stream = data;
     enum errc rc = object_reader_next(stream->reader, &stream->held, &stream->buffer);
     if (rc != ERRC_OK && rc != ERRC_WOULD_BLOCK) {
-        const bool is_damaged = rc == ERRC_CORRUPT || object_reader_found_tier_damage(stream->reader);
-        stream->reason = lane_fail(stream->lane, is_damaged ? REASON_DAMAGED : REASON_SOURCE, "it cannot be read: %s",
-                                   object_reader_error(stream->reader)->text);
+        stream->reason =
+            lane_fail(stream->lane, failure_reason(stream, rc), "it cannot be read: %s", object_reader_error(stream->reader)->text);
     }
     if (rc != ERRC_WOULD_BLOCK) {
         waiter_wake(&stream->waiter, rc);

@@ -14,6 +14,7 @@
 #define PAGE_CHANGES 500
 #define PAGE_ROWS 500
 #define STRIKES_MAX 10
+#define TIER_STRIKES_MAX 3
 #define CHECK_NS UINT64_C(500000000)
 #define TURN_NS UINT64_C(5000000000) /* then no further key is begun: what is done is told, and other buckets have their turns */
 
@@ -493,6 +494,7 @@ static bool errand_make(struct run *run)
                                    .is_smooth = turn->habit.is_smooth,
                                    /* a site's cursor would not notice a version that is passed over and then overwritten */
                                    .is_patient = turn->slot == META_SLOT_MIRROR || turn->habit.strikes < STRIKES_MAX };
+    run->errand.gives_up_on_tiers = turn->slot == META_SLOT_MIRROR && turn->habit.strikes >= TIER_STRIKES_MAX;
     run->errand.rights = &run->rights;
     run->cursor = page->reader.cursor;
     run->dropped = meta_reader_lost(&page->journal, &page->reader);
