@@ -17,11 +17,20 @@
 #define LOG_NS      (10000 * NS_PER_MS) /* between lines about failures: a remote that is down fails every request alike */
 #define BACKOFF     ((struct backoff){ .first_ms = 250, .most_ms = 15000 })
 
+#define DAMAGED_MAX           1024
+#define DAMAGED_RESTS_PER_DAY 24 /* once they have grown to their full length */
+
+/* Each attempt at a damaged bundle is a download that the remote may charge for. Its request rests, while its queue goes on. */
+struct damaged_request {
+    uint64_t id, rest_ms, rests_until_ns;
+};
+
 struct restore_worker {
     struct restore_worker_config config;
     struct restore_site site;
     struct restore_counters counters;
     struct restore_queues queues;
+    struct damaged_request damaged[DAMAGED_MAX]; /* by id; one that is pushed out is only tried sooner */
     struct timer timer;
     struct meta_call call;
     struct restore_queue *asked; /* the queue that the call is about */
@@ -89,13 +98,31 @@ static void copy_drop(struct restore_queue *queue, struct restore_copy *copy)
     restore_copy_destroy(copy);
 }
 
+static void damage_note(struct restore_worker *worker, uint64_t id)
+{
+    struct damaged_request *damaged = &worker->damaged[id % DAMAGED_MAX];
+    const uint64_t rest_ms = damaged->id == id ? 2 * damaged->rest_ms : BACKOFF.first_ms;
+    const uint64_t most_ms = worker->config.day_ms / DAMAGED_RESTS_PER_DAY;
+    damaged->id = id;
+    damaged->rest_ms = rest_ms < most_ms ? rest_ms : most_ms;
+    damaged->rests_until_ns = now_ns(worker) + damaged->rest_ms * NS_PER_MS;
+}
+
+static bool is_resting(const struct restore_worker *worker, uint64_t id)
+{
+    const struct damaged_request *damaged = &worker->damaged[id % DAMAGED_MAX];
+    return damaged->id == id && now_ns(worker) < damaged->rests_until_ns;
+}
+
 static void failure_note(struct restore_worker *worker, const struct restore_copy *copy, enum restore_result result)
 {
     struct restore_queue *queue = copy->data;
     (void)atomic_fetch_add(&worker->counters.failures, 1);
     queue->failure_count++;
-    if (result == RESTORE_FAILED) { /* damage concerns one bundle, so the pass goes on */
+    if (result == RESTORE_FAILED) {
         queue_pause(worker, queue);
+    } else if (result == RESTORE_DAMAGED) {
+        damage_note(worker, copy->request.id);
     }
     if (result == RESTORE_ABANDONED || now_ns(worker) >= worker->quiet_until_ns) {
         worker->quiet_until_ns = now_ns(worker) + LOG_NS;
@@ -159,7 +186,7 @@ static bool request_offer(struct restore_worker *worker, struct restore_queue *q
     enc_reset(&queue->after_key);
     enc_raw(&queue->after_key, request->key.data, request->key.len);
     queue->after_seq = request->seq;
-    if (!slice_equal_str(request->storage_class, queue->class_name) || has_begun(queue, request)) {
+    if (!slice_equal_str(request->storage_class, queue->class_name) || has_begun(queue, request) || is_resting(worker, request->id)) {
         return false;
     }
     if (!restore_queues_have_room(&worker->queues, queue, request->size - request->offset, worker->free_bytes)) {
