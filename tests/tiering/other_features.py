@@ -253,6 +253,37 @@ def a_standby_gets_all_data(world):
     assert_holds(second, bodies, "STANDARD")
 
 
+def a_tier_that_is_down_does_not_stall_the_standby(world):
+    store, remote = tiered(world)
+    second, bodies = type(store)(world, name="second"), {"old/key": store.put("old/key", MIB)}
+    store.remote("second", second.url, second.keys)
+    store.verb("site", "add", "second")
+    await_all(second, bodies)
+    store.move()
+    remote.link.cut()
+    for number in range(12):  # more than the mirror sends at once
+        store.verb("batch", "copy", "--from", "s3://bucket/old/", "--to", f"s3://bucket/{number}/", "--wait")
+        bodies[f"{number}/key"] = bodies["old/key"]
+    store.put("later", MIB)
+    await_all(second, ["later"])
+    remote.link.heal()
+    await_all(second, bodies)
+    assert_holds(second, bodies, "STANDARD")
+
+
+def the_admin_port_reads_no_tiered_inventory(world):
+    store, _ = tiered(world)
+    store.define("--archive", "--prefix", "archive/", name="ARCHIVE")
+    for name, size, cause in (("COLD", 5000, "at the remote"), ("ARCHIVE", 100, "archived")):
+        key = f"{name}/bucket/all/2026-01-01T00-00Z/manifest.json"
+        store.s3.put_bucket_inventory_configuration(Bucket="bucket", Id="all", InventoryConfiguration={
+            "Id": "all", "IsEnabled": False, "IncludedObjectVersions": "Current", "Schedule": {"Frequency": "Daily"},
+            "Destination": {"S3BucketDestination": {"Bucket": "arn:aws:s3:::bucket", "Prefix": name, "Format": "CSV"}}})
+        store.put(key, size)
+        store.move(f"bucket/{name}/", to=name)
+        has(store.run("batch", "verify", "--from", f"s3://bucket/{key}").stderr, cause)
+
+
 def migration_needs_a_restore_at_the_source(world):
     store, second, _, bodies = archived_pair(world)
     store.link = SourceLink(store.port)
@@ -273,7 +304,7 @@ def migration_needs_a_restore_at_the_source(world):
 CASES = (uploads_cannot_name_a_remote_class, copies_of_tiered_objects_are_local, copies_of_archived_objects_need_a_restore,
          metadata_operations_need_no_remote, encrypting_needs_a_restore, every_download_respects_the_archive, inventories_show_the_class,
          a_cache_serves_tiered_data_and_sees_restores, replication_reads_through, a_standby_gets_all_data,
-         migration_needs_a_restore_at_the_source)
+         a_tier_that_is_down_does_not_stall_the_standby, the_admin_port_reads_no_tiered_inventory, migration_needs_a_restore_at_the_source)
 
 if __name__ == "__main__":
     run_cases("tiering_other_features", {case.__name__: case for case in CASES})

@@ -26,7 +26,7 @@ struct piece { /* the verb's; while it waits, of server->completions */
     struct meta_call call;
     struct session_read pin;
     struct key_task task;
-    bool is_refused; /* for its key, as `e` says */
+    bool is_refused; /* for its key or class, as `e` says */
     struct object_reader *reader;
     struct enc bytes;
     struct waiter waiter;
@@ -95,6 +95,20 @@ static void key_opened(struct key_task *task)
     }
 }
 
+/* All admin commands share one thread, which must not wait for a remote. */
+static enum errc class_check(const struct meta_object_reply *reply, struct error *e)
+{
+    if (reply->row.is_archived && reply->row.restored_until_ms == 0) {
+        return error_set(e, ERRC_CONFLICT, "that file is archived: restore it first");
+    }
+    for (uint32_t i = 0; i < reply->extent_count; i++) {
+        if (extent_is_tiered(&reply->extents[i].extent)) {
+            return error_set(e, ERRC_CONFLICT, "that file is at the remote of its class: bring it back with 'cairn batch change-class'");
+        }
+    }
+    return ERRC_OK;
+}
+
 static void piece_answered(struct meta_op *op)
 {
     struct piece *piece = op->data;
@@ -105,6 +119,9 @@ static void piece_answered(struct meta_op *op)
     if (op->status != ERRC_OK || op->object.outcome != META_OK) {
         *piece->e = op->error;
         piece_end(piece, op->status);
+    } else if (class_check(&op->object, piece->e) != ERRC_OK) {
+        piece->is_refused = true;
+        piece_end(piece, ERRC_CONFLICT);
     } else if (!key_wrap_find(op->object.body.user_metadata, &wrap) || wrap.mode == SSE_CUSTOMER) {
         piece_refuse(piece, false, wrap.mode == SSE_CUSTOMER ? "only its client has the key (SSE-C)" : "it is damaged");
     } else if (wrap.mode == SSE_NONE) {
